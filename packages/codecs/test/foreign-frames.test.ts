@@ -6,7 +6,7 @@ import { decompress } from "./support.ts";
 
 const data = (name: string) => readFile(new URL(`./data/${name}`, import.meta.url));
 
-describe("frames of other programs", () => {
+describe("frames written by other tools", () => {
   it.each([
     ["lz4", "linked.lz4", 200_000, "blocks that refer to earlier ones, content checksum"],
     ["lz4", "block-checksums.lz4", 200_000, "a checksum per block"],
@@ -23,7 +23,7 @@ describe("frames of other programs", () => {
     }
   });
 
-  it.each(["linked.lz4", "block-checksums.lz4"])("lz4: a checksum of %s finds damage", async (name) => {
+  it.each(["linked.lz4", "block-checksums.lz4"])("lz4: the checksum of %s detects corruption", async (name) => {
     const file = await data(name);
     for (const at of [20, Math.floor(file.length / 2), file.length - 1]) {
       const damaged = Buffer.from(file);
@@ -34,7 +34,7 @@ describe("frames of other programs", () => {
     }
   });
 
-  it.each(["checksum.zst", "large.zst"])("zstd: the checksum of %s finds damage, wherever it is", async (name) => {
+  it.each(["checksum.zst", "large.zst"])("zstd: the checksum of %s detects corruption at any offset", async (name) => {
     const file = await data(name);
     const places = [file.length - 1, Math.floor(file.length / 3), Math.floor(file.length / 2)];
     for (const at of places) {
@@ -44,7 +44,7 @@ describe("frames of other programs", () => {
     }
   });
 
-  it.each(["lz4", "zstd"] as const)("%s: skippable frames are passed over", async (codec) => {
+  it.each(["lz4", "zstd"] as const)("%s: skippable frames are skipped", async (codec) => {
     const file = await data(codec === "lz4" ? "linked.lz4" : "checksum.zst");
     const skippable = Buffer.concat([Buffer.from([0x53, 0x2a, 0x4d, 0x18, 5, 0, 0, 0]), Buffer.from("hello")]);
     for (const size of [3, 1 << 20]) {
@@ -54,7 +54,7 @@ describe("frames of other programs", () => {
     }
   });
 
-  it("zstd: a window that is too large is refused from the header, before memory is taken", async () => {
+  it("zstd: an oversize window is rejected before memory is allocated", async () => {
     const header = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0x00, 0xa8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
     const { failure } = await decompress("zstd", header);
     expect(failure).toMatchObject({ code: "MQB_CODECS_WINDOW_TOO_LARGE" });

@@ -12,7 +12,7 @@ async function members(codec: CodecName, ...parts: readonly Uint8Array[]): Promi
 }
 
 describe.each(codecs)("%s", (codec) => {
-  it("gives back what was compressed, whatever its size", async () => {
+  it("round-trips data of any size", async () => {
     for (const bytes of [0, 1, 100, 70_000, 300_000]) {
       const text = sample(bytes).subarray(0, bytes);
       const [member] = await members(codec, text);
@@ -23,7 +23,7 @@ describe.each(codecs)("%s", (codec) => {
     }
   });
 
-  it("reads any number of members as one stream, cut anywhere", async () => {
+  it("reads several members as one stream, with any chunk boundaries", async () => {
     const stream = Buffer.concat(await members(codec, Buffer.from("a\nb"), Buffer.from("c\n"), sample(1000)));
     for (const size of [1, 2, 5, 13, 1 << 20]) {
       const { decoded, failure } = await decompress(codec, stream, size);
@@ -32,7 +32,7 @@ describe.each(codecs)("%s", (codec) => {
     }
   });
 
-  it("takes zero bytes behind the last member for padding", async () => {
+  it("treats trailing zero bytes as padding", async () => {
     const [member] = await members(codec, Buffer.from("text\n"));
     for (const size of [3, 1 << 20]) {
       const { decoded, failure } = await decompress(codec, Buffer.concat([member!, Buffer.alloc(512)]), size);
@@ -40,7 +40,7 @@ describe.each(codecs)("%s", (codec) => {
     }
   });
 
-  it("takes zero bytes between members for padding", async () => {
+  it("treats zero bytes between members as padding", async () => {
     const [one, two] = await members(codec, Buffer.from("one\n"), Buffer.from("two\n"));
     const padded = Buffer.concat([one!, Buffer.alloc(300), two!, Buffer.alloc(9), one!]);
     for (const size of [1, 7, 100, 1 << 20]) {
@@ -49,7 +49,7 @@ describe.each(codecs)("%s", (codec) => {
     }
   });
 
-  it("refuses something else behind whole members, after giving what they hold", async () => {
+  it("rejects trailing garbage after returning the complete members", async () => {
     const both = Buffer.concat(await members(codec, sample(3000), Buffer.from("text\n")));
     const garbage = Buffer.concat([both, Buffer.from("garbage")]);
     for (const size of [both.length, 1 << 20]) {
@@ -60,7 +60,7 @@ describe.each(codecs)("%s", (codec) => {
     }
   });
 
-  it("names the offset where the data was cut off, after giving what stood before", async () => {
+  it("reports the offset of a truncation after returning the preceding data", async () => {
     const [first, second] = await members(codec, Buffer.from("whole\n"), sample(5000));
     const cut = Buffer.concat([first!, second!.subarray(0, second!.length - 9)]);
     const { decoded, failure } = await decompress(codec, cut, 7);
@@ -69,9 +69,9 @@ describe.each(codecs)("%s", (codec) => {
     expect((failure as Error).message).toContain(`byte ${cut.length}`);
   });
 
-  it("finds damage, after giving the members before it", async () => {
+  it("detects corruption after returning the preceding members", async () => {
     const [whole, member] = await members(codec, Buffer.from("whole\n"), sample(5000));
-    // What is written has no checksum but in gzip: damage of the structure is found with any codec.
+    // Only gzip output has a checksum, but every codec detects structural corruption.
     const damaged = Buffer.from(member!);
     damaged.fill(0xff, codec === "gzip" ? member!.length - 8 : 6, codec === "gzip" ? member!.length - 4 : 12);
     const { decoded, failure } = await decompress(codec, Buffer.concat([whole!, damaged]));
@@ -79,12 +79,12 @@ describe.each(codecs)("%s", (codec) => {
     expect(codeOf(failure)).toBe("MQB_CODECS_CORRUPT");
   });
 
-  it("says so when the data is of another kind", async () => {
+  it("reports data in another format", async () => {
     const { failure } = await decompress(codec, Buffer.from("plain text, which is not compressed"));
     expect(failure).toMatchObject({ code: "MQB_CODECS_WRONG_CODEC", kind: "permanent" });
   });
 
-  it("unfolds a bomb in pieces of bounded size", async () => {
+  it("decompresses a bomb in bounded chunks", async () => {
     const size = 24 * 1024 * 1024;
     const bomb = Buffer.concat(await members(codec, Buffer.alloc(size)));
     expect(bomb.length).toBeLessThan(size / 100);
@@ -94,7 +94,7 @@ describe.each(codecs)("%s", (codec) => {
     expect(largest).toBeLessThanOrEqual(9 * 1024 * 1024);
   });
 
-  it("takes nothing for an empty stream", async () => {
+  it("treats empty input as an empty stream", async () => {
     expect(await decompress(codec, Buffer.alloc(0))).toMatchObject({ failure: undefined, largest: 0 });
   });
 });

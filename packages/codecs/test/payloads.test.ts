@@ -47,7 +47,7 @@ const failure = (codec: CodecName, payload: Buffer, limits?: DecompressionLimits
   );
 
 describe.each(CODECS)("payloads in %s", (codec) => {
-  it("come back as they were, of any size and kind", async () => {
+  it("round-trip at any size", async () => {
     const sizes = [0, 1, 2, 7, 100, 190, 255, 256, 257, 1023, 1024, 4096, 70_000, 300_000];
     const payloads = [
       ...sizes.map(sample),
@@ -58,7 +58,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     for (const [i, frame] of frames.entries()) expect((await unfolded(codec, frame)).equals(payloads[i]!)).toBe(true);
   });
 
-  it("are what readers of files take, too", async () => {
+  it("can be read by the stream decompressor", async () => {
     const payloads = [sample(100), sample(0), sample(5000)];
     const { decoded, failure } = await decompress(codec, Buffer.concat(await compressed(codec, payloads)));
     expect(failure).toBeUndefined();
@@ -66,7 +66,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
   });
 
   it(
-    "come back when they are larger than what fits into memory that is kept",
+    "round-trip if they exceed the pooled buffer size",
     async () => {
       const large = Buffer.concat([randomBytes(5 * MIB), sample(4 * MIB)]);
       const [frame, small] = await compressed(codec, [large, sample(100)]);
@@ -83,7 +83,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     expect((await unfolded(codec, two)).toString()).toBe(sample(50).toString() + sample(90).toString());
   });
 
-  it("are refused when they are cut off anywhere", async () => {
+  it("are rejected if truncated at any offset", async () => {
     const [frame] = await compressed(codec, [sample(300)]);
     for (let length = 0; length < frame!.length; length++) {
       const error = await failure(codec, frame!.subarray(0, length));
@@ -92,7 +92,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     }
   });
 
-  it("are refused when something else follows, and when they are of another codec or of none", async () => {
+  it("are rejected with trailing data or the wrong codec", async () => {
     const [frame] = await compressed(codec, [sample(300)]);
     expect(codeOf(await failure(codec, Buffer.concat([frame!, Buffer.from("more")])))).toBe("MQB_CODECS_CORRUPT");
     expect(codeOf(await failure(codec, Buffer.concat([frame!, Buffer.alloc(8), Buffer.from("more")])))).toBe(
@@ -106,7 +106,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     expect(codeOf(await failure(codec, Buffer.alloc(0)))).toBe("MQB_CODECS_TRUNCATED");
   });
 
-  it("give a coded error or some bytes within the limit, whatever byte is changed", async () => {
+  it("yield a coded error or bounded output if any byte is corrupted", async () => {
     const [frame] = await compressed(codec, [sample(300)]);
     const limits = { maxBytes: 4096, maxRatio: 1000 };
     for (let at = 0; at < frame!.length; at++) {
@@ -120,7 +120,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     }
   });
 
-  it("may unfold to exactly the limit, and to no byte more", async () => {
+  it("may decompress to exactly the limit", async () => {
     const [frame] = await compressed(codec, [sample(5000)]);
     const size = sample(5000).length;
     expect(await unfolded(codec, frame!, { maxBytes: size, maxRatio: 1 })).toHaveLength(size);
@@ -130,7 +130,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
   });
 
   it(
-    "may have any ratio below 16 MiB, and above it none that is too high",
+    "have a ratio limit only above 16 MiB",
     async () => {
       const [small, large] = await compressed(codec, [Buffer.alloc(16 * MIB), Buffer.alloc(17 * MIB)]);
       expect(await unfolded(codec, small!, { ...LIMITS, maxRatio: 10 })).toHaveLength(16 * MIB);
@@ -141,8 +141,8 @@ describe.each(CODECS)("payloads in %s", (codec) => {
   );
 });
 
-describe("a lie about the size", () => {
-  it("in a zstd header is found out, in either direction", async () => {
+describe("a wrong declared size", () => {
+  it("in a zstd header is detected, whether too large or too small", async () => {
     const [frame] = await compressed("zstd", [sample(300)]);
     // Magic, descriptor, then the size less 256 in two bytes.
     expect(frame![4]).toBe(0x60);
@@ -153,7 +153,7 @@ describe("a lie about the size", () => {
     }
   });
 
-  it("in a gzip trailer is found out", async () => {
+  it("in a gzip trailer is detected", async () => {
     const [frame] = await compressed("gzip", [sample(300)]);
     for (const said of [0, 1, 0xffffffff]) {
       const changed = Buffer.from(frame!);
@@ -163,7 +163,7 @@ describe("a lie about the size", () => {
   });
 });
 
-it("25 kB of zstd that say nothing of the 800 MiB in them are refused early", async () => {
+it("25 kB of zstd that expand to an undeclared 800 MiB are rejected early", async () => {
   // A window of 1 MiB; blocks that repeat one byte 128 Ki times.
   const block = Buffer.alloc(4);
   block.writeUIntLE((128 * 1024 * 8) | 2, 0, 3);
@@ -174,7 +174,7 @@ it("25 kB of zstd that say nothing of the 800 MiB in them are refused early", as
   expect(out.length).toBeLessThan(26 * MIB);
 });
 
-it("a zstd frame that asks for a window far beyond what is allowed is refused before it gets it", async () => {
+it("a zstd frame with an excessive window is rejected before allocation", async () => {
   // No size, a window of 128 MiB; one empty block.
   const frame = Buffer.from("28b52ffd0088010000", "hex");
   expect(codeOf(await failure("zstd", frame))).toBe("MQB_CODECS_WINDOW_TOO_LARGE");

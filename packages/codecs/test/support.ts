@@ -1,6 +1,6 @@
 import { type CodecName, openDecompressor } from "../src/index.ts";
 
-/** Decompresses input that comes in pieces of `size` bytes; what was decoded before a fault is in `decoded`. */
+/** Decompresses input in chunks of `size` bytes. `decoded` holds the output produced before any error. */
 export async function decompress(codec: CodecName, input: Uint8Array, size = 64 * 1024) {
   const decompressor = await openDecompressor(codec, "data");
   const pieces: Buffer[] = [];

@@ -3,7 +3,7 @@ import { expect, it, vi } from "vitest";
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8");
 
-it("the README shows code that is there", () => {
+it("the README's code matches the example files", () => {
   const blocks = [...read("../README.md").matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, code]) => code);
   expect(blocks).toEqual([read("readme/host.ts"), read("readme/author.ts")]);
 });

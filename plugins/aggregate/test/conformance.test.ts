@@ -36,7 +36,7 @@ for (const [name, config] of Object.entries(MODES)) {
   describe(name, () => testMiddleware({ describe, it }, { ...common, config }));
 }
 
-// On an input what cannot be folded is taken out; on an output it fails.
+// A message that cannot be aggregated is dropped on an input and fails on an output.
 const { output: _, ...input } = plugin.middlewares!["aggregate"]!;
 for (const name of ["in memory", "shared", "written behind"] as const) {
   describe(`${name}, with messages that cannot be folded`, () =>

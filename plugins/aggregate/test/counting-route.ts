@@ -4,7 +4,7 @@ import file from "@mqb/file";
 import standard from "@mqb/standard";
 import plugin from "../src/index.ts";
 
-// Copies in.jsonl to out.jsonl with counts, from where it stopped the last time. Killed by its test.
+// Copies in.jsonl to out.jsonl with counts, resuming from its checkpoint. Its test kills it.
 const [baseDir = "", consistency = "", side = ""] = process.argv.slice(2);
 const aggregate = {
   store: "file:states.json",

@@ -15,7 +15,7 @@ import plugin from "../src/index.ts";
 export const never = new AbortController().signal;
 export const definition = plugin.middlewares!["aggregate"] as MiddlewareDefinition<AggregateConfig>;
 
-/** An aggregate in memory, by the field `k` into the field `a`. */
+/** An in-memory aggregate keyed by `k` that writes to `a`. */
 export const byK: AggregateConfig = { consistency: "single_writer", key: "${payload:k}", into: "a" };
 
 export function contextWith(overrides: FakeContextOverrides<FakeClock, RecordingLogger> = {}): FakeContext {
@@ -35,7 +35,7 @@ export function batchFrom(payloads: readonly string[], metadata?: Readonly<Recor
   return batchOf(payloads.map((payload) => new Message(payload, metadata && new Map(Object.entries(metadata)))));
 }
 
-/** The payloads that come out, one for each that goes in; the text of its failure for one that cannot be folded. */
+/** One result per input: the output payload or the error message. */
 export async function folded(
   config: AggregateConfig,
   payloads: readonly string[],
@@ -51,7 +51,7 @@ export async function folded(
   });
 }
 
-/** What `into: a` holds of each payload that comes out. */
+/** The value of `a` in each output payload. */
 export async function results(
   config: AggregateConfig,
   payloads: readonly string[],
@@ -61,7 +61,7 @@ export async function results(
   return all.map((text) => /"a":(.*)\}$/s.exec(text)?.[1] ?? text);
 }
 
-/** The store behind `memory:` in a context, to make it fail and to count its calls. */
+/** The `memory:` store of a context, for injecting errors and counting calls. */
 export function storeOf(context: FakeContext): FakeStateStore {
   return context.scope.local("testkit store memory:", () => new FakeStateStore(context.clock));
 }

@@ -5,7 +5,7 @@ const fields = { s: "sum(v)", l: "last(v)" };
 const CANNOT = expect.stringContaining("aggregate cannot process the message") as string;
 
 describe("hostile messages", () => {
-  it("reach no prototype, by their keys or by the path that is written to", async () => {
+  it("cannot pollute a prototype through keys or target paths", async () => {
     const keys = ["__proto__", "constructor", "hasOwnProperty"].map((k) => `{"k":"${k}","v":1,"__proto__":{"v":9}}`);
     expect(await results({ ...byK, fields }, keys)).toEqual(Array<string>(3).fill('{"l":1.0,"s":1.0}'));
     const into = { ...byK, into: "__proto__.a", fields };
@@ -15,7 +15,7 @@ describe("hostile messages", () => {
     expect(await folded({ consistency: "single_writer", entries }, ['{"k":1}'])).toEqual([CANNOT]);
   });
 
-  it("of a mebibyte are refused in no time: digits, digits behind a point, blanks, a time that is none", async () => {
+  it("of 1 MiB are rejected quickly: digits, decimals, whitespace, invalid times", async () => {
     const digits = "1".repeat(1_000_000);
     const values = [
       digits,
@@ -48,13 +48,13 @@ describe("hostile messages", () => {
     ).toEqual(['{"n":1}', '{"n":2}', '{"n":1}', '{"n":1}']);
   });
 
-  it("that nest deep, break off or hold ill-formed UTF-8 are refused", async () => {
+  it("that are deeply nested, truncated or invalid UTF-8 are rejected", async () => {
     const deep = `{"k":1,"v":1,"d":${"[".repeat(100_000)}${"]".repeat(100_000)}}`;
     const all = [deep, '{"k":1,"v":1', '{"k":1,"v":1}}', '{"k":1,"v":01}', '{"k":1,"v":1,}', ""];
     expect(await folded({ ...byK, fields }, all)).toEqual(all.map(() => CANNOT));
   });
 
-  it("cannot make a stored state that is not read again", async () => {
+  it("cannot create an unreadable stored state", async () => {
     const context = contextWith();
     const shared = { ...byK, consistency: "shared" as const, store: "memory:" };
     const values = ["1e308", "1.7e308", "-1e-308", "9".repeat(300), `0.${"0".repeat(300)}1`, "1e-324", "5e-324"];
@@ -62,12 +62,12 @@ describe("hostile messages", () => {
     for (const v of values) await folded({ ...shared, fields: all }, [`{"k":1,"v":${v}}`], context);
     const [last] = await results({ ...shared, fields }, ['{"k":2,"v":1}'], context);
     expect(last).toBe('{"l":1.0,"s":1.0}');
-    // What cannot be stored was refused, and the state is that of the others.
+    // Values that cannot be stored were rejected, so the state reflects only the others.
     const [again] = await folded({ ...shared, fields: all }, ['{"k":1,"v":0}'], context);
     expect(again).toMatch(/^\{"k":1,"v":0,"a":\{"e":/);
   });
 
-  it("cannot make a computed state that is not read again either", async () => {
+  it("cannot create an unreadable computed state", async () => {
     const context = contextWith();
     const shared = {
       ...byK,
@@ -86,13 +86,13 @@ describe("hostile messages", () => {
     expect(await folded(hidden, [bad, after], context)).toEqual([CANNOT, '{"k":1,"v":1,"b":1}']);
   });
 
-  it("whose spread no number can hold change no state", async () => {
+  it("whose variance overflows change no state", async () => {
     const spread = { n: "count", d: "stddev(v)" };
     const rows = ["1e200", "-1e200", "1e200"].map((v) => `{"k":1,"v":${v}}`);
     expect(await results({ ...byK, fields: spread }, rows)).toEqual(['{"d":null,"n":1}', CANNOT, '{"d":0.0,"n":2}']);
   });
 
-  it("cannot hold the process with an expression", async () => {
+  it("cannot block the process with an expression", async () => {
     const expression = "count([1..2000000], # > 0)";
     expect(await folded({ ...byK, expression }, ['{"k":1}'])).toEqual([CANNOT]);
   });

@@ -24,13 +24,13 @@ describe("states in memory only", () => {
     expect(texts(other.sink.messages)).toEqual(['{"k":1,"a":{"n":1}}']);
   });
 
-  it("are bounded: the half that was used least recently begins anew, with one warning", async () => {
+  it("are bounded: the least recently used half is evicted, with one warning", async () => {
     const { publisher, sink, context } = await opened({ ...config, max_keys: 4 });
     for (const keys of [[1, 2, 3, 4], [1, 2], [5], [1, 2, 5], [3, 4, 6, 7, 8], [9, 10]]) {
       await publisher.send(batchFrom(keys.map(row)), never);
     }
     const counts = texts(sink.messages).map((text) => Number(/"n":(\d)/.exec(text)![1]));
-    // 3 and 4 go when 5 comes.
+    // Key 5 evicts 3 and 4.
     expect(counts).toEqual([1, 1, 1, 1, 2, 2, 1, 3, 3, 2, 1, 1, 1, 1, 1, 1, 1]);
     expect(context.log.entries.map(({ level }) => level)).toEqual(["warn"]);
   });
@@ -43,7 +43,7 @@ describe("states in memory only", () => {
     expect(texts(sink.messages).filter((text) => text.includes('"n":2'))).toHaveLength(5000);
   });
 
-  it("of a key that was only ever rejected take no room", async () => {
+  it("use no capacity for a key whose messages were all rejected", async () => {
     const { publisher, sink, context } = await opened({ ...byK, fields: { s: "sum(v)" }, max_keys: 2 });
     await publisher.send(batchFrom(['{"k":0,"v":1}']), never);
     await publisher.send(batchFrom(Array.from({ length: 100 }, (_, k) => `{"k":${k + 1}}`)), never);
@@ -52,7 +52,7 @@ describe("states in memory only", () => {
     expect(context.log.entries).toEqual([]);
   });
 
-  it("that grow with each message are refused beyond a mebibyte", async () => {
+  it("that grow with each message are rejected beyond a mebibyte", async () => {
     const expression = "{ l: flatMap([state.l ?? [], [v]], #) }";
     const text = "x".repeat(400_000);
     const { publisher } = await opened({ ...byK, expression });

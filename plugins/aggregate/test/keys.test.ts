@@ -9,7 +9,7 @@ const counts = async (key: string | string[], payloads: readonly string[]): Prom
   );
 
 describe("keys of aggregates", () => {
-  it("takes equal numbers for one key, however they are written, and their text too", async () => {
+  it("treats equal numbers and their strings as one key, regardless of notation", async () => {
     const keys = ["7", "7.0", "7e0", "70e-1", '"7"'];
     expect(
       await counts(
@@ -32,18 +32,18 @@ describe("keys of aggregates", () => {
     ).toEqual(["1", "1", "1", "2"]);
   });
 
-  it("takes nothing for a key: no empty text, nothing that is null or missing", async () => {
+  it("rejects empty, null and missing keys", async () => {
     const payloads = ['{"k":""}', '{"k":null}', "{}", '{"k":"null"}', '{"k":""}', '{"k":{"x":1}}', '{"k":true}'];
     expect(await counts("${payload:k}", payloads)).toEqual(["-", "-", "-", "1", "-", "1", "1"]);
   });
 
-  it("makes one key of several values, with the text between them", async () => {
+  it("joins several values and literal text into one key", async () => {
     const payloads = ['{"a":"x|y","b":"z"}', '{"a":"x","b":"y|z"}', '{"a":null,"b":"z"}', '{"a":"x","b":"y|z"}'];
-    // A separator that occurs in the values does not part them: that is what lists are for.
+    // Values that contain the separator are ambiguous. Lists avoid that.
     expect(await counts("${payload:a}|${payload:b}", payloads)).toEqual(["1", "2", "-", "3"]);
   });
 
-  it("never takes the values of a list for those of another", async () => {
+  it("keeps different lists of values distinct", async () => {
     const payloads = [
       '{"a":"x|y","b":"z"}',
       '{"a":"x","b":"y|z"}',
@@ -70,7 +70,7 @@ describe("keys of aggregates", () => {
     expect(sink.messages.map((message) => message.text())).toEqual(['{"a":{"n":1}}', '{"a":{"n":2}}']);
   });
 
-  it("says which key has no value", async () => {
+  it("names the key that has no value", async () => {
     expect(await folded({ ...byK, ...count }, ["{}"])).toEqual([
       'aggregate cannot process the message: its key for "a" has no value',
     ]);
@@ -87,7 +87,7 @@ describe("keys of aggregates", () => {
     ).toEqual(["1", "1", "1", "2", "1", "1", "2"]);
   });
 
-  it("stores a state under its field and key, and no longer than a store takes", async () => {
+  it("stores a state under its field and key, within the store's key length limit", async () => {
     expect(storedKey("p/", "a.b", "x:y")).toBe("p/a.b:x:y");
     const long = storedKey("p/", "a", "x".repeat(300));
     expect(long).toMatch(/^p\/[\w-]{43}$/);

@@ -20,7 +20,7 @@ interface Row {
   readonly x: number;
 }
 
-/** The rows that were written; half a line, left by a kill, is cut off by the next start. */
+/** The written rows. The next start truncates a partial line left by a kill. */
 function rowsOf(text: string): Row[] {
   return text
     .split("\n")
@@ -54,7 +54,7 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
       const states = JSON.parse(await dir.read("states.json")) as Record<string, string>;
       const state = (key: string): string => states[`mqb_aggregate_r/${key}`]!;
       const max = killed * IN_FLIGHT;
-      // Nothing is lost: not a message, and not its count.
+      // No message and no count is lost.
       expect(new Set(written.map(({ id }) => id)).size).toBe(COUNT);
       expect(written.length).toBeLessThanOrEqual(COUNT + max);
       let counted = 0;

@@ -8,12 +8,12 @@ import { batchFrom, byK, contextWith, never, opened, storeOf } from "./folding.t
 const config: AggregateConfig = { ...byK, store: "memory:", fields: { n: "count" } };
 const KEY = "mqb_aggregate_test/:writer:a";
 
-/** A route of its own in the same bridge: it shares the store, and nothing else. */
+/** A separate route in the same bridge that shares only the store. */
 function another(context: ReturnType<typeof contextWith>) {
   return contextWith({ scope: context.scope, clock: context.clock });
 }
 
-/** What another process has left in the store. */
+/** Writes a lease as another process would. */
 async function left(store: StateStore, holder: object): Promise<void> {
   await store.putMany([{ key: KEY, value: Buffer.from(JSON.stringify({ id: "other", ...holder })) }]);
 }
@@ -26,7 +26,7 @@ async function holderIn(store: StateStore): Promise<Record<string, unknown> | un
 const LEASED = { code: "MQB_AGGREGATE_LEASED", kind: "connection" };
 
 describe("a single writer with a store", () => {
-  it("refuses another one as long as it is open, by the name of its process", async () => {
+  it("rejects a second writer and names the holder's process", async () => {
     const context = contextWith();
     const first = await opened(config, context);
     const second = opened(config, another(context));
@@ -43,7 +43,7 @@ describe("a single writer with a store", () => {
     ["other states", { ...config, table: "others" }],
     ["shared states", { ...config, consistency: "shared" }],
     ["states that it only reads", { ...config, read_only: true }],
-  ])("does not keep out who has %s", async (_, other) => {
+  ])("does not block a writer that has %s", async (_, other) => {
     const context = contextWith();
     const first = await opened(config, context);
     const second = await opened(other, another(context));
@@ -62,7 +62,7 @@ describe("a single writer with a store", () => {
     await publisher.close();
   });
 
-  it("takes over from another host when its time is over, not before", async () => {
+  it("takes over from another host only after the lease expires", async () => {
     const context = contextWith();
     const until = context.clock.now() + 10_000;
     await left(storeOf(context), { pid: 1, host: "elsewhere.example", until });
@@ -71,13 +71,13 @@ describe("a single writer with a store", () => {
     await (await opened(config, another(context))).publisher.close();
   });
 
-  it("takes no notice of what is no lease", async () => {
+  it("ignores an invalid lease", async () => {
     const context = contextWith();
     await storeOf(context).putMany([{ key: KEY, value: Buffer.from("[1.0]") }]);
     await (await opened(config, context)).publisher.close();
   });
 
-  it("goes on after a reconnect although it could not give its lease back", async () => {
+  it("continues after a reconnect even if it could not release its lease", async () => {
     const context = contextWith();
     const first = await opened(config, context);
     storeOf(context).fail(new Error("out of reach"));
@@ -87,7 +87,7 @@ describe("a single writer with a store", () => {
     await (await opened(config, context)).publisher.close();
   });
 
-  it("renews its lease as long as it is open, also after the store was out of reach", async () => {
+  it("renews its lease while open, also after a store outage", async () => {
     const context = contextWith();
     const { publisher } = await opened(config, context);
     storeOf(context).fail(new Error("out of reach"));
@@ -99,7 +99,7 @@ describe("a single writer with a store", () => {
     expect(context.clock.pending).toBe(0);
   });
 
-  it("does not fold while its lease has run out, until it has renewed it", async () => {
+  it("does not aggregate until an expired lease is renewed", async () => {
     const context = contextWith();
     const { publisher } = await opened(config, context);
     storeOf(context).fail(new Error("out of reach"));
@@ -112,7 +112,7 @@ describe("a single writer with a store", () => {
     await publisher.close();
   });
 
-  it("leaves the lease to somebody who has taken it unnoticed", async () => {
+  it("does not release a lease that another process has taken", async () => {
     const context = contextWith();
     const { publisher } = await opened(config, context);
     await left(storeOf(context), { pid: 1, host: "elsewhere.example", until: context.clock.now() + 60_000 });
@@ -120,7 +120,7 @@ describe("a single writer with a store", () => {
     expect(await holderIn(storeOf(context))).toMatchObject({ id: "other" });
   });
 
-  it("ends its connection when somebody else has the lease, and leaves that to its holder", async () => {
+  it("disconnects if another process holds the lease, without releasing it", async () => {
     const context = contextWith();
     const { publisher } = await opened(config, context);
     await left(storeOf(context), { pid: 1, host: "elsewhere.example", until: context.clock.now() + 60_000 });

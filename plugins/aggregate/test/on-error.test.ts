@@ -44,7 +44,7 @@ describe("a message that cannot be folded", () => {
     expect(texts(sink.messages)).toEqual(['{"k":1,"v":1,"a":{"s":1.0}}', '{"k":1,"v":2,"a":{"s":3.0}}']);
   });
 
-  it("says which field it is, and never a value", async () => {
+  it("names the field but never a value", async () => {
     const secrets = ['{"k":1,"v":"hunter2"}', '{"k":"hunter2","w":1}', '"hunter2"'];
     const failures = await folded({ ...byK, fields: { s: "sum(v)" } }, secrets);
     expect(failures).toEqual([
@@ -78,7 +78,7 @@ describe("a message that cannot be folded", () => {
 });
 
 describe("on_error: skip", () => {
-  it("leaves out what cannot be computed, says so in the metadata, and lets the rest pass as it is", async () => {
+  it("skips entries that cannot be computed, records that in the metadata, and passes the message on", async () => {
     const { publisher, sink, context } = await opened({
       consistency: "single_writer",
       on_error: "skip",
@@ -115,7 +115,7 @@ describe("on an input", () => {
     expect(context.log.entries.map(({ level }) => level)).toEqual(["warn", "warn"]);
   });
 
-  it("fail nacks it, beside what the route says of the others", async () => {
+  it("fail nacks it and keeps the route's dispositions for the others", async () => {
     const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "durable" });
     source.push(batchFrom([good(1), '{"k":1}', good(2)]));
     const delivery = await receive();
@@ -128,7 +128,7 @@ describe("on an input", () => {
     expect(context.accounting.snapshot()).toMatchObject({ received: 3, nacked: 1, inFlight: 2 });
   });
 
-  it("fail counts it as dropped where it does not come again, and the sender is told all the same", async () => {
+  it("fail counts it as dropped if the source cannot redeliver, and still nacks it", async () => {
     const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "none" });
     source.push(batchFrom(['{"k":1}']));
     await (await receive()).commit();
@@ -136,7 +136,7 @@ describe("on an input", () => {
     expect(context.accounting.snapshot()).toMatchObject({ received: 1, dropped: 1, inFlight: 0 });
   });
 
-  it("fail goes on behind it in a source that would read the same record for ever", async () => {
+  it("fail skips it if the source would reread the same record forever", async () => {
     const below = { redelivery: "durable", bounded: true, orderedCommit: true } as const;
     const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, below);
     source.push(batchFrom(['{"k":1}', good(1)]));
@@ -145,7 +145,7 @@ describe("on an input", () => {
     expect(context.accounting.snapshot()).toMatchObject({ dropped: 1, inFlight: 1 });
   });
 
-  it("fail pauses, and longer each time, while nothing but what was nacked comes", async () => {
+  it("fail backs off while only nacked messages arrive", async () => {
     const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "durable" });
     const times: number[] = [];
     for (let n = 0; n < 12; n++) {
@@ -163,7 +163,7 @@ describe("on an input", () => {
     expect(context.clock.monotonic()).toBe(before);
   });
 
-  it("fail ends a drain that comes no further", async () => {
+  it("fail ends a drain that makes no progress", async () => {
     const config = { ...byK, ...sum, on_error: "fail" as const };
     const { source, receive } = await input(config, { redelivery: "durable" }, true);
     for (let n = 0; n < 10; n++) {
@@ -173,7 +173,7 @@ describe("on an input", () => {
     await expect(receive()).rejects.toMatchObject({ code: "MQB_AGGREGATE_CAME_BACK", kind: "permanent" });
   });
 
-  it("fail takes deliveries that were in flight together for one try of a drain", async () => {
+  it("fail counts concurrent deliveries as one attempt of a drain", async () => {
     const config = { ...byK, ...sum, on_error: "fail" as const };
     const { source, receive, context } = await input(config, { redelivery: "durable" }, true);
     const deliveries: Delivery[] = [];
@@ -187,7 +187,7 @@ describe("on an input", () => {
     expect(context.clock.monotonic()).toBe(10);
   });
 
-  it("a pause ends with the signal, and with close", async () => {
+  it("a backoff ends on abort and on close", async () => {
     const { source, consumer } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "durable" });
     source.push(batchFrom(["plain"]));
     await (await consumer.receive(10, never)).commit();
@@ -204,7 +204,7 @@ describe("on an input", () => {
 describe("the store of an input", () => {
   const shared: AggregateConfig = { ...byK, ...sum, consistency: "shared", store: "memory:" };
 
-  it("that cannot be reached has the whole batch nacked, and nothing goes on", async () => {
+  it("that is unreachable nacks the whole batch", async () => {
     const { source, receive, context } = await input(shared, { redelivery: "durable" });
     const store = storeOf(context);
     store.fail(new MqbError("MQB_TEST_GONE", "connection", "the store is gone"));
@@ -220,7 +220,7 @@ describe("the store of an input", () => {
     expect(context.clock.monotonic()).toBe(10);
   });
 
-  it("that cannot be reached is the route's to end in a drain", async () => {
+  it("that is unreachable is left to the route in a drain", async () => {
     const { source, receive, context } = await input(shared, { redelivery: "durable" }, true);
     storeOf(context).fail(new Error("gone"));
     source.push(batchFrom([good(1)]));

@@ -6,7 +6,7 @@ import { batchFrom, byK, folded, never, opened, results } from "./folding.ts";
 
 const n = { fields: { n: "count" } };
 
-describe("what a message carries", () => {
+describe("the result in a message", () => {
   it.each([
     ['{"k":1}', '{"k":1,"a":{"n":1}}'],
     ['{ "k" : 1.0 , "l" : [ 1 ] }', '{ "k" : 1.0 , "l" : [ 1 ] ,"a":{"n":1}}'],
@@ -21,7 +21,7 @@ describe("what a message carries", () => {
     expect(await folded({ ...byK, ...n }, [payload])).toEqual([wanted]);
   });
 
-  it("is put into nested objects, which are made when they are missing", async () => {
+  it("is written into nested objects, which are created if missing", async () => {
     const config = { ...byK, ...n, into: "f.g.a", entries: [{ key: "${payload:k}", into: "f.b", expression: "[k]" }] };
     expect(
       await folded(config, [
@@ -51,14 +51,14 @@ describe("what a message carries", () => {
     expect(texts(sink.messages)).toEqual(['{"a":{"n":1}}', '{ "a":{"n":2}}']);
   });
 
-  it("has the fields sorted by name, and no name can do harm", async () => {
+  it("has its fields sorted by name, and accepts any name safely", async () => {
     const fields = { Z: "count", a: "count", é: "count", "a.b": "count", ["__proto__"]: "count", '"': "count" };
     expect(await results({ ...byK, fields }, ['{"k":1}'])).toEqual([
       '{"\\"":1,"Z":1,"__proto__":1,"a":1,"a.b":1,"é":1}',
     ]);
   });
 
-  it("is what the output makes of the state; an expression sees metadata, and the state hides a field", async () => {
+  it("is computed by the output expression, which sees metadata and prefers state to fields", async () => {
     const expression = "{ s: (state.s ?? 0) + v, m: meta.m }";
     expect(
       await results({ ...byK, expression, output: "state.s / 2" }, ['{"k":1,"v":3,"state":9}', '{"k":1,"v":4}']),
@@ -66,7 +66,7 @@ describe("what a message carries", () => {
     expect(await results({ ...byK, expression: "state" }, ['{"k":1,"state":9}'])).toEqual(["null"]);
   });
 
-  it("with `previous` is the state from before, null for a new key, and the output is skipped then", async () => {
+  it("with `previous` is the prior state, or null without an output for a new key", async () => {
     const config = { ...byK, emit: "previous" as const, expression: "(state ?? 0) + v", output: "{ before: state }" };
     expect(await results(config, ['{"k":1,"v":3}', '{"k":1,"v":4}', '{"k":2,"v":4}'])).toEqual([
       "null",
@@ -82,7 +82,7 @@ describe("what a message carries", () => {
     );
   });
 
-  it("keeps ids, metadata and lines of a batch that lies in one buffer", async () => {
+  it("keeps the IDs, metadata and lines of a slab", async () => {
     const { publisher, sink } = await opened({ ...byK, ...n });
     const given = [1, 2, 1].map((k) => new Message(`{"k":${k}}`, new Map([["m", String(k)]])));
     await publisher.send(slabOf(given), never);
@@ -92,7 +92,7 @@ describe("what a message carries", () => {
     expect(sink.messages.map(({ metadata }) => metadata.get("m"))).toEqual(["1", "2", "1"]);
   });
 
-  it("comes to 52.6 after a hundred readings of 50 behind one of 500, as the documents say", async () => {
+  it("is 52.6 after one reading of 500 and a hundred of 50, as documented", async () => {
     const config = { ...byK, fields: { e: "ema(v, 0.01)" } };
     const rows = [500, ...Array<number>(100).fill(50)].map((v) => `{"k":1,"v":${v}}`);
     const expression = "{ s: (state.s ?? 0) * 0.99 + v, w: (state.w ?? 0) * 0.99 + 1 }";

@@ -105,7 +105,7 @@ describe("aggregate with retry", () => {
     });
   });
 
-  it("listed behind it folds again with each attempt, as documented; the last number is still the stored one", async () => {
+  it("listed after it aggregates again on each attempt, and the last number is the stored one", async () => {
     expect(await counts([aggregate, { retry: { initial_interval_ms: 1 } }])).toEqual({
       given: ["3", "4", "5"],
       stored: "[5.0]",
@@ -113,8 +113,8 @@ describe("aggregate with retry", () => {
   });
 });
 
-describe("states of a single writer that somebody else has written", () => {
-  it("are found out, and no message of a drain is left uncounted", async () => {
+describe("single-writer states modified by another process", () => {
+  it("are detected, and every message of a drain is counted", async () => {
     await using dir = await TempDir.make();
     await dir.write("in.jsonl", '{"k":1}\n'.repeat(ROWS));
     const log = recordingLogger();
@@ -152,14 +152,14 @@ describe("states of a single writer that somebody else has written", () => {
     await route.start();
     expect(await route.done).toMatchObject({ outcome: "completed", drops: [] });
     expect(statesIn(await dir.read("states.json"))).toEqual({ [STATE]: `[${ROWS + 1_000_000}.0]` });
-    // However many batches it gives back, a refused write is one event.
+    // A rejected write is one event, however many batches it nacks.
     expect(log.at("warn").filter((line) => line.includes("message(s) back")).length).toBe(1);
   });
 });
 
 const STATE = "mqb_aggregate_r/a:1";
 
-/** What a file holds, without what single writers have left there. */
+/** The contents of a state file, without leases. */
 function statesIn(text: string): Record<string, unknown> {
   const all = Object.entries(JSON.parse(text) as Record<string, unknown>);
   return Object.fromEntries(all.filter(([entry]) => !entry.includes("/:writer:")));
@@ -184,7 +184,7 @@ async function openStates(baseDir: string): Promise<StateStore> {
 }
 
 describe("a restart", () => {
-  it.each(["shared", "single_writer"])("goes on with the stored states (%s)", async (consistency) => {
+  it.each(["shared", "single_writer"])("resumes from the stored states (%s)", async (consistency) => {
     await using dir = await TempDir.make();
     const aggregates = {
       consistency,

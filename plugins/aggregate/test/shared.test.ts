@@ -7,7 +7,7 @@ import { batchFrom, byK, contextWith, never, opened, storeOf } from "./folding.t
 const config: AggregateConfig = { ...byK, consistency: "shared", store: "memory:", fields: { n: "count" } };
 const row = (k: number | string): string => JSON.stringify({ k });
 
-/** A store in which somebody else changes a key before each of the first `times` writes. */
+/** A store in which another writer changes a key before each of the first `times` writes. */
 function contended(inner: StateStore, key: string, times: number): StateStore {
   let left = times;
   return {
@@ -59,7 +59,7 @@ describe("shared states", () => {
     expect([one, two].map((state) => Buffer.from(state!.value).toString())).toEqual(["[5.0]", "[1.0]"]);
   });
 
-  it("that others change again and again are given up after 32 times, and the batch is retryable", async () => {
+  it("that conflict 32 times fail the batch as retryable", async () => {
     const context = contextWith();
     const store = contended(storeOf(context), "mqb_aggregate_test/a:1", 1000);
     const { publisher, sink } = await opened(config, { ...context, openStore: async () => store });
@@ -89,7 +89,7 @@ describe("shared states", () => {
     expect(sink.sends).toEqual([]);
   });
 
-  it("are written before the message goes on", async () => {
+  it("are written before the message is forwarded", async () => {
     const context = contextWith();
     const store = storeOf(context);
     const { publisher, sink } = await opened(config, { ...context, openStore: async () => store });
@@ -119,7 +119,7 @@ describe("shared states", () => {
     expect(texts(after.sink.messages).map((text) => /"n":\d/.exec(text)![0])).toEqual(['"n":2', '"n":3']);
   });
 
-  it("lie under the route's name unless they are given another", async () => {
+  it("are stored under the route's name by default", async () => {
     const context = contextWith({ route: "my-route é" });
     await (await opened(config, context)).publisher.send(batchFrom([row(1)]), never);
     await (await opened({ ...config, table: "mine" }, context)).publisher.send(batchFrom([row(1)]), never);

@@ -25,7 +25,7 @@ describe("aggregate before the start", () => {
     expect(check({ ...byK, fields: { n: "count" }, entries })).toEqual([]);
   });
 
-  it("asks for a place for the states", () => {
+  it("requires a store for the states", () => {
     const fields = { n: "count" };
     expect(codes({ key: "${payload:k}", into: "a", fields })).toEqual([" NO_STORE"]);
     expect(codes({ ...byK, fields, read_only: true })).toEqual(["read_only READ_ONLY"]);
@@ -34,7 +34,7 @@ describe("aggregate before the start", () => {
     expect(codes({ ...byK, fields, store: "states.json", table: "t" })).toEqual([]);
   });
 
-  it("asks what to compute, and where to write it", () => {
+  it("requires a computation and a target field", () => {
     expect(codes({ consistency: "single_writer" })).toEqual([" NO_ENTRY"]);
     expect(codes({ consistency: "single_writer", key: "${payload:k}", fields: { n: "count" } })).toEqual([" NO_INTO"]);
     expect(codes(byK)).toEqual([" NOTHING_TO_COMPUTE"]);
@@ -48,7 +48,7 @@ describe("aggregate before the start", () => {
     ]);
   });
 
-  it("finds all faults at once, each at its place", () => {
+  it("reports all errors at once, each at its path", () => {
     const entries = [
       { key: "${gen:nothing}", into: "x[0]", fields: { a: "median(v)", b: "count", c: "sum()" } },
       { key: "all", into: "a", expression: "{ n: " },
@@ -88,7 +88,7 @@ describe("aggregate before the start", () => {
     ["sum(v", /a name, or name\(input/],
     ["sum(max(v))", /a name, or name\(input/],
     ["toString(v)", /toString is unknown/],
-  ])("refuses the built-in aggregate %s", (written, reason) => {
+  ])("rejects the built-in aggregate %s", (written, reason) => {
     const [finding, ...others] = check({ ...byK, fields: { "my field": written } });
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ path: ["fields", "my field"], code: "MQB_AGGREGATE_FIELD" });

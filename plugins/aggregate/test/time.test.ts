@@ -35,7 +35,7 @@ describe("times of messages", () => {
     "1e999",
     "2023-11-14",
     "2023-11-14T22:13:20+0100",
-  ])("%s is none", (text) => {
+  ])("%s is invalid", (text) => {
     expect(readTime(text)).toBeUndefined();
   });
 });
@@ -45,7 +45,7 @@ const timed = { ...byK, time: "t" };
 const decay = { dc: "decayed_count(1m)", ds: "decayed_sum(v, 1m)", e: "ema(v, 1m)", es: "ema_variance(v, 1m)" };
 
 describe("aggregates over time", () => {
-  it("fade by the time between two messages", async () => {
+  it("decay with the time between messages", async () => {
     expect(await results({ ...timed, fields: { c: "decayed_count(1m)" } }, [row(0), row(60), row(180)])).toEqual([
       '{"c":1.0}',
       '{"c":1.5}',
@@ -100,7 +100,7 @@ describe("aggregates over time", () => {
     expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
   });
 
-  it("take a message that says so for the newest, and set the clock to its time", async () => {
+  it("treat a flagged message as the newest and reset the clock to its time", async () => {
     const { publisher, sink } = await opened({ ...timed, fields: { la: "last(v)", c: "decayed_count(1m)" } });
     await publisher.send(batchFrom([row(9_000_000_000, 1)]), never);
     await publisher.send(batchFrom([row(60, 2)], { "mqb.aggregate.overwrite": "true" }), never);
@@ -113,7 +113,7 @@ describe("aggregates over time", () => {
     expect(sink.messages[2]!.metadata.has("mqb.aggregate.late")).toBe(false);
   });
 
-  it("go by the clock without `time`, and a clock that is set back makes nothing late", async () => {
+  it("use the clock without `time`, and a clock that moves back marks nothing as late", async () => {
     const clock = new FakeClock(1000 * T);
     const { publisher, sink, context } = await opened(
       { ...byK, fields: { c: "decayed_count(1m)" } },
@@ -133,7 +133,7 @@ describe("aggregates over time", () => {
     expect(context.log.entries).toEqual([]);
   });
 
-  it("show the activity before a message, faded to its time, with `emit: previous`", async () => {
+  it("show the prior activity, decayed to the message's time, with `emit: previous`", async () => {
     const fields = { c: "decayed_count(1m)", n: "count" };
     expect(await results({ ...timed, emit: "previous", fields }, [row(0), row(60), row(180)])).toEqual([
       "null",
@@ -150,7 +150,7 @@ describe("aggregates over time", () => {
       "aggregate cannot process the message: the field t is missing or not a time",
       '{"k":1,"t":1,"v":1,"a":{"n":2}}',
     ]);
-    // An expression does without.
+    // Expressions do not need a time.
     expect(await results({ ...timed, expression: "v" }, ['{"k":1,"v":1}'])).toEqual(["1"]);
   });
 });

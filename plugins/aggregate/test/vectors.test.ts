@@ -8,11 +8,11 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
 
-/** Recorded runs of the original: a configuration, its input, and what it wrote. */
+/** Recorded runs of mq-bridge: configuration, input and output. */
 const vectors = new URL("./vectors/", import.meta.url);
 const registry = createRegistry([standard, file, expression, plugin]);
 
-/** With a database in the original, and the stored states. */
+/** Runs that used a database, with their stored states. */
 const STORED: Readonly<Record<string, { readonly runs: number; readonly states: Readonly<Record<string, string>> }>> = {
   "145-aggregate-stored": {
     runs: 1,
@@ -25,7 +25,7 @@ const STORED: Readonly<Record<string, { readonly runs: number; readonly states: 
       "f:a": "[3.75,1.875,2.5,4.0,7.0]",
       "f:b é": "[-1.5,1.5,-1.0,2.0,-2.0]",
       "x:7": '{"c":6}',
-      // `7.0` in the original: the same number.
+      // mq-bridge writes the same number as `7.0`.
       "x:a": '{"c":7}',
       "x:b é": '{"c":-2}',
     },
@@ -39,7 +39,7 @@ async function run(dir: TempDir): Promise<void> {
   expect(await route.done).toMatchObject({ outcome: "completed" });
 }
 
-describe("recorded runs of the original", async () => {
+describe("recorded runs of mq-bridge", async () => {
   it.each((await readdir(vectors)).sort())("%s", async (name) => {
     await using dir = await TempDir.make();
     await cp(new URL(`${name}/`, vectors), dir.path, { recursive: true });

@@ -8,7 +8,7 @@ const config: AggregateConfig = { ...byK, store: "memory:", fields: { n: "count"
 const row = (k: number | string): string => JSON.stringify({ k });
 const KEY = "mqb_aggregate_test/a:1";
 
-/** A store whose writes of states wait until the test lets them go; not those that say who writes them. */
+/** A store whose state writes wait for the test. Lease writes do not wait. */
 class HeldStore implements StateStore {
   readonly writes: (readonly StateWrite[])[] = [];
   reads = 0;
@@ -35,7 +35,7 @@ class HeldStore implements StateStore {
   deleteMany = (keys: readonly string[]) => this.inner.deleteMany(keys);
   close = () => this.inner.close();
 
-  /** Lets the oldest write that waits go, or fail. */
+  /** Completes or fails the oldest pending write. */
   async next(error?: Error): Promise<void> {
     await eventually(() => this.waiting.length > 0, "a write");
     this.waiting.shift()!(error);
@@ -64,7 +64,7 @@ async function stored(context: ReturnType<typeof contextWith>, key = KEY): Promi
 }
 
 describe("states of a single writer with a store", () => {
-  it("go on at once and are acked only when a write has covered them", async () => {
+  it("are forwarded immediately and acked only after a write covers them", async () => {
     const { store, source, receive, context } = await input();
     const first = await receive(1);
     const second = await receive(1, 2);
@@ -118,7 +118,7 @@ describe("states of a single writer with a store", () => {
     expect(await stored(context)).toBe("[2.0]");
   });
 
-  it("that another instance has written are found out by a refused write", async () => {
+  it("that another instance has written are detected by a version conflict", async () => {
     const { store, source, receive, context } = await input();
     const first = await receive(1);
     await storeOf(context).putMany([{ key: KEY, value: Buffer.from("[40.0]") }]);
@@ -159,7 +159,7 @@ describe("states of a single writer with a store", () => {
     await consumer.close();
   });
 
-  it("leave the memory when there are too many, and are read again when their key returns", async () => {
+  it("are evicted if there are too many, and reloaded on demand", async () => {
     const context = contextWith();
     const { publisher, sink } = await opened({ ...config, max_keys: 4 }, context);
     for (let n = 0; n < 3; n++) {
@@ -169,13 +169,13 @@ describe("states of a single writer with a store", () => {
     }
     const counts = texts(sink.messages).map((text) => Number(/"n":(\d)/.exec(text)![1]));
     expect(counts).toEqual([1, 2, 3].flatMap((n) => Array<number>(20).fill(n)));
-    // Nobody is told: nothing is lost.
+    // No warning, because nothing is lost.
     expect(context.log.entries).toEqual([]);
   });
 });
 
 describe("a send with states of a single writer", () => {
-  it("returns only after the write that covers it, with what the sink says", async () => {
+  it("returns the sink's outcomes only after the covering write", async () => {
     const context = contextWith();
     const store = new HeldStore(storeOf(context));
     const { publisher, sink } = await opened(config, { ...context, openStore: async () => store });
@@ -199,7 +199,7 @@ describe("a send with states of a single writer", () => {
     ]);
   });
 
-  it("does not wait for the store any longer than its signal says", async () => {
+  it("stops waiting for the store when its signal aborts", async () => {
     const context = contextWith();
     const store = new HeldStore(storeOf(context));
     const { publisher } = await opened(config, { ...context, openStore: async () => store });

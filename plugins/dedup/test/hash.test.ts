@@ -26,7 +26,7 @@ it("is HalfSipHash-2-4 of 64 bits, with the two halves of the seed", () => {
   expect(found).toEqual(vectors);
 });
 
-it("is another one for each seed, origin and text, whatever its length", () => {
+it("differs for each seed, origin and string, at any length", () => {
   const texts = Array.from({ length: 300 }, (_, n) => "x".repeat(n));
   const seeds = [SEED, SEED.map((byte) => byte + 1)];
   const all = seeds.flatMap((seed) =>
@@ -46,7 +46,7 @@ it("depends on every bit of a text", () => {
   expect(hashes.size).toBe(1 + 8 * text.length);
 });
 
-it("looks at its range only", () => {
+it("reads only its range", () => {
   const hashed = new KeyHash(SEED);
   hashed.hash(Buffer.from("__key__"), 2, 5, Origin.text);
   const inside = [...hashed.words];

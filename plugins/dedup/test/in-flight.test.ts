@@ -38,7 +38,7 @@ describe("a message whose key is new", () => {
     expect(first.source.commits).toHaveLength(0);
   });
 
-  it("passes again when its time is over, to the millisecond", async () => {
+  it("passes again exactly when its TTL expires", async () => {
     const { source, consumer, context } = await open({ ttl_seconds: 2 });
     source.push(of("a")).push(of("a")).push(of("a"));
     await (await consumer.receive(10, NEVER)).commit();
@@ -59,7 +59,7 @@ describe("a message whose key is new", () => {
 });
 
 describe("a duplicate in the same batch", () => {
-  it("is taken out, and acked with the first", async () => {
+  it("is filtered, and acked with the first", async () => {
     const { source, consumer, context } = await open();
     source.push(of("a", "b", "a"));
     const { batch, commit } = await consumer.receive(10, NEVER);
@@ -69,7 +69,7 @@ describe("a duplicate in the same batch", () => {
     expect(context.accounting.get("deduplicated")).toBe(1);
   });
 
-  it("goes back to the source when the first does", async () => {
+  it("is nacked if the first is", async () => {
     const { source, consumer, context } = await open();
     context.accounting.receive(3);
     source.push(of("a", "b", "a"));
@@ -79,8 +79,8 @@ describe("a duplicate in the same batch", () => {
   });
 });
 
-describe("a duplicate of what is in flight", () => {
-  it("is neither acked nor handed on before that is decided, and is acked when it was accepted", async () => {
+describe("a duplicate of an in-flight message", () => {
+  it("waits for the original, and is acked if that is accepted", async () => {
     const { source, consumer } = await open();
     source.push(of("a")).push(of("a"));
     const first = await consumer.receive(10, NEVER);
@@ -94,7 +94,7 @@ describe("a duplicate of what is in flight", () => {
     expect(await toldOf(source, 1)).toEqual(["ack"]);
   });
 
-  it("goes back to the source when that was not accepted, and passes then", async () => {
+  it("is nacked if the original is not accepted, and passes on redelivery", async () => {
     const { source, consumer } = await open();
     source.push(of("a")).push(of("a")).push(of("a"));
     const first = await consumer.receive(10, NEVER);
@@ -123,7 +123,7 @@ describe("a duplicate of what is in flight", () => {
     expect(two.context.clock.pending).toBe(0);
   });
 
-  it("goes back to its source after five minutes, however long the other one takes", async () => {
+  it("is nacked after waiting five minutes", async () => {
     const { source, consumer, context } = await open();
     source.push(of("a")).push(of("a"));
     const first = await consumer.receive(10, NEVER);
@@ -137,7 +137,7 @@ describe("a duplicate of what is in flight", () => {
     expect(await toldOf(source, 0)).toEqual(["ack"]);
   });
 
-  it("does not keep a close waiting", async () => {
+  it("does not delay close", async () => {
     const { source, consumer, context } = await open();
     source.push(of("a")).push(of("a"));
     await consumer.receive(10, NEVER);
@@ -148,7 +148,7 @@ describe("a duplicate of what is in flight", () => {
     expect([source.commits.length, context.clock.pending]).toEqual([0, 0]);
   });
 
-  it("counts as dropped when it goes back to a source that takes nothing back", async () => {
+  it("counts as dropped if it is nacked to a source that cannot redeliver", async () => {
     const below = { redelivery: "none" } as const;
     const { source, consumer, context } = await open({}, { below });
     context.accounting.receive(2);

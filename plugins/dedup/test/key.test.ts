@@ -8,7 +8,7 @@ import type { KeyText } from "../src/key/template.ts";
 const SEED = new Uint8Array(16);
 const ID = "00000000-0000-4000-8000-000000000001";
 
-/** The hash of a message's key; undefined when it goes by its id. */
+/** The hash of a message's key, or undefined if its ID is used. */
 function keyOf(key: KeyText | undefined, message: Message | MessageBatch, env = {}): string | undefined {
   const hash = new KeyHash(SEED);
   const reader = new KeyReader(key, hash, env);
@@ -23,7 +23,7 @@ const same = (key: KeyText, ...payloads: string[]) => new Set(payloads.map((one)
 describe("a key that is one field of the payload", () => {
   const key = "${payload:k}";
 
-  it("is the text of a string and the spelling of everything else, wherever it stands", () => {
+  it("is the content of a string or the JSON text of other values, at any position", () => {
     expect(same(key, '{"k":1}', '{"k":"1"}', '{ "a" : {"k":2}, "k" : 1 }', '{"k":0,"k":1}')).toBe(true);
     expect(same(key, '{"k":"a/b"}', '{"k":"a\\/b"}', '{"k":"\\u0061/b"}', '{"\\u006b":"a/b"}')).toBe(true);
     expect(same(key, '{"k":"é"}', '{"k":"\\u00e9"}')).toBe(true);
@@ -32,7 +32,7 @@ describe("a key that is one field of the payload", () => {
     expect(same(key, '{"k":""}', '{"k":" "}')).toBe(false);
   });
 
-  it("is the same in a slab and in a message, whatever stands before and behind it", () => {
+  it("is the same in a slab and in a message, regardless of surrounding bytes", () => {
     const payloads = [
       '{"n":1,"k":"x"}',
       '{"k":"x","n":{"k":"y"}}',
@@ -72,7 +72,7 @@ describe("a key that is one field of the payload", () => {
 });
 
 describe("a key of several parts", () => {
-  it("is their text, with what stands between", () => {
+  it("joins the values and the literal text", () => {
     const key = "${payload:a}-${metadata:m}";
     expect(keyOf(key, of('{"a":1}', { m: "2" }))).toBe(keyOf("${message:payload}", of("1-2")));
     expect(keyOf(key, of('{"a":1}'))).toBeUndefined();
@@ -99,7 +99,7 @@ describe("a key of several parts", () => {
 });
 
 describe("the message id as key", () => {
-  it("is the default, and what a message without the key goes by", () => {
+  it("is the default, and the fallback for a message without the key", () => {
     const hash = new KeyHash(SEED);
     const read = (key: KeyText | undefined, message: Message) => {
       const reader = new KeyReader(key, hash, {});

@@ -19,7 +19,7 @@ const onDisk = (config = {}, overrides = {}): Promise<Opened> =>
 const files = () => readdirSync(folder()).filter((name) => name.endsWith(".log"));
 const first = () => `${folder()}/keys-0000000001.log`;
 
-/** Sends payloads through a route of its own; returns those that passed. */
+/** Sends payloads through a separate route and returns those that passed. */
 async function pass(payloads: readonly string[], config = {}, overrides = {}): Promise<string[]> {
   const { source, consumer, context } = await onDisk(config, overrides);
   source.push(payloads.map((payload) => new Message(payload)));
@@ -31,7 +31,7 @@ async function pass(payloads: readonly string[], config = {}, overrides = {}): P
 }
 
 describe("keys on disk", () => {
-  it("are known after a restart, for their time", async () => {
+  it("survive a restart until their TTL expires", async () => {
     const { source, consumer, context } = await onDisk();
     source.push([new Message("a"), new Message("b")]);
     await (await consumer.receive(10, NEVER)).commit();
@@ -58,7 +58,7 @@ describe("keys on disk", () => {
     expect(await pass(["a"])).toEqual([]);
   });
 
-  it("are stored before the source is told, and only when their messages were accepted", async () => {
+  it("are stored before the ack, and only for accepted messages", async () => {
     const { source, consumer } = await onDisk();
     source.push([new Message("a"), new Message("b")]);
     const { commit } = await consumer.receive(10, NEVER);
@@ -74,7 +74,7 @@ describe("keys on disk", () => {
     expect(await pass(["a", "b"])).toEqual(["b"]);
   });
 
-  it("are written on in the same file", async () => {
+  it("are appended to the same file", async () => {
     await pass(["a"]);
     await pass(["b"]);
     expect(files()).toEqual(["keys-0000000001.log"]);
@@ -106,7 +106,7 @@ describe("keys on disk", () => {
     expect(await pass(["a"])).toEqual(["a"]);
   });
 
-  it("that were stored while the source was closed are known, and the source learns nothing", async () => {
+  it("that were stored while the source was closing are known, and the source is not acked", async () => {
     const { source, consumer } = await onDisk();
     source.push([new Message("a")]);
     const { commit } = await consumer.receive(10, NEVER);
@@ -117,7 +117,7 @@ describe("keys on disk", () => {
     expect(await pass(["a"])).toEqual([]);
   });
 
-  it("that cannot be stored make the commit fail, and are free again", async () => {
+  it("that cannot be stored fail the commit and are released", async () => {
     const { source, consumer } = await onDisk();
     source.push([new Message("a")]).push([new Message("a")]);
     const { commit } = await consumer.receive(10, NEVER);
@@ -183,8 +183,8 @@ describe("a folder that cannot be used", () => {
   });
 });
 
-describe("a write that did not finish", () => {
-  it("is left out with one line that names file and place, at every length", async () => {
+describe("an incomplete write", () => {
+  it("is skipped at any length, with one log line that names file and offset", async () => {
     await pass(["a"]);
     await pass(["b"]);
     const whole = readFileSync(first());
@@ -214,8 +214,8 @@ describe("a write that did not finish", () => {
   });
 });
 
-describe("damage", () => {
-  /** Three writes, with the one in the middle spoilt. */
+describe("corruption", () => {
+  /** Three writes, of which the second is corrupted. */
   async function spoil(): Promise<Buffer> {
     for (const payload of ["a", "b", "c"]) await pass([payload]);
     const bytes = readFileSync(first());
@@ -224,7 +224,7 @@ describe("damage", () => {
     return bytes;
   }
 
-  it("is told, and everything else is known", async () => {
+  it("is reported, and the other keys are loaded", async () => {
     await spoil();
     const { consumer, context } = await onDisk();
     await consumer.close();
@@ -234,7 +234,7 @@ describe("damage", () => {
     expect(await pass(["a", "b", "c"])).toEqual(["b"]);
   });
 
-  it("is found by a check, taken out by a repair, and kept beside", async () => {
+  it("is found by a check, removed by a repair and backed up", async () => {
     const bytes = await spoil();
     const [report] = (await inspectFolder(folder(), 0))!;
     expect([isDamaged(report!), report!.damaged, report!.keys]).toEqual([true, [{ from: 104, to: 144 }], 2]);
@@ -246,7 +246,7 @@ describe("damage", () => {
     expect(await pass(["a", "b", "c"])).toEqual(["b"]);
   });
 
-  it("of the beginning of a file is mended with what the others say", async () => {
+  it("of a file header is repaired from the other files", async () => {
     await pass(["a"]);
     await pass(["b"]);
     truncateSync(first(), statSync(first()).size - 1);
@@ -262,7 +262,7 @@ describe("damage", () => {
     expect(await pass(["a", "b", "c"])).toEqual(["b"]);
   });
 
-  it("of everything takes the file away, and it is still there", async () => {
+  it("of a whole file removes the file and keeps a backup", async () => {
     await pass(["a"]);
     writeFileSync(first(), Buffer.alloc(500, "x"));
     const [repaired] = await repairFolder(folder());
@@ -279,7 +279,7 @@ describe("damage", () => {
     await consumer.close();
   });
 
-  it("at any byte of any file is never taken for keys", async () => {
+  it("at any byte of any file is never read as keys", async () => {
     for (const payload of ["a", "b", "c"]) await pass([payload]);
     const whole = readFileSync(first());
     for (let at = 0; at < whole.length; at += 7) {
@@ -292,8 +292,8 @@ describe("damage", () => {
   });
 });
 
-describe("what has expired", () => {
-  it("goes with its file at the next start", async () => {
+describe("expired keys", () => {
+  it("are deleted with their file at the next start", async () => {
     const { context } = await onDisk().then(async (opened) => {
       await opened.consumer.close();
       return opened;
@@ -308,7 +308,7 @@ describe("what has expired", () => {
     expect(files()).toEqual(["keys-0000000002.log"]);
   });
 
-  it("is left out when what remains is written anew", async () => {
+  it("are omitted during compaction", async () => {
     const old = Array.from({ length: 50_000 }, (_, n) => `old ${n}`);
     const { context, consumer, source } = await onDisk({ ttl_seconds: 1 });
     source.push(old.map((payload) => new Message(payload)));

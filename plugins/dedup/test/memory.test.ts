@@ -20,7 +20,7 @@ it("is shared by routes that name it, and keeps its keys across reconnects", asy
   expect([await pass(two, "a", "b"), await pass(other, "a")]).toEqual([["b"], ["a"]]);
 });
 
-it("forgets the oldest beyond max_keys, and warns once", async () => {
+it("evicts the oldest keys beyond max_keys and warns once", async () => {
   const opened = await open({ store: "memory://?max_keys=2" });
   await pass(opened, "a", "b", "c");
   await pass(opened, "d");
@@ -29,7 +29,7 @@ it("forgets the oldest beyond max_keys, and warns once", async () => {
   expect(opened.context.log.at("warn")).toEqual([expect.stringMatching(/memory:\/\/test .*max_keys=2/)]);
 });
 
-it("warns once of messages without the key, which go by their id", async () => {
+it("warns once about messages without the key, which use their ID", async () => {
   const opened = await open({ key: "${payload:k}" });
   const { source, consumer, context } = opened;
   const message = new Message("{}");

@@ -6,13 +6,13 @@ import type { DeduplicationConfig } from "../src/config.ts";
 import { deduplicationSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
 
-/** The signal of a test that aborts nothing. Many consumers of many tests listen to it. */
+/** A signal that never aborts, shared by many tests. */
 export const NEVER: AbortSignal = new AbortController().signal;
 setMaxListeners(0, NEVER);
 
 export const MEMORY: DeduplicationConfig = { store: "memory://", ttl_seconds: 60, key: "${message:payload}" };
 
-/** A source with the middleware around it. Those with one scope share what the routes of one bridge share. */
+/** A source wrapped in the middleware. Sources with one scope share state like the routes of one bridge. */
 export interface Opened {
   readonly source: ScriptedConsumer;
   readonly consumer: Consumer;
@@ -30,7 +30,7 @@ export async function open(
   return { source, consumer, context };
 }
 
-/** What the source was told of the messages of its delivery number `at`. */
+/** The dispositions that the source received for delivery number `at`. */
 export async function toldOf(source: ScriptedConsumer, at: number): Promise<string[]> {
   return (await source.deliveries[at]!.committed).map(({ type }) => type);
 }

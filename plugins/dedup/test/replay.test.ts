@@ -15,7 +15,7 @@ describe.each(["memory", "file"])("replay_response with %s:", (scheme) => {
     replay_response: replays,
   });
 
-  it("answers a duplicate with the reply of the first, also after many, and after a reconnect", async () => {
+  it("replays the first reply to any number of duplicates, also after a reconnect", async () => {
     await using dir = await TempDir.make();
     const scope = new FakeScope();
     const first = await open(config(dir), { scope });
@@ -43,7 +43,7 @@ describe.each(["memory", "file"])("replay_response with %s:", (scheme) => {
     await consumer.close();
   });
 
-  it("answers one that waited, and none whose first has failed", async () => {
+  it("replies to a waiting duplicate, unless the original failed", async () => {
     await using dir = await TempDir.make();
     const { source, consumer } = await open(config(dir));
     source.push([new Message("a"), new Message("b")]).push([new Message("a"), new Message("b")]);

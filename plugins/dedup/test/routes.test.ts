@@ -58,7 +58,7 @@ describe.each([1, 8])("a route with concurrency %i", (concurrency) => {
     expect(source.deliveries.every(({ commits }) => commits === 1)).toBe(true);
   });
 
-  it("gives back what failed, with its duplicates, and delivers it when it comes again", async () => {
+  it("nacks a failed message and its duplicates, and delivers it on redelivery", async () => {
     const { source, sink, start } = prepare("memory:", { concurrency });
     let refused = 0;
     sink.failWhen((message) =>
@@ -88,8 +88,8 @@ function randomly(seed: number): (limit: number) => number {
   };
 }
 
-describe("over a queue that takes back, and a sink that fails at random", () => {
-  it.each([1, 2, 3, 4, 5, 6])("each key arrives once, and every message has one end: seed %i", async (seed) => {
+describe("with a redelivering queue and a sink that fails at random", () => {
+  it.each([1, 2, 3, 4, 5, 6])("each key arrives once and every message is settled once: seed %i", async (seed) => {
     const below = randomly(seed);
     const sink = new CollectingPublisher();
     const hopeless = new Set<string>();
@@ -129,7 +129,7 @@ describe("over a queue that takes back, and a sink that fails at random", () => 
   });
 });
 
-it("is refused on an output", () => {
+it("is rejected on an output", () => {
   const registry = createRegistry([standard, plugin]);
   const { problems } = createBridge({ registry }).check("r", {
     input: { memory: { topic: "a" } },

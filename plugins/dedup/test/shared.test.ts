@@ -8,7 +8,7 @@ const NO = nack(new Error("the sink is full"));
 const of = (...payloads: string[]) => payloads.map((payload) => new Message(payload));
 const STORE = "postgres://h/d";
 
-/** Two processes beside each other, with one store. */
+/** Two processes that share one store. */
 function together() {
   const clock = new FakeClock();
   const store = new FakeStateStore(clock);
@@ -21,8 +21,8 @@ function together() {
   return { clock, store, asked, one };
 }
 
-describe("keys in a store that others use as well", () => {
-  it("are asked of a table that is named by the route, in the layout of the original", async () => {
+describe("keys in a shared store", () => {
+  it("use a table named after the route, in the layout of mq-bridge", async () => {
     const { one, asked } = together();
     await one();
     expect(asked).toEqual(["postgres://h/d", { purpose: "dedup", namespace: "test" }]);
@@ -46,7 +46,7 @@ describe("keys in a store that others use as well", () => {
     expect(found[0]!.expiresAt).toBe(clock.now() + 60_000);
   });
 
-  it("do not keep the source open when the store says nothing", async () => {
+  it("do not block close if the store does not respond", async () => {
     const { one, store, clock } = together();
     const { source, consumer } = await one();
     source.push(of("a"));
@@ -61,7 +61,7 @@ describe("keys in a store that others use as well", () => {
     expect(clock.pending).toBe(0);
   });
 
-  it("let a message pass once, whoever receives it, with one call of the store before and one behind", async () => {
+  it("let a message pass once across processes, with one store call before and one after", async () => {
     const { one, store } = together();
     const [first, second] = [await one(), await one()];
     first.source.push(of("a", "b", "a"));
@@ -78,7 +78,7 @@ describe("keys in a store that others use as well", () => {
     expect(second.context.accounting.get("deduplicated")).toBe(1);
   });
 
-  it("of a message in flight elsewhere are waited for, and decided as that is", async () => {
+  it("of a message in flight elsewhere wait for its outcome", async () => {
     const { one, clock } = together();
     const [first, second] = [await one(), await one()];
     first.source.push(of("a", "b"));
@@ -109,7 +109,7 @@ describe("keys in a store that others use as well", () => {
     await held.commit();
   });
 
-  it("are free five seconds after their process has died, and it cannot write over who has them then", async () => {
+  it("are released five seconds after their process dies, which cannot overwrite the new holder", async () => {
     const { store, clock, one } = together();
     const dead = await open(
       { store: STORE },
@@ -123,7 +123,7 @@ describe("keys in a store that others use as well", () => {
     const taken = await next.consumer.receive(10, NEVER);
     expect(texts(taken.batch)).toEqual(["a"]);
     const [before] = await store.getMany(["61"]);
-    // The first one wakes up: what it says is not taken.
+    // The first process resumes, but its write is ignored.
     await old.commit([NO]);
     expect((await store.getMany(["61"]))[0]).toEqual(before);
     await taken.commit();
@@ -144,7 +144,7 @@ describe("keys in a store that others use as well", () => {
     expect(texts((await second.consumer.receive(10, NEVER)).batch)).toEqual(["b"]);
   });
 
-  it("that cannot be asked for send everything back to the source", async () => {
+  it("that cannot be queried nack the whole batch", async () => {
     const { one, store } = together();
     const { source, consumer } = await one();
     source.push(of("a", "b"));

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { Table } from "../src/table/table.ts";
 
-/** What ten million keys in one gibibyte leave for each. */
+/** The budget per key: 1 GiB for ten million keys. */
 const MOST_BYTES = 2 ** 30 / 1e7;
 const BATCH = 1024;
 
@@ -14,7 +14,7 @@ function bytesOf(value: unknown, seen = new Set<unknown>()): number {
   return Object.values(value).reduce((sum: number, one) => sum + bytesOf(one, seen), 0);
 }
 
-it("takes no more than a gibibyte for ten million keys, however full it is: no object for any of them", () => {
+it("needs at most 1 GiB for ten million keys at any load, and no object per key", () => {
   const table = new Table();
   const words = new Uint32Array(4);
   const worst: number[] = [];
@@ -28,7 +28,7 @@ it("takes no more than a gibibyte for ten million keys, however full it is: no o
     for (let i = 0; i < BATCH; i++) table.accept(first + i, Number.MAX_SAFE_INTEGER);
     if (at < look) continue;
     look *= 1.5;
-    // What is there from the beginning counts once, not for each key.
+    // Exclude the fixed overhead.
     worst.push((bytesOf(table) - empty) / table.size);
   }
   expect(table.replies.size).toBe(0);

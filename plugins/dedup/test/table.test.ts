@@ -23,7 +23,7 @@ function accept(table: Table, numbers: readonly number[], expiresAt = FOREVER, n
 }
 
 describe("the table of keys", () => {
-  it("knows what is in flight, with its holder, and what was accepted", () => {
+  it("tracks in-flight keys with their holder, and accepted keys", () => {
     const table = new Table();
     const first = table.begin(2);
     expect(table.reserve(key(1), 0, 7)).toBe(Found.nothing);
@@ -34,7 +34,7 @@ describe("the table of keys", () => {
     expect(table.reserve(key(1), 100, 8)).toBe(Found.nothing);
   });
 
-  it("takes a released key anew", () => {
+  it("claims a released key again", () => {
     const table = new Table();
     const first = table.begin(1);
     table.reserve(key(1), 0, 1);
@@ -58,7 +58,7 @@ describe("the table of keys", () => {
     expect([numbers.size, table.size]).toEqual([1, 1]);
   });
 
-  it("lets the oldest go beyond its limit, and says so", () => {
+  it("evicts the oldest keys beyond its limit and reports it", () => {
     const table = new Table(3);
     let evicted = 0;
     table.onEvicted = () => evicted++;
@@ -69,7 +69,7 @@ describe("the table of keys", () => {
     expect(accept(table, [1])).toEqual([Found.nothing]);
   });
 
-  it("lets go what has expired without calling it evicted", () => {
+  it("removes expired keys without counting them as evicted", () => {
     const table = new Table(2);
     table.onEvicted = () => expect.unreachable();
     accept(table, [1, 2, 3], 10);
@@ -77,7 +77,7 @@ describe("the table of keys", () => {
     expect(table.size).toBe(0);
   });
 
-  it("keeps what is in flight, also beyond its limit", () => {
+  it("keeps in-flight keys even beyond its limit", () => {
     const table = new Table(1);
     table.begin(3);
     for (const n of [1, 2, 3]) table.reserve(key(n), 0, 1);
@@ -86,7 +86,7 @@ describe("the table of keys", () => {
     expect(table.reserve(key(1), 0, 2)).toBe(Found.inFlight);
   });
 
-  it("forgets the answer with its entry", () => {
+  it("removes the reply with its entry", () => {
     const table = new Table<string>(1);
     const first = table.begin(1);
     table.reserve(key(1), 0, 1);
@@ -97,7 +97,7 @@ describe("the table of keys", () => {
     expect(table.replies.size).toBe(0);
   });
 
-  it("goes on when the numbers begin anew", () => {
+  it("continues when the sequence numbers wrap around", () => {
     const table = new Table(5);
     const inside = table as unknown as { head: number; next: number };
     inside.head = 2 ** 32 - 20;
@@ -109,7 +109,7 @@ describe("the table of keys", () => {
     expect(accept(table, [0])).toEqual([Found.nothing]);
   });
 
-  it("gives entries in a row as the log holds them", () => {
+  it("exports consecutive entries in the log's format", () => {
     const table = new Table();
     const keys = Array.from({ length: 70_000 }, (_, n) => n);
     accept(table, keys, 42);
@@ -120,7 +120,7 @@ describe("the table of keys", () => {
     expect(new Float64Array(words.buffer).filter((_, i) => i % 3 === 2)).toEqual(new Float64Array(20).fill(42));
   });
 
-  it("loads keys from elsewhere; of two ends the later one counts", () => {
+  it("loads external keys and keeps the later expiry", () => {
     const table = new Table();
     table.load(key(1), 10);
     table.load(key(1), 30);
@@ -131,7 +131,7 @@ describe("the table of keys", () => {
   });
 });
 
-/** What the table does, done simply. */
+/** A simple reference model of the table. */
 class Model {
   private readonly entries = new Map<number, { expiresAt: number } | "in flight">();
 
@@ -157,7 +157,7 @@ function random(seed: number): (below: number) => number {
   };
 }
 
-it.each([1, 2, 3, 4])("does what a map does, over many batches in any order of their ends: seed %i", (seed) => {
+it.each([1, 2, 3, 4])("behaves like a map when many batches settle in any order: seed %i", (seed) => {
   const below = random(seed);
   const table = new Table();
   const model = new Model();

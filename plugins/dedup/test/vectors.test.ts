@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
 
-/** A recorded run of the original, also with its keys on disk, as it spells it. */
+/** A recorded run of mq-bridge, also with its syntax for keys on disk. */
 it.each(["memory://d", "sled://keys", "sled://keys?durable=true", "file:keys"])(
   "127-dedup-memory, with the store %s",
   async (store) => {

@@ -22,7 +22,7 @@ async function outcomesFor(answer: Reply): Promise<readonly Outcome[] | undefine
 const status = (code: number | string, payload = '{"a":1}') =>
   new Message(payload, new Map([["http_status_code", String(code)]]));
 
-describe("an answer", () => {
+describe("a response", () => {
   it.each([
     ["JSON, byte for byte", `{"n":1.0,"big":${HUGE},"e":"\\u00e4\\/"}`, `{"n":1.0,"big":${HUGE},"e":"\\u00e4\\/"}`],
     ["a number", "1e400", "1e400"],
@@ -60,12 +60,12 @@ describe("an answer", () => {
   });
 });
 
-describe("the HTTP status of an answer", () => {
-  it.each([200, 204, 299, "abc", ""])("%s: the answer counts", async (code) => {
+describe("the HTTP status of a response", () => {
+  it.each([200, 204, 299, "abc", ""])("%s: the response is used", async (code) => {
     expect(await enriched(ASKED, new LookupBatch(() => status(code)), "{}")).toEqual(['{"user":{"a":1}}']);
   });
 
-  it("404: there is none", async () => {
+  it("404: nothing was found", async () => {
     expect(await enriched(ASKED, new LookupBatch(() => status(404)), "{}")).toEqual(['{"user":null}']);
   });
 
@@ -94,7 +94,7 @@ describe("the HTTP status of an answer", () => {
   });
 });
 
-describe("an endpoint that gives no answer", () => {
+describe("an endpoint that returns no response", () => {
   it.each<[string, Outcome, string, string]>([
     ["acknowledges only", ACCEPTED, "MQB_LOOKUP_NO_ANSWER", "connection"],
     ["dead-letters the request", DEAD_LETTERED, "MQB_LOOKUP_DEAD_LETTERED", "permanent"],
@@ -102,7 +102,7 @@ describe("an endpoint that gives no answer", () => {
     expect(await outcomesFor(outcome)).toMatchObject([{ error: { code, kind } }]);
   });
 
-  it("only takes note of the request in a dry run: nothing was found", async () => {
+  it("only records the request in a dry run: nothing was found", async () => {
     const asked = new LookupBatch(() => undefined);
     const context = contextWith({ asked });
     context.local("mqb:dry-run", () => true);
@@ -124,7 +124,7 @@ describe("an endpoint that gives no answer", () => {
     },
   );
 
-  it("throws: every message of its batch fails with that, the others do not", async () => {
+  it("throws: only the messages of that batch fail", async () => {
     const asked = new LookupBatch((request) => {
       if (request.text() === "{}") throw new MqbError("MQB_TEST", "connection", "gone");
       return "1";
@@ -134,7 +134,7 @@ describe("an endpoint that gives no answer", () => {
     expect(sink.messages.map((message) => message.text())).toEqual(['{"a":1,"user":1}']);
   });
 
-  it("gives more outcomes than it was asked for: its connection counts as broken", async () => {
+  it("returns too many outcomes: treated as a connection error", async () => {
     const asked = new LookupBatch(() => "1");
     asked.send = async () => [ACCEPTED, ACCEPTED];
     const { publisher } = await openOutput(ASKED, { asked });

@@ -4,7 +4,7 @@ import { ASKED, LookupBatch, batch, contextWith, never, openOutput } from "./loo
 
 const many = (count: number) => batch(...Array.from({ length: count }, (_, n) => `{"n":${n}}`));
 
-describe("asking", () => {
+describe("sending requests", () => {
   it.each([1, 4, 16])(
     "has %i requests under way at most, also for several batches, in their order",
     async (concurrency) => {
@@ -17,13 +17,13 @@ describe("asking", () => {
       asked.release();
       await Promise.all(sending);
       expect(asked.maxInFlight).toBe(concurrency);
-      // The places go round: neither batch waits for the whole other one, and each keeps its own order.
+      // Slots are shared fairly: neither batch waits for all of the other, and each keeps its order.
       const numbers = asked.texts.map((text) => (JSON.parse(text) as { n: number }).n);
       if (concurrency === 1) expect(numbers).toEqual(Array.from({ length: 40 }, (_, i) => Math.floor(i / 2)));
     },
   );
 
-  it("sends a whole batch to an endpoint that answers it at once", async () => {
+  it("sends a whole batch to an endpoint that supports batches", async () => {
     const asked = new LookupBatch((request) => request.text());
     const context = { ...contextWith({ asked }), children: [{ type: "asked", hints: { batchedReplies: true } }] };
     const { publisher, sink } = await openOutput({ ...ASKED, concurrency: 1 }, { asked }, context);
@@ -32,7 +32,7 @@ describe("asking", () => {
     expect(sink.messages[7]!.text()).toBe('{"n":7,"user":{"n":7}}');
   });
 
-  it("keeps answers with their messages, whatever the order in which they come", async () => {
+  it("matches responses to messages in any order", async () => {
     const asked = new LookupBatch((request) => request.text());
     const { publisher, sink } = await openOutput(ASKED, { asked });
     await publisher.send(many(50), never);
@@ -48,7 +48,7 @@ describe("asking", () => {
     expect(sink.sends).toEqual([]);
   });
 
-  it("gives up an answer that does not come in time, which may be asked for again", async () => {
+  it("times out a slow response as retryable", async () => {
     const asked = new LookupBatch(() => "1");
     asked.hold();
     const context = contextWith({ asked });
@@ -64,7 +64,7 @@ describe("asking", () => {
     expect(context.clock.pending).toBe(0);
   });
 
-  it.each(["the signal", "close"])("is given up by %s, also when the endpoint does not heed that", async (by) => {
+  it.each(["the signal", "close"])("is aborted by %s, even if the endpoint ignores it", async (by) => {
     const asked = new LookupBatch(() => "1");
     asked.hold();
     const { publisher, sink } = await openOutput({ ...ASKED, concurrency: 2 }, { asked });
@@ -77,7 +77,7 @@ describe("asking", () => {
     expect(outcomes!.map((outcome) => outcome.type === "failed" && codeOf(outcome.error))).toEqual(
       new Array(5).fill("MQB_LOOKUP_GIVEN_UP"),
     );
-    // What had no place yet was not asked for any more.
+    // Queued requests were never sent.
     expect(asked.sends).toHaveLength(2);
     expect(sink.sends).toEqual([]);
   });

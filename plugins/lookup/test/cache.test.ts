@@ -16,7 +16,7 @@ async function opened(cache: Settings, answer: (id: string) => string = (id) => 
 }
 
 describe("a cache", () => {
-  it("asks once for equal keys of a batch, and writes the answer into each message", async () => {
+  it("sends one request for equal keys in a batch and enriches each message", async () => {
     const { asked, sink, send } = await opened({});
     await send(1, 2, 1, 1, 2);
     expect(asked.texts).toEqual(['{"id":1}', '{"id":2}']);
@@ -25,7 +25,7 @@ describe("a cache", () => {
     );
   });
 
-  it("asks once for messages that come while the answer is on its way", async () => {
+  it("shares a pending request with later messages", async () => {
     const { asked, publisher, sink } = await opened({ ttl_ms: 0 });
     asked.hold();
     const first = publisher.send(batch('{"id":1}'), never);
@@ -40,12 +40,12 @@ describe("a cache", () => {
       '{"id":1,"user":"1"}',
       '{"id":2,"user":"2"}',
     ]);
-    // Nothing was kept: the next one asks again.
+    // Nothing was cached, so the next message sends a request.
     await publisher.send(batch('{"id":1}'), never);
     expect(asked.texts).toHaveLength(3);
   });
 
-  it("uses an answer for its time and no longer", async () => {
+  it("uses a response until its TTL expires", async () => {
     const { asked, send, context } = await opened({ ttl_ms: 1000 });
     await send(1);
     await context.clock.advance(999);
@@ -56,7 +56,7 @@ describe("a cache", () => {
     expect(asked.texts).toHaveLength(2);
   });
 
-  it("remembers that nothing was found for a time of its own", async () => {
+  it("caches misses with their own TTL", async () => {
     const { asked, send, context } = await opened({ ttl_ms: 1000, missing_ttl_ms: 10 }, () => "");
     await send(1);
     await send(1);
@@ -66,7 +66,7 @@ describe("a cache", () => {
     expect(asked.texts).toHaveLength(2);
   });
 
-  it("forgets at once that nothing was found with missing_ttl_ms: 0, and remembers it as long as answers without", async () => {
+  it("does not cache misses with missing_ttl_ms: 0, and defaults to the response TTL", async () => {
     const off = await opened({ missing_ttl_ms: 0 }, () => "");
     await off.send(1);
     await off.send(1);
@@ -77,7 +77,7 @@ describe("a cache", () => {
     expect(on.asked.texts).toHaveLength(1);
   });
 
-  it("drops what was not used for longest when there are too many", async () => {
+  it("evicts the least recently used entry", async () => {
     const { asked, send } = await opened({ max_entries: 2 });
     await send(1, 2);
     await send(1);
@@ -88,7 +88,7 @@ describe("a cache", () => {
     expect(asked.texts).toHaveLength(4);
   });
 
-  it("stays within its bytes, and keeps no answer that is larger than all of them", async () => {
+  it("stays within its byte limit and skips larger responses", async () => {
     const { asked, send, publisher } = await opened({ max_bytes: 1000 }, (id) => `"${"x".repeat(Number(id))}"`);
     await send(300, 301, 302, 303);
     await send(303);
@@ -101,7 +101,7 @@ describe("a cache", () => {
     expect(publisher.status!().details).toMatchObject({ lookup: { user: { details: { cache: { entries: 2 } } } } });
   });
 
-  it("keeps no failure", async () => {
+  it("does not cache failures", async () => {
     const { asked, publisher } = await opened({});
     const error = new MqbError("MQB_TEST", "retryable", "busy");
     const good = asked.answer;
@@ -120,7 +120,7 @@ describe("a cache", () => {
     expect(asked.texts).toHaveLength(1);
   });
 
-  it("keeps its own copy of an answer that lies in a larger buffer", async () => {
+  it("copies a response that is a view of a larger buffer", async () => {
     const large = Buffer.from('"answer"'.padEnd(100));
     const { asked, publisher, sink } = await opened({});
     asked.answer = () => replied(new Message(large.subarray(0, 8)));
@@ -162,7 +162,7 @@ describe("a key", () => {
     expect(await keysOf(key, ...payloads)).toBe(count);
   });
 
-  it("of several values never takes two lists of values for the same", async () => {
+  it("of several values keeps different lists distinct", async () => {
     const key = ["${payload:a}", "${payload:b}"];
     const different = ['{"a":"x|y","b":"z"}', '{"a":"x","b":"y|z"}', '{"a":"1:","b":""}', '{"a":"","b":"1:"}'];
     expect(await keysOf(key, ...different)).toBe(4);
@@ -170,7 +170,7 @@ describe("a key", () => {
     expect(await keysOf(key, '{"a":1}', '{"a":1}')).toBe(2);
   });
 
-  it("of an object that is not UTF-8 is none: the message is asked for, and nobody waits for ever", async () => {
+  it("of an object with invalid UTF-8 bypasses the cache without hanging", async () => {
     const asked = new LookupBatch(() => "1");
     const { publisher, sink } = await openOutput({ ...ASKED, cache: { key: "${payload:id}" } }, { asked });
     const odd = () => new Message(Buffer.from('{"id":{"a":"\xff"}}', "latin1"));
@@ -179,7 +179,7 @@ describe("a key", () => {
     expect(sink.messages).toHaveLength(6);
   });
 
-  it("of a text that is not UTF-8 is none: different bytes would become the same text", async () => {
+  it("of a string with invalid UTF-8 bypasses the cache, because different bytes would collide", async () => {
     const asked = new LookupBatch(() => "1");
     const { publisher } = await openOutput({ ...ASKED, cache: { key: "${payload:id}" } }, { asked });
     const odd = (byte: number) =>

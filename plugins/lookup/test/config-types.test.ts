@@ -4,7 +4,7 @@ import type {} from "@mqb/standard";
 import { expect, it } from "vitest";
 import type {} from "../src/index.ts";
 
-it("a lookup in a configuration of code has types, and so has what it asks", () => {
+it("a lookup and its endpoint are typed in a code configuration", () => {
   const config = defineConfig({
     routes: {
       r: {

@@ -8,7 +8,7 @@ const METADATA = new Map([["kept", "ä b"]]);
 const message = (n: number) => new Message(`{"n":${n},"rest":[ ${n} ]}`, METADATA);
 const from = { static: { body: '{"name":"${payload:n}"}', raw: true } };
 const common = { plugin, middleware: "lookup", transforms: true, context: () => ({ plugins: [standard] }) };
-// An endpoint in a test's context says nothing of itself, so that it is asked with one message after another.
+// An endpoint in a test context declares no capabilities, so it gets one request at a time.
 const inspectsMessages = true;
 const children = [{ type: "static", hints: { batchedReplies: true } }];
 
@@ -35,7 +35,7 @@ for (const concurrency of [1, 8]) {
   );
 }
 
-// A whole batch at once; a key is found without a message.
+// Batched requests; keys are read without materializing messages.
 testMiddleware(
   { describe, it },
   {
@@ -49,7 +49,7 @@ testMiddleware(
 // The payload is replaced, and may be anything.
 testMiddleware({ describe, it }, { ...common, inspectsMessages, config: { from, into: "$" } });
 
-// What is not found is taken out.
+// Messages without a match are filtered.
 testMiddleware(
   { describe, it },
   {

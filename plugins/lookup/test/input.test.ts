@@ -39,7 +39,7 @@ describe("a lookup on an input", () => {
     expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack", "ack"]);
   });
 
-  it("drops and acks what fails permanently, and goes on with the rest", async () => {
+  it("drops and acks permanent failures and continues with the rest", async () => {
     const { context, source, consumer } = await opened(bad("permanent"));
     source.push(batch('{"n":0}', '{"bad":1}', "plain", '{"n":3}'));
     const delivery = await consumer.receive(10, never);
@@ -49,7 +49,7 @@ describe("a lookup on an input", () => {
     expect(context.accounting.snapshot()).toMatchObject({ received: 4, dropped: 2, inFlight: 2 });
   });
 
-  it("that has dropped all of a batch is not at the end", async () => {
+  it("does not treat a fully dropped batch as the end of input", async () => {
     const { source, consumer } = await opened(bad("permanent"));
     source.push(batch('{"bad":1}'));
     const delivery = await consumer.receive(10, never);
@@ -58,7 +58,7 @@ describe("a lookup on an input", () => {
     expect(source.commits).toHaveLength(1);
   });
 
-  it("counts what on_missing takes out as filtered", async () => {
+  it("counts messages removed by on_missing as filtered", async () => {
     const { context, source, consumer } = await opened(new LookupBatch(() => ""), { on_missing: "drop" });
     source.push(batch("{}", "{}"));
     await consumer.receive(10, never);
@@ -79,7 +79,7 @@ describe("a lookup on an input", () => {
     },
   );
 
-  it("that is told to stop waiting gives what was received as soon as it is ready", async () => {
+  it("returns received messages after an abort as soon as they are ready", async () => {
     const asked = new LookupBatch(() => "1");
     asked.hold();
     const { source, consumer } = await opened(asked);
@@ -93,7 +93,7 @@ describe("a lookup on an input", () => {
     expect(texts((await receiving).batch)).toEqual(['{"user":1}']);
   });
 
-  it("is not taken for silence while it waits for answers: the next receive gives what was received", async () => {
+  it("does not count as idle while it waits for responses", async () => {
     const asked = new LookupBatch(() => "1");
     asked.hold();
     const { context, source, consumer } = await opened(asked);

@@ -6,10 +6,10 @@ import plugin from "../src/index.ts";
 
 export const never = new AbortController().signal;
 
-/** What a request is answered with: a payload, a whole message, an outcome; undefined = it is only acknowledged. */
+/** The response to a request: a payload, a message or an outcome. Undefined acknowledges without a response. */
 export type Reply = string | Message | Outcome | undefined;
 
-/** An endpoint that is asked. Answers at once, unless it is held. */
+/** A fake lookup endpoint that responds immediately unless it is held. */
 export class LookupBatch implements Publisher {
   /** Every batch of requests, in order. */
   readonly sends: MessageBatch[] = [];
@@ -34,7 +34,7 @@ export class LookupBatch implements Publisher {
     return this.requests.map((request) => request.text());
   }
 
-  /** From now on nothing is answered until `release`. */
+  /** Delays responses until `release`. */
   hold(): void {
     this.gate = new Promise((resolve) => {
       this.open = resolve;
@@ -46,7 +46,7 @@ export class LookupBatch implements Publisher {
     this.gate = undefined;
   }
 
-  /** Resolves when there were so many sends. */
+  /** Resolves after the given number of sends. */
   sent(count: number): Promise<void> {
     if (this.sends.length >= count) return Promise.resolve();
     return new Promise((resolve) => this.waiters.push({ count, resolve }));
@@ -82,7 +82,7 @@ export interface Opened {
   readonly context: FakeContext;
 }
 
-/** Endpoints by the key that the configuration has for them: `{ asked: {} }`. */
+/** Endpoints by their configuration key: `{ asked: {} }`. */
 export type Endpoints = Readonly<Record<string, Publisher>>;
 
 export function contextWith(endpoints: Endpoints): FakeContext {
@@ -116,7 +116,7 @@ export function lines(...payloads: readonly string[]): MessageBatch {
   return slabOf(payloads.map((one) => new Message(one)));
 }
 
-/** What reached the sink of one batch with these payloads. */
+/** Sends one batch of payloads and returns what reached the sink. */
 export async function enriched(config: Written, asked: Publisher, ...payloads: string[]): Promise<string[]> {
   const { publisher, sink } = await openOutput(config, { asked });
   await publisher.send(lines(...payloads), never);

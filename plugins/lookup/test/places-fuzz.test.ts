@@ -38,7 +38,7 @@ function documents(next: () => number) {
   return { object: () => `${blank()}${object(3)}${blank()}`, paths, pick };
 }
 
-it("answers are written as by a slow reference that looks at one document after another", () => {
+it("responses are written as by a slow per-document reference", () => {
   const next = randomFrom(20_261_130);
   const { object, paths, pick } = documents(next);
   let written = 0;
@@ -73,7 +73,7 @@ it("answers are written as by a slow reference that looks at one document after 
   expect(refused).toBeGreaterThan(100);
 });
 
-/** What is added to one object stands in the order in which the paths first name it: those with a beginning together. */
+/** New members are ordered by their first mention in the paths, grouped by prefix. */
 function inOrder(paths: readonly JsonPath[], depth = 0): JsonPath[] {
   const keys = [...new Set(paths.map((path) => path[depth]))];
   return keys.flatMap((key) => {
@@ -82,7 +82,7 @@ function inOrder(paths: readonly JsonPath[], depth = 0): JsonPath[] {
   });
 }
 
-/** Of keys that are there twice the last counts, as for JSON.parse. */
+/** The last of two duplicate keys wins, as in JSON.parse. */
 function hasRoom(payload: string, paths: readonly JsonPath[]): boolean {
   return paths.every((path) => {
     let at: unknown = JSON.parse(payload);

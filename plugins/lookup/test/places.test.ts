@@ -6,7 +6,7 @@ import { LookupBatch, batch, enriched, lines, never, openOutput } from "./lookin
 const at = (into: string) => ({ from: { asked: {} }, into });
 const one = () => new LookupBatch(() => "1");
 
-describe("the place of an answer", () => {
+describe("the target path of a response", () => {
   it.each([
     ["a", "{}", '{"a":1}'],
     ["a", '{"b":1e2, "a" : {"x":[1]} }', '{"b":1e2, "a" : 1 }'],
@@ -32,7 +32,7 @@ describe("the place of an answer", () => {
     ["a text on the way", '{"a":"x"}', "MQB_LOOKUP_NO_PLACE"],
     ["null on the way", '{"a":null}', "MQB_LOOKUP_NO_PLACE"],
     ["a list on the way", '{"a":{"b":[1]}}', "MQB_LOOKUP_NO_PLACE"],
-  ])("is not there, %s: the message fails permanently and nobody is asked for it", async (_, payload, code) => {
+  ])("is invalid, %s: the message fails permanently without a request", async (_, payload, code) => {
     const asked = one();
     const { publisher, sink } = await openOutput(at("a.b.c"), { asked });
     const outcomes = await publisher.send(batch('{"n":0}', payload, '{"n":2}'), never);
@@ -44,7 +44,7 @@ describe("the place of an answer", () => {
     expect(asked.texts).toEqual(['{"n":0}', '{"n":2}']);
   });
 
-  it("says where the payload has no place, and no value of it", async () => {
+  it("is named in the error, without any payload value", async () => {
     const { publisher } = await openOutput(at("a.b.c"), { asked: one() });
     const [outcome] = (await publisher.send(batch('{"a":{"b":"secret"}}'), never))!;
     const text = String((outcome as { error: unknown }).error);
@@ -83,7 +83,7 @@ describe("several lookups", () => {
     entries: intos.slice(1).map((into, n) => ({ from: { [`asked${n}`]: {} }, into })),
   });
 
-  it("write side by side, also into objects that are not there yet", async () => {
+  it("write to separate fields and create missing objects", async () => {
     const endpoints = { asked: one(), asked0: new LookupBatch(() => "2"), asked1: new LookupBatch(() => "") };
     const { publisher, sink } = await openOutput(config("f.a", "f.b", "c"), endpoints);
     await publisher.send(batch('{"n":1}'), never);
@@ -96,7 +96,7 @@ describe("several lookups", () => {
     ]);
   });
 
-  it("are made at the same time, and each sees the payload as it came", async () => {
+  it("run concurrently on the original payload", async () => {
     const [asked, asked0] = [one(), new LookupBatch((request) => JSON.stringify(request.text()))];
     asked.hold();
     const { publisher, sink } = await openOutput(config("a", "b"), { asked, asked0 });

@@ -33,12 +33,12 @@ describe("on_missing", () => {
     expect(await settle({ on_missing }, missing())).toMatchObject({ types, texts });
   });
 
-  it("tells with `lookup.found`, whatever is written", async () => {
+  it("sets `lookup.found` regardless of what is written", async () => {
     const { metadata } = await settle({ on_missing: "leave_out" }, missing());
     expect(metadata.map((one) => one["lookup.found"])).toEqual(["true", "false", "true"]);
   });
 
-  it("fail names the place", async () => {
+  it("fail names the path", async () => {
     const { publisher } = await openOutput({ ...ASKED, on_missing: "fail" }, { asked: missing() });
     const [, outcome] = (await publisher.send(batch(...PAYLOADS), never))!;
     expect(outcome).toMatchObject({ error: { code: "MQB_LOOKUP_MISSING", kind: "permanent" } });
@@ -78,7 +78,7 @@ describe("on_error", () => {
     expect(await publisher.send(batch("{}"), never)).toMatchObject([{ error: { code: "MQB_LOOKUP_BINARY_RESPONSE" } }]);
   });
 
-  it("says why in `lookup.error`, of that message only and until the next lookup", async () => {
+  it("sets `lookup.error` on that message only, until the next lookup", async () => {
     const { metadata } = await settle({ on_error: "leave_out" }, broken());
     expect(metadata).toEqual([
       { "lookup.user.found": "true", "lookup.found": "true" },
@@ -90,7 +90,7 @@ describe("on_error", () => {
     expect(sink.messages[0]!.metadata.has("lookup.error")).toBe(false);
   });
 
-  it("does not hide an endpoint that cannot be used as it is configured", async () => {
+  it("does not hide a misconfigured endpoint", async () => {
     const error = new MqbError("MQB_TEST", "config", "no such table");
     const { types } = await settle(
       { on_error: "write_null" },
@@ -99,12 +99,12 @@ describe("on_error", () => {
     expect(types).toEqual(["accepted", "failed", "accepted"]);
   });
 
-  it("does not hide a payload that cannot hold an answer", async () => {
+  it("does not hide a payload that cannot hold a response", async () => {
     const { publisher } = await openOutput({ ...ASKED, on_error: "write_null" }, { asked: new LookupBatch(() => "1") });
     expect((await publisher.send(batch("plain"), never))!.map(({ type }) => type)).toEqual(["failed"]);
   });
 
-  it("opens an endpoint again whose connection was lost, because the route does not", async () => {
+  it("reopens a disconnected endpoint, because the route does not", async () => {
     const gone = new MqbError("MQB_TEST", "connection", "gone");
     const [first, then] = [new LookupBatch(() => failed(gone)), new LookupBatch(() => "1")];
     const publishers = [first, then];

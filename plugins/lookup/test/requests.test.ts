@@ -26,7 +26,7 @@ describe("a request", () => {
   it.each([
     ["a list of messages", (message: Message) => batch(message)],
     ["lines", (message: Message) => slabOf([message])],
-  ])("is the message, without what would steer it or lead its answer astray: %s", async (_, made) => {
+  ])("is the message without its routing and reply metadata: %s", async (_, made) => {
     const asked = new LookupBatch(() => "1");
     const { publisher } = await openOutput(ASKED, { asked });
     const message = new Message('{"a":1}', INHERITED);
@@ -58,7 +58,7 @@ describe("a request", () => {
     expect(asked.requests).toHaveLength(2);
   });
 
-  it("has the metadata that the configuration gives it, made from the message", async () => {
+  it("has the configured metadata, rendered from the message", async () => {
     const metadata = {
       http_path: "/users/${payload:user.id}?m=${metadata:http_method}",
       http_method: "GET",
@@ -74,7 +74,7 @@ describe("a request", () => {
     ]);
   });
 
-  it("has the payload that the configuration gives it", async () => {
+  it("has the configured payload", async () => {
     const request = await requestFor(
       { payload: "id=${payload:id}&all=${message:payload}" },
       new Message('{"id":"a\\"b"}'),
@@ -103,7 +103,7 @@ describe("a request", () => {
     expect(asked.texts).toEqual(["here 0", "here 1", "here 2"]);
   });
 
-  it("to an http endpoint asks for its status, whatever the configuration says", async () => {
+  it("to an http endpoint always requests its status", async () => {
     const opened: unknown[] = [];
     const http = {
       publisher(config: unknown) {

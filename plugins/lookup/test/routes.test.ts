@@ -9,7 +9,7 @@ import plugin from "../src/index.ts";
 const registry = createRegistry([standard, file, plugin]);
 const ROWS = 1000;
 
-/** Knows every user but each fifth; fails for each seventh. */
+/** Every fifth user is missing and every seventh fails. */
 const users: Handler = (message) => {
   const { user } = message.json() as { user: number };
   if (user % 7 === 0) return new Message("no", new Map([["http_status_code", "400"]]));
@@ -18,7 +18,7 @@ const users: Handler = (message) => {
 };
 
 describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => {
-  it("ask another route, on both sides, and lose and double nothing", async () => {
+  it("query another route from both sides without loss or duplicates", async () => {
     await using dir = await TempDir.make();
     const bridge = createBridge({ registry, baseDir: dir.path, drainIdleMs: 20 });
     const options = { concurrency, batch_size: 64 };
@@ -45,7 +45,7 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
       },
     });
     await bridge.start();
-    // What a lookup of the input drops permanently is told like what the sink drops: a run that lost something ends as failed.
+    // Drops by an input lookup are reported like drops by the sink, so the run ends as failed.
     expect(await route.done).toMatchObject({
       outcome: "completed",
       drops: [{ code: "MQB_LOOKUP_REFUSED", count: rows.filter((_, n) => (n % 100) % 7 === 0).length }],
@@ -69,7 +69,7 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
   });
 });
 
-it("a retry listed behind a lookup asks again for what failed for now, and only for that", async () => {
+it("a retry listed after a lookup repeats only the retryable requests", async () => {
   await using dir = await TempDir.make();
   const bridge = createBridge({ registry, baseDir: dir.path });
   const asked: string[] = [];

@@ -66,7 +66,7 @@ describe("the check of a lookup", () => {
     [{ entries: [{ into: "a" }] }, "lookup.entries.0.from"],
     [{ entries: [{ from }] }, "lookup.entries.0.into"],
     [{ from: { nothing: {} }, into: "a" }, "lookup.from.nothing"],
-  ])("of %j names the place %s", (lookup, place) => {
+  ])("of %j names the path %s", (lookup, place) => {
     expect(problemsOf(lookup)).toEqual([expect.stringMatching(`^error ${place} `)]);
   });
 
@@ -87,5 +87,5 @@ describe("the check of a lookup", () => {
     [{ from, into: "a", metadata: { p: "$${payload:id} ${other:x}" } }],
     [{ from, into: "a", cache: null, on_error: null, on_missing: null, timeout_ms: null, concurrency: null }],
     [{ from: { static: "x", middlewares: [{ delay: { delay_ms: 1 } }] }, into: "a" }],
-  ])("takes %j", (lookup) => expect(problemsOf(lookup)).toEqual([]));
+  ])("accepts %j", (lookup) => expect(problemsOf(lookup)).toEqual([]));
 });

@@ -8,10 +8,10 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
 
-/** Recorded runs of the original: a configuration, its input, what it wrote and what it asked a server for. */
+/** Recorded runs of mq-bridge: configuration, input, output and HTTP requests. */
 const vectors = new URL("./vectors/", import.meta.url);
 
-/** In the place of the recorded server, which knows one user. */
+/** Replaces the recorded server, which knows one user. */
 const requests: Message[] = [];
 const http = {
   async send(batch: MessageBatch) {
@@ -38,19 +38,19 @@ async function run(name: string, dir: TempDir) {
   return result;
 }
 
-/** The order of metadata is another one in each run of the original. */
+/** The metadata order differs between runs of mq-bridge. */
 function lines(text: string): unknown[] {
   return text.split("\n").map((line) => (line === "" ? "" : (JSON.parse(line) as unknown)));
 }
 
-describe("recorded runs of the original", () => {
-  it("119-request-lookup-into: a message that cannot hold the answer is dropped", async () => {
+describe("recorded runs of mq-bridge", () => {
+  it("119-request-lookup-into: a message that cannot hold the response is dropped", async () => {
     await using dir = await TempDir.make();
     const { drops } = await run("119-request-lookup-into", dir);
     expect(drops).toEqual([expect.objectContaining({ code: "MQB_LOOKUP_NOT_JSON", count: 1 })]);
   });
 
-  it("333-http-out-lookup-404: what the server was asked for, and what became of its answers", async () => {
+  it("333-http-out-lookup-404: the requests and their results match", async () => {
     await using dir = await TempDir.make();
     const { drops } = await run("333-http-out-lookup-404", dir);
     expect(drops).toEqual([]);
@@ -65,7 +65,7 @@ describe("recorded runs of the original", () => {
   });
 });
 
-/** As an http endpoint would send it: what steers it is no header. */
+/** As an http endpoint would send it, without the control metadata. */
 function written({ metadata, payload }: Message): string {
   const { http_method, http_path, ...headers } = Object.fromEntries(metadata);
   const head = Object.entries(headers).map(([name, value]) => `${name}: ${value}`);

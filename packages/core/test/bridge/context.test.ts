@@ -16,7 +16,7 @@ const store: StateStore = {
   close: async () => {},
 };
 
-/** Opens a sink `outer` with one nested sink, and gives the contexts by their paths. */
+/** Opens the sink `outer` with one nested sink and returns the contexts by path. */
 async function contexts(config: unknown, more: Parameters<typeof plugin>[0] = {}, packageFor?: () => string) {
   const seen = new Map<string, OpenContext>();
   const note = (context: OpenContext): void => void seen.set(context.path, context);
@@ -58,8 +58,8 @@ async function contexts(config: unknown, more: Parameters<typeof plugin>[0] = {}
   return { seen, bridge, publisher, clock, registry };
 }
 
-describe("the context of an opened end", () => {
-  it("says where it stands, also below other ends and middlewares", async () => {
+describe("the context of an open endpoint", () => {
+  it("has its config path, also when nested", async () => {
     const nested = { sink: {}, middlewares: [{ m: { to: { sink: {} } } }] };
     const { seen } = await contexts({ outer: { to: nested }, middlewares: [{ m: { to: nested } }] });
     expect([...seen.keys()]).toEqual([
@@ -75,7 +75,7 @@ describe("the context of an opened end", () => {
     expect(seen.get("output")).toMatchObject({ side: "output", route: "direct", baseDir: "/base", draining: false });
   });
 
-  it("refuses a nested endpoint that is wrong, with its place, and closes what was open", async () => {
+  it("rejects an invalid nested endpoint with its path and closes the open ones", async () => {
     const error = await contexts({ outer: { to: { snk: {} } } }).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({
       code: "MQB_CORE_INVALID_ENDPOINT",
@@ -85,7 +85,7 @@ describe("the context of an opened end", () => {
     });
   });
 
-  it("refuses a nested endpoint whose middlewares are written wrongly, instead of opening it without them", async () => {
+  it("rejects a nested endpoint with malformed middlewares", async () => {
     await expect(contexts({ outer: { to: { sink: {}, middlewares: { m: {} } } } })).rejects.toThrow(
       '"middlewares" is a list',
     );
@@ -117,13 +117,13 @@ describe("the context of an opened end", () => {
     expect(disposed).toEqual(["client"]);
   });
 
-  it("has a session of its own for each place", async () => {
+  it("has a separate session per path", async () => {
     const { seen } = await contexts({ sink: {}, middlewares: ["m"] });
     seen.get("output")!.session.set("k", 1);
     expect(seen.get("output.middlewares[0]")!.session.size).toBe(0);
   });
 
-  it("knows the endpoints that the host has named", async () => {
+  it("resolves the host's named endpoints", async () => {
     const { seen, bridge } = await contexts({ sink: {} });
     const context = seen.get("output")!;
     expect(context.reference("named")).toEqual({ sink: {} });
@@ -160,7 +160,7 @@ describe("a state store", () => {
     expect(opened.slice(0, 2)).toEqual([url, ["log", "clock", "baseDir", "local"]]);
   });
 
-  it("of a scheme that nobody brings is refused with the schemes that exist, or with the package", async () => {
+  it("with an unknown scheme is rejected with the known schemes or the package to install", async () => {
     const stores = { memory: { description: "", durable: false, open: () => store } };
     const { bridge } = await contexts({ sink: {} }, { stores });
     await expect(bridge.openStore("redis://user:pw@h")).rejects.toMatchObject({
@@ -174,7 +174,7 @@ describe("a state store", () => {
 });
 
 describe("the expression language", () => {
-  it("is there when a plugin brings it", async () => {
+  it("is available if a plugin provides it", async () => {
     const expressions: ExpressionCompiler = {
       predicate: () => ({ test: () => ({ matched: new Uint32Array() }) }),
       evaluator: () => ({ evaluate: () => new Uint8Array() }),
@@ -184,7 +184,7 @@ describe("the expression language", () => {
     expect(seen.get("output")!.expressions()).toBe(expressions);
   });
 
-  it("is missed with the place and the package that brings it", async () => {
+  it("is reported as missing with the path and the package to install", async () => {
     const { seen } = await contexts({ sink: {} });
     expect(() => seen.get("output")!.expressions()).toThrow(
       expect.objectContaining({

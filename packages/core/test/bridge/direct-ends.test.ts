@@ -6,7 +6,7 @@ import { harness } from "../fakes/harness.ts";
 
 const { signal } = new AbortController();
 
-describe("an end that is opened directly", () => {
+describe("an endpoint opened without a route", () => {
   it("is a publisher to send to", async () => {
     const { bridge, publisher } = harness();
     const direct = await bridge.openPublisher({ sink: {} });
@@ -24,7 +24,7 @@ describe("an end that is opened directly", () => {
     expect([consumer.acked, consumer.closed]).toEqual([["a"], 1]);
   });
 
-  it("takes what its session holds with it", async () => {
+  it("disposes of its session on close", async () => {
     const disposed: string[] = [];
     const { bridge } = harness({
       consumer: ({ session }) => {
@@ -38,7 +38,7 @@ describe("an end that is opened directly", () => {
     expect(disposed).toEqual(["stream"]);
   });
 
-  it("lets go of what its session holds although it cannot be closed, or not be opened", async () => {
+  it("disposes of its session if opening or closing fails", async () => {
     const disposed: string[] = [];
     const held = (name: string): AsyncDisposable => ({ [Symbol.asyncDispose]: async () => void disposed.push(name) });
     const { bridge } = harness({
@@ -57,7 +57,7 @@ describe("an end that is opened directly", () => {
     expect(disposed).toEqual(["opened", "closed"]);
   });
 
-  it("is refused with every problem when it is wrong", async () => {
+  it("is rejected with all problems if it is invalid", async () => {
     const { bridge } = harness();
     await expect(bridge.openConsumer({ sink: {}, middlewares: ["x"] })).rejects.toMatchObject({
       code: "MQB_CORE_INVALID_ENDPOINT",
@@ -68,7 +68,7 @@ describe("an end that is opened directly", () => {
     await expect(bridge.openPublisher({ sink: {}, middlewares: "x" })).rejects.toThrow('"middlewares" is a list');
   });
 
-  it("rejects with what it failed with", async () => {
+  it("rejects with the error from open", async () => {
     const { bridge } = harness({
       consumer: () => {
         throw new Error("refused");

@@ -26,7 +26,7 @@ const registry = createRegistry([
 ]);
 const ENDPOINT = { sink: {}, middlewares: [{ m: {} }] };
 
-it("endpoints and middlewares log as the module of their key, where the host tells modules apart", async () => {
+it("endpoints and middlewares log under their key if the logger supports modules", async () => {
   const modules = new Map<string, FakeLogger>();
   const log: Logger = Object.assign(new FakeLogger(), {
     module(name: string) {
@@ -40,7 +40,7 @@ it("endpoints and middlewares log as the module of their key, where the host tel
   expect(modules.get("m")?.at("info")).toEqual(["from the middleware"]);
 });
 
-it("all log into the one log of a host that does not", async () => {
+it("all share one logger if it does not support modules", async () => {
   const log = new FakeLogger();
   await createBridge({ registry, log }).openPublisher(ENDPOINT);
   expect(log.at("info")).toEqual(["from the sink", "from the middleware"]);

@@ -22,8 +22,8 @@ function thrown(run: () => unknown): unknown {
   return expect.unreachable();
 }
 
-describe("making a route", () => {
-  it("refuses a wrong configuration with every problem, before anything is opened", () => {
+describe("creating a route", () => {
+  it("rejects an invalid configuration with all problems before opening anything", () => {
     let opened = 0;
     const consumer = () => {
       opened += 1;
@@ -55,7 +55,7 @@ describe("making a route", () => {
     expect(log.lines).toEqual([{ level: "warn", message: "route r: slow", fields: { code: "MQB_W" } }]);
   });
 
-  it("refuses a name that is taken, until that route has ended", async () => {
+  it("rejects a name that is taken, until that route has ended", async () => {
     const { bridge, route } = harness();
     expect(thrown(() => bridge.route("r", ends))).toMatchObject({
       code: "MQB_CORE_ROUTE_EXISTS",
@@ -79,7 +79,7 @@ describe("making a route", () => {
 });
 
 describe("a bridge", () => {
-  it("starts what is not started, at the same time, with a result for each, and never rejects", async () => {
+  it("starts pending routes concurrently, returns a result for each and never rejects", async () => {
     const { bridge, route, clock } = harness({
       endpoints: {
         broken: source(() => {
@@ -115,7 +115,7 @@ describe("a bridge", () => {
     expect(kept.state).toBe("stopped");
   });
 
-  it("stops its routes at the same time: the whole takes as long as the slowest", async () => {
+  it("stops its routes concurrently", async () => {
     const slow = (): FakePublisher => new FakePublisher(() => never());
     const { bridge, clock } = harness({
       consumer: () => new FakeConsumer([["a"]]),
@@ -130,7 +130,7 @@ describe("a bridge", () => {
     expect(clock.time - begin).toBe(3250);
   });
 
-  it("keeps a failing route from touching the others", async () => {
+  it("isolates a failing route from the others", async () => {
     const { bridge, route, clock } = harness({
       endpoints: { dies: source(() => new FakeConsumer([Object.assign(new Error("dead"), { retryable: false })])) },
     });
@@ -141,7 +141,7 @@ describe("a bridge", () => {
     await clock.run(bridge.stop());
   });
 
-  it("uses the system's clock, a silent log and the working directory unless told otherwise", async () => {
+  it("defaults to the system clock, a silent log and the working directory", async () => {
     let baseDir = "";
     const endpoints = {
       source: source((_, context) => {

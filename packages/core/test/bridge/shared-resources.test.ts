@@ -19,7 +19,7 @@ function factory() {
 }
 
 describe("a shared resource", () => {
-  it("is made once for all who ask at the same time, and ends with its last holder", async () => {
+  it("is created once for concurrent callers and disposed of with its last holder", async () => {
     const shared = new SharedResources(new FakeClock());
     const { events, make, dispose } = factory();
     const [a, b] = await Promise.all([shared.acquire("k", make, dispose), shared.acquire("k", make, dispose)]);
@@ -33,7 +33,7 @@ describe("a shared resource", () => {
     expect(shared.keys()).toEqual([]);
   });
 
-  it("is another one for another key, and after the end", async () => {
+  it("is created again for another key or after disposal", async () => {
     const shared = new SharedResources(new FakeClock());
     const { events, make, dispose } = factory();
     const a = await shared.acquire("a", make, dispose);
@@ -44,7 +44,7 @@ describe("a shared resource", () => {
     expect(events).toEqual(["make 1", "make 2", "dispose 1", "make 3"]);
   });
 
-  it("is made although the last one never ends, after two seconds; the old one takes nothing with it when it ends late", async () => {
+  it("is recreated after two seconds if disposal hangs, and a late disposal does not affect it", async () => {
     const clock = new FakeClock();
     const shared = new SharedResources(clock);
     const gate = deferred();
@@ -62,7 +62,7 @@ describe("a shared resource", () => {
     expect([shared.keys(), clock.pending]).toEqual([["k"], 0]);
   });
 
-  it("is not made while the last one is being disposed of", async () => {
+  it("is not recreated during disposal", async () => {
     const shared = new SharedResources(new FakeClock());
     const gate = deferred();
     const events: string[] = [];
@@ -86,7 +86,7 @@ describe("a shared resource", () => {
         throw new Error("refused");
       },
     ],
-  ])("whose making %s is not kept, and everybody who waited hears it", async (_, fail) => {
+  ])("whose creation %s is not cached, and all waiters get the error", async (_, fail) => {
     const shared = new SharedResources(new FakeClock());
     const { make, dispose } = factory();
     const failed = await Promise.allSettled([
@@ -108,7 +108,7 @@ describe("a shared resource", () => {
         throw new Error("stuck");
       },
     ],
-  ])("whose disposal %s is gone all the same, and its last holder hears it", async (_, dispose) => {
+  ])("whose disposal %s is still removed, and its last holder gets the error", async (_, dispose) => {
     const shared = new SharedResources(new FakeClock());
     const { make } = factory();
     const held = await shared.acquire("k", make, dispose);

@@ -11,8 +11,8 @@ const dlq = middleware({
   children: (config) => [{ path: "endpoint", side: "output", endpoint: (config as { endpoint: unknown }).endpoint }],
 });
 
-describe("every fault of a route is reported at once", () => {
-  it("also those of the middlewares of an endpoint that names two types or none", () => {
+describe("all errors of a route are reported together", () => {
+  it("including middlewares of an endpoint with two types or none", () => {
     const middlewares = [{ bogus: {} }, { retry: { x: 1 } }];
     expect(codes(errorsOf({ output: { memory: { topic: "a" }, file: { path: "b" }, middlewares } }))).toEqual([
       "TWO_ENDPOINTS output",
@@ -25,7 +25,7 @@ describe("every fault of a route is reported at once", () => {
     ]);
   });
 
-  it("also those of the endpoints inside a configuration that does not fit itself", () => {
+  it("including endpoints nested in an invalid configuration", () => {
     const output = { memory: { topic: "a" }, middlewares: [{ dlq: { endpoint: { file: { pth: "x" } }, stop: 1 } }] };
     expect(codes(errorsOf({ output }, { middlewares: { dlq } }))).toEqual([
       "UNKNOWN_FIELD output.middlewares[0].dlq.stop",
@@ -34,7 +34,7 @@ describe("every fault of a route is reported at once", () => {
     ]);
   });
 
-  it("without others that follow from the first", () => {
+  it("without follow-up errors", () => {
     const one = (value: unknown) =>
       codes(errorsOf({ output: { memory: { topic: "a" }, middlewares: [{ dlq: value }] } }, { middlewares: { dlq } }));
     expect(one({ stop: 1 })).toEqual(["UNKNOWN_FIELD output.middlewares[0].dlq.stop"]);
@@ -42,7 +42,7 @@ describe("every fault of a route is reported at once", () => {
     expect(one(7)).toEqual(["VALUE output.middlewares[0].dlq"]);
   });
 
-  it("also those beside a reference that leads nowhere", () => {
+  it("including those next to an unresolved reference", () => {
     const lost = {
       description: "",
       schema: fields(["name"]),

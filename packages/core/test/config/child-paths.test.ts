@@ -6,7 +6,7 @@ import { check } from "./support.ts";
 
 const anything = { "~standard": { version: 1, vendor: "test", validate: (value: unknown) => ({ value }) } } as const;
 
-/** An endpoint whose members are endpoints, under the paths that it gives them. */
+/** An endpoint whose members are child endpoints at the given paths. */
 const choosing = (path: (key: string) => ChildEndpoint["path"]): EndpointDefinition => ({
   description: "",
   schema: anything,
@@ -21,10 +21,10 @@ const faultBelow = (key: string, path: (key: string) => ChildEndpoint["path"]) =
     { endpoints: { choose: choosing(path) } },
   ).problems.map((problem) => problem.path);
 
-it.each(["order.new", "a[0]", ".", "a..b", "[1].x", ""])("a child under the key %j has a path of steps", (key) => {
+it.each(["order.new", "a[0]", ".", "a..b", "[1].x", ""])("a child under the key %j has a segmented path", (key) => {
   expect(faultBelow(key, (one) => [one])).toEqual([["output", "choose", key, "file", "pth"]]);
 });
 
-it("a written path is taken apart at its dots and brackets", () => {
+it("a string path is split at dots and brackets", () => {
   expect(faultBelow("a.b[0]", (one) => one)).toEqual([["output", "choose", "a", "b", 0, "file", "pth"]]);
 });

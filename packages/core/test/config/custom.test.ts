@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { check, errorsOf } from "./support.ts";
 
 describe("`custom`", () => {
-  it("is another spelling of a registered endpoint or middleware", () => {
+  it("is an alternative syntax for a registered endpoint or middleware", () => {
     const custom = (name: string, config: unknown) => ({ custom: { name, config } });
     const { plan, problems } = check({
       output: { ...custom("file", { path: "f" }), middlewares: [custom("retry", { max_attempts: 1 })] },
@@ -46,7 +46,7 @@ describe("`custom`", () => {
     });
   });
 
-  it("shows problems of the configuration at their place", () => {
+  it("reports configuration problems at their path", () => {
     expect(errorsOf({ output: { custom: { name: "file", config: { pth: "f" } } } })).toContain(
       'MISSING output.custom.config.path: "file" needs the field "path"',
     );

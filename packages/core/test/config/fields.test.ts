@@ -4,13 +4,13 @@ import { middleware } from "../fakes/plugin.ts";
 import { check, errorsOf } from "./support.ts";
 
 describe("a field", () => {
-  it("that an endpoint does not have is refused with the nearest", () => {
+  it("that an endpoint does not have is rejected with a suggestion", () => {
     expect(errorsOf({ output: { memory: { topic: "b", capasity: 5 } } })).toEqual([
       'UNKNOWN_FIELD output.memory.capasity: "memory" has no field "capasity" (did you mean "capacity"?)',
     ]);
   });
 
-  it("that a middleware does not have is refused under the middleware's name", () => {
+  it("that a middleware does not have is rejected under the middleware's name", () => {
     expect(errorsOf({ output: { memory: {}, middlewares: [{ retry: { max_atempts: 5, x: 1 } }] } })).toEqual([
       'UNKNOWN_FIELD output.middlewares[0].retry.max_atempts: "retry" has no field "max_atempts" (did you mean "max_attempts"?)',
       'UNKNOWN_FIELD output.middlewares[0].retry.x: "retry" has no field "x" (known: max_attempts)',
@@ -22,7 +22,7 @@ describe("a field", () => {
     expect(errorsOf({ output: { file: null } })).toEqual(['MISSING output.file.path: "file" needs the field "path"']);
   });
 
-  it("must fit, and its value is not repeated", () => {
+  it("must be valid, and its value is not quoted", () => {
     expect(errorsOf({ output: { file: { path: 12345 } } })).toEqual([
       'VALUE output.file.path: "path" of "file" is a number that does not fit: expected a text',
     ]);
@@ -31,7 +31,7 @@ describe("a field", () => {
     ]);
   });
 
-  it("that takes the route's name does so when it is absent", () => {
+  it("can default to the route's name", () => {
     expect(check({ input: { memory: null } }).plan?.input.config).toEqual({ topic: "r" });
     expect(check({ input: { memory: { capacity: 1 } } }).plan?.input.config).toEqual({ topic: "r", capacity: 1 });
     expect(check({ input: { memory: { topic: "own" } } }).plan?.input.config).toEqual({ topic: "own" });
@@ -52,7 +52,7 @@ describe("an issue of a schema", () => {
     return errorsOf(route, { middlewares: { odd: middleware({ schema, output: (inner) => inner }) } });
   };
 
-  it("has its place in lists and maps, also with path parts as objects", () => {
+  it("has its path in lists and maps, also with object path segments", () => {
     expect(odd([{ message: "too small", path: [{ key: "list" }, 0, "a"] }])).toEqual([
       'VALUE output.middlewares[0].odd.list[0].a: "list[0].a" of "odd" is a number that does not fit: too small',
     ]);
@@ -64,7 +64,7 @@ describe("an issue of a schema", () => {
     ]);
   });
 
-  it("about an unknown key below suggests the fields of that place, also of alternatives", () => {
+  it("about a nested unknown key suggests the fields at that path, including union members", () => {
     const unknown = [{ message: "", path: ["map"], keys: ["oen"] }];
     expect(odd(unknown, { map: { properties: { one: {} } } })[0]).toContain('(did you mean "one"?)');
     expect(odd(unknown, { map: { anyOf: [{ type: "string" }, { properties: { one: {} } }] } })[0]).toContain('"one"');
@@ -72,8 +72,8 @@ describe("an issue of a schema", () => {
   });
 });
 
-describe("a schema that answers with a promise", () => {
-  it("is a fault of its plugin, and leaves no rejection behind", () => {
+describe("an asynchronous schema", () => {
+  it("is a plugin bug and causes no unhandled rejection", () => {
     const schema: ConfigSchema = {
       "~standard": { version: 1, vendor: "x", validate: () => Promise.reject(new Error("late")) },
     };

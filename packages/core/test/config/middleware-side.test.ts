@@ -7,21 +7,21 @@ describe("a middleware on the wrong side", () => {
   it.each([
     ["retry", "output"],
     ["dlq", "output"],
-  ])("%s on an input is refused", (name, side) => {
+  ])("%s on an input is rejected", (name, side) => {
     const route = { input: { memory: { topic: "a" }, middlewares: [{ [name]: {} }] } };
     expect(errorsOf(route)).toEqual([
       `WRONG_SIDE input.middlewares[0].${name}: "${name}" is a middleware for the ${side} only; it is configured on an input (move it to the output's "middlewares")`,
     ]);
   });
 
-  it.each([["deduplication"], ["id"]])("%s on an output is refused", (name) => {
+  it.each([["deduplication"], ["id"]])("%s on an output is rejected", (name) => {
     const route = { output: { memory: { topic: "b" }, middlewares: [{ delay: {} }, { [name]: { store: "s" } }] } };
     expect(errorsOf(route)).toEqual([
       `WRONG_SIDE output.middlewares[1].${name}: "${name}" is a middleware for the input only; it is configured on an output (move it to the input's "middlewares")`,
     ]);
   });
 
-  it("is refused below endpoints and middlewares that nest others, at its place", () => {
+  it("is rejected at its path when nested", () => {
     const nest = (of: (config: never) => readonly ChildEndpoint[]): EndpointDefinition => ({
       description: "",
       schema: anything,
@@ -77,7 +77,7 @@ describe("a middleware on the wrong side", () => {
 });
 
 describe("an endpoint on the wrong side", () => {
-  it("is refused with the side that it has", () => {
+  it("is rejected with the side that it supports", () => {
     expect(errorsOf({ output: { static: {} } })).toEqual(['WRONG_SIDE output.static: "static" can only be an input']);
     expect(errorsOf({ input: { null: null } })).toEqual(['WRONG_SIDE input.null: "null" can only be an output']);
   });

@@ -3,26 +3,26 @@ import { nearest, suggest } from "../../src/config/nearest.ts";
 import { check, errorsOf } from "./support.ts";
 
 describe("an unknown name", () => {
-  it("of an endpoint is refused with the nearest one, without its configuration", () => {
+  it("of an endpoint is rejected with a suggestion, without quoting its configuration", () => {
     const output = { kafak: { topic: "b", url: "kafka://u:pw@host" } };
     expect(errorsOf({ output })).toEqual([
       'UNKNOWN_ENDPOINT output.kafak: unknown endpoint "kafak" (did you mean "kafka"?)',
     ]);
   });
 
-  it("of an endpoint that is like none is refused with all that there are", () => {
+  it("of an endpoint without a similar name is rejected with a list of all names", () => {
     expect(errorsOf({ output: { pulsar: {} } })).toEqual([
       'UNKNOWN_ENDPOINT output.pulsar: unknown endpoint "pulsar" (known: file, kafka, memory, null, static)',
     ]);
   });
 
-  it("of a middleware is refused", () => {
+  it("of a middleware is rejected", () => {
     expect(errorsOf({ output: { memory: {}, middlewares: [{ retrry: {} }] } })).toEqual([
       'UNKNOWN_MIDDLEWARE output.middlewares[0].retrry: unknown middleware "retrry" (did you mean "retry"?)',
     ]);
   });
 
-  it("is refused with the package to install when that is known", () => {
+  it("is rejected with the package to install when that is known", () => {
     const options = {
       packageFor: (what: string, name: string) => (name === "otel" ? `@mqb/${name} (${what})` : undefined),
     };
@@ -32,7 +32,7 @@ describe("an unknown name", () => {
     expect(errorsOf({ output: { otel: {} } }, options)[0]).toContain("install @mqb/otel (endpoint)");
   });
 
-  it("is none when it is an alias; the route then shows the canonical one", () => {
+  it("may be an alias, which the route resolves", () => {
     expect(check({ output: { k: { topic: "a", url: "u" } } }).plan?.output.type).toBe("kafka");
   });
 

@@ -13,8 +13,8 @@ const checking = (check: NonNullable<EndpointDefinition["check"]>): EndpointDefi
   check,
 });
 
-describe("what a definition finds", () => {
-  it("is a problem at its place", () => {
+describe("a problem from a definition's check", () => {
+  it("is reported at its path", () => {
     const odd = checking(() => [{ level: "error", path: ["url", 0], code: "MQB_ODD_URL", message: "no", hint: "yes" }]);
     expect(errorsOf({ output: { odd: {} } }, { endpoints: { odd } })).toEqual([
       "MQB_ODD_URL output.odd.url[0]: no (yes)",
@@ -28,7 +28,7 @@ describe("what a definition finds", () => {
     expect(problems.map(written)).toEqual(["MQB_ODD output.odd: slow"]);
   });
 
-  it("may depend on the route, the side, the neighbours and what is nested", () => {
+  it("may depend on the route, the side, the neighbors and what is nested", () => {
     const seen: CheckContext[] = [];
     const odd: EndpointDefinition = {
       ...checking((_, context) => {
@@ -96,7 +96,7 @@ describe("what a definition finds", () => {
     expect(() => check({ output: { odd: {} } }, { endpoints: { odd } })).toThrow(TypeError);
   });
 
-  it("is not asked for when the configuration has the wrong shape", () => {
+  it("is not evaluated if the schema rejects the configuration", () => {
     const odd = { ...checking(() => expect.unreachable()), schema: endpoints["file"]!.schema };
     expect(errorsOf({ output: { odd: {} } }, { endpoints: { odd } })).toHaveLength(1);
   });

@@ -13,23 +13,23 @@ const between = (input: Partial<InputCapabilities>) => ({
 });
 const route = { input: { in: {} }, output: { out: {} } };
 
-describe("an output that names what it writes by source positions", () => {
-  it("refuses an input that has none, by the names of both", () => {
+describe("an output that names its objects by source position", () => {
+  it("rejects an input without positions and names both", () => {
     expect(errorsOf(route, between({}))).toEqual([
       expect.stringMatching(/^NO_POSITION output: name_by: source_position of "out" .* "in" does not have/),
     ]);
   });
 
-  it("takes one whose positions repeat, for an effect as if once", () => {
+  it("is effectively-once with stable positions", () => {
     expect(check(route, between({ positions: "replayable" })).plan?.guarantee.level).toBe("effectively_once");
   });
 
-  it("takes one whose positions do not repeat, for at least once, whatever its ids", () => {
+  it("is at-least-once with unstable positions, regardless of IDs", () => {
     const options = between({ positions: "transient", stableIds: true });
     expect(check(route, options).plan?.guarantee.level).toBe("at_least_once");
   });
 
-  it("is not bothered by an input that has none when it does not need them", () => {
+  it("accepts an input without positions if it does not need them", () => {
     expect(errorsOf({ input: { in: {} } }, between({}))).toEqual([]);
   });
 });

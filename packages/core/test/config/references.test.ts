@@ -34,38 +34,38 @@ const fanout: EndpointDefinition = {
 const endpoints = { ref, fanout };
 
 describe("a reference", () => {
-  it("stands for the endpoint, whose capabilities it has", () => {
+  it("resolves to the endpoint and its capabilities", () => {
     const { plan } = check({ output: { ref: "a" } }, { endpoints, references: { a: { file: { path: "f" } } } });
     expect(plan?.output.output).toEqual(OUTPUT);
     expect(plan?.output.children.map((child) => child.type)).toEqual(["file"]);
   });
 
-  it("to a name that nobody registered is a problem at its place, with the names that exist", () => {
+  it("to an unknown name is reported at its path with the known names", () => {
     expect(errorsOf({ output: { ref: "b" } }, { endpoints, references: { a: {} } })).toEqual([
       'MQB_FAKE_NO_REF output.ref: no endpoint "b" (there are: a)',
     ]);
   });
 
-  it("shows a problem of the endpoint that it stands for", () => {
+  it("reports problems of the referenced endpoint", () => {
     expect(errorsOf({ output: { ref: "a" } }, { endpoints, references: { a: { file: {} } } })).toEqual([
       'MISSING output.ref.a.file.path: "file" needs the field "path"',
     ]);
   });
 
-  it("to itself is refused with the circle", () => {
+  it("to itself is rejected with the cycle", () => {
     expect(errorsOf({ output: { ref: "a" } }, { endpoints, references: { a: { ref: "a" } } })).toEqual([
       'CYCLE output.ref.a.ref.a: the endpoint refers to itself: ref "a" -> ref "a" (remove the circular reference)',
     ]);
   });
 
-  it("in a circle over several endpoints is refused with the circle", () => {
+  it("in a cycle of several endpoints is rejected with the cycle", () => {
     const references = { a: { fanout: [{ ref: "b" }] }, b: { ref: "c", middlewares: [] }, c: { ref: "a" } };
     expect(errorsOf({ output: { ref: "a" } }, { endpoints, references })).toEqual([
       expect.stringContaining('the endpoint refers to itself: ref "a" -> fanout -> ref "b" -> ref "c" -> ref "a" ('),
     ]);
   });
 
-  it("in an endless line of new objects is refused too", () => {
+  it("in an infinite chain is rejected", () => {
     const endless = {
       ...ref,
       children: (name: unknown) => [{ path: "x", side: "output" as const, endpoint: { ref: name } }],

@@ -21,7 +21,7 @@ describe.each(Object.entries(NUMBERS))("%s", (field, { name, fallback, min, max 
     expect(read(null)).toBe(fallback);
   });
 
-  it("takes the ends of its range", () => {
+  it("accepts the bounds of its range", () => {
     expect(read(min)).toBe(min);
     expect(read(max)).toBe(max);
   });
@@ -36,7 +36,7 @@ describe.each(Object.entries(NUMBERS))("%s", (field, { name, fallback, min, max 
     [Number.POSITIVE_INFINITY, "Infinity"],
     [true, "a boolean"],
     [[], "a list"],
-  ])("refuses %j with the range, unless it is within", (value, text) => {
+  ])("rejects %j with the range, unless it is valid", (value, text) => {
     const fits = typeof value === "number" && Number.isInteger(value) && value >= min && value <= max;
     expect(errorsOf({ [field]: value })).toEqual(
       fits ? [] : [`VALUE ${field}: "${field}" must be an integer from ${min} to ${max}, not ${text}`],
@@ -57,7 +57,7 @@ describe.each([
     expect(check({ [field]: value }).plan?.options[name]).toBe(read);
   });
 
-  it.each([["true"], [1]])("refuses %j", (value) => {
+  it.each([["true"], [1]])("rejects %j", (value) => {
     expect(errorsOf({ [field]: value })).toEqual([
       `VALUE ${field}: "${field}" is true or false, not a ${typeof value}`,
     ]);
@@ -71,7 +71,7 @@ describe("the other options", () => {
     expect(options).not.toHaveProperty("requiredDelivery");
   });
 
-  it("have the batch size that the sink asks for, unless the user gives one", () => {
+  it("default to the sink's batch size", () => {
     const large = sink(() => new FakePublisher(), {}, { defaultBatchSize: 4096 });
     const sizeOf = (route: object) =>
       check({ output: { large: {} }, ...route }, { endpoints: { large } }).plan?.options.batchSize;

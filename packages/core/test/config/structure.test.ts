@@ -4,7 +4,7 @@ import { check, errorsOf } from "./support.ts";
 const SECRET = "postgres://user:pw@host/db";
 
 describe("the structure of an endpoint", () => {
-  it("has `middlewares` beside the type, not inside", () => {
+  it("has `middlewares` next to the type, not inside it", () => {
     expect(errorsOf({ input: { kafka: { topic: "a", url: "u", middlewares: [{ delay: {} }] } } })).toEqual([
       'UNKNOWN_FIELD input.kafka.middlewares: "kafka" has no field "middlewares" ("middlewares" belongs next to the endpoint type, not inside it)',
     ]);
@@ -16,7 +16,7 @@ describe("the structure of an endpoint", () => {
     ]);
   });
 
-  it("has one type, and the other key named with a guess where it belongs", () => {
+  it("has one type, and an extra key gets a hint", () => {
     expect(errorsOf({ output: { memory: { topic: "b" }, file: { path: "f" } } })).toEqual([
       'TWO_ENDPOINTS output: an endpoint has one type; here are "memory" and "file"',
     ]);
@@ -37,7 +37,7 @@ describe("the structure of an endpoint", () => {
     [7, "a number"],
     [[{ memory: {} }], "a list"],
     [true, "a boolean"],
-  ])("is a map, and what else it was is not repeated: %j", (output, what) => {
+  ])("is a map, and other values are not quoted: %j", (output, what) => {
     const uriHint = String(output).includes("://")
       ? "; in a program, URIs require the uris plugin of @mqb/config/uri"
       : "";

@@ -8,19 +8,19 @@ describe("an error in one line", () => {
     );
   });
 
-  it("says each link once, also one that its wrapper repeats", () => {
+  it("includes each cause once, even if its wrapper repeats it", () => {
     const inner = new Error("refused");
     expect(describeError(new Error("cannot connect: refused", { cause: inner }))).toBe("cannot connect: refused");
     expect(describeError(new Error("a", { cause: new Error("b", { cause: new Error("a") }) }))).toBe("a: b");
   });
 
-  it("ends in a circle of causes", () => {
+  it("terminates on circular causes", () => {
     const error = new Error("a");
     error.cause = error;
     expect(describeError(error)).toBe("a");
   });
 
-  it("says the errors of a failed connection to several addresses, which has no text of its own", () => {
+  it("lists the errors of an AggregateError without a message", () => {
     const error = new AggregateError([new Error("refused ::1"), new Error("refused 127.0.0.1")], "");
     expect(describeError(new Error("no broker", { cause: error }))).toBe("no broker: refused ::1, refused 127.0.0.1");
   });
@@ -34,11 +34,11 @@ describe("an error in one line", () => {
     [7, "7"],
     [{ a: 1 }, '{"a":1}'],
     [{ message: "not an error" }, "not an error"],
-  ])("is something for %s", (thrown, text) => {
+  ])("is not empty for %s", (thrown, text) => {
     expect(describeError(thrown)).toBe(text);
   });
 
-  it("is something for what JSON cannot say", () => {
+  it("is not empty for values that JSON cannot serialize", () => {
     const circle: Record<string, unknown> = {};
     circle["self"] = circle;
     expect(describeError(circle)).toBe("[object Object]");

@@ -25,7 +25,7 @@ describe("the kind of an error", () => {
     expect(codeOf(thrown)).toBeUndefined();
   });
 
-  it("is found in a circle of causes", () => {
+  it("is found with circular causes", () => {
     const a = new Error("a");
     const b = new Error("b", { cause: a });
     a.cause = b;
@@ -34,7 +34,7 @@ describe("the kind of an error", () => {
 });
 
 describe("an mqb error", () => {
-  it("is recognised by its brand, also one of another copy of core", () => {
+  it("is recognized by its brand, also one of another copy of core", () => {
     const foreign = Object.assign(new Error("x"), { code: "MQB_X", kind: "permanent" });
     expect(isMqbError(foreign)).toBe(false);
     Object.defineProperty(foreign, Symbol.for("mqb.error"), { value: true });
@@ -42,7 +42,7 @@ describe("an mqb error", () => {
     expect(kindOf(new Error("outer", { cause: foreign }), "retryable")).toBe("permanent");
   });
 
-  it("says when retries were used up, also through a wrapper", () => {
+  it("reports exhausted retries, also through a wrapper", () => {
     const error = new MqbError("A", "retryable", "a", { exhausted: true });
     expect(isExhausted(new Error("outer", { cause: error }))).toBe(true);
     expect(isExhausted(new MqbError("A", "retryable", "a"))).toBe(false);

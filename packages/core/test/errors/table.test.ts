@@ -14,7 +14,7 @@ const errors = defineErrors("MQB_TEST", {
 });
 
 describe("a table of errors", () => {
-  it("makes errors with code, kind, message, hint and cause", () => {
+  it("creates errors with code, kind, message, hint and cause", () => {
     const cause = new Error("ENOENT");
     const error = errors.NOT_FOUND({ path: "a.txt" }, { cause });
     expect(isMqbError(error)).toBe(true);
@@ -27,13 +27,13 @@ describe("a table of errors", () => {
     });
   });
 
-  it("lets the place that throws give its own hint and mark the error as exhausted", () => {
+  it("lets the caller override the hint and mark the error as exhausted", () => {
     const error = errors.NOT_FOUND({ path: "a" }, { hint: "look elsewhere", exhausted: true });
     expect(error).toMatchObject({ hint: "look elsewhere", exhausted: true });
     expect("hint" in errors.BUSY({})).toBe(false);
   });
 
-  it("shows code and kind without making an error", () => {
+  it("exposes code and kind without creating an error", () => {
     expect(errors.BUSY.code).toBe("MQB_TEST_BUSY");
     expect(errors.BUSY.kind).toBe("retryable");
     expect(Object.keys(errors)).toEqual(["NOT_FOUND", "BUSY"]);
@@ -41,11 +41,11 @@ describe("a table of errors", () => {
 });
 
 describe("core's table", () => {
-  it("has codes that say their package", () => {
+  it("has codes prefixed with their package", () => {
     for (const [key, make] of Object.entries(coreErrors)) expect(make.code).toBe(`MQB_CORE_${key}`);
   });
 
-  it("lists every problem of a route with its place and what to do", () => {
+  it("lists every problem of a route with its path and hint", () => {
     const problems = [
       { path: ["output", "middlewares", 0, "retry"], message: "no", hint: "yes" },
       { path: [], message: "whole" },

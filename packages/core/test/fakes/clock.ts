@@ -6,7 +6,7 @@ interface Timer {
   readonly fn: () => void;
 }
 
-/** A clock that stands still until a test moves it. */
+/** A clock that advances only when a test tells it to. */
 export class FakeClock implements Clock {
   time = 0;
   private timers: Timer[] = [];
@@ -27,7 +27,7 @@ export class FakeClock implements Clock {
     };
   }
 
-  /** Timers that are armed. */
+  /** The number of pending timers. */
   get pending(): number {
     return this.timers.length;
   }
@@ -38,7 +38,7 @@ export class FakeClock implements Clock {
     return next && next.at - this.time;
   }
 
-  /** Moves on by `ms`; each timer that falls due runs at its time, with what follows from it. */
+  /** Advances by `ms` and runs each due timer, with its follow-up work, at its due time. */
   async advance(ms: number): Promise<void> {
     const end = this.time + ms;
     await settled();
@@ -51,7 +51,7 @@ export class FakeClock implements Clock {
     this.time = end;
   }
 
-  /** Jumps from timer to timer until the promise settles, and gives its value. */
+  /** Advances from timer to timer until the promise settles, and returns its value. */
   async run<T>(promise: Promise<T>, limitMs = 3_600_000): Promise<T> {
     let open = true;
     const done = (): void => {

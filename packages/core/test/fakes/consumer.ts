@@ -4,7 +4,7 @@ import type { Consumer, Delivery } from "../../src/contract/endpoint.ts";
 import { batchOf, type MessageBatch } from "../../src/message/batch.ts";
 import { Message } from "../../src/message/message.ts";
 
-/** What one `receive` does: texts to deliver, an error to throw, or anything else. */
+/** The behavior of one `receive`: payloads to deliver, an error to throw, or a custom function. */
 export type Step = readonly string[] | Error | ((max: number, signal: AbortSignal) => Promise<Delivery> | Delivery);
 
 export interface Commit {
@@ -14,15 +14,15 @@ export interface Commit {
 }
 
 /**
- * A source that does one step of its script at each `receive`. After the last one it waits until it is told to stop, or,
- * with `ends`, reports the end of input each time. Takes no part in redelivery: a test scripts it.
+ * A source that runs one script step per `receive`. After the last step it waits for an abort or, with `ends`, reports
+ * the end of input. It never redelivers by itself.
  */
 export class FakeConsumer implements Consumer {
   readonly commits: Commit[] = [];
   /** The `max` of each receive. */
   readonly asked: number[] = [];
   closed = 0;
-  /** Called at each commit; its promise is the commit's. */
+  /** Called for each commit, which waits for the returned promise. */
   onCommit: (commit: Commit) => Promise<void> | void = () => {};
   onClose: () => Promise<void> | void = () => {};
   private readonly steps: Step[];

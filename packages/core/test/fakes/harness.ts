@@ -12,7 +12,7 @@ import { plugin, sink, source } from "./plugin.ts";
 import { FakePublisher } from "./publisher.ts";
 
 export interface HarnessOptions<C extends Consumer, P extends Publisher> {
-  /** The opened ends, or a function that opens one for each connection. */
+  /** The endpoints, or a function that opens one per connection. */
   readonly consumer?: C | ((context: OpenContext) => C | Promise<C>);
   readonly publisher?: P | ((context: OpenContext) => P | Promise<P>);
   readonly input?: Partial<InputCapabilities>;
@@ -58,7 +58,7 @@ export function harness<C extends Consumer = FakeConsumer, P extends Publisher =
   return { bridge, route, clock, log, consumer: consumer as C, publisher: publisher as P };
 }
 
-/** Runs a route to its end, over all pauses. */
+/** Runs a route to completion, skipping all delays. */
 export async function runToEnd({ route, clock }: { route: Route; clock: FakeClock }) {
   await clock.run(route.start());
   return await clock.run(route.done);

@@ -6,7 +6,7 @@ export interface LogLine {
   readonly fields: LogFields | undefined;
 }
 
-/** Keeps what is logged. */
+/** Records log entries. */
 export class FakeLogger implements Logger {
   readonly lines: LogLine[] = [];
   debug = this.keep("debug");

@@ -23,12 +23,12 @@ export const OUTPUT: OutputCapabilities = {
   idempotent: false,
 };
 
-/** Takes any configuration as it is. */
+/** A schema that accepts any configuration. */
 export const anything: ConfigSchema = {
   "~standard": { version: 1, vendor: "fake", validate: (value) => ({ value }) },
 };
 
-/** Takes a map of exactly these fields; the required ones must be texts. Reports like zod does. */
+/** A schema for a map with exactly these fields, of which the required ones are strings. Reports issues like zod. */
 export function fields(names: readonly string[], required: readonly string[] = []): ConfigSchema {
   return {
     "~standard": {

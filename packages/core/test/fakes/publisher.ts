@@ -5,7 +5,7 @@ import type { MessageBatch } from "../../src/message/batch.ts";
 type Answer = readonly Outcome[] | undefined;
 export type Send = (batch: MessageBatch, call: number, signal: AbortSignal) => Promise<Answer> | Answer;
 
-/** A sink that keeps the texts of what it is sent. `send` is what each call does, by default: accept. */
+/** A sink that records payloads. `send` defines the behavior of each call; the default accepts. */
 export class FakePublisher implements Publisher {
   /** The texts of each call. */
   readonly sent: string[][] = [];

@@ -3,10 +3,10 @@ import type { Consumer, Delivery } from "../../src/contract/endpoint.ts";
 import { batchOf } from "../../src/message/batch.ts";
 import { Message } from "../../src/message/message.ts";
 
-/** What a fault makes of a call: it rejects, or it never settles. */
+/** An injected fault: the call rejects or never settles. */
 export type Fault = () => Promise<void> | void;
 
-/** A source of numbered messages that outlives its connections and delivers again what was not acked. */
+/** A source of numbered messages that redelivers unacked ones across connections. */
 export interface RedeliveringSource {
   open(): Consumer;
   /** Called whenever a message is acked. */
@@ -53,7 +53,7 @@ abstract class Source implements RedeliveringSource {
   }
 }
 
-/** Each message is acked for itself; a nacked one comes again last. */
+/** Messages are acked individually. A nacked one is requeued at the end. */
 export class QueueSource extends Source {
   private readonly waiting: number[];
   private readonly open_ = new Set<number>();
@@ -90,8 +90,7 @@ export class QueueSource extends Source {
 }
 
 /**
- * Has one position: a commit moves it behind its batch and so covers everything before, asked or not. From a nack on
- * everything comes again.
+ * An offset-based source: a commit covers all earlier messages, and a nack redelivers everything from that message on.
  */
 export class LogSource extends Source {
   private readonly count: number;

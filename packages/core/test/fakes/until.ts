@@ -2,12 +2,12 @@ import { setImmediate as turn } from "node:timers/promises";
 
 const DEADLINE_MS = 30_000;
 
-/** Lets everything run that waits for nothing from outside. */
+/** Lets all pending in-process work run. */
 export async function settled(): Promise<void> {
   for (let i = 0; i < 10; i++) await turn();
 }
 
-/** Resolves as soon as the condition holds; fails when it does not in good time. */
+/** Resolves when the condition holds, or fails on timeout. */
 export async function until(condition: () => boolean, what = String(condition)): Promise<void> {
   const deadline = performance.now() + DEADLINE_MS;
   while (!condition()) {

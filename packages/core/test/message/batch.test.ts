@@ -34,7 +34,7 @@ describe.each(kinds)("%s", (_, make) => {
     expect(batch.at(1).text()).toBe("b");
   });
 
-  it("gives one id for a position, asked of the batch or of the message", () => {
+  it("returns the same ID from the batch and from the message", () => {
     const batch = make("a", "b");
     const first = batch.id(0);
     expect(batch.at(0).id).toBe(first);
@@ -43,14 +43,14 @@ describe.each(kinds)("%s", (_, make) => {
     expect(second).not.toBe(first);
   });
 
-  it("reads payloads without making a message", () => {
+  it("reads payloads without creating a message", () => {
     const batch = make("a", "", "ccc");
     expect([0, 1, 2].map((i) => Buffer.from(batch.payload(i)).toString())).toEqual(["a", "", "ccc"]);
     expect(batch.byteLength).toBe(4);
     expect(batch.length).toBe(3);
   });
 
-  it("throws a RangeError outside", () => {
+  it("throws a RangeError for an index out of range", () => {
     const batch = make("a");
     for (const index of [-1, 1, Number.NaN]) {
       expect(() => batch.at(index)).toThrow(RangeError);
@@ -59,7 +59,7 @@ describe.each(kinds)("%s", (_, make) => {
     expect(() => batch.at(1)).toThrow("no message 1 in a batch of 1");
   });
 
-  it("selects in the asked order, with the same message objects and ids", () => {
+  it("selects in the requested order, with the same message objects and IDs", () => {
     const batch = make("a", "b", "c");
     const id = batch.id(0);
     const some = batch.select(Uint32Array.of(2, 0));
@@ -86,12 +86,12 @@ describe.each(kinds)("%s", (_, make) => {
 });
 
 describe("a batch over a slab", () => {
-  it("refuses starts without ends", () => {
+  it("rejects starts without ends", () => {
     const slab = { ...slabOf("a"), ends: new Uint32Array() };
     expect(() => slabBatch(slab)).toThrow(TypeError);
   });
 
-  it("asks for ids and metadata only when somebody wants them, once per message", () => {
+  it("resolves IDs and metadata lazily, once per message", () => {
     const asked: string[] = [];
     const batch = slabBatch(slabOf("a", "b"), {
       id: (i) => {
@@ -111,7 +111,7 @@ describe("a batch over a slab", () => {
     expect(asked).toEqual(["id 0", "id 1", "metadata 1"]);
   });
 
-  it("writes ids as the texts that they are, given or fresh, whole or selected", () => {
+  it("formats given and generated IDs, also in a selection", () => {
     const given = "00000000-0000-4000-8000-000000000001";
     const id = (index: number): string | undefined => (index === 0 ? given : undefined);
     const writeId = (index: number, into: Uint8Array, at: number): boolean => {
@@ -153,7 +153,7 @@ describe("shared metadata", () => {
     expect(batch.select(Uint32Array.of(1)).shared).toBe(shared);
   });
 
-  it("gives way to a message's own", () => {
+  it("is overridden by a message's own metadata", () => {
     const batch = slabBatch(slabOf("a"), { metadata: () => new Map([["k", "own"]]) }, shared);
     expect([...batch.metadata(0)]).toEqual([
       ["topic", "t"],

@@ -3,7 +3,7 @@ import { hashId, idFromBigInt, idFromBytes, idFromText, idToBytes } from "../../
 
 const UUID = "0123abcd-4567-89ef-0123-456789abcdef";
 
-describe("an id written by somebody else", () => {
+describe("an ID from another system", () => {
   it.each([
     ["hyphenated", UUID],
     ["in upper case", UUID.toUpperCase()],
@@ -60,12 +60,12 @@ describe("the hash of a text", () => {
 });
 
 describe("ids as numbers and bytes", () => {
-  it("go there and back", () => {
+  it("round-trip", () => {
     expect(idFromBytes(idToBytes(UUID))).toBe(UUID);
     expect(idFromBigInt(BigInt(`0x${UUID.replaceAll("-", "")}`))).toBe(UUID);
   });
 
-  it("are refused outside of 128 bits", () => {
+  it("are rejected outside of 128 bits", () => {
     expect(() => idFromBigInt(-1n)).toThrow(RangeError);
     expect(() => idFromBigInt(1n << 128n)).toThrow(RangeError);
     expect(() => idFromBytes(new Uint8Array(15))).toThrow(TypeError);

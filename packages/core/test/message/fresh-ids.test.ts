@@ -23,7 +23,7 @@ describe("fresh ids", () => {
     expect(new Set(ids).size).toBe(ids.length);
   });
 
-  it("ascend within one millisecond, over the end of the counter", () => {
+  it("ascend within one millisecond when the counter overflows", () => {
     at(1000);
     const generator = new IdGenerator();
     const ids = Array.from({ length: 4200 }, () => generator.next());
@@ -42,7 +42,7 @@ describe("fresh ids", () => {
   });
 });
 
-describe("ids that are made together", () => {
+describe("IDs generated in bulk", () => {
   it("are UUIDs of version 7 and ascend among all others", () => {
     const before = freshId();
     const many = new FreshIds(5000);
@@ -58,14 +58,14 @@ describe("ids that are made together", () => {
     expect(Buffer.from(new IdGenerator().many(1)).toString("hex")).toMatch(/^0123456789ab7000/);
   });
 
-  it("are written as the text that they are", () => {
+  it("are formatted correctly", () => {
     const many = new FreshIds(3);
     const bytes = Buffer.alloc(40, "-");
     many.write(2, bytes, 3);
     expect(bytes.toString()).toBe(`---${many.at(2)}-`);
   });
 
-  it("lie in the memory that a slab brings along, and stay", () => {
+  it("are stored in the slab's memory and remain stable", () => {
     const idMemory = new Uint8Array(16 * 4).fill(0xff);
     const slab = { bytes: Buffer.from("ab"), starts: Uint32Array.of(0, 1), ends: Uint32Array.of(1, 2), idMemory };
     const batch = slabBatch(slab);

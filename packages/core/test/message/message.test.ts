@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { asBuffer, Message, NO_METADATA } from "../../src/message/message.ts";
 
 describe("a message", () => {
-  it("makes its id when it is asked for, and keeps it", () => {
+  it("generates its ID lazily and keeps it", () => {
     const message = new Message("a");
     const { id } = message;
     expect(id).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/);
@@ -24,7 +24,7 @@ describe("a message", () => {
     expect(message.json()).toEqual({ ä: 1 });
   });
 
-  it("replaces ill-formed UTF-8 in the text only", () => {
+  it("replaces invalid UTF-8 in the text only", () => {
     const message = new Message(Uint8Array.of(0x61, 0xff));
     expect(message.text()).toBe("a\uFFFD");
     expect([...message.payload]).toEqual([0x61, 0xff]);
@@ -32,7 +32,7 @@ describe("a message", () => {
 });
 
 describe("a changed copy", () => {
-  it("keeps the id, also one that nobody had asked for before", () => {
+  it("keeps the ID, even if it was not generated yet", () => {
     const message = new Message("a");
     const copy = message.with({ payload: Buffer.from("b") });
     expect(copy.id).toBe(message.id);
@@ -57,7 +57,7 @@ describe("a changed copy", () => {
     expect([...message.metadata]).toHaveLength(2);
   });
 
-  it("takes a key that is called like a member of every object", () => {
+  it("accepts keys such as __proto__", () => {
     const copy = new Message("a").with({ metadata: JSON.parse('{"__proto__":"x"}') });
     expect([...copy.metadata]).toEqual([["__proto__", "x"]]);
   });

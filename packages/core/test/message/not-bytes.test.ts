@@ -5,7 +5,7 @@ import { FakeConsumer } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
 import { until } from "../fakes/until.ts";
 
-/** What a plugin in JavaScript may take for a payload. */
+/** Invalid payloads that a JavaScript plugin might pass. */
 const WRONG: readonly (readonly [what: string, payload: unknown])[] = [
   ["a number", 3],
   ["a bigint", 3n],
@@ -20,8 +20,8 @@ const WRONG: readonly (readonly [what: string, payload: unknown])[] = [
 ];
 const make = (payload: unknown): Message => new Message(payload as Uint8Array);
 
-describe("a payload that is neither bytes nor a text", () => {
-  it.each(WRONG)("is refused with a code where the message is made: %s", (what, payload) => {
+describe("a payload that is neither bytes nor a string", () => {
+  it.each(WRONG)("is rejected with a code by the constructor: %s", (what, payload) => {
     const error = expect.objectContaining({
       code: "MQB_CORE_NOT_BYTES",
       kind: "permanent",
@@ -32,11 +32,11 @@ describe("a payload that is neither bytes nor a text", () => {
       expect(() => new Message("a").with({ payload: payload as Uint8Array })).toThrow(error);
   });
 
-  it.each([Buffer.from("ab"), new Uint8Array([97, 98]), "ab"])("others are taken: %s", (payload) => {
+  it.each([Buffer.from("ab"), new Uint8Array([97, 98]), "ab"])("valid payloads are accepted: %s", (payload) => {
     expect(new Message(payload).text()).toBe("ab");
   });
 
-  it("ends the route of a source that makes it, instead of stopping it for ever", async () => {
+  it("fails the route instead of hanging it if a source creates it", async () => {
     const consumer = new FakeConsumer([["a"], () => ({ batch: batchOf([make(3)]), commit: async () => {} })]);
     const { route, clock } = harness({ consumer });
     await route.start();
@@ -44,7 +44,7 @@ describe("a payload that is neither bytes nor a text", () => {
     expect(consumer.acked).toEqual(["a"]);
   });
 
-  it("drops the one message that a handler makes of it", async () => {
+  it("drops only that message if a handler creates it", async () => {
     const consumer = new FakeConsumer([["a", "b", "c"]]);
     const handler = (message: Message): Message => (message.text() === "b" ? make(3) : message);
     const { route, clock, publisher } = harness({ consumer, run: { handler } });

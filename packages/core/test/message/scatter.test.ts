@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { ACCEPTED, FILTERED, failed, scatter } from "../../src/contract/disposition.ts";
 
-it("puts the results of a selection back into their places", () => {
+it("maps the results of a selection back to their indices", () => {
   const error = failed(new Error("x"));
   expect(scatter(4, Uint32Array.of(3, 1), [error, ACCEPTED], ACCEPTED, FILTERED)).toEqual([
     FILTERED,

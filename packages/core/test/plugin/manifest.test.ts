@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { readManifest } from "../../src/plugin/manifest.ts";
 
 describe("the manifest of a package", () => {
-  it("says what the plugin brings", () => {
+  it("lists what the plugin provides", () => {
     const mqb = {
       apiVersion: 1,
       endpoints: ["kafka"],
@@ -18,7 +18,7 @@ describe("the manifest of a package", () => {
     });
   });
 
-  it("is absent when the package is no plugin", () => {
+  it("is absent if the package is not a plugin", () => {
     expect(readManifest({ name: "left-pad" }, "left-pad")).toBeUndefined();
     expect(readManifest(undefined, "x")).toBeUndefined();
     expect(readManifest([], "x")).toBeUndefined();
@@ -29,7 +29,7 @@ describe("the manifest of a package", () => {
     [{ apiVersion: 1, endpoints: "kafka" }, '"endpoints" must be a list of names'],
     [{ apiVersion: 1, stores: [1] }, '"stores" must be a list of names'],
     [{ apiVersion: 1, schema: true }, '"schema" must be a path'],
-  ])("%j is refused", (mqb, reason) => {
+  ])("%j is rejected", (mqb, reason) => {
     expect(() => readManifest({ mqb }, "p")).toThrow(
       expect.objectContaining({
         code: "MQB_CORE_BAD_MANIFEST",

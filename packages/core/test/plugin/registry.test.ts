@@ -28,13 +28,13 @@ function refusal(...plugins: unknown[]) {
   throw new Error("not refused");
 }
 
-/** Services of which the registry knows nothing but the names. */
+/** Services that the registry knows only by name. */
 function services(...names: string[]): Partial<PluginDefinition> {
   return { services: Object.fromEntries(names.map((name) => [name, { name, aliases: 1 }])) };
 }
 
 describe("a registry", () => {
-  it("finds what its plugins bring, by name and alias, with the canonical name and the plugin", () => {
+  it("finds definitions by name and alias, with their canonical name and plugin", () => {
     const registry = createRegistry([
       plugin({
         name: "one",
@@ -84,7 +84,7 @@ describe("a registry", () => {
     expect(["a", "b", "c"].map(found)).toEqual([{ name: "a", aliases: 1 }, { name: "b", aliases: 1 }, undefined]);
   });
 
-  it("knows which package would bring a name when somebody tells it", () => {
+  it("names the package for a missing definition if given a lookup", () => {
     const registry = createRegistry([], {
       packageFor: (what, name) => (what === "endpoint" ? `@mqb/${name}` : undefined),
     });
@@ -97,7 +97,7 @@ describe("a registry", () => {
   });
 });
 
-describe("a registry refuses", () => {
+describe("a registry rejects", () => {
   it.each([
     ["a function", () => {}, "a function is not"],
     ["null", null, "null is not"],
@@ -147,13 +147,13 @@ describe("a registry refuses", () => {
     ["an endpoint called custom", { endpoints: { custom: endpoint } }],
     ["an endpoint with such an alias", { endpoints: { a: { ...endpoint, aliases: ["middlewares"] } } }],
     ["a middleware called custom", { middlewares: { custom: middleware({}) } }],
-  ])("%s, which means something else there", (_, definition) => {
+  ])("%s, which is reserved", (_, definition) => {
     expect(refusal(plugin(definition)).code).toBe("MQB_CORE_BAD_PLUGIN");
   });
 });
 
 describe("a plugin", () => {
-  it("is recognised by its brand, so that two copies of core agree", () => {
+  it("is recognized by its brand, so that two copies of core agree", () => {
     expect(isPlugin(definePlugin({ name: "p", apiVersion: 1 }))).toBe(true);
     expect(isPlugin({ name: "p", apiVersion: 1, [Symbol.for("mqb.plugin")]: true })).toBe(true);
     expect(isPlugin({ name: "p", apiVersion: 1 })).toBe(false);

@@ -14,7 +14,7 @@ interface Settings {
   readonly topic: string;
 }
 
-// Real plugins take a zod schema; it brings JSON Schema, hints and reference docs along.
+// Real plugins use a zod schema, which also provides JSON Schema, hints and reference docs.
 const schema: ConfigSchema<Settings> = {
   "~standard": { version: 1, vendor: "example", validate: (value) => ({ value: value as Settings }) },
 };

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { Accounting, NestedAccounting } from "../../src/route/accounting.ts";
 
 describe("the accounting", () => {
-  it("counts what was received and how each ended", () => {
+  it("counts received messages and their outcomes", () => {
     const accounting = new Accounting();
     accounting.receive(10);
     accounting.settle("delivered", 4);
@@ -19,7 +19,7 @@ describe("the accounting", () => {
     expect(before.received).toBe(0);
   });
 
-  it("counts a part in the whole too, until the part is closed", () => {
+  it("adds a child's counts to its parent until the child is closed", () => {
     const whole = new Accounting();
     const part = new Accounting(whole);
     part.receive(5);
@@ -32,8 +32,8 @@ describe("the accounting", () => {
   });
 });
 
-describe("the accounting of a source in another one", () => {
-  it("counts as received what ends there, since the outer source never hands it on", () => {
+describe("the accounting of a nested source", () => {
+  it("counts messages that end there as received, since the outer source never delivers them", () => {
     const whole = new Accounting();
     const nested = new NestedAccounting(new NestedAccounting(whole));
     nested.receive();

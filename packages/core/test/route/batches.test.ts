@@ -20,7 +20,7 @@ describe("a route", () => {
     expect([consumer.closed, publisher.closed]).toEqual([1, 1]);
   });
 
-  it("hands the sink the batch of the source itself when nobody looks inside", async () => {
+  it("passes the source's batch object to the sink if nothing inspects it", async () => {
     const consumer = new FakeConsumer([["a"]], { ends: true });
     const delivered = consumer.deliver(["x"]);
     const other = new FakeConsumer([() => delivered], { ends: true });
@@ -33,13 +33,13 @@ describe("a route", () => {
     expect(sent).toBe(delivered.batch);
   });
 
-  it("asks for at most `batch_size` messages", async () => {
+  it("requests at most `batch_size` messages", async () => {
     const consumer = new FakeConsumer([["a"]], { ends: true });
     await runToEnd(harness({ consumer, route: { ...drain, batch_size: 7 } }));
     expect(consumer.asked).toEqual([7, 7]);
   });
 
-  it("takes the sink's own batch size unless the user gives one", async () => {
+  it("defaults to the sink's batch size", async () => {
     for (const [route, asked] of [
       [drain, 33],
       [{ ...drain, batch_size: 512 }, 512],
@@ -51,9 +51,9 @@ describe("a route", () => {
     }
   });
 
-  it("takes a huge batch size without preparing for it", async () => {
+  it("does not preallocate for a huge batch size", async () => {
     const consumer = new FakeConsumer([["a"]], { ends: true });
-    // Of this thread alone: others run tests beside it.
+    // Measure only this thread, because other threads run tests too.
     const used = (): number => process.memoryUsage().heapUsed + process.memoryUsage().external;
     const before = used();
     await runToEnd(harness({ consumer, route: { ...drain, batch_size: 100_000_000 } }));
@@ -75,7 +75,7 @@ describe("a route", () => {
     await h.clock.run(h.route.stop());
   });
 
-  it("goes on reading while an empty batch waits for its turn to commit", async () => {
+  it("continues reading while an empty batch waits to commit", async () => {
     const consumer = new FakeConsumer([["slow"], [], ["b"]]);
     const publisher = new FakePublisher((_, call) => (call === 1 ? new Promise(() => {}) : undefined));
     const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: { concurrency: 2 } });

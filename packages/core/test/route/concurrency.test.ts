@@ -15,7 +15,7 @@ describe("concurrency", () => {
     await until(() => publisher.running === concurrency);
     await settled();
     expect(publisher.running).toBe(concurrency);
-    // The source is asked only when there is room, so that the wait for the sink is not the source's.
+    // The source is read only when a worker is free, so waiting for the sink is not attributed to it.
     expect(consumer.asked).toHaveLength(concurrency);
     gates[0]!.resolve();
     await until(() => publisher.sent.length === concurrency + 1);
@@ -25,7 +25,7 @@ describe("concurrency", () => {
     await clock.run(route.stop());
   });
 
-  it("frees the worker when the sink has answered, not when the source has taken the commit", async () => {
+  it("frees the worker when the send settles, without waiting for the commit", async () => {
     const consumer = new FakeConsumer([["a"], ["b"], ["c"]]);
     const commits = deferred();
     consumer.onCommit = () => commits.promise;
@@ -39,7 +39,7 @@ describe("concurrency", () => {
   });
 });
 
-it("lets every send under way listen to the signal, without a warning of Node that there are many", async () => {
+it("lets all pending sends listen to the signal without a MaxListenersExceededWarning", async () => {
   const warnings: Error[] = [];
   const warned = (warning: Error): void => void warnings.push(warning);
   process.on("warning", warned);
@@ -78,7 +78,7 @@ describe("commit_concurrency_limit", () => {
     await clock.run(route.stop());
   });
 
-  it("counts empty batches that wait for their turn, so that an idle source does not pile them up", async () => {
+  it("counts waiting empty batches, so that an idle source does not accumulate them", async () => {
     const consumer = new FakeConsumer([["slow"], ...Array.from({ length: 100 }, () => [])]);
     const publisher = new FakePublisher(() => new Promise(() => {}));
     const { route, clock } = harness({
@@ -113,7 +113,7 @@ describe("max_in_flight_bytes", () => {
     await clock.run(route.stop());
   });
 
-  it("lets a batch through that is larger than all of it", async () => {
+  it("allows a single batch that exceeds the limit", async () => {
     const consumer = new FakeConsumer([["123456789"], ["b"]], { ends: true });
     const h = harness({ consumer, route: { max_in_flight_bytes: 1, exit_on_empty: true } });
     await h.route.start();

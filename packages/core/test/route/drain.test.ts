@@ -13,7 +13,7 @@ import { settled, until } from "../fakes/until.ts";
 const drain = { exit_on_empty: true };
 const busy = failed(new MqbError("X", "retryable", "busy"));
 
-/** A source with a position: it reads again from the first nack, and forgets what was in flight behind that. */
+/** An offset-based source that rewinds to the first nack and discards later in-flight messages. */
 function positioned(texts: readonly string[]): FakeConsumer {
   let [next, epoch] = [0, 0];
   const receive: Step = (max) => {
@@ -37,7 +37,7 @@ function positioned(texts: readonly string[]): FakeConsumer {
   return consumer;
 }
 
-describe("a drain of a source that knows its end", () => {
+describe("a drain of a bounded source", () => {
   it("ends at the end of input, without any pause", async () => {
     const consumer = new FakeConsumer([["a"], ["b"]], { ends: true });
     const h = harness({ consumer, route: drain });
@@ -47,7 +47,7 @@ describe("a drain of a source that knows its end", () => {
     expect(h.clock.pending).toBe(0);
   });
 
-  it("of nothing at all completes and is a good start", async () => {
+  it("of an empty source completes and counts as started", async () => {
     const h = harness({ consumer: new FakeConsumer([], { ends: true }), route: drain });
     expect(await h.route.start()).toBe("running");
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { received: 0 } });
@@ -66,7 +66,7 @@ describe("a drain of a source that knows its end", () => {
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 1 } });
   });
 
-  it("reads on when something in flight came back after the source had seemed empty", async () => {
+  it("continues if a message is nacked after the end of input", async () => {
     const gate = deferred();
     const consumer = new FakeConsumer([["a"], endOfInput(), ["a again"]], { ends: true });
     const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => [busy]) : undefined));
@@ -81,10 +81,10 @@ describe("a drain of a source that knows its end", () => {
     expect(publisher.texts).toEqual(["a", "a again"]);
   });
 
-  it("reads on when only a middleware has given something back after the source had seemed empty", async () => {
+  it("continues if a middleware nacks a message after the end of input", async () => {
     const consumer = new FakeConsumer([["a", "b"], endOfInput(), ["a again"]], { ends: true });
     let first = true;
-    // Gives back at the commit what the sink has taken, as one does that could not store its state.
+    // Nacks accepted messages on commit, like a middleware that fails to store its state.
     const forgetful = middleware({
       input: (inner) => ({
         close: () => inner.close(),
@@ -103,11 +103,11 @@ describe("a drain of a source that knows its end", () => {
     });
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { received: 3, inFlight: 0 } });
     expect(h.publisher.texts).toEqual(["a", "b", "a again"]);
-    // Not at once: it may give the same ones back each time.
+    // With a delay, because it may nack the same messages every time.
     expect(h.clock.time).toBeGreaterThanOrEqual(10);
   });
 
-  it("pauses before it reads again after a nack, longer each time", async () => {
+  it("backs off before reading again after a nack", async () => {
     const at: number[] = [];
     const consumer = new FakeConsumer(
       Array.from({ length: 5 }, () => ["a"]),
@@ -125,7 +125,7 @@ describe("a drain of a source that knows its end", () => {
     expect(at).toEqual([0, 10, 30, 70, 150]);
   });
 
-  it("fails with the sink's error when nothing goes through any more", async () => {
+  it("fails with the sink's error if it makes no progress", async () => {
     const consumer = new FakeConsumer(
       Array.from({ length: 100 }, () => ["a", "b"]),
       { ends: true },
@@ -139,7 +139,7 @@ describe("a drain of a source that knows its end", () => {
     });
   });
 
-  it("goes on as long as a part of each batch goes through", async () => {
+  it("continues while part of each batch is delivered", async () => {
     const consumer = new FakeConsumer(
       Array.from({ length: 30 }, () => ["a", "b"]),
       { ends: true },
@@ -171,7 +171,7 @@ describe("a drain of a source that knows its end", () => {
     },
   );
 
-  it("goes on with such a source as long as its position moves", async () => {
+  it("continues while the position of such a source advances", async () => {
     const consumer = new FakeConsumer(
       Array.from({ length: 30 }, () => ["good", "bad"]),
       { ends: true },
@@ -181,7 +181,7 @@ describe("a drain of a source that knows its end", () => {
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 30, nacked: 30 } });
   });
 
-  it("hurries sends that wait for company, since none comes", async () => {
+  it("flushes sends that wait for a fuller batch", async () => {
     const consumer = new FakeConsumer([["a"]], { ends: true });
     const gate = deferred();
     const publisher = new FakePublisher(() => gate.promise.then(() => undefined));
@@ -192,10 +192,10 @@ describe("a drain of a source that knows its end", () => {
   });
 });
 
-describe("a drain of a source without an end of its own", () => {
+describe("a drain of an unbounded source", () => {
   const endless = { bounded: false };
 
-  it("ends after a second of silence", async () => {
+  it("ends after one idle second", async () => {
     const consumer = new FakeConsumer([["a"]]);
     const h = harness({ consumer, input: endless, route: drain });
     await h.route.start();
@@ -210,7 +210,7 @@ describe("a drain of a source without an end of its own", () => {
     ["resolves with nothing", (consumer: FakeConsumer) => consumer.deliver([])],
     ["rejects with the reason", (_: FakeConsumer, signal: AbortSignal) => untilAborted<never>(signal)],
     ["rejects with an abort error of its own", () => Promise.reject(new DOMException("aborted", "AbortError"))],
-  ])("ends when the source %s after the silence", async (_, answer) => {
+  ])("ends when the source %s after the idle timeout", async (_, answer) => {
     const consumer: FakeConsumer = new FakeConsumer([
       ["a"],
       async (_max, signal) => {
@@ -241,7 +241,7 @@ describe("a drain of a source without an end of its own", () => {
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 2 } });
   });
 
-  it("takes an error in the silence for what it is", async () => {
+  it("does not mistake an error for the idle timeout", async () => {
     const consumer = new FakeConsumer([
       async (_max, signal) => {
         await untilAborted(signal).catch(() => {});
@@ -255,10 +255,10 @@ describe("a drain of a source without an end of its own", () => {
   });
 });
 
-describe("a drain of a source that does not heed its signal", () => {
+describe("a drain of a source that ignores its signal", () => {
   const deaf = { bounded: false };
 
-  it("ends a second after the silence, and says which source it was", async () => {
+  it("ends a second after the idle timeout and names the source", async () => {
     const h = harness({ consumer: new FakeConsumer([["a"], () => never()]), input: deaf, route: drain });
     await h.route.start();
     await h.clock.advance(1999);
@@ -272,7 +272,7 @@ describe("a drain of a source that does not heed its signal", () => {
     expect(h.clock.pending).toBe(0);
   });
 
-  it("is opened again for what came back to it meanwhile", async () => {
+  it("reopens the source for messages nacked in the meantime", async () => {
     let opened = 0;
     const consumer = () => new FakeConsumer(++opened === 1 ? [["a", "b"], () => never()] : [["b"]]);
     const gate = deferred();
@@ -308,7 +308,7 @@ describe("a drain whose connection fails", () => {
     expect(h.clock.time).toBe(0);
   });
 
-  it("fails at once when an end cannot be opened, and the start says why", async () => {
+  it("fails immediately if an endpoint cannot be opened, and start reports why", async () => {
     const consumer = (): never => {
       throw away;
     };
@@ -328,7 +328,7 @@ describe("a drain whose connection fails", () => {
     expect(h.route.status()).not.toHaveProperty("error");
   });
 
-  it("gives up after ten reconnects", async () => {
+  it("fails after ten reconnects", async () => {
     let opened = 0;
     const consumer = () => new FakeConsumer(++opened === 1 ? [["a"], away] : [away]);
     const h = harness({ consumer, route: drain });

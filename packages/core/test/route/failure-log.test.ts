@@ -6,7 +6,7 @@ import { FakeLogger } from "../fakes/logger.ts";
 const of = (code: string) => new MqbError(code, "permanent", `because of ${code}`);
 
 describe("dropped messages", () => {
-  it("are counted by cause, and logged ten times of each", () => {
+  it("are counted by cause and logged at most ten times per cause", () => {
     const log = new FakeLogger();
     const drops = new Drops("r", log);
     for (let i = 0; i < 50; i++) drops.add(`a${i}`, of("MQB_A"));
@@ -32,8 +32,8 @@ describe("dropped messages", () => {
   });
 });
 
-describe("messages that go back", () => {
-  it("are logged once per batch, ten times of each cause", () => {
+describe("nacked messages", () => {
+  it("are logged once per batch, at most ten times per cause", () => {
     const log = new FakeLogger();
     const drops = new Drops("r", log);
     for (let i = 0; i < 50; i++) drops.logNack(3, `id${i}`, of("MQB_A"));

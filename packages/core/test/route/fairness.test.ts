@@ -29,7 +29,7 @@ function ready(): FakeConsumer {
   return consumer;
 }
 
-describe("a route whose ends are always ready", () => {
+describe("a route whose endpoints are always ready", () => {
   it("does not starve timers and signals", async () => {
     const { route, clock } = harness({ consumer: ready() });
     const delay = eventLoopDelay();
@@ -49,7 +49,7 @@ describe("a route whose ends are always ready", () => {
   });
 });
 
-describe("giving the event loop a turn", () => {
+describe("yielding to the event loop", () => {
   it("happens when a slice of time is used up, and not before", () => {
     const yielder = new Yielder();
     expect(yielder.yieldIfDue()).toBeUndefined();
@@ -58,7 +58,7 @@ describe("giving the event loop a turn", () => {
     expect(turns.some((turn) => turn !== undefined)).toBe(true);
   });
 
-  it("looks at the clock each time while calls are slow", async () => {
+  it("checks the clock on every call while calls are slow", async () => {
     const yielder = new Yielder();
     const rests: number[] = [];
     for (let i = 0; i < 40; i++) {

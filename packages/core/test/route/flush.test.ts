@@ -7,7 +7,7 @@ import { FakePublisher } from "../fakes/publisher.ts";
 import { settled, until } from "../fakes/until.ts";
 
 describe("a flush", () => {
-  it("is made once at the end of a drain, after the last commit", async () => {
+  it("happens once at the end of a drain, after the last commit", async () => {
     const events: string[] = [];
     const consumer = new FakeConsumer([["a"]], { ends: true });
     consumer.onCommit = ({ texts }) => void events.push(`commit ${texts}`);
@@ -17,7 +17,7 @@ describe("a flush", () => {
     expect(events).toEqual(["commit a", "flush"]);
   });
 
-  it("that fails, fails the route: what was acked may be lost", async () => {
+  it("that fails also fails the route, because acked messages may be lost", async () => {
     const cause = new MqbError("MQB_DISK", "connection", "disk full");
     for (const stop of [false, true]) {
       const h = harness({ consumer: new FakeConsumer([["a"]], { ends: !stop }), route: { exit_on_empty: !stop } });
@@ -32,22 +32,22 @@ describe("a flush", () => {
     }
   });
 
-  it("is not made after a failure", async () => {
+  it("is skipped after a failure", async () => {
     const h = harness({ consumer: new FakeConsumer([new MqbError("X", "permanent", "no")]) });
     await h.route.start();
     await h.route.done;
     expect(h.publisher.flushed).toBe(0);
   });
 
-  it("is not needed: a sink may have none", async () => {
+  it("is optional for sinks", async () => {
     const publisher = { send: async () => undefined, close: async () => {} };
     const h = harness({ consumer: new FakeConsumer([], { ends: true }), publisher, route: { exit_on_empty: true } });
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed" });
   });
 });
 
-describe("sends that wait for company", () => {
-  it("are hurried when the route stops, also those that begin after that", async () => {
+describe("sends that wait for a fuller batch", () => {
+  it("are flushed when the route stops, including later ones", async () => {
     const waiting: (() => void)[] = [];
     const publisher = new FakePublisher(
       () => new Promise<undefined>((resolve) => waiting.push(() => resolve(undefined))),
@@ -76,7 +76,7 @@ describe("sends that wait for company", () => {
     expect(h.clock.time).toBe(0);
   });
 
-  it("may fail to be hurried: then their own failure tells", async () => {
+  it("report their own error if the early flush fails", async () => {
     const gate = deferred();
     const publisher = new FakePublisher(() => gate.promise.then(() => undefined));
     publisher.onFlush = () => {

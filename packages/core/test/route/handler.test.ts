@@ -80,7 +80,7 @@ describe("a handler", () => {
     ],
     ["rejects with a number", () => Promise.reject(7)],
   ]; // prettier-ignore
-  it.each(throwers)("that %s fails its message alone, to come again", async (_, fail) => {
+  it.each(throwers)("that %s nacks only its message", async (_, fail) => {
     const { publisher, consumer, log } = await handling(
       (message) => (message.text() === "bad" ? fail() : message),
       ["a", "bad", "c"],
@@ -120,7 +120,7 @@ describe("a handler", () => {
     ["a number", 5],
     ["an object", {}],
     ["a list", []],
-  ])("that returns %s drops the message with an error that says so", async (_, result) => {
+  ])("that returns %s drops the message with a descriptive error", async (_, result) => {
     const { consumer, log, accounting } = await handling(() => result as never, ["a"]);
     expect(consumer.acked).toEqual(["a"]);
     expect(accounting.dropped).toBe(1);
@@ -146,7 +146,7 @@ describe("a handler", () => {
     await clock.run(route.stop());
   });
 
-  it("runs once although the sink fails; what the sink refuses has its place in the received batch", async () => {
+  it("runs once if the sink fails, and sink errors map to the received batch", async () => {
     let calls = 0;
     const publisher = new FakePublisher((batch) =>
       [...batch].map((message) =>

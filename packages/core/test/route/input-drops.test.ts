@@ -6,7 +6,7 @@ import { FakeLogger } from "../fakes/logger.ts";
 
 const broken = coreErrors.HANDLER_FAILED({ route: "orders", id: "1" });
 
-it("messages that a middleware of the input drops permanently are told with their cause, like those of the sink", () => {
+it("messages dropped by an input middleware are reported with their cause", () => {
   const log = new FakeLogger();
   const drops = new Drops("orders", log);
   const route = new Accounting(undefined, drops);
@@ -22,7 +22,7 @@ it("messages that a middleware of the input drops permanently are told with thei
   expect(texts[1]).toContain("Dropping message id-9 due to");
 });
 
-it("what a closed connection drops late is not told", () => {
+it("late drops from a closed connection are not reported", () => {
   const drops = new Drops("orders", new FakeLogger());
   const connection = new Accounting(new Accounting(undefined, drops));
   connection.close(true);

@@ -9,7 +9,7 @@ import { middleware } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 import { settled } from "../fakes/until.ts";
 
-/** An endless source of numbered messages that gives as many as it is asked for. */
+/** An infinite source of numbered messages that always fills the batch. */
 function numbers(): FakeConsumer {
   let next = 0;
   const give = (max: number) => consumer.deliver(Array.from({ length: Math.min(max, 10) }, () => String(next++)));
@@ -17,7 +17,7 @@ function numbers(): FakeConsumer {
   return consumer;
 }
 
-/** Makes three messages of each, as `unpack` does. */
+/** Expands each message into three, like `unpack`. */
 const tripling = {
   middlewares: {
     triple: middleware({
@@ -55,7 +55,7 @@ describe("a limit", () => {
     expect(publisher.mostRunning).toBeGreaterThan(1);
   });
 
-  it("counts what reached the sink: not what was filtered, dropped or given back", async () => {
+  it("counts only delivered messages, not filtered, dropped or nacked ones", async () => {
     const outcomes: Outcome[] = [
       ACCEPTED,
       failed(new MqbError("X", "permanent", "no")),
@@ -71,7 +71,7 @@ describe("a limit", () => {
     expect(accounting.dropped + accounting.filtered + accounting.nacked).toBe(accounting.received - 23);
   });
 
-  it("is exact behind a filter of the input", async () => {
+  it("is exact with an input filter", async () => {
     const odd = middleware({
       input: (inner, _, { accounting }) => ({
         ...inner,
@@ -114,7 +114,7 @@ describe("a limit", () => {
     },
   );
 
-  it("sends more of a batch that is too large as long as the sink takes less than the limit leaves", async () => {
+  it("sends more of an oversize batch until the limit is reached", async () => {
     const publisher = new FakePublisher((batch) =>
       Array.from(batch, (message) =>
         message.text().endsWith("a") ? failed(new MqbError("X", "permanent", "no")) : ACCEPTED,
@@ -129,7 +129,7 @@ describe("a limit", () => {
     expect(commit!.dispositions?.map(({ type }) => type)).toEqual(types);
   });
 
-  it("gives the handler each message of a batch that is too large once", async () => {
+  it("passes each message of an oversize batch to the handler once", async () => {
     const handled: string[] = [];
     const handler = (message: Message) => {
       handled.push(message.text());
@@ -140,7 +140,7 @@ describe("a limit", () => {
     expect(handled).toEqual(["0a", "0b", "0c", "1a"]);
   });
 
-  it("survives a batch that cannot be cut: the route opens its ends again", async () => {
+  it("reconnects if a batch cannot be split", async () => {
     const broken = middleware({
       input: (inner) => ({
         close: () => inner.close(),
@@ -161,7 +161,7 @@ describe("a limit", () => {
     expect(h.log.at("warn").join()).toContain("no such message");
   });
 
-  it("hurries sends that wait for company when nothing more is read", async () => {
+  it("flushes waiting sends when reading stops", async () => {
     const waiting: (() => void)[] = [];
     const publisher = new FakePublisher(() => new Promise((resolve) => waiting.push(() => resolve(undefined))));
     publisher.onFlush = () => {
@@ -178,7 +178,7 @@ describe("a limit", () => {
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 1 } });
   });
 
-  it.each([[0], [-1], [1.5], [Number.NaN], [Number.POSITIVE_INFINITY]])("of %s is refused", (limit) => {
+  it.each([[0], [-1], [1.5], [Number.NaN], [Number.POSITIVE_INFINITY]])("of %s is rejected", (limit) => {
     expect(() => harness({ run: { limit } })).toThrow(RangeError);
   });
 });

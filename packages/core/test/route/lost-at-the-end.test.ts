@@ -5,7 +5,7 @@ import { harness } from "../fakes/harness.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 import { until } from "../fakes/until.ts";
 
-/** Stops a route whose sink never answers. */
+/** Stops a route whose sink never responds. */
 async function cutOff(input: { readonly redelivery: "none" | "in-process" | "durable" }) {
   const consumer = new FakeConsumer([["a", "b"]]);
   const publisher = new FakePublisher(() => never());
@@ -16,7 +16,7 @@ async function cutOff(input: { readonly redelivery: "none" | "in-process" | "dur
   return { result, errors: h.log.at("error") };
 }
 
-describe("what is in flight when a route is cut off", () => {
+describe("in-flight messages when a route is aborted", () => {
   it.each([[{ redelivery: "durable" }], [{ redelivery: "in-process" }]] as const)(
     "returns to a source that takes it back: %j",
     async (input) => {

@@ -8,7 +8,7 @@ import { until } from "../fakes/until.ts";
 
 const BATCHES = 20_000;
 
-/** Delivers single messages and nothing else, and keeps the signals that it was given. */
+/** Delivers single messages and records its signals. */
 function stream(count: number) {
   const signals = new Set<AbortSignal>();
   const consumer = new FakeConsumer();
@@ -35,7 +35,7 @@ describe("a long run of small batches", () => {
     const h = harness({ consumer, publisher, ...options });
     await h.route.start();
     await until(() => h.route.status().accounting.delivered === BATCHES && h.route.status().inFlight.batches === 0);
-    // The last receive waits; every other one has left the signals as it found them.
+    // The last receive is pending. All others must have removed their listeners.
     const listeners = [...signals].map((signal) => getEventListeners(signal, "abort").length);
     expect(Math.max(...listeners)).toBeLessThanOrEqual(1);
     expect(h.clock.pending).toBeLessThanOrEqual(1);
@@ -66,7 +66,7 @@ function usedHeap(): number {
 }
 
 describe("many reconnects", () => {
-  it("leave nothing behind on the signals of the route", async () => {
+  it("leak no listeners on the route's signals", async () => {
     let opened = 0;
     const contexts: AbortSignal[] = [];
     const h = harness({

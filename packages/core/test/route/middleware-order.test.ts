@@ -28,7 +28,7 @@ function stamp(name: string): MiddlewareDefinition {
 describe("a `middlewares:` list", () => {
   const middlewares = { a: stamp("a"), b: stamp("b"), c: stamp("c") };
 
-  it("is passed bottom-up on the input: the last entry touches a message first", async () => {
+  it("runs from last to first on the input", async () => {
     const h = harness({
       consumer: new FakeConsumer([["-"]], { ends: true }),
       middlewares,
@@ -38,7 +38,7 @@ describe("a `middlewares:` list", () => {
     expect(h.publisher.texts).toEqual(["-cba"]);
   });
 
-  it("is passed bottom-up on the output too", async () => {
+  it("runs from last to first on the output", async () => {
     const h = harness({
       consumer: new FakeConsumer([["-"]], { ends: true }),
       middlewares,
@@ -60,7 +60,7 @@ describe("a `middlewares:` list", () => {
     expect(discard.texts).toEqual(["-a"]);
   });
 
-  it("tells each entry what the end that it wraps can do, and what those below it make of that", async () => {
+  it("passes each entry the capabilities of the endpoint as modified by inner middlewares", async () => {
     const seen: string[] = [];
     const note = (name: string): MiddlewareDefinition =>
       middleware({

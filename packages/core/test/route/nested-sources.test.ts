@@ -5,7 +5,7 @@ import { harness, runToEnd } from "../fakes/harness.ts";
 import { INPUT, middleware, OUTPUT, source } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 
-/** Takes everything but the first message out of each batch. */
+/** Filters all but the first message of each batch. */
 const first: MiddlewareDefinition = middleware({
   input: (inner, _, { accounting }) => ({
     receive: async (max, signal) => {
@@ -19,8 +19,8 @@ const first: MiddlewareDefinition = middleware({
   }),
 });
 
-describe("what a middleware takes out of a source inside another one", () => {
-  it("is received and filtered, and the rest is received when the outer source hands it on", async () => {
+describe("messages filtered from a nested source", () => {
+  it("count as received and filtered; the rest count when the outer source delivers them", async () => {
     const h = harness({
       consumer: new FakeConsumer([["a", "b", "c"], ["d"]], { ends: true }),
       middlewares: { first },
@@ -40,7 +40,7 @@ describe("what a middleware takes out of a source inside another one", () => {
     expect(accounting).toMatchObject({ received: 4, delivered: 2, filtered: 2, nacked: 0, inFlight: 0 });
   });
 
-  it("is no message of the route when an output reads it on the side", async () => {
+  it("are not counted if an output reads the source", async () => {
     const aside = new FakeConsumer([["x", "y", "z"]], { ends: true });
     const opened: FakePublisher[] = [];
     const h = harness({

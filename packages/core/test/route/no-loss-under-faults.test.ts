@@ -17,13 +17,13 @@ function isBalanced({ received, inFlight, ...ended }: AccountingSnapshot): boole
   return inFlight >= 0 && received === inFlight + Object.values(ended).reduce((a, b) => a + b, 0);
 }
 
-/** One route with random faults everywhere; returns after everything has been acked, or after a stop in the middle. */
+/** Runs one route with random faults until everything is acked or the route is stopped. */
 async function simulate(seed: number, kind: "queue" | "log") {
   const random = new Random(seed);
   const Source = kind === "log" ? LogSource : QueueSource;
   const source = new Source(MESSAGES, () => random.int(1, 8));
   const taken = new Set<string>();
-  // Noted, not thrown: the route would take it for a fault of its ends.
+  // Record instead of throwing, because the route would treat it as an endpoint error.
   const wrong: string[] = [];
   const rate = [0, 0.05, 0.2][random.int(0, 2)]!;
   const wait = (ms: number): Promise<void> => new Promise((resolve) => void h.clock.timer(ms, resolve));
@@ -87,7 +87,7 @@ async function simulate(seed: number, kind: "queue" | "log") {
   };
 
   await h.clock.run(h.route.start());
-  // A send that never settles holds its batch until somebody stops the route.
+  // A send that never settles holds its batch until the route stops.
   const runsFor = stuck ? 20_000 : random.chance(0.3) ? random.int(0, 500) : 3_600_000;
   while (!source.allAcked && h.clock.time < runsFor) {
     await step(h.clock);

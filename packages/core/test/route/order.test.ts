@@ -22,7 +22,7 @@ function gated(count: number, first: string | undefined = undefined) {
 const route = { concurrency: 4 };
 
 describe("commits", () => {
-  it("of a source that needs it are made one at a time in the order of receipt", async () => {
+  it("of an ordered source are sequential, in order of receipt", async () => {
     const { gates, consumer, publisher } = gated(3);
     const committing = deferred();
     consumer.onCommit = ({ texts }) => (texts[0] === "0" ? committing.promise : undefined);
@@ -42,7 +42,7 @@ describe("commits", () => {
     await h.clock.run(h.route.stop());
   });
 
-  it("of other sources are made as soon as the sink has answered", async () => {
+  it("of other sources happen as soon as the send settles", async () => {
     const { gates, consumer, publisher } = gated(3);
     const h = harness({ consumer, publisher, input: { orderedCommit: false }, route });
     await h.route.start();
@@ -75,7 +75,7 @@ describe("commits", () => {
     await h.clock.run(h.route.stop());
   });
 
-  it("behind one that failed are not made, since a later position would cover it", async () => {
+  it("after a failed one are skipped, because a later position would cover it", async () => {
     const { gates, consumer, publisher } = gated(3);
     consumer.onCommit = ({ texts }) => {
       if (texts[0] === "0") throw new Error("lost the coordinator");
@@ -104,7 +104,7 @@ describe("commits", () => {
 });
 
 describe("sends", () => {
-  it("to a sink that needs it are made one at a time in the order of receipt", async () => {
+  it("to an ordered sink are sequential, in order of receipt", async () => {
     const consumer = new FakeConsumer([["0"], ["1"], ["2"], ["3"]], { ends: true });
     const gates = [deferred(), deferred()];
     const publisher = new FakePublisher((_, call) => gates[call - 1]?.promise.then(() => undefined));
@@ -137,7 +137,7 @@ describe("sends", () => {
     expect(publisher.mostRunning).toBe(1);
   });
 
-  it("that wait for their turn are told of beforehand, in order, and the one that need not wait is not", async () => {
+  it("that must wait are announced in order, and others are not", async () => {
     const gate = deferred();
     const seen: string[] = [];
     class Preparing extends FakePublisher {
@@ -165,7 +165,7 @@ describe("sends", () => {
     expect(seen.slice(3)).toEqual(["send 1", "send 2"]);
   });
 
-  it("go on in turn behind batches that are empty, emptied, acked by the handler, or failed", async () => {
+  it("continue after batches that are empty, filtered, acked by the handler or failed", async () => {
     const consumer = new FakeConsumer([
       ["fails"],
       () => consumer.deliver([]),
@@ -209,7 +209,7 @@ describe("sends", () => {
     expect(publisher.mostRunning).toBe(2);
   });
 
-  it("stop after the sink has failed: nothing younger goes ahead of what comes back", async () => {
+  it("stop after a sink failure, so that nothing overtakes redelivered messages", async () => {
     const gate = deferred();
     const consumer = new FakeConsumer([["0"], ["1"], ["2"]]);
     const publisher = new FakePublisher(async () => {
@@ -226,7 +226,7 @@ describe("sends", () => {
     await h.clock.run(h.route.stop());
   });
 
-  it("go on after the source has failed or ended", async () => {
+  it("continue after the source has failed or ended", async () => {
     for (const kind of ["connection", "end"] as const) {
       const gate = deferred();
       const consumer = new FakeConsumer([["0"], ["1"], new MqbError("X", kind, "over")]);

@@ -68,7 +68,7 @@ const forms: [string, (failure: Error) => Send][] = [
   ["wrapped", (failure) => () => Promise.reject(new Error("wrapper", { cause: failure }))],
 ]; // prettier-ignore
 describe.each(forms)("an error of the sink, %s,", (_, form) => {
-  it("that is retryable nacks, and the route goes on", async () => {
+  it("that is retryable nacks, and the route continues", async () => {
     const { dispositions, route } = await sending(form(error("retryable")));
     expect(dispositions).toEqual(["nack", "nack", "nack"]);
     expect(route.state).toBe("running");
@@ -88,7 +88,7 @@ describe.each(forms)("an error of the sink, %s,", (_, form) => {
     expect(log.at("error")).toHaveLength(3);
   });
 
-  it("that was retried until it was exhausted nacks when nobody dead-lettered it", async () => {
+  it("that exhausted its retries nacks if there is no dead-letter queue", async () => {
     const { dispositions } = await sending(form(error("permanent", { exhausted: true })));
     expect(dispositions).toEqual(["nack", "nack", "nack"]);
   });
@@ -115,7 +115,7 @@ describe.each(forms)("an error of the sink, %s,", (_, form) => {
   });
 });
 
-describe("an answer of the sink that cannot be read", () => {
+describe("a malformed result from the sink", () => {
   const answers: [string, unknown][] = [
     ["too few outcomes", [ACCEPTED]],
     ["too many outcomes", [ACCEPTED, ACCEPTED, ACCEPTED, ACCEPTED]],
@@ -123,7 +123,7 @@ describe("an answer of the sink that cannot be read", () => {
     ["a hole", [ACCEPTED, undefined, ACCEPTED]],
     ["an outcome of an unknown type", [ACCEPTED, { type: "maybe" }, ACCEPTED]],
   ];
-  it.each(answers)("%s: everything goes back, and the route reconnects", async (_, answer) => {
+  it.each(answers)("%s: the batch is nacked and the route reconnects", async (_, answer) => {
     const { dispositions, status, route, clock } = await sending(() => answer as Outcome[]);
     expect(dispositions).toEqual(["nack", "nack", "nack"]);
     expect(status.accounting).toMatchObject({ received: 3, nacked: 3, inFlight: 0 });
@@ -150,7 +150,7 @@ describe("a source that cannot redeliver", () => {
       await until(() => consumer.commits.length === 1 && h.route.status().inFlight.batches === 0);
       expect(h.route.status().accounting).toMatchObject({ delivered: 1, dropped: 1, nacked: 0 });
       expect(h.route.status().drops).toEqual([{ code: error(kind).code, count: 1, cause: `${kind} one` }]);
-      // The source is told all the same: it may say something about it.
+      // The source still gets the nack, so that it can report it.
       expect(consumer.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack"]);
       await h.route.stop();
     },

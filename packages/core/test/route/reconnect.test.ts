@@ -19,7 +19,7 @@ function connections(...scripts: Step[][]) {
 }
 
 describe("a route that lost its connection", () => {
-  it("closes both ends, waits, and opens both again", async () => {
+  it("closes both endpoints, waits, and reopens them", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
     const { opened, consumer } = connections([["a"], away], [["b"]]);
     let publishers = 0;
@@ -46,7 +46,7 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
-  it("waits longer each time in vain, and shortly again after a connection that moved something", async () => {
+  it("increases the backoff until a connection makes progress", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
     const { consumer } = connections([away], [away], [away], [["a"], away], [away]);
     const { route, clock, log } = harness({ consumer, route: { reconnect_interval_ms: 1000 } });
@@ -57,7 +57,7 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
-  it("waits longer each time while what it delivers is not committed", async () => {
+  it("increases the backoff while deliveries are not committed", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
     const { opened, consumer } = connections(...Array.from({ length: 6 }, () => [["a"]]));
     const { route, clock, log } = harness({
@@ -76,7 +76,7 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
-  it("goes on for ever when it does not drain", async () => {
+  it("retries forever unless it drains", async () => {
     const { opened, consumer } = connections(...Array.from({ length: 50 }, () => [away]));
     const { route, clock } = harness({ consumer, route: { reconnect_interval_ms: 10 } });
     await route.start();
@@ -103,7 +103,7 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
-  it("waits no longer than the start timeout for an end that does not open again", async () => {
+  it("applies the startup timeout to a reopen", async () => {
     let calls = 0;
     const { route, clock, log } = harness({
       consumer: () => (++calls > 1 ? new Promise<never>(() => {}) : new FakeConsumer([away])),
@@ -116,7 +116,7 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
-  it("gives an end that opens again its time also when the start had none", async () => {
+  it("allows time for a reopen even if the startup timeout is 0", async () => {
     let calls = 0;
     const { route, clock } = harness({
       consumer: ({ clock }) =>
@@ -144,30 +144,30 @@ describe("a route that lost its connection", () => {
   });
 });
 
-describe("the pauses between reconnects", () => {
+describe("the reconnect backoff", () => {
   const pauses = (intervalMs: number, count: number): number[] => {
     const backoff = createBackoff(intervalMs);
     return Array.from({ length: count }, () => backoff.next());
   };
 
-  it("double up to ten seconds, or the interval when that is longer", () => {
+  it("doubles up to ten seconds, or the interval if that is longer", () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
     expect(pauses(5000, 5)).toEqual([5000, 10_000, 10_000, 10_000, 10_000]);
     expect(pauses(60_000, 3)).toEqual([60_000, 60_000, 60_000]);
     expect(pauses(1, 100).at(-1)).toBe(10_000);
   });
 
-  it("grow from an interval of 0, so that no loop runs hot", () => {
+  it("grows from an interval of 0, which avoids a busy loop", () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
     expect(pauses(0, 4)).toEqual([0, 100, 200, 400]);
   });
 
-  it("are up to a fifth shorter, so that many routes do not come back at once", () => {
+  it("has jitter of up to one fifth", () => {
     vi.spyOn(Math, "random").mockReturnValue(0.999);
     expect(pauses(1000, 1)[0]).toBeCloseTo(800, -1);
   });
 
-  it("begin again after a reset", () => {
+  it("restarts after a reset", () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
     const backoff = createBackoff(100);
     backoff.next();

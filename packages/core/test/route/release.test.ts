@@ -28,11 +28,11 @@ async function eventsOf(options: HarnessOptions<FakeConsumer, FakePublisher> & {
 }
 
 describe("the memory of a batch", () => {
-  it("is given back behind its commit where only a sink that keeps nothing has seen it", async () => {
+  it("is recycled after its commit if the sink does not retain it", async () => {
     expect(await eventsOf({})).toEqual(["commit", "release"]);
   });
 
-  it("is not given back where the sink may keep something", async () => {
+  it("is not recycled if the sink may retain it", async () => {
     expect(await eventsOf({ output: { unsafeBufferReuse: false } })).toEqual(["commit"]);
   });
 
@@ -47,18 +47,18 @@ describe("the memory of a batch", () => {
     expect([...bytes]).toEqual([0xdb, 0xdb]);
   });
 
-  it("is not given back of what returns to the source", async () => {
+  it("is not recycled after a nack", async () => {
     expect(await eventsOf({ send: refuses })).toEqual(["commit"]);
   });
 
-  it.each(["input", "output"] as const)("is not given back where a middleware of the %s has seen it", async (side) => {
+  it.each(["input", "output"] as const)("is not recycled if an %s middleware has seen it", async (side) => {
     const passing = middleware({ input: (inner) => inner, output: (inner) => inner });
     const kind = side === "input" ? "source" : "sink";
     const route = { [side]: { [kind]: {}, middlewares: [{ passing: {} }] } };
     expect(await eventsOf({ middlewares: { passing }, route })).toEqual(["commit"]);
   });
 
-  it("is known to a middleware to be kept below it where one in between may keep it", async () => {
+  it("is reported as retained to a middleware if an inner one may retain it", async () => {
     const seen: unknown[] = [];
     const looking = middleware({
       unsafeBufferReuse: true,
@@ -73,7 +73,7 @@ describe("the memory of a batch", () => {
     expect(seen).toEqual([true, true, false]);
   });
 
-  it("is not given back where a handler has seen it", async () => {
+  it("is not recycled if a handler has seen it", async () => {
     expect(await eventsOf({ run: { handler: (message) => message } })).toEqual(["commit"]);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { Sequencer } from "../../src/route/sequencer.ts";
 
-it("lets numbers pass in order, whatever the order of their coming", async () => {
+it("admits numbers in order regardless of arrival order", async () => {
   const sequencer = new Sequencer();
   const passed: number[] = [];
   const task = async (number: number): Promise<void> => {
@@ -14,12 +14,12 @@ it("lets numbers pass in order, whatever the order of their coming", async () =>
   expect(passed).toEqual([0, 1, 2, 3, 4]);
 });
 
-it("makes no promise for the one in turn", () => {
+it("creates no promise for the current number", () => {
   const sequencer = new Sequencer();
   expect(sequencer.enter(0)).toBeUndefined();
   expect(sequencer.enter(1)).toBeInstanceOf(Promise);
 });
 
-it("refuses to be left by one that was not in turn", () => {
+it("rejects a release out of order", () => {
   expect(() => new Sequencer().leave(1)).toThrow("1 left out of turn 0");
 });

@@ -4,7 +4,7 @@ import { harness } from "../fakes/harness.ts";
 import { middleware } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 
-it("a session is kept for its place in the route, across reconnects", async () => {
+it("a session is kept per config path across reconnects", async () => {
   const seen: string[] = [];
   const note = (name: string, session: Map<string, unknown>): void => {
     const visits = ((session.get("visits") as number | undefined) ?? 0) + 1;
@@ -38,7 +38,7 @@ it("a session is kept for its place in the route, across reconnects", async () =
   await clock.run(route.stop());
 });
 
-it("what a session holds is disposed of once, at the end of the route and not at a reconnect", async () => {
+it("a session's values are disposed of once, when the route ends", async () => {
   const disposed: string[] = [];
   const holder = (name: string): AsyncDisposable => ({ [Symbol.asyncDispose]: async () => void disposed.push(name) });
   let connections = 0;
@@ -62,7 +62,7 @@ it("what a session holds is disposed of once, at the end of the route and not at
   expect([input.closed, disposed.toSorted()]).toEqual([1, ["input", "output"]]);
 });
 
-it("a value of a session that cannot be disposed of holds the end of the route up for two seconds only", async () => {
+it("a hanging session disposal delays the end of the route by at most two seconds", async () => {
   const { route, clock, log } = harness({
     consumer: ({ session }) => {
       session.set("stuck", { [Symbol.asyncDispose]: () => new Promise(() => {}) });

@@ -27,7 +27,7 @@ describe("an error of the source", () => {
     await clock.run(route.stop());
   });
 
-  it.each(["permanent", "config"] as const)("that is %s ends the route as failed, for all to see", async (kind) => {
+  it.each(["permanent", "config"] as const)("that is %s fails the route", async (kind) => {
     const error = new MqbError("MQB_AUTH", kind, "credentials were rotated");
     const { route, clock, consumer, publisher, log } = await reading(["a"], error);
     const result = await clock.run(route.done);
@@ -37,7 +37,7 @@ describe("an error of the source", () => {
     expect(log.at("error")).toEqual(["route r failed: credentials were rotated"]);
   });
 
-  it("that is its end completes the route, with what was in flight", async () => {
+  it("that is the end of input completes the route after in-flight batches", async () => {
     const error = new MqbError("MQB_EOF", "end", "end of stream");
     const { route, clock, consumer, publisher } = await reading(["a"], ["b"], error);
     expect(await clock.run(route.done)).toMatchObject({ outcome: "completed", error });
@@ -47,7 +47,7 @@ describe("an error of the source", () => {
     expect(route.status()).not.toHaveProperty("error");
   });
 
-  it("leaves what is in flight its time, and then is no longer waited for", async () => {
+  it("gives in-flight batches a grace period", async () => {
     const consumer = new FakeConsumer([["a"], new Error("away")]);
     const signals: AbortSignal[] = [];
     const publisher = new FakePublisher((_batch, _call, signal) => {
@@ -67,13 +67,13 @@ describe("an error of the source", () => {
     await clock.run(route.stop());
   });
 
-  it("is one when it delivers nothing at all", async () => {
+  it("includes a receive that returns no delivery", async () => {
     const { route, clock } = await reading(() => undefined as never);
     await until(() => route.state === "reconnecting");
     await clock.run(route.stop());
   });
 
-  it("may be thrown as anything", async () => {
+  it("may be any thrown value", async () => {
     const { route, clock } = await reading(() => Promise.reject(undefined));
     await until(() => route.state === "reconnecting");
     expect(route.status().error).toBe("thrown value: undefined");
@@ -98,7 +98,7 @@ describe("an error of a commit", () => {
     await clock.run(route.stop());
   });
 
-  it("may be thrown at once, and the batch still gives up its slot", async () => {
+  it("may be thrown synchronously, and the batch still releases its slot", async () => {
     const consumer = new FakeConsumer([["a"]]);
     const delivery = consumer.deliver(["a"]);
     const broken = {

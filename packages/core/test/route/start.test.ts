@@ -12,7 +12,7 @@ const fail = (error: unknown) => (): never => {
 };
 
 describe("a start", () => {
-  it("opens the output before the input, and says the guarantee", async () => {
+  it("opens the output before the input and logs the guarantee", async () => {
     const opened: string[] = [];
     const { route, clock, log } = harness({
       consumer: () => {
@@ -31,7 +31,7 @@ describe("a start", () => {
     await clock.run(route.stop());
   });
 
-  it("can be made once", async () => {
+  it("is allowed only once", async () => {
     const { route, clock } = harness();
     await route.start();
     await expect(route.start()).rejects.toMatchObject({ code: "MQB_CORE_ALREADY_STARTED" });
@@ -39,7 +39,7 @@ describe("a start", () => {
     await expect(route.start()).rejects.toMatchObject({ code: "MQB_CORE_ALREADY_STARTED" });
   });
 
-  it("that is begun twice at the same time opens once", async () => {
+  it("that is called twice concurrently opens once", async () => {
     let opened = 0;
     const consumer = () => {
       opened += 1;
@@ -60,7 +60,7 @@ describe("a start", () => {
   });
 });
 
-describe("a start with a wrong configuration", () => {
+describe("a start with an invalid configuration", () => {
   it.each(["config", "permanent"] as const)(
     "fails at once with the real error (%s), and never tries again",
     async (kind) => {
@@ -78,7 +78,7 @@ describe("a start with a wrong configuration", () => {
         expect(clock.time).toBe(0);
         await clock.advance(60_000);
         expect([opened, route.state]).toEqual([1, "failed"]);
-        // The one who started it has the error; a log line would say it twice.
+        // The caller gets the error, so logging it would duplicate it.
         expect(log.at("error")).toEqual([]);
         expect(await route.done).toMatchObject({ outcome: "failed", error });
       }
@@ -92,7 +92,7 @@ describe("a start with a wrong configuration", () => {
   });
 });
 
-describe("a start with an end that cannot be reached", () => {
+describe("a start with an unreachable endpoint", () => {
   it("tries until the start timeout, then fails with the real cause", async () => {
     let tries = 0;
     const { route, clock } = harness({
@@ -110,7 +110,7 @@ describe("a start with an end that cannot be reached", () => {
     expect(route.status()).toMatchObject({ state: "failed", reconnects: 0, error: "connection refused" });
   });
 
-  it("that does not answer fails with what was waited for", async () => {
+  it("that does not respond fails and names the endpoint", async () => {
     for (const [ends, waitingFor] of [
       [{ publisher: () => never<FakePublisher>() }, "the output"],
       [{ consumer: () => never<FakeConsumer>() }, "the input"],
@@ -127,7 +127,7 @@ describe("a start with an end that cannot be reached", () => {
     }
   });
 
-  it("that fails once and then does not answer tells the failure too", async () => {
+  it("that fails once and then hangs reports the failure too", async () => {
     let tries = 0;
     const { route, clock } = harness({ consumer: () => (++tries === 1 ? fail(refused)() : never<FakeConsumer>()) });
     const starting = route.start().catch((error: unknown) => error);
@@ -145,7 +145,7 @@ describe("a start with an end that cannot be reached", () => {
     await clock.run(route.stop());
   });
 
-  it("makes one try that may not wait when the timeout is 0", async () => {
+  it("makes one attempt without waiting if the timeout is 0", async () => {
     const quick = harness({ route: { startup_timeout_ms: 0 } });
     expect(await quick.route.start()).toBe("running");
     await quick.clock.run(quick.route.stop());
@@ -163,7 +163,7 @@ describe("a start with an end that cannot be reached", () => {
 describe("a start that may keep an unreachable route", () => {
   const keep = { run: { unreachable: "keep" as const } };
 
-  it("answers `connecting` in time and goes on in the background", async () => {
+  it("returns `connecting` in time and continues in the background", async () => {
     let reachable = false;
     const h = harness({ consumer: () => (reachable ? new FakeConsumer([["a"]]) : fail(refused)()), ...keep });
     const starting = h.route.start();
@@ -182,7 +182,7 @@ describe("a start that may keep an unreachable route", () => {
     await h.clock.run(h.route.stop());
   });
 
-  it("begins with the short pause then, so that an end that comes up is found soon", async () => {
+  it("restarts the backoff, so that a recovered endpoint is found quickly", async () => {
     const { route, clock, log } = harness({ consumer: fail(refused), ...keep });
     const starting = route.start();
     await clock.advance(5000);
@@ -195,7 +195,7 @@ describe("a start that may keep an unreachable route", () => {
     await clock.run(route.stop());
   });
 
-  it("does so with an end that does not answer", async () => {
+  it("does so for an endpoint that does not respond", async () => {
     const { route, clock } = harness({ consumer: () => never<FakeConsumer>(), ...keep });
     const starting = route.start();
     await clock.advance(5000);
@@ -205,7 +205,7 @@ describe("a start that may keep an unreachable route", () => {
   });
 });
 
-describe("an end that opens after it was given up", () => {
+describe("an endpoint that opens after the timeout", () => {
   it.each(["consumer", "publisher"] as const)("is closed again (%s)", async (side) => {
     const late = side === "consumer" ? new FakeConsumer() : new FakePublisher();
     const gate = deferred();
@@ -221,7 +221,7 @@ describe("an end that opens after it was given up", () => {
     await until(() => late.closed === 1);
   });
 
-  it("may fail to open or to close: nothing comes of it", async () => {
+  it("may fail to open or close without effect", async () => {
     const late = new FakeConsumer();
     late.onClose = () => Promise.reject(new Error("close failed"));
     for (const settle of [() => late, fail(new Error("late failure"))]) {
@@ -239,7 +239,7 @@ describe("an end that opens after it was given up", () => {
     expect(late.closed).toBe(1);
   });
 
-  it("was asked to stop connecting", async () => {
+  it("has its signal aborted", async () => {
     let signal: AbortSignal | undefined;
     const { route, clock } = harness({
       consumer: (context) => {
@@ -258,7 +258,7 @@ describe("an end that opens after it was given up", () => {
 });
 
 describe("a middleware that fails to open", () => {
-  it("closes what it would have wrapped", async () => {
+  it("closes the wrapped endpoint", async () => {
     const error = new MqbError("X", "config", "bad key");
     const broken = {
       description: "",
@@ -279,7 +279,7 @@ describe("a middleware that fails to open", () => {
     }
   });
 
-  it("closes it also when the middleware never opens and the start is given up", async () => {
+  it("closes it also if the middleware hangs and the start times out", async () => {
     const hangs = {
       description: "",
       schema: { "~standard": { version: 1 as const, vendor: "x", validate: (value: unknown) => ({ value }) } },

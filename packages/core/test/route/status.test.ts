@@ -7,7 +7,7 @@ import { FakePublisher } from "../fakes/publisher.ts";
 import { settled, until } from "../fakes/until.ts";
 
 describe("the status of a route", () => {
-  it("tells everything about one that was not started", () => {
+  it("is complete before the start", () => {
     expect(harness().route.status()).toEqual({
       name: "r",
       state: "idle",
@@ -21,7 +21,7 @@ describe("the status of a route", () => {
     });
   });
 
-  it("shows its states on the way", async () => {
+  it("reports each state", async () => {
     const opening = deferred();
     const states: string[] = [];
     const h = harness({ consumer: () => opening.promise.then(() => new FakeConsumer()) });
@@ -40,7 +40,7 @@ describe("the status of a route", () => {
     expect(h.route.status().startedAt).toBe(h.clock.now());
   });
 
-  it("shows what both ends say, while they are open", async () => {
+  it("includes the status of both endpoints while they are open", async () => {
     const consumer = Object.assign(new FakeConsumer(), {
       status: () => ({ healthy: true, target: "topic a", pending: 7 }),
     });
@@ -59,7 +59,7 @@ describe("the status of a route", () => {
     expect(h.route.status()).not.toHaveProperty("input");
   });
 
-  it("survives an end that cannot tell", async () => {
+  it("tolerates an endpoint that cannot report its status", async () => {
     const broken = () => {
       throw new Error("no status");
     };
@@ -85,7 +85,7 @@ describe("the status of a route", () => {
     expect(h.route.status()).toMatchObject({ state: "completed", healthy: true, error: "bad row" });
   });
 
-  it("shows why messages go back to the source, until it comes forward again", async () => {
+  it("shows the cause of nacks until the route makes progress", async () => {
     const consumer = new FakeConsumer([["a"], ["a"], ["a"]]);
     const publisher = new FakePublisher((_, call) => {
       if (call < 3) throw new Error("table locked");

@@ -27,7 +27,7 @@ describe("stop", () => {
     await settled();
     gate.resolve();
     expect(await stopped).toMatchObject({ outcome: "stopped", accounting: { received: 1, delivered: 1 } });
-    // The first flush is for sends that wait for company.
+    // The first flush releases sends that wait for a fuller batch.
     expect(events).toEqual(["flush", "commit a", "flush", "close input", "close output"]);
     expect(publisher.texts).toEqual(["a"]);
     expect(clock.time).toBe(0);
@@ -42,7 +42,7 @@ describe("stop", () => {
     expect(consumer.closed).toBe(1);
   });
 
-  it("delivers what the source had taken already when it was told", async () => {
+  it("delivers messages that the source had already fetched", async () => {
     const consumer: FakeConsumer = new FakeConsumer([
       async (_max, signal) => {
         await untilAborted(signal).catch(() => {});
@@ -57,7 +57,7 @@ describe("stop", () => {
     expect(consumer.acked).toEqual(["taken"]);
   });
 
-  it("is no failure when the source rejects because of it", async () => {
+  it("is not a failure if the source rejects because of the abort", async () => {
     const consumer = new FakeConsumer([
       async (_max, signal) => {
         await untilAborted(signal).catch(() => {});
@@ -72,7 +72,7 @@ describe("stop", () => {
     expect(result).not.toHaveProperty("error");
   });
 
-  it("may be called again, and before, and after the end", async () => {
+  it("is idempotent and may be called before the start or after the end", async () => {
     const early = harness();
     expect(await early.route.stop()).toMatchObject({ outcome: "stopped" });
     expect(early.route.state).toBe("stopped");
@@ -90,7 +90,7 @@ describe("stop", () => {
     expect(await route.stop()).toMatchObject({ outcome: "completed" });
   });
 
-  it("ends a pause after an empty batch, and one after a nack", async () => {
+  it("interrupts the delay after an empty batch or a nack", async () => {
     const idle = harness({ consumer: new FakeConsumer([[]]), route: { empty_batch_delay_ms: 60_000 } });
     await idle.route.start();
     await settled();
@@ -117,7 +117,7 @@ describe("stop", () => {
     expect(publisher.closed).toBe(1);
   });
 
-  it("in the same turn as the start ends the route before anything was moved", async () => {
+  it("in the same tick as the start ends the route before any delivery", async () => {
     const { route, consumer, publisher } = harness({ consumer: new FakeConsumer([["a"]]) });
     const starting = route.start().catch((error: unknown) => error);
     expect(await route.stop()).toMatchObject({ outcome: "stopped", accounting: { received: 0 } });
@@ -126,7 +126,7 @@ describe("stop", () => {
     expect([consumer.asked.length, publisher.closed]).toEqual([0, 1]);
   });
 
-  it("at the very moment when both ends are open ends it too", async () => {
+  it("at the moment both endpoints are open ends the route too", async () => {
     const { route } = harness();
     const starting = route.start();
     void starting.then(() => route.stop());
@@ -140,7 +140,7 @@ describe("a stop whose grace period is over", () => {
     ["default", undefined, 5000],
     ["given", { graceMs: 800 }, 800],
     ["none", { graceMs: 0 }, 0],
-  ])("(%s) tells the sink, then no longer waits for it", async (_, options, grace) => {
+  ])("(%s) aborts the send and stops waiting for it", async (_, options, grace) => {
     const signals: AbortSignal[] = [];
     const consumer = new FakeConsumer([["a"]]);
     const publisher = new FakePublisher((_batch, _call, signal) => {
@@ -162,7 +162,7 @@ describe("a stop whose grace period is over", () => {
     expect([consumer.commits.length, consumer.closed, publisher.closed]).toEqual([0, 1, 1]);
   });
 
-  it("counts what the sink still reports when it is told", async () => {
+  it("counts outcomes that the sink reports on abort", async () => {
     const consumer = new FakeConsumer([["a", "b"]]);
     const publisher = new FakePublisher(async (_batch, _call, signal) => {
       await untilAborted(signal).catch(() => {});

@@ -16,7 +16,7 @@ async function stopping({ route, clock }: Pick<ReturnType<typeof harness>, "rout
 }
 
 describe("a stop ends", () => {
-  it("although the source does not heed its signal", async () => {
+  it("although the source ignores its signal", async () => {
     const consumer = new FakeConsumer([["a"], () => never()]);
     const h = harness({ consumer });
     await h.route.start();
@@ -31,7 +31,7 @@ describe("a stop ends", () => {
     expect(await stopping(h)).toMatchObject({ ms: 5250, result: { outcome: "stopped", accounting: { nacked: 1 } } });
   });
 
-  it("although a send never settles and others wait for their turn behind it", async () => {
+  it("although a send never settles and others are queued after it", async () => {
     const consumer = new FakeConsumer([["a"], ["b"], ["c"]]);
     const h = harness({
       consumer,
@@ -64,7 +64,7 @@ describe("a stop ends", () => {
     expect(await stopping(h)).toMatchObject({ ms: 5250, result: { accounting: { nacked: 1, inFlight: 0 } } });
   });
 
-  it("although a flush never settles, as failed, since nobody knows what is durable", async () => {
+  it("as failed if a flush never settles, because durability is unknown", async () => {
     const h = harness();
     h.publisher.onFlush = () => never();
     await h.route.start();
@@ -74,7 +74,7 @@ describe("a stop ends", () => {
     });
   });
 
-  it("although neither end closes", async () => {
+  it("although neither endpoint closes", async () => {
     const h = harness();
     h.consumer.onClose = () => never();
     h.publisher.onClose = () => never();
@@ -134,7 +134,7 @@ describe("a stop ends", () => {
 describe("a route reconnects", () => {
   const away = new Error("away");
 
-  it("although the source does not heed its signal", async () => {
+  it("although the source ignores its signal", async () => {
     let opened = 0;
     const consumer = (): Consumer => {
       opened += 1;
@@ -151,7 +151,7 @@ describe("a route reconnects", () => {
     await h.clock.run(h.route.stop());
   });
 
-  it("although the old ends do not close, or close late", async () => {
+  it("although the old endpoints close late or never", async () => {
     let opened = 0;
     const gate = deferred();
     const consumer = (): Consumer => {
@@ -170,7 +170,7 @@ describe("a route reconnects", () => {
   });
 });
 
-describe("what settles after the end", () => {
+describe("a call that settles after the route has ended", () => {
   it("changes nothing: no commit, no count, no rejection", async () => {
     const receive = deferred<never>();
     const send = deferred();
@@ -189,7 +189,7 @@ describe("what settles after the end", () => {
     expect(publisher.texts).toEqual(["a"]);
   });
 
-  it("does not reach the connection that came after", async () => {
+  it("does not affect the next connection", async () => {
     const late = deferred();
     const first = new FakeConsumer([["a"], new Error("away")]);
     const second = new FakeConsumer([["a again"]]);
