@@ -246,6 +246,6 @@ describe("an encrypted file", () => {
     await dir.write("rows", "a\n");
     const bridge = createBridge({ registry: createRegistry([file]), baseDir: dir.path });
     const config = { input: { file: { path: "rows" } }, output: { file: settings } };
-    expect(() => bridge.route("r", config)).toThrow(/output\.file\.encryption.*no plugin that encrypts is installed/s);
+    expect(() => bridge.route("r", config)).toThrow(/output\.file\.encryption.*encryption plugin is not installed/s);
   });
 });

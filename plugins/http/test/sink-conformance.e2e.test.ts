@@ -8,7 +8,7 @@ import { answering } from "./support.ts";
 const FRAME = new Set(["host", "connection", "content-length", "keep-alive"]);
 
 /** As in mq-bridge, an unreachable server is a retryable error, so that `retry` and `dlq` apply: see connections.test.ts. */
-const EXPECTS_RECONNECT = /cannot be reached|refused for a while|reset whenever/;
+const EXPECTS_RECONNECT = /an unreachable \w+ fails|temporarily refused|temporarily reset/;
 
 interface Store {
   readonly messages: Message[];

@@ -9,7 +9,7 @@ const SLOW = { waitTimeoutMs: 60_000, timeoutMs: 180_000 };
 // Skips the cases that already run against the shared server.
 const needsIt = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
-    if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
+    if (/server that is|survive a server restart/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
   }) as typeof it,
   it,
 );

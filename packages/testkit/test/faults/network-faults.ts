@@ -39,7 +39,7 @@ const acceptsWhatItHasWritten: WireFault = {
 /** Connectors that mishandle network and server failures, and the scenarios that must detect them. */
 export const networkFaults: Readonly<Record<string, WireBroken>> = {
   "does not notice that the server has ended its source's connection": {
-    scenario: "a route whose source's connection is ended",
+    scenario: "a route whose source's connection is closed by the server",
     fault: {
       consumer: (inner) => ({ ...plain(inner), receive: (max, signal) => inner.receive(max, signal).catch(never) }),
     },
@@ -72,7 +72,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     fault: acksWhatItReadAhead,
   },
   "waits for ever for an answer over an ended connection": {
-    scenario: "a route whose sink's connection is ended",
+    scenario: "a route whose sink's connection is closed by the server",
     fault: {
       publisher: (inner) => ({ ...plain(inner), send: (batch, signal) => inner.send(batch, signal).catch(never) }),
     },

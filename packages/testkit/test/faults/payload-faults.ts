@@ -43,11 +43,11 @@ export const payloadFaults: Faults = {
     fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text().trim()) })) },
   },
   "cuts large payloads off": {
-    scenario: "preserves empty, binary and 1 MiB values",
+    scenario: "a mebibyte",
     fault: { consumer: changing((message) => message.with({ payload: message.payload.subarray(0, 65536) })) },
   },
   "calls a payload that it cannot hold a passing fault": {
-    scenario: "preserves empty, binary and 1 MiB values",
+    scenario: "a mebibyte",
     fault: refusing("retryable", (message) => message.payload.length > 65536),
   },
   "loses one of ten thousand": {

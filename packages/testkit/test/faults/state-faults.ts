@@ -32,7 +32,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "takes a message to probe its source": {
-    scenario: "probing a healthy source reports no problem and consumes nothing",
+    scenario: "probing a working source reports no problem and consumes nothing",
     fault: {
       probe(topic) {
         topic.take(1);
@@ -41,13 +41,13 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "shows a password in what its probe finds": {
-    scenario: "probing a healthy source reports no problem and consumes nothing",
+    scenario: "probing a working source reports no problem and consumes nothing",
     fault: {
       probe: (_, { password }) => [{ check: "credentials", ok: true, detail: `${password} is right` }],
     },
   },
   "leaves a timer open after a probe": {
-    scenario: "probing a healthy source reports no problem and consumes nothing",
+    scenario: "probing a working source reports no problem and consumes nothing",
     fault: {
       probe() {
         leaks.push(setInterval(() => {}, 60_000));
@@ -56,7 +56,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "writes to probe its sink": {
-    scenario: "probing a healthy sink reports no problem and writes nothing",
+    scenario: "probing a working sink reports no problem and writes nothing",
     fault: {
       probe(topic) {
         topic.put({ message: messages(1, { from: 7 })[0]! });
@@ -65,7 +65,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "probes nothing of its sink": {
-    scenario: "probing a healthy sink reports no problem and writes nothing",
+    scenario: "probing a working sink reports no problem and writes nothing",
     fault: { probe: () => [] },
   },
   "takes unknown keys of a source": {

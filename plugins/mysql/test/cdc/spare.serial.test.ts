@@ -18,7 +18,7 @@ beforeAll(() => service("up"), 150_000);
 // Skips the cases that already run against the shared server.
 const disturbing = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
-    if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
+    if (/server that is|survive a server restart/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
   }) as typeof it,
   it,
 );

@@ -11,7 +11,7 @@ import type { ConnectorScenario } from "../types.ts";
 /** The requirements of `mqb doctor` for an endpoint's `probe`. */
 export const probing: readonly ConnectorScenario[] = [
   {
-    name: "probing a healthy source reports no problem and consumes nothing",
+    name: "probing a working source reports no problem and consumes nothing",
     skipReason: unless(probes, input, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
@@ -20,7 +20,7 @@ export const probing: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "probing a healthy sink reports no problem and writes nothing",
+    name: "probing a working sink reports no problem and writes nothing",
     skipReason: unless(probes, output, stored),
     async run(lab) {
       await lab.seed(lab.messages(1));
