@@ -98,7 +98,7 @@ describe("the order of middlewares", () => {
     const nested = "{memory: {topic: c}, middlewares: [retry, {timeout: {timeout_ms: 5}}]}";
     expect(output(`{dlq: {endpoint: ${nested}}}`)).toEqual([
       expect.stringMatching(
-        /dlq\.endpoint\.middlewares\[1\]\.timeout: "timeout" handles messages before "retry": all attempts share one timeout; a list is read from the bottom up: write "timeout" above "retry"$/,
+        /dlq\.endpoint\.middlewares\[1\]\.timeout: "timeout" handles messages before "retry": all attempts share one timeout; middlewares run from last to first: put "timeout" above "retry"$/,
       ),
     ]);
   });

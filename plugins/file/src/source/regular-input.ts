@@ -261,7 +261,7 @@ export class RegularInput implements ByteInput {
   }
 
   private releasePending(bytes: Buffer): void {
-    if (giveBackKernelBuffer(bytes)) this.kernelBuffers.left += 1;
+    if (releaseKernelBuffer(bytes)) this.kernelBuffers.left += 1;
   }
 
   /** Whether the file was rewritten during a pause; `inspect` determines how. */
