@@ -234,7 +234,12 @@ class Check {
     const path = documentPath(route, problem.path);
     const at = locate(root, path, problem.code === "MQB_CONFIG_VALUE" ? "value" : "key");
     const reportedPaths = this.asWritten(withoutSecrets(problem, visited), path, around, visited);
-    const explain = { ...reportedPaths, ...this.explain(reportedPaths, path, visited, left), path: this.shownPath(problem, path, visited), at };
+    const explain = {
+      ...reportedPaths,
+      ...this.explain(reportedPaths, path, visited, left),
+      path: this.shownPath(problem, path, visited),
+      at,
+    };
     return withInstall(explain, config, problem.path, this.registry, this.options.install);
   }
 

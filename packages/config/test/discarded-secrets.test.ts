@@ -48,6 +48,6 @@ describe("a string in place of a map with secrets", () => {
   it.each([["MARKER"], ['"${K}"'], ['\'{"key":"MARKER"\'']])("is not quoted: %s", (written) => {
     const text = shown(route(written), "yaml", { K: "MARKER" });
     expect(text).not.toContain("MARKER");
-    expect(text).toContain('"encryption" of "file" takes a map, not a text');
+    expect(text).toContain('"encryption" of "file" takes a map, not a string');
   });
 });

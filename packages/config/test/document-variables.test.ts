@@ -74,7 +74,7 @@ describe("substituted values get the type of their field", () => {
       'c.yml:5:14 r.input.file.batch: "batch" of "file" takes an integer, not "many" (from N)',
     ]);
     const { framed } = checkText(route("batch: $DB_PASSWORD"), { DB_PASSWORD: "hunter22" });
-    expect(framed).toContain("not a text (from DB_PASSWORD)");
+    expect(framed).toContain("not a string (from DB_PASSWORD)");
     expect(framed).not.toContain("hunter22");
   });
 });

@@ -89,7 +89,8 @@ export const csvConfig = z
       .max(1024 * 1024 * 1024)
       .default(MAX_FIELD_BYTES)
       .meta({
-        description: "Source: a longer field (most likely a quote that is never closed) fails the route with its line number.",
+        description:
+          "Source: a longer field (most likely a quote that is never closed) fails the route with its line number.",
       }),
   })
   .meta({
@@ -140,8 +141,7 @@ export const encryptionConfig = z.strictObject({
     description: "The key ID. It is stored unencrypted with the data so that readers can select the key.",
   }),
   key: z.string().meta({
-    description:
-      "A 32-byte key in base64, or a reference to one: `${env:NAME}` or `${file:path}`.",
+    description: "A 32-byte key in base64, or a reference to one: `${env:NAME}` or `${file:path}`.",
     secret: true,
     "x-mqb-template": true,
   }),

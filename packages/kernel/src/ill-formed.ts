@@ -7,7 +7,10 @@ const NONE: ReadonlySet<number> = new Set();
 export function illFormed(ranges: Ranges): ReadonlySet<number> {
   const { bytes, starts, ends, count } = ranges;
   if (count === 0) return NONE;
-  if ((areContiguous(ranges) || areOnCharacterBoundaries(ranges)) && isUtf8(bytes.subarray(starts[0]!, ends[count - 1]!)))
+  if (
+    (areContiguous(ranges) || areOnCharacterBoundaries(ranges)) &&
+    isUtf8(bytes.subarray(starts[0]!, ends[count - 1]!))
+  )
     return NONE;
   const bad = new Set<number>();
   for (let i = 0; i < count; i++) if (!isUtf8(rangeAt(ranges, i))) bad.add(i);

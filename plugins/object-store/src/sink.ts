@@ -195,7 +195,11 @@ class ObjectWriter implements Writer<Item> {
   }
 
   /** Handles messages without a position of their own. Only an exact copy of another message is omitted. */
-  private async writeUnplaced(upload: Upload, withoutPosition: readonly number[], repeated: readonly number[]): Promise<void> {
+  private async writeUnplaced(
+    upload: Upload,
+    withoutPosition: readonly number[],
+    repeated: readonly number[],
+  ): Promise<void> {
     const { batch, outcomes } = upload;
     const rest: number[] = [];
     for (const index of withoutPosition) {

@@ -45,7 +45,13 @@ export function convert(root: TextNode | undefined, source: IndexedText, options
   const { value, place: written } = conversion.node(root, 0, [], []);
   const { discarded } = conversion;
   const place = discarded.length === 0 ? written : { ...written, discarded };
-  return { value, place, problems: conversion.problems, variables: conversion.variables, limitExceeded: conversion.limitExceeded };
+  return {
+    value,
+    place,
+    problems: conversion.problems,
+    variables: conversion.variables,
+    limitExceeded: conversion.limitExceeded,
+  };
 }
 
 interface LocatedValue {

@@ -19,7 +19,11 @@ export interface Overridden extends LocatedValue {
  * Applies `MQB__A__B__C` variables, each of which sets the path `a.b.c`. Matching ignores case, `-` and `_`. Empty
  * variables are skipped. Variables in `referenced` are used as `${…}` and need not match a path.
  */
-export function override(document: LocatedValue, environment: Environment, referenced: ReadonlySet<string>): Overridden {
+export function override(
+  document: LocatedValue,
+  environment: Environment,
+  referenced: ReadonlySet<string>,
+): Overridden {
   const problems: DocumentProblem[] = [];
   const sources: SourceVariable[] = [];
   const names = Object.keys(environment)

@@ -3,7 +3,14 @@ import type { Environment } from "../environment.ts";
 import { type ConvertOptions, convert } from "./convert.ts";
 import { type DeferredText, deferReferences } from "./deferred.ts";
 import { nodesOf, type TextNode } from "./nodes.ts";
-import { type IndexedText, indexLines, locationAt, NO_CHILDREN, type SourceNode, type SourceText } from "./source-map.ts";
+import {
+  type IndexedText,
+  indexLines,
+  locationAt,
+  NO_CHILDREN,
+  type SourceNode,
+  type SourceText,
+} from "./source-map.ts";
 import type { DocumentProblem } from "./problem.ts";
 import { substitute } from "./substitute.ts";
 
@@ -117,8 +124,7 @@ function describe(
     const hint = "remove the line ---, and put the routes into one map";
     return { ...fault, message: "a second YAML document starts here, but only one is allowed", hint };
   }
-  if (/call stack/.test(message))
-    return { code: "MQB_CONFIG_TOO_MUCH", message: "values are nested too deeply" };
+  if (/call stack/.test(message)) return { code: "MQB_CONFIG_TOO_MUCH", message: "values are nested too deeply" };
   const line = source.text.slice(source.lines[at.line - 1], source.lines[at.line]);
   const what = message.startsWith(COLON_IN_VALUE) ? 'the value holds ": ", which begins a map' : withoutQuotes(message);
   const text = `${notWhat(source)}: ${what}`;

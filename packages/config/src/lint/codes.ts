@@ -2,8 +2,7 @@
 export const lintCodes = {
   MQB_LINT_NULL: "the `null` endpoint has a value, but accepts none",
   MQB_LINT_SAME_FILE: "a route reads the file that it writes",
-  MQB_LINT_COMPRESSED_NAME:
-    "a file has a compression extension, but no compression is configured (a warning)",
+  MQB_LINT_COMPRESSED_NAME: "a file has a compression extension, but no compression is configured (a warning)",
   MQB_LINT_LOOP: "a route consumes its own output (a warning)",
   MQB_LINT_MODES: "two routes use one topic in incompatible modes",
   MQB_LINT_TAKEN: "a route removes messages that another route reads (a warning)",
@@ -11,8 +10,7 @@ export const lintCodes = {
   MQB_LINT_ORDER: "a middleware is ineffective at its position in the list (a warning or a note)",
   MQB_LINT_TIMEOUT: "a timeout is shorter than the delays of an inner middleware (a warning)",
   MQB_LINT_UNSET: "a middleware reads metadata before another one has set it (a warning)",
-  MQB_LINT_CONCURRENCY:
-    "a middleware or endpoint requires ordered messages, but the route is concurrent (a warning)",
+  MQB_LINT_CONCURRENCY: "a middleware or endpoint requires ordered messages, but the route is concurrent (a warning)",
   MQB_LINT_SPLIT_WRITES: "several branches of a switch write to one table, which reorders its changes (a warning)",
   MQB_LINT_OTHER_SIDE: "a setting that works on the other side only (a note)",
   MQB_LINT_DEFEATED: "a setting is made ineffective by a middleware (a warning)",

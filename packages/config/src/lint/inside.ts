@@ -22,9 +22,7 @@ function around(one: Part, { name }: EndpointPart): Problem[] {
     if (!others.includes(name) || Object.entries(unless).some(([field, value]) => settingOf(one, field) === value))
       return [];
     const message = `"${one.name}" stands around "${name}": ${otherwise}`;
-    return [
-      problem("warning", "MQB_LINT_ORDER", one.path, message, "move it to the middlewares of each nested input"),
-    ];
+    return [problem("warning", "MQB_LINT_ORDER", one.path, message, "move it to the middlewares of each nested input")];
   });
 }
 

@@ -28,7 +28,9 @@ function contradiction({ name, path, config }: EndpointPart, block: Block): Prob
 function halfIdentity({ name, path }: EndpointPart, block: Block): Problem[] {
   if (typeof block["key_file"] !== "string" || typeof block["cert_file"] === "string") return [];
   const message = `tls.key_file of "${name}" requires tls.cert_file`;
-  return [problem("error", "MQB_LINT_TLS", [...path, "tls", "key_file"], message, "set it to the certificate for this key")];
+  return [
+    problem("error", "MQB_LINT_TLS", [...path, "tls", "key_file"], message, "set it to the certificate for this key"),
+  ];
 }
 
 function turnedOff({ name, path, config }: EndpointPart, block: Block): Problem[] {

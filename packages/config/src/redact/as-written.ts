@@ -18,7 +18,11 @@ const SHORTEST = 4;
  */
 export function asWritten(
   message: string,
-  { own, around, words = false }: { readonly own: SourceNode; readonly around: readonly SourceNode[]; readonly words?: boolean },
+  {
+    own,
+    around,
+    words = false,
+  }: { readonly own: SourceNode; readonly around: readonly SourceNode[]; readonly words?: boolean },
   names: (text: string) => boolean,
 ): string {
   const known = new Map<string, string>();

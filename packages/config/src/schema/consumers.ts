@@ -44,7 +44,10 @@ export function consumerSchemas(route: Properties): Readonly<Record<string, Json
           {
             mode: { const: "publisher" },
             publisher: { description: "Its name.", type: ["string", "number", "null"] },
-            publisher_id: { description: "The publisher's ID. Takes precedence over its name.", type: ["string", "number", "null"] },
+            publisher_id: {
+              description: "The publisher's ID. Takes precedence over its name.",
+              type: ["string", "number", "null"],
+            },
             response: NULL,
           },
           ["mode"],

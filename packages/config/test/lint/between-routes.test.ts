@@ -67,7 +67,9 @@ describe("routes that read one source", () => {
   it("cause a warning if one removes messages that the other reads", () => {
     const lines = routes("{file: {path: a}}", "{file: {path: a, mode: consume, delete: true}}");
     expect(lines).toEqual([
-      expect.stringMatching(/^warning MQB_LINT_TAKEN .*read by routes "r1" and "r0", and with delete "r1" removes messages/),
+      expect.stringMatching(
+        /^warning MQB_LINT_TAKEN .*read by routes "r1" and "r0", and with delete "r1" removes messages/,
+      ),
     ]);
     expect(routes("{file: {path: a}}", "{file: {path: a}}")).toEqual([]);
   });

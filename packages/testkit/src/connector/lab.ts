@@ -170,7 +170,8 @@ export class ConnectorLab implements AsyncDisposable {
 
   /** Reads at least `count` of the messages that the sink wrote. */
   async arrived(count: number): Promise<readonly Message[]> {
-    if (this.target.read) return this.withTimeout(this.target.read(this.context("input")), "reading what the sink has written");
+    if (this.target.read)
+      return this.withTimeout(this.target.read(this.context("input")), "reading what the sink has written");
     if (!this.subject.input) {
       throw new TypeError(
         `the test of "${this.tested.endpoint}" has no input to read through: give the target a \`read\``,

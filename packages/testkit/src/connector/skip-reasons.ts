@@ -28,7 +28,8 @@ export const commitsInOrder: Reason = (s) =>
 export const anyCommitOrder: Reason = (s) =>
   input(s) ?? (s.input!.orderedCommit ? "the source requires ordered commits" : undefined);
 export const stableIds: Reason = (s) => input(s) ?? (s.input!.stableIds ? undefined : "the source has no stable ids");
-export const sourceReplies: Reason = (s) => input(s) ?? (s.input!.replies ? undefined : "the source does not support replies");
+export const sourceReplies: Reason = (s) =>
+  input(s) ?? (s.input!.replies ? undefined : "the source does not support replies");
 export const sourceWithoutReplies: Reason = (s) =>
   input(s) ?? (s.input!.replies ? "the source supports replies" : undefined);
 export const sinkWithoutReplies: Reason = (s) => output(s) ?? (s.output!.replies ? "the sink replies" : undefined);
@@ -59,15 +60,13 @@ const WORDS: Record<keyof Preserves, string> = {
   ids: "ids",
 };
 
-export const server: Reason = (s) =>
-  s.fixture.server ? undefined : "the fixture has no server to proxy";
+export const server: Reason = (s) => (s.fixture.server ? undefined : "the fixture has no server to proxy");
 export const restart: Reason = (s) => (s.fixture.restart ? undefined : "the fixture cannot restart the server");
 export const kill: Reason = (s) => (s.fixture.kill ? undefined : "the fixture cannot kill the server");
 export const detectsDeadPeer: Reason = (s) =>
   s.fixture.detectsDeadPeer ? undefined : "the fixture does not set detectsDeadPeer";
 export const keyed: Reason = (s) => (s.fixture.withKey ? undefined : "the fixture does not set withKey");
-export const counts: Reason = (s) =>
-  s.fixture.reportsBacklog ? undefined : "the fixture does not set reportsBacklog";
+export const counts: Reason = (s) => (s.fixture.reportsBacklog ? undefined : "the fixture does not set reportsBacklog");
 export const shares =
   (side: Side): Reason =>
   (s) =>
@@ -78,8 +77,7 @@ export const shares =
 export const ownPayloads: Reason = (s) => (s.fixture.message ? "the fixture provides its own payloads" : undefined);
 export const narrow: Reason = (s) =>
   output(s) ?? input(s) ?? (s.fixture.limitedCapacity ? undefined : "the fixture does not set limitedCapacity");
-export const listens: Reason = (s) =>
-  s.fixture.listenAddress ? undefined : "the fixture does not set listenAddress";
+export const listens: Reason = (s) => (s.fixture.listenAddress ? undefined : "the fixture does not set listenAddress");
 export const refusal: Reason = (s) =>
   output(s) ?? (s.fixture.rejectedMessage ? undefined : "the fixture does not set rejectedMessage");
 export const badConfigs: Reason = (s) =>

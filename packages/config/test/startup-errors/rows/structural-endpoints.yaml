@@ -24,7 +24,7 @@
   error: ["nobody"]
 - what: "ref with a map"
   yaml: "{input: {ref: {name: q}}}"
-  error: ["ref", "a text"]
+  error: ["ref", "a string"]
 - what: "a cycle of references"
   whole: document
   yaml: "{publishers: {x: {ref: y}, y: {ref: x}}, routes: {r: {input: {memory: {topic: a}}, output: {ref: x}}}}"

@@ -38,7 +38,7 @@
   error: ["id", "${body:n}"]
 - what: "id as a map"
   yaml: '{input: {memory: {topic: a}, middlewares: [{id: {template: "${payload:n}"}}]}}'
-  error: ["id", "a text"]
+  error: ["id", "a string"]
 - what: "filter map without expression"
   yaml: "{input: {memory: {topic: a}, middlewares: [{filter: {on_error: drop}}]}}"
   error: ["filter.expression"]

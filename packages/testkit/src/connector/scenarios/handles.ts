@@ -20,7 +20,9 @@ export const handles: readonly ConnectorScenario[] = [
   },
   {
     name: "leaves nothing open after a close with uncommitted messages and a pending receive",
-    skipReason: unless(input, (s) => (s.fixture.ephemeral ? "the system stores nothing without a consumer" : undefined)),
+    skipReason: unless(input, (s) =>
+      s.fixture.ephemeral ? "the system stores nothing without a consumer" : undefined,
+    ),
     async run(lab) {
       await useOnce(lab, 0);
       await lab.seed(lab.messages(5, 10));

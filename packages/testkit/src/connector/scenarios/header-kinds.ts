@@ -74,7 +74,11 @@ async function carries(lab: ConnectorLab, pairs: readonly Pair[]): Promise<void>
     const what = `the metadata ${JSON.stringify(pair).slice(0, 60)}`;
     const outcome = outcomes[n]!;
     if (outcome.type === "failed") {
-      equal(kindOf(outcome.error, "retryable"), "permanent", `${what} is rejected with ${describeError(outcome.error)}`);
+      equal(
+        kindOf(outcome.error, "retryable"),
+        "permanent",
+        `${what} is rejected with ${describeError(outcome.error)}`,
+      );
       ok(codeOf(outcome.error), `${what} is rejected without a code`);
       continue;
     }

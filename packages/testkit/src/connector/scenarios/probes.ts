@@ -65,6 +65,7 @@ async function probe(lab: ConnectorLab, side: Side, written: unknown): Promise<r
   const findings = await lab.withTimeout(definition.probe!(config, lab.context(side)), "the probe");
   deepEqual(await opened.left(lab.waitTimeoutMs), [], "something is left open");
   const text = JSON.stringify(findings);
-  for (const secret of secretsOf(definition.schema, written)) ok(!text.includes(secret), "a probe result contains a secret");
+  for (const secret of secretsOf(definition.schema, written))
+    ok(!text.includes(secret), "a probe result contains a secret");
   return findings;
 }

@@ -121,7 +121,10 @@ async function sinkGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]):
   const route = lab.routes.into(source, { ...SOON, config: via(lab, proxy).output, batch_size: 10 });
   await lab.withTimeout(route.start(), "the start of the route");
   await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.waitTimeoutMs);
-  const disturbed = disturb(proxy, { resume: () => turns(TURNS_TO_NOTICE), resumeUntilReconnect: () => triesAgain(route, lab) });
+  const disturbed = disturb(proxy, {
+    resume: () => turns(TURNS_TO_NOTICE),
+    resumeUntilReconnect: () => triesAgain(route, lab),
+  });
   source.allow(COUNT);
   await disturbed;
   await eventually(() => source.acked >= COUNT, "every message to be acked", lab.waitTimeoutMs);

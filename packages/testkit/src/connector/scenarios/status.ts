@@ -26,10 +26,18 @@ export const status: readonly ConnectorScenario[] = [
   },
 ];
 
-async function showsState(lab: ConnectorLab, readStatus: () => EndpointStatus | undefined, config: unknown): Promise<void> {
+async function showsState(
+  lab: ConnectorLab,
+  readStatus: () => EndpointStatus | undefined,
+  config: unknown,
+): Promise<void> {
   // `status()` is optional, which is known only once the endpoint is open.
   if (readStatus() === undefined) return;
-  const state = await eventually(() => readStatus()?.healthy && readStatus(), "the status to be healthy", lab.waitTimeoutMs);
+  const state = await eventually(
+    () => readStatus()?.healthy && readStatus(),
+    "the status to be healthy",
+    lab.waitTimeoutMs,
+  );
   ok(state.target.length > 0, "the status has no target");
   equal(state.error, undefined, "a healthy endpoint has no error");
   for (const depth of [state.pending, state.capacity]) ok(depth === undefined || depth >= 0);
