@@ -2,11 +2,11 @@ import { type Problem, type References, type Registry, ROUTE_FIELDS, type RouteP
 import { checkWithDefaults, type RouteDefaults } from "./check-route.ts";
 import { createExcerpts, type Range, textLeaves } from "./document/excerpt.ts";
 import type { Configuration } from "./document/load.ts";
-import { isText, locate, nearestNode, type Path, type SourceNode, pathAsWritten } from "./document/source-map.ts";
 import { type DocumentProblem, inDocumentOrder } from "./document/problem.ts";
 import { documentPath, type WrittenRoute } from "./document/routes.ts";
-import { explainInvalidValue, writtenAs } from "./fields/explain.ts";
+import { isText, locate, nearestNode, type Path, pathAsWritten, type SourceNode } from "./document/source-map.ts";
 import { type CoercedRoute, coerceRoute, keyOfPath } from "./fields/coerce.ts";
+import { explainInvalidValue, writtenAs } from "./fields/explain.ts";
 import { misplacedHint } from "./fields/misplaced.ts";
 import { reworded, withoutConsequences } from "./fields/reworded.ts";
 import { createSchemas, type Schemas, withSchemasOnce } from "./fields/schemas.ts";

@@ -9,20 +9,20 @@ export {
 } from "./check.ts";
 export { type Configuration, loadConfiguration, readSource } from "./document/load.ts";
 export { originOf } from "./document/origin.ts";
-export {
-  type SubstitutedValue,
-  type Location,
-  locate,
-  type SourceNode,
-  type Source,
-  type SourceText,
-  type SourceValue,
-  type SourceVariable,
-} from "./document/source-map.ts";
 export { type DocumentProblem, type Excerpt, inDocumentOrder } from "./document/problem.ts";
 export type { NamedEndpoint } from "./document/publishers.ts";
 export { documentPath, type WrittenRoute } from "./document/routes.ts";
 export type { AppSettings } from "./document/settings.ts";
+export {
+  type Location,
+  locate,
+  type Source,
+  type SourceNode,
+  type SourceText,
+  type SourceValue,
+  type SourceVariable,
+  type SubstitutedValue,
+} from "./document/source-map.ts";
 export { withSchemasOnce } from "./fields/schemas.ts";
 export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./named.ts";

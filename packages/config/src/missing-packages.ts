@@ -1,7 +1,7 @@
 import { formatPath, type Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path } from "./document/source-map.ts";
 import type { DocumentProblem } from "./document/problem.ts";
+import type { Path } from "./document/source-map.ts";
 
 /** Formats the host's install command, such as `npm i @mqb/kafka`. */
 export type Install = (packageName: string) => string;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, toCommand } from "../src/index.ts";
 import { linesOf } from "./lint/linted.ts";
-import { workspaceRegistry } from "./workspace.ts";
 import { DEFAULTS } from "./support-load.ts";
+import { workspaceRegistry } from "./workspace.ts";
 
 const KEYS = ["order.new", "a[0]", "x.y[1].z", "[0]", ".", "a..b", "order", "1", "é ü"];
 

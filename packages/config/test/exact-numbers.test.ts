@@ -10,8 +10,8 @@ import {
   renderProblem,
   toCommand,
 } from "../src/index.ts";
-import { workspaceRegistry } from "./workspace.ts";
 import { DEFAULTS } from "./support-load.ts";
+import { workspaceRegistry } from "./workspace.ts";
 
 const registry = await workspaceRegistry();
 const LONG = "12345678901234567890";

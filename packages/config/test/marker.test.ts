@@ -9,8 +9,8 @@ import {
 } from "../src/index.ts";
 import { documentsOf, readExamples } from "./examples/example.ts";
 import { withSecrets } from "./marked.ts";
-import { workspaceRegistry } from "./workspace.ts";
 import { DEFAULTS } from "./support-load.ts";
+import { workspaceRegistry } from "./workspace.ts";
 
 const MARKER = "Mark3rOfASecret";
 

@@ -1,6 +1,6 @@
 /** Record formats, compression and part names for the file and object store endpoints. */
 
-export { CHUNK_HEADROOM, releaseKernelBuffer, isKernelBuffer, takeKernelBuffer } from "@mqb/kernel";
+export { CHUNK_HEADROOM, isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "@mqb/kernel";
 export {
   type AtRestCipher,
   type AtRestEncryption,

@@ -28,7 +28,7 @@ export {
   JsonToCsv,
   type JsonToCsvOptions,
 } from "./json-to-csv.ts";
-export { releaseKernelBuffer, isKernelBuffer, takeKernelBuffer } from "./kernel-buffers.ts";
+export { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "./kernel-buffers.ts";
 export {
   MAX_DEPTH as MAX_JSON_DEPTH,
   scanString as scanJsonString,

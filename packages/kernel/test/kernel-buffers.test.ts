@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { FieldTable } from "../src/field-rows.ts";
 import { escapeJsonStrings, joinRanges } from "../src/json-strings.ts";
-import { releaseKernelBuffer, isKernelBuffer, takeKernelBuffer } from "../src/kernel-buffers.ts";
+import { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "../src/kernel-buffers.ts";
 import { CHUNK_SIZE } from "../src/layout.ts";
 import type { Ranges } from "../src/ranges.ts";
 import { RecordSplitter } from "../src/splitter.ts";

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bufferReuse } from "../src/connector/scenarios/buffer-reuse.ts";
 import { closingBlocked } from "../src/connector/scenarios/closing-blocked.ts";
-import { networkFailures } from "../src/connector/scenarios/network-failures.ts";
 import { handles } from "../src/connector/scenarios/handles.ts";
 import { lostHandles } from "../src/connector/scenarios/lost-handles.ts";
+import { networkFailures } from "../src/connector/scenarios/network-failures.ts";
 import { manyMessages } from "../src/connector/scenarios/payloads.ts";
 import { probing } from "../src/connector/scenarios/probes.ts";
 import { reconnecting } from "../src/connector/scenarios/reconnecting.ts";

@@ -13,8 +13,8 @@ import { batchFaults, payloadFaults } from "./faults/payload-faults.ts";
 import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
 import { pressureFaults, stateFaults } from "./faults/state-faults.ts";
 import { storeFaults } from "./faults/store-faults.ts";
-import { trafficFaults } from "./faults/traffic-faults.ts";
 import { systemFaults } from "./faults/system-faults.ts";
+import { trafficFaults } from "./faults/traffic-faults.ts";
 import { wireFaults } from "./faults/wire-faults.ts";
 
 /** Proves that every scenario can fail. */

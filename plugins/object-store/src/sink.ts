@@ -13,16 +13,16 @@ import {
 import {
   ACCEPTED,
   batchSink,
+  type ColumnDescription,
   type ConnectorContext,
   classifyError,
   Destination,
   errors,
   failed,
   freshId,
-  type ColumnDescription,
   type MessageBatch,
-  type TableDescription,
   type Outcome,
+  type TableDescription,
   type Writer,
 } from "@mqb/sdk";
 import { namesByPosition } from "./check.ts";

@@ -6,13 +6,13 @@ import {
   checkpointErrors,
   checkpointKey,
   cursorSource,
-  type TableDescription,
   errors,
   isMqbError,
   type MessageBatch,
   type Page,
   stateStorage,
   storedCheckpoint,
+  type TableDescription,
 } from "@mqb/sdk";
 import type { ObjectInfo } from "./buckets/bucket.ts";
 import type { Client } from "./client.ts";

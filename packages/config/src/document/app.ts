@@ -1,10 +1,10 @@
 import { formatPath, type Problem } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import { readConsumers } from "./consumers.ts";
-import type { Path, SourceNode } from "./source-map.ts";
 import { type NamedEndpoint, readPublishers } from "./publishers.ts";
 import { readRoutes, reportUnknownKeys, type WrittenRoute } from "./routes.ts";
 import { type AppSettings, readSettings } from "./settings.ts";
+import type { Path, SourceNode } from "./source-map.ts";
 
 export interface AppDocument {
   readonly settings: AppSettings;

@@ -1,8 +1,8 @@
 import { type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path, SourceNode } from "./source-map.ts";
 import type { NamedEndpoint } from "./publishers.ts";
 import { readEnabled, type WrittenRoute } from "./routes.ts";
+import type { Path, SourceNode } from "./source-map.ts";
 
 const MODES = ["none", "publisher", "response"];
 

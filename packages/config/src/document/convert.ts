@@ -2,16 +2,16 @@ import { isMap } from "@mqb/core/plugin";
 import { parseInteger } from "../exact.ts";
 import type { DeferredText } from "./deferred.ts";
 import type { TextMap, TextNode, TextPair } from "./nodes.ts";
+import type { DocumentProblem } from "./problem.ts";
 import {
-  type Substitution,
-  type SubstitutedText,
   type IndexedText,
   locationAt,
   NO_CHILDREN,
   type Path,
   type SourceNode,
+  type SubstitutedText,
+  type Substitution,
 } from "./source-map.ts";
-import type { DocumentProblem } from "./problem.ts";
 import { substitute, withoutDefaults } from "./substitute.ts";
 
 export interface ConvertOptions {

@@ -1,5 +1,5 @@
-import { type IndexedText, indexLines, isText, type SourceNode, type SourceText } from "./source-map.ts";
 import type { DocumentProblem, Excerpt } from "./problem.ts";
+import { type IndexedText, indexLines, isText, type SourceNode, type SourceText } from "./source-map.ts";
 
 /** A range of source text to mask. */
 export interface Range {

@@ -4,15 +4,15 @@ import { configErrors } from "../errors.ts";
 import { variableSecrets } from "../redact/variable-secrets.ts";
 import { readApp } from "./app.ts";
 import { createExcerpts, textLeaves } from "./excerpt.ts";
-import { overlay, type LocatedValue } from "./merge.ts";
+import { locateValue } from "./locate-value.ts";
+import { type LocatedValue, overlay } from "./merge.ts";
 import { override } from "./override.ts";
 import { parseText } from "./parse.ts";
-import { locate, NO_CHILDREN, type SourceNode, type Source, type SourceText, type SourceValue } from "./source-map.ts";
-import { locateValue } from "./locate-value.ts";
 import { type DocumentProblem, inDocumentOrder } from "./problem.ts";
 import type { NamedEndpoint } from "./publishers.ts";
 import type { WrittenRoute } from "./routes.ts";
 import type { AppSettings } from "./settings.ts";
+import { locate, NO_CHILDREN, type Source, type SourceNode, type SourceText, type SourceValue } from "./source-map.ts";
 
 /** A parsed configuration with variables substituted. Its routes are not validated yet. */
 export interface Configuration {

@@ -1,7 +1,7 @@
 import { nearest, ROUTE_FIELDS } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path } from "./source-map.ts";
 import { APP_KEYS } from "./settings.ts";
+import type { Path } from "./source-map.ts";
 
 /** The result of resolving the name of an override variable. */
 export type OverridePath =

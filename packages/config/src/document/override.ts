@@ -3,8 +3,8 @@ import { isMap } from "@mqb/core/plugin";
 import type { Environment } from "../environment.ts";
 import type { LocatedValue } from "./merge.ts";
 import { findPath, type OverridePath } from "./override-path.ts";
-import { locationAt, NO_CHILDREN, type Path, type SourceNode, type SourceVariable } from "./source-map.ts";
 import type { DocumentProblem } from "./problem.ts";
+import { locationAt, NO_CHILDREN, type Path, type SourceNode, type SourceVariable } from "./source-map.ts";
 
 const PREFIX = /^MQB__/i;
 /** The same limit as for documents. */

@@ -3,6 +3,7 @@ import type { Environment } from "../environment.ts";
 import { type ConvertOptions, convert } from "./convert.ts";
 import { type DeferredText, deferReferences } from "./deferred.ts";
 import { nodesOf, type TextNode } from "./nodes.ts";
+import type { DocumentProblem } from "./problem.ts";
 import {
   type IndexedText,
   indexLines,
@@ -11,7 +12,6 @@ import {
   type SourceNode,
   type SourceText,
 } from "./source-map.ts";
-import type { DocumentProblem } from "./problem.ts";
 import { substitute } from "./substitute.ts";
 
 /** A parsed source: plain values and their source map. */

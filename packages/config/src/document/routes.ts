@@ -1,7 +1,7 @@
 import { formatPath, nearest, type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import { nearestNode, type Path, type SourceNode } from "./source-map.ts";
 import { APP_KEYS } from "./settings.ts";
+import { nearestNode, type Path, type SourceNode } from "./source-map.ts";
 
 /** A route before validation. */
 export interface WrittenRoute {

@@ -1,7 +1,7 @@
 import type { Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { SubstitutedValue, Path, SourceNode } from "../document/source-map.ts";
 import { guessPlain } from "../document/plain.ts";
+import type { Path, SourceNode, SubstitutedValue } from "../document/source-map.ts";
 import { parseExactJson } from "../exact.ts";
 import type { Field } from "./field.ts";
 import type { Schemas } from "./schemas.ts";

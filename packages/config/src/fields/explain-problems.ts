@@ -1,6 +1,6 @@
 import type { Problem, Registry } from "@mqb/core";
-import { explainInvalidValue } from "./explain.ts";
 import { keyOfPath } from "./coerce.ts";
+import { explainInvalidValue } from "./explain.ts";
 import { createSchemas } from "./schemas.ts";
 import { type Visited, walkRoute } from "./walk.ts";
 

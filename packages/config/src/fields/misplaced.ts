@@ -1,7 +1,7 @@
 import { nearest, type Problem } from "@mqb/core";
 import type { Path } from "../document/source-map.ts";
-import { type Field, memberOf, membersOf } from "./field.ts";
 import { keyOfPath } from "./coerce.ts";
+import { type Field, memberOf, membersOf } from "./field.ts";
 import type { Visited } from "./walk.ts";
 
 /** Suggests where an unknown field belongs if a neighboring level has a field of that name. */

@@ -12,7 +12,6 @@ import { listening } from "./listening.ts";
 import { loop } from "./loop.ts";
 import { metadataOrder } from "./metadata-order.ts";
 import { middlewareOrder } from "./middleware-order.ts";
-import { unsupportedReply } from "./unsupported-reply.ts";
 import { nullWithOptions } from "./null-with-options.ts";
 import { oneWorker } from "./one-worker.ts";
 import { otherSide } from "./other-side.ts";
@@ -24,6 +23,7 @@ import { splitWrites } from "./split-writes.ts";
 import { type Subject, subjectOf } from "./subject.ts";
 import { template } from "./template.ts";
 import { tls } from "./tls.ts";
+import { unsupportedReply } from "./unsupported-reply.ts";
 import { urlPassword } from "./url-password.ts";
 
 export type { FoundInRoute, Written } from "./lint.ts";

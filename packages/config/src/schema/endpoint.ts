@@ -1,6 +1,6 @@
 import type { Registry } from "@mqb/core";
 import type { JsonSchema, Side } from "@mqb/core/plugin";
-import { definitionName, type Kind, hasOptionalConfig, offered } from "./definitions.ts";
+import { definitionName, hasOptionalConfig, type Kind, offered } from "./definitions.ts";
 import { objectSchema, ref } from "./node.ts";
 
 /** The schemas of endpoints and middleware lists for both sides. */

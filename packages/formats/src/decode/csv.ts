@@ -6,8 +6,8 @@ import { LINE_FEED } from "../delimiter.ts";
 import { OutputPool } from "../encode/output-pool.ts";
 import { formatErrors } from "../errors.ts";
 import type { CsvStreamHeader, DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
-import { readingError } from "./reading-error.ts";
 import { slabOf, stampFields } from "./lines.ts";
+import { readingError } from "./reading-error.ts";
 
 const NOTHING = batchOf([]);
 /** Covers the batches in flight in a route with four workers, plus those being decoded. */

@@ -1,4 +1,4 @@
-import { splitsEarly, describeDelimiter } from "../delimiter.ts";
+import { describeDelimiter, splitsEarly } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
 import { skipString } from "../json/scan.ts";
 

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { asBuffer, batchOf, type MessageBatch } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
-import { splitsEarly, describeDelimiter } from "../delimiter.ts";
+import { describeDelimiter, splitsEarly } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
 import { type EncodedBatch, NONE_REFUSED, type OnLoss, type RecordEncoder, type Refused } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";

@@ -1,7 +1,7 @@
 import type { BigIntStats } from "node:fs";
 import type { Clock, Logger } from "@mqb/core/plugin";
 import { poisonRecycled } from "@mqb/core/unstable";
-import { releaseKernelBuffer, isKernelBuffer, takeKernelBuffer } from "@mqb/formats";
+import { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "@mqb/formats";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
 import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";

@@ -1,8 +1,8 @@
 import { equal } from "node:assert/strict";
 import { batchOf } from "@mqb/core/plugin";
 import { isPending } from "../../wait/eventually.ts";
-import { input, output, server, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
+import { input, output, server, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 /** Closing must not wait for an unresponsive server. */

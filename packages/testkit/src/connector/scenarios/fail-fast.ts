@@ -3,8 +3,8 @@ import type { Route } from "@mqb/core";
 import { describeError, isMqbError, kindOf } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { badConfigs, unless } from "../skip-reasons.ts";
 import { ReplayingSource } from "../replaying-source.ts";
+import { badConfigs, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario, InvalidConfig } from "../types.ts";
 
 /** Retrying cannot fix wrong credentials, topics or TLS names. */

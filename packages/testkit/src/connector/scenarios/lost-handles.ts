@@ -1,9 +1,9 @@
 import { deepEqual } from "node:assert/strict";
 import { batchOf, type Consumer, type Publisher } from "@mqb/core/plugin";
 import type { ConnectorLab } from "../lab.ts";
-import { server, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { newResources } from "../resources.ts";
+import { server, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario, SideConfigs } from "../types.ts";
 
 export const lostHandles: ConnectorScenario = {

@@ -1,6 +1,6 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { NACK, nack } from "@mqb/core/plugin";
-import { acknowledges, commitsInOrder, stored, redelivers, unless } from "../skip-reasons.ts";
+import { acknowledges, commitsInOrder, redelivers, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const again = nack(new Error("not now"));

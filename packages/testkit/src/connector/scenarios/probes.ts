@@ -3,9 +3,9 @@ import type { ProbeResult, Side } from "@mqb/core/plugin";
 import { checkConfig } from "../../fakes/check-config.ts";
 import { FaultProxy } from "../../proxy/fault-proxy.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { input, output, probes, server, stored, unless } from "../skip-reasons.ts";
 import { newResources } from "../resources.ts";
 import { secretsOf } from "../secrets.ts";
+import { input, output, probes, server, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 /** The requirements of `mqb doctor` for an endpoint's `probe`. */

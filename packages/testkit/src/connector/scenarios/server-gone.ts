@@ -2,8 +2,8 @@ import { deepEqual } from "node:assert/strict";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually, turns } from "../../wait/eventually.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, kill, restart, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
 import { ReplayingSource } from "../replaying-source.ts";
+import { acknowledges, kill, restart, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorFixture, ConnectorScenario } from "../types.ts";
 
 const COUNT = 300;

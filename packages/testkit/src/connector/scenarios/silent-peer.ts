@@ -1,7 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { isPending } from "../../wait/eventually.ts";
-import { input, detectsDeadPeer, server, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
+import { detectsDeadPeer, input, server, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const silentPeer: ConnectorScenario = {

@@ -1,6 +1,6 @@
 import { eventually } from "../../wait/eventually.ts";
-import { acknowledges, counts, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
+import { acknowledges, counts, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const WAITING = 20;
