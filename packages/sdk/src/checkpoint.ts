@@ -75,6 +75,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
   const parse = (value: string): string => options.parse?.(value) ?? value;
   let opening: Promise<CheckpointStorage> | undefined;
   let lease: CheckpointLease | undefined;
+  let isDryRun = false;
   const storage = (): Promise<CheckpointStorage> => (opening ??= options.open());
   const decode = (text: string | undefined): Partial<Envelope> => {
     if (text === undefined) return {};
@@ -101,6 +102,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
       return { value: parse(value), ...(typeof updatedAt === "number" && { updatedAt }) };
     },
     async write(value) {
+      if (isDryRun) return;
       const text = JSON.stringify({ mqb_checkpoint: 1, source, value: parse(value), updated_at_ms: now() });
       await (lease ? lease.write(text) : (await storage()).write(key, text));
     },
@@ -108,7 +110,9 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
       await (await storage()).clear(key);
     },
     async acquire(context) {
-      lease = await CheckpointLease.acquire(record, context);
+      // A dry run in the process of the running route would otherwise take its lease.
+      isDryRun = context.local?.("mqb:dry-run", () => false) ?? false;
+      if (!isDryRun) lease = await CheckpointLease.acquire(record, context);
     },
     async close() {
       // A lease that cannot be released expires.

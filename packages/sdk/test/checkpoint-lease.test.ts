@@ -68,6 +68,19 @@ describe("checkpoint lease", () => {
     await standby.checkpoint.write("3");
   });
 
+  it("is not taken or changed by a dry run of the same route in the same process", async () => {
+    const { state, contender } = sharedStorage();
+    const [leader, dryRun] = [contender("a"), contender("a", true)];
+    await leader.acquire();
+    await leader.checkpoint.write("1");
+    const stored = state.text;
+    await dryRun.checkpoint.acquire!({ ...dryRun, local: <T>(key: string) => (key === "mqb:dry-run") as T });
+    await dryRun.checkpoint.write("9");
+    await dryRun.checkpoint.close!();
+    expect(state.text).toBe(stored);
+    await leader.checkpoint.write("2");
+  });
+
   it("notifies an idle holder that the checkpoint was reset", async () => {
     const { contender } = sharedStorage();
     const leader = contender("a");

@@ -5,6 +5,8 @@ export type CheckpointContext = Pick<OpenContext, "route" | "log" | "clock" | "b
 export interface LeaseContext extends Pick<OpenContext, "route" | "clock" | "signal" | "draining" | "standby"> {
   /** Called once if another process takes the lease. The source must fail with this `connection` error. */
   onLost(error: Error): void;
+  /** Used to detect a dry run, which takes no lease and stores no position. */
+  readonly local?: OpenContext["local"];
 }
 
 /** A stored source position. */
