@@ -103,6 +103,10 @@ describe("a submitted configuration", () => {
       `"static:?body%5Ffile=${file}"`,
       '{ static: "${env:PATH}" }',
       '{ static: "\\x24{ env :PATH}" }',
+      '"static:?body=${%C2%A0env:PATH}"',
+      `'http-bulk:?url=http://h&headers={a: "\${\\tenv:PATH}"}'`,
+      `'http-bulk:?url=http://h&headers={a: "\${e\\%0A  nv:PATH}"}'`,
+      `'null:|lookup?from="static:?body\\x255Ffile=${file}"'`,
     ];
     for (const document of ["plugins: [./evil.mjs]", ...inputs.map((input) => `routes: { r: { input: ${input} } }`)]) {
       expect(await call("config_show", { document }), document).toMatchObject({

@@ -148,6 +148,16 @@ describe("dlq_replay", () => {
     expect(read("out.txt")).toBe("a\n");
   });
 
+  it("reports an interruption, and keeps the remaining letters", async () => {
+    const { host, setRules, drain, listed } = setUp(["a"]);
+    setRules({ a: "permanent" });
+    await drain();
+    setRules({});
+    const replay = host.execute(operations.dlqReplay, { route }, { signal: AbortSignal.abort() });
+    await expect(replay).rejects.toThrow("interrupted after 0 were replayed");
+    expect(await listed()).toEqual(["a"]);
+  });
+
   it("sends nothing if it cannot record its progress", async () => {
     const { setRules, drain, listed, replay, read, path } = setUp(["a"]);
     setRules({ a: "permanent" });

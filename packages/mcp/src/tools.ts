@@ -19,9 +19,11 @@ const TOOL_NAMES: Readonly<Record<string, string>> = {
 /** Results that are too large for a model, and operations that duplicate a tool or would replace its routes. */
 const OMITTED = ["config_schema", "describe", "metrics", "route_stop", "config_apply", "config_reload"];
 
-/** The operations by tool name. */
+/** The operations by tool name. Read-only mode also omits those with which a client could read any file or variable. */
 export function selectTools(operations: readonly Operation[], readOnly: boolean): ReadonlyMap<string, Operation> {
-  const selected = operations.filter(({ name, mutates }) => !OMITTED.includes(name) && !(readOnly && mutates));
+  const selected = operations.filter(
+    ({ name, mutates, privileged }) => !OMITTED.includes(name) && !(readOnly && (mutates || privileged)),
+  );
   return new Map(selected.map((operation) => [TOOL_NAMES[operation.name] ?? operation.name, operation]));
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -103,6 +103,12 @@ describe("tools", () => {
     expect(names.filter((name) => /copy|publish|start|stop|send|replay|reset|repair/.test(name))).toEqual([]);
     await expect(call("publish", { publisher: file("out"), message: { payload: "a" } })).rejects.toThrow("read-only");
     expect(existsSync(join(cwd, "out"))).toBe(false);
+  });
+
+  it("cannot read a file that the client names in read-only mode", async () => {
+    const { call, cwd } = await start(true);
+    writeFileSync(join(cwd, "private"), "private content");
+    await expect(call("init", { from: `static:?body_file=${cwd}/private`, to: "null:" })).rejects.toThrow("read-only");
   });
 });
 

@@ -14,6 +14,9 @@ const DEFAULT_FILES = [
   ...["ts", "mts", "js", "mjs"].map((extension) => `mqb.config.${extension}`),
 ];
 
+const ESCAPE = /(?:%|\\x)[\da-fA-F]{2}|\\u[\da-fA-F]{4}|\\U[\da-fA-F]{8}/g;
+const MAX_ESCAPE_DEPTH = 16;
+
 /** A parsed configuration and its origin. */
 export interface ConfigurationDocument {
   readonly configuration: Configuration;
@@ -79,10 +82,23 @@ export function parseSubmitted(text: string, cwd: string): ConfigurationDocument
 function readsServer(value: unknown): boolean {
   if (typeof value === "object" && value !== null) return Object.entries(value).flat().some(readsServer);
   if (typeof value !== "string") return false;
-  // The parameters of a URI are percent-encoded, and can contain JSON or YAML with escapes.
-  const decode = (_: string, hex: string): string => Buffer.from(hex, "hex").toString();
-  const decoded = value.replace(/%(?:25)*([0-7][\da-f])/gi, decode).replace(/\\[ux]0*([0-7][\da-f])/gi, decode);
-  return /\$\{\s*(?:env|file)\s*:|[?&]\s*(?:body|config)[_-]file=/i.test(decoded);
+  return /\$\{(?:env|file):|[?&](?:body|config)[_-]file=/i.test(withoutEscapes(value));
+}
+
+/**
+ * URI parameters are percent-encoded and can contain JSON, YAML or other URIs, nested to any depth. Decodes all layers,
+ * then removes whatever a parser could treat as whitespace or as a line continuation.
+ */
+function withoutEscapes(text: string): string {
+  const decode = (sequence: string): string =>
+    String.fromCharCode(Math.min(0xff, Number.parseInt(sequence.replace(/^%|^\\./, ""), 16)));
+  let decoded = text;
+  for (let depth = 0; depth < MAX_ESCAPE_DEPTH; depth++) {
+    const next = decoded.replace(/\\+/g, "\\").replace(ESCAPE, decode);
+    if (next === decoded) return decoded.replace(/\\[tnrfv_NLP]?|[^!-~]/g, "");
+    decoded = next;
+  }
+  throw hostErrors.INVALID_INPUT({ message: "the submitted configuration must not nest escapes this deeply" });
 }
 
 /** Whether a default file or an environment variable provides a configuration. */

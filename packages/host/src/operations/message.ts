@@ -1,7 +1,9 @@
-import { isUtf8 } from "node:buffer";
-import { asBuffer, Message } from "@mqb/core/plugin";
+import type { Redactor } from "@mqb/config";
+import { Message } from "@mqb/core/plugin";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
+import { verbatim } from "../operation.ts";
+import { toMessageView } from "./message-view.ts";
 
 const encodingSchema = z.enum(["utf8", "base64"]);
 
@@ -9,7 +11,7 @@ const encodingSchema = z.enum(["utf8", "base64"]);
 export const messageSchema = z.object({
   id: z.string(),
   metadata: z.record(z.string(), z.string()),
-  payload: z.string(),
+  payload: verbatim(z.string()),
   encoding: encodingSchema,
 });
 
@@ -20,14 +22,11 @@ export const messageInput = z.strictObject({
   metadata: z.record(z.string(), z.string()).default({}),
 });
 
-export function toData({ id, metadata, payload }: Message): z.output<typeof messageSchema> {
-  const encoding = isUtf8(payload) ? "utf8" : "base64";
-  return {
-    id,
-    metadata: Object.fromEntries([...metadata].filter(([key]) => key !== "__proto__")),
-    payload: asBuffer(payload).toString(encoding),
-    encoding,
-  };
+/** The complete message, with known secrets and credential headers redacted. */
+export function toData(message: Message, redactor: Redactor): z.output<typeof messageSchema> {
+  const size = message.payload.length;
+  const { metadata, payload, encoding } = toMessageView(message.payload, message.metadata, redactor, size, size);
+  return { id: message.id, metadata, payload, encoding };
 }
 
 export function toMessage({ payload, encoding, metadata }: z.output<typeof messageInput>): Message {

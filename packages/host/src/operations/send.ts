@@ -15,13 +15,13 @@ export const routeSend = defineOperation({
     error: z.string().optional().describe("Why it was not acknowledged. It is not sent again."),
     reply: messageSchema.optional(),
   }),
-  async run({ name, ...data }, { supervisor, signal }) {
+  async run({ name, ...data }, { supervisor, redactor, signal }) {
     const { route } = supervisor.get(name);
     if (!route) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
     const message = toMessage(data);
     const { id } = message;
     const result = await orAborted(route.inject(message), signal);
     if (result.type === "nack") return { id, acknowledged: false, error: describeError(result.error ?? "nacked") };
-    return { id, acknowledged: true, ...(result.type === "reply" && { reply: toData(result.message) }) };
+    return { id, acknowledged: true, ...(result.type === "reply" && { reply: toData(result.message, redactor) }) };
   },
 });

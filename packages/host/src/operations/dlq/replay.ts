@@ -60,6 +60,10 @@ export class Replay {
           await this.replay(letters, capture, journal);
         }
       }
+    } catch (error) {
+      if (!this.signal.aborted || error !== this.signal.reason) throw error;
+      const reason = `the replay was interrupted after ${this.result.replayed} were replayed, and the others remain`;
+      throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason });
     } finally {
       const closing = [journal, ...this.opened.values()].map(async (sink) => await sink?.close());
       this.opened.clear();

@@ -32,7 +32,7 @@ async function traceRoute(
   { name, config, plan, problems }: ConfiguredRoute,
   limit: number,
   { registry, endpoints }: LoadedConfiguration,
-  { signal, bridgeOptions }: OperationContext,
+  { signal, bridgeOptions, redactor }: OperationContext,
 ): Promise<Omit<z.input<typeof reportSchema>, "route">> {
   if (!plan) return { messages: [], error: problems.map((problem) => problem.message).join("; ") };
   if (!isRereadable(plan.input.input!))
@@ -44,6 +44,7 @@ async function traceRoute(
     limit,
     () => route.status().accounting,
     () => void route.stop({ graceMs: IDLE_MS }),
+    redactor,
   );
   const onLog = (message: string): void => tracer.logged(message);
   const bridge = createBridge({
@@ -53,7 +54,7 @@ async function traceRoute(
     log: { ...silentLogger, error: onLog, warn: onLog },
     drainIdleMs: IDLE_MS,
   });
-  // Middlewares that persist state without a state store check this flag.
+  // Checkpoints, and middlewares that persist state without a state store, check this flag.
   bridge.local("mqb:dry-run", () => true);
   // With one message in flight, every event can be attributed to it.
   const serial = { batch_size: 1, concurrency: 1, commit_concurrency_limit: 1, exit_on_empty: true };

@@ -1,3 +1,4 @@
+import type { Redactor } from "@mqb/config";
 import type { AccountingSnapshot, MessageBatch } from "@mqb/core/plugin";
 import * as z from "zod";
 import { verbatim } from "../../operation.ts";
@@ -31,19 +32,21 @@ export class Tracer implements DryRunObserver {
   private readonly limit: number;
   private readonly counts: () => AccountingSnapshot;
   private readonly onLimit: () => void;
+  private readonly redactor: Redactor;
   private current: { readonly trace: Trace; readonly countsBefore: AccountingSnapshot } | undefined;
 
-  constructor(limit: number, counts: () => AccountingSnapshot, onLimit: () => void) {
+  constructor(limit: number, counts: () => AccountingSnapshot, onLimit: () => void, redactor: Redactor) {
     this.limit = limit;
     this.counts = counts;
     this.onLimit = onLimit;
+    this.redactor = redactor;
   }
 
   read(batch: MessageBatch): void {
     this.finish();
     if (batch.length === 0) return;
     if (this.traces.length < this.limit) {
-      const trace = { before: toData(batch.at(0)), after: [], outcome: "" };
+      const trace = { before: toData(batch.at(0), this.redactor), after: [], outcome: "" };
       this.current = { trace, countsBefore: this.counts() };
       this.traces.push(trace);
     }
@@ -51,7 +54,8 @@ export class Tracer implements DryRunObserver {
   }
 
   written(batch: MessageBatch, sink: string, type: string): void {
-    for (const message of batch) this.current?.trace.after.push({ sink, type, message: toData(message) });
+    for (const message of batch)
+      this.current?.trace.after.push({ sink, type, message: toData(message, this.redactor) });
   }
 
   /** Uses the first warning or error as the reason for the current message's outcome. */

@@ -1,10 +1,11 @@
+import { isUtf8 } from "node:buffer";
 import { exactJson } from "@mqb/config";
 import { Message } from "@mqb/core/plugin";
 import { jsonEquals, parseJson } from "@mqb/json";
 import { parse } from "yaml";
 import * as z from "zod";
 import { hostErrors } from "../../errors.ts";
-import { toData, toMessage } from "../message.ts";
+import { toMessage } from "../message.ts";
 
 const scalar = z.union([z.string(), z.bigint(), z.number(), z.boolean()]).transform(String);
 const fields = z.strictObject({
@@ -92,9 +93,9 @@ function hasPayload({ payload }: Message, want: Expected): boolean {
   }
 }
 
-function show(message: Message): string {
-  const { payload, encoding } = toData(message);
-  return encoding === "base64" ? `base64:${payload}` : payload || "an empty payload";
+function show({ payload }: Message): string {
+  const bytes = Buffer.from(payload);
+  return isUtf8(bytes) ? bytes.toString() || "an empty payload" : `base64:${bytes.toString("base64")}`;
 }
 
 function showExpected(want: Expected): string {
