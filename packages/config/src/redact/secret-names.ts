@@ -33,6 +33,7 @@ const UNDESCRIBED = [
   "key",
   "keys",
   "decrypt_keys",
+  "first_message",
   "username",
   "credentials",
   "authorization",
