@@ -20,7 +20,7 @@ const FLAGS = [
 
 const wasm = await compile();
 const text = [
-  "// Made from assembly/ by scripts/build-kernel.mjs (pnpm build:kernel). Do not edit.",
+  "// Generated from assembly/ by scripts/build-kernel.mjs (pnpm build:kernel). Do not edit.",
   `// assemblyscript ${asc.version}, ${wasm.length} bytes.`,
   `export const KERNEL: string =\n  ${JSON.stringify(Buffer.from(wasm).toString("base64"))};`,
   "",

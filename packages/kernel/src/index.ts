@@ -11,7 +11,7 @@ export { type Engine, simdAvailable } from "./engine.ts";
 export { FIELD_FLAGS, type FieldRows, FieldTable, ODD_DOCUMENT } from "./field-rows.ts";
 export { jsonColumns } from "./json-columns.ts";
 export {
-  type AroundOptions,
+  type AffixOptions,
   decodeBase64,
   encodeBase64,
   escapeJsonStrings,

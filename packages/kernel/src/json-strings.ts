@@ -14,7 +14,7 @@ export interface TextOptions {
   readonly allocate?: Allocate;
 }
 
-export interface AroundOptions extends TextOptions {
+export interface AffixOptions extends TextOptions {
   /** A prefix for each string, at most 64 KiB. It is not part of the string's range. */
   readonly before?: Uint8Array;
   /** A suffix for each string, at most 64 KiB. It is not part of the string's range. */
@@ -41,11 +41,11 @@ const ID_BYTES = 16;
 const ID_LENGTH = 36;
 /** The loops may write this many bytes past the output limit. */
 const SLACK = 64;
-const AROUND_MAX = 64 * 1024;
-const NOTHING = new Uint8Array(0);
+const MAX_AFFIX_BYTES = 64 * 1024;
+const NO_AFFIX = new Uint8Array(0);
 
 /** Escapes each range exactly as JSON.stringify does, without the quotes. Rejects invalid UTF-8. */
-export function escapeJsonStrings(ranges: Ranges, options: AroundOptions = {}): TextBatch {
+export function escapeJsonStrings(ranges: Ranges, options: AffixOptions = {}): TextBatch {
   return run(ESCAPE, ranges, options);
 }
 
@@ -58,12 +58,12 @@ export function unescapeJsonStrings(ranges: Ranges, options: TextOptions = {}): 
 }
 
 /** Concatenates the ranges, adding the prefix and suffix to each. */
-export function joinRanges(ranges: Ranges, options: AroundOptions = {}): TextBatch {
+export function joinRanges(ranges: Ranges, options: AffixOptions = {}): TextBatch {
   return run(COPY, ranges, options);
 }
 
 /** Encodes each range as padded base64. */
-export function encodeBase64(ranges: Ranges, options: AroundOptions = {}): TextBatch {
+export function encodeBase64(ranges: Ranges, options: AffixOptions = {}): TextBatch {
   return run(BASE64, ranges, options);
 }
 
@@ -72,28 +72,28 @@ export function decodeBase64(ranges: Ranges, options: TextOptions = {}): TextBat
   return run(UNBASE64, ranges, options);
 }
 
-function run(mode: number, ranges: Ranges, options: AroundOptions): TextBatch {
+function run(mode: number, ranges: Ranges, options: AffixOptions): TextBatch {
   const { count } = ranges;
   const arena = arenaOf(options.engine);
-  const around = aroundOf(options, count);
+  const affixes = validateAffixes(options, count);
   const bad = mode >= COPY ? NONE : illFormed(ranges);
   const result = new TextResult(count, bad, options);
-  const room = around.ids === undefined ? MAX_SLOTS : Math.floor(idCapacity(arena) / ID_BYTES);
+  const capacity = affixes.ids === undefined ? MAX_SLOTS : Math.floor(idCapacity(arena) / ID_BYTES);
   for (let index = 0; index < count; ) {
-    const loaded = loadRanges(arena, ranges, index, bad, room);
-    const done = loaded === 0 ? 0 : runLoop(arena, mode, index, loaded, around);
+    const loaded = loadRanges(arena, ranges, index, bad, capacity);
+    const done = loaded === 0 ? 0 : runLoop(arena, mode, index, loaded, affixes);
     if (done > 0) {
       result.take(arena, index, done);
       index += done;
     } else {
       const text = bad.has(index) ? EMPTY : rangeAt(ranges, index);
       // Escaping expands one byte to at most six; unescaping never expands.
-      const output = around.before.length + text.length * 6 + around.after.length + SLACK;
-      const scratch = 2 * AROUND_MAX + ID_BYTES;
+      const output = affixes.before.length + text.length * 6 + affixes.after.length + SLACK;
+      const scratch = 2 * MAX_AFFIX_BYTES + ID_BYTES;
       const wide = privateArena(new Layout({ input: text.length, output, keys: 0, scratch }));
       const one = { bytes: text, starts: Uint32Array.of(0), ends: Uint32Array.of(text.length), count: 1 };
       loadRanges(wide, one, 0);
-      runLoop(wide, mode, index, 1, around);
+      runLoop(wide, mode, index, 1, affixes);
       result.take(wide, index, 1);
       index++;
     }
@@ -101,39 +101,40 @@ function run(mode: number, ranges: Ranges, options: AroundOptions): TextBatch {
   return result.finish();
 }
 
-interface Around {
+interface Affixes {
   readonly before: Uint8Array;
   readonly after: Uint8Array;
   readonly ids: { readonly bytes: Uint8Array; readonly at: number } | undefined;
 }
 
-function aroundOf({ before = NOTHING, after = NOTHING, ids }: AroundOptions, count: number): Around {
-  if (Math.max(before.length, after.length) > AROUND_MAX) throw new RangeError("before and after hold 64 KiB at most");
+function validateAffixes({ before = NO_AFFIX, after = NO_AFFIX, ids }: AffixOptions, count: number): Affixes {
+  if (Math.max(before.length, after.length) > MAX_AFFIX_BYTES)
+    throw new RangeError("before and after hold 64 KiB at most");
   if (ids !== undefined) {
     if (ids.bytes.length !== ID_BYTES * count)
-      throw new RangeError(`ids must hold 16 bytes for each of ${count} texts`);
-    if (ids.at < 0 || ids.at + ID_LENGTH > before.length) throw new RangeError("an id must lie within before");
+      throw new RangeError(`ids must hold 16 bytes for each of ${count} strings`);
+    if (ids.at < 0 || ids.at + ID_LENGTH > before.length) throw new RangeError("the id must fit into the prefix");
   }
   return { before, after, ids };
 }
 
 /** The IDs are stored after the prefix and suffix. */
 function idCapacity({ layout }: Arena): number {
-  return layout.scratchSize - 2 * AROUND_MAX;
+  return layout.scratchSize - 2 * MAX_AFFIX_BYTES;
 }
 
-function runLoop(arena: Arena, mode: number, index: number, count: number, around: Around): number {
+function runLoop(arena: Arena, mode: number, index: number, count: number, affixes: Affixes): number {
   const { memory, words, layout, loops } = arena;
-  const { before, after, ids } = around;
-  const behind = layout.scratch + AROUND_MAX;
+  const { before, after, ids } = affixes;
+  const suffixOffset = layout.scratch + MAX_AFFIX_BYTES;
   memory.set(before, layout.scratch);
-  memory.set(after, behind);
-  if (ids) memory.set(ids.bytes.subarray(ID_BYTES * index, ID_BYTES * (index + count)), behind + AROUND_MAX);
+  memory.set(after, suffixOffset);
+  if (ids) memory.set(ids.bytes.subarray(ID_BYTES * index, ID_BYTES * (index + count)), suffixOffset + MAX_AFFIX_BYTES);
   words[CFG.before] = layout.scratch;
   words[CFG.beforeLength] = before.length;
-  words[CFG.after] = behind;
+  words[CFG.after] = suffixOffset;
   words[CFG.afterLength] = after.length;
-  words[CFG.ids] = ids ? behind + AROUND_MAX : 0;
+  words[CFG.ids] = ids ? suffixOffset + MAX_AFFIX_BYTES : 0;
   words[CFG.idAt] = ids ? ids.at : 0;
   words[CFG.outBase] = layout.output;
   return loops.text(mode, count, layout.slots, layout.output, layout.output + layout.outputSize - SLACK);
@@ -143,7 +144,7 @@ function runLoop(arena: Arena, mode: number, index: number, count: number, aroun
 class TextResult {
   readonly #count: number;
   readonly #illFormed: ReadonlySet<number>;
-  readonly #refused: number[] = [];
+  readonly #rejected: number[] = [];
   readonly #output: Gathered;
   readonly #positions: boolean;
   readonly #starts: Uint32Array;
@@ -163,7 +164,7 @@ class TextResult {
     const starts = layout.slots / 4 + 2 * STRIDE - index;
     if (words[RES.refused] !== 0 || this.#illFormed.size > 0) {
       for (let i = index; i < index + count; i++)
-        if (words[starts + i] === REFUSED || this.#illFormed.has(i)) this.#refused.push(i);
+        if (words[starts + i] === REFUSED || this.#illFormed.has(i)) this.#rejected.push(i);
     }
     if (this.#positions) this.#locate(words, starts, index, count);
     this.#output.add(arena, words[RES.written]!);
@@ -183,6 +184,6 @@ class TextResult {
 
   finish(): TextBatch {
     const { bytes } = this.#output;
-    return { bytes, starts: this.#starts, ends: this.#ends, count: this.#count, refused: this.#refused };
+    return { bytes, starts: this.#starts, ends: this.#ends, count: this.#count, refused: this.#rejected };
   }
 }

@@ -2,9 +2,9 @@ import type { MqbError } from "@mqb/core/plugin";
 import type { TlsConfig } from "./config.ts";
 import { errors } from "./errors.ts";
 
-const NAME = new Set(["ERR_TLS_CERT_ALTNAME_INVALID", "HOSTNAME_MISMATCH"]);
-const TIME = new Set(["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
-const TRUST = new Set([
+const HOSTNAME_CODES = new Set(["ERR_TLS_CERT_ALTNAME_INVALID", "HOSTNAME_MISMATCH"]);
+const VALIDITY_CODES = new Set(["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
+const TRUST_CODES = new Set([
   "CERT_CHAIN_TOO_LONG",
   "CERT_REJECTED",
   "CERT_REVOKED",
@@ -20,7 +20,11 @@ const TRUST = new Set([
   "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
 ]);
 /** OpenSSL's codes for a response in another protocol. */
-const PLAIN = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "ERR_SSL_PACKET_LENGTH_TOO_LONG", "ERR_SSL_HTTP_REQUEST"]);
+const PLAINTEXT_CODES = new Set([
+  "ERR_SSL_WRONG_VERSION_NUMBER",
+  "ERR_SSL_PACKET_LENGTH_TOO_LONG",
+  "ERR_SSL_HTTP_REQUEST",
+]);
 /**
  * Alerts that reject a handshake permanently. Alerts on an established connection, such as a bad record, are excluded.
  */
@@ -37,11 +41,12 @@ export function tlsFailure(error: unknown, target: string, tls?: TlsConfig | nul
     const code = codeOf(link);
     if (code === undefined) continue;
     const reason = reasonOf(link, code);
-    if (NAME.has(code))
+    if (HOSTNAME_CODES.has(code))
       return errors.WRONG_NAME({ target, reason: certificateNames(link) ?? reason }, { cause: error });
-    if (TIME.has(code)) return errors.NOT_VALID_NOW({ target, reason }, { cause: error });
-    if (TRUST.has(code)) return errors.UNTRUSTED({ target, reason, ca: tls?.ca_file ?? undefined }, { cause: error });
-    if (PLAIN.has(code)) return errors.NOT_TLS({ target, reason }, { cause: error });
+    if (VALIDITY_CODES.has(code)) return errors.NOT_VALID_NOW({ target, reason }, { cause: error });
+    if (TRUST_CODES.has(code))
+      return errors.UNTRUSTED({ target, reason, ca: tls?.ca_file ?? undefined }, { cause: error });
+    if (PLAINTEXT_CODES.has(code)) return errors.NOT_TLS({ target, reason }, { cause: error });
     if (ALERT.test(code)) return errors.REFUSED({ target, reason, sent: Boolean(tls?.cert_file) }, { cause: error });
   }
   return undefined;
@@ -81,10 +86,10 @@ function* errorChain(error: unknown, seen = new Set<unknown>()): Generator<objec
   yield error;
   const {
     cause,
-    errors: many,
+    errors: aggregated,
     originalError,
   } = error as { cause?: unknown; errors?: unknown; originalError?: unknown };
-  for (const one of Array.isArray(many) ? many : []) yield* errorChain(one, seen);
+  for (const one of Array.isArray(aggregated) ? aggregated : []) yield* errorChain(one, seen);
   yield* errorChain(cause, seen);
   yield* errorChain(originalError, seen);
 }

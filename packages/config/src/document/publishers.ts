@@ -17,40 +17,40 @@ const FIELDS = ["id", "name", "endpoint", "comment", "payload", "headers", "sort
 /** Reads `publishers`: a list of `{ name, endpoint }`, or a map of endpoints by name. */
 export function readPublishers(value: unknown, at: Path, problems: Problem[]): NamedEndpoint[] {
   if (value === undefined || value === null) return [];
-  const fault = (code: string, path: Path, message: string, hint?: string): void => {
+  const report = (code: string, path: Path, message: string, hint?: string): void => {
     problems.push({ level: "error", code, path, message, ...(hint === undefined ? {} : { hint }) });
   };
-  if (isMap(value)) return Object.entries(value).map(([name, one]) => ofMember(name, one, [...at, name]));
+  if (isMap(value)) return Object.entries(value).map(([name, one]) => readMapEntry(name, one, [...at, name]));
   if (!Array.isArray(value)) {
-    fault("MQB_CONFIG_TYPE", at, `"publishers" is a list of { name, endpoint }, or a map of endpoints by name`);
+    report("MQB_CONFIG_TYPE", at, `"publishers" is a list of { name, endpoint }, or a map of endpoints by name`);
     return [];
   }
   const publishers: NamedEndpoint[] = [];
   for (const [index, one] of value.entries()) {
     const path = [...at, index];
     if (!isMap(one)) {
-      fault("MQB_CONFIG_TYPE", path, `a publisher is a map with "name" and "endpoint"`);
+      report("MQB_CONFIG_TYPE", path, `a publisher is a map with "name" and "endpoint"`);
       continue;
     }
     for (const key of Object.keys(one)) {
       if (FIELDS.includes(key)) continue;
-      fault("MQB_CONFIG_UNKNOWN_FIELD", [...path, key], `a publisher has no field "${key}"`, suggest(key, FIELDS));
+      report("MQB_CONFIG_UNKNOWN_FIELD", [...path, key], `a publisher has no field "${key}"`, suggest(key, FIELDS));
     }
     const { name, id, endpoint } = one;
-    const called = textOf(name) ?? textOf(id);
-    if (called === undefined) {
-      fault("MQB_CONFIG_MISSING", path, `a publisher needs the field "name"`);
+    const label = toName(name) ?? toName(id);
+    if (label === undefined) {
+      report("MQB_CONFIG_MISSING", path, `a publisher needs the field "name"`);
       continue;
     }
     if (endpoint === undefined || endpoint === null)
-      fault("MQB_CONFIG_MISSING", path, `the publisher "${called}" needs the field "endpoint"`);
-    if (publishers.some((other) => other.name === called)) {
-      fault("MQB_CONFIG_DUPLICATE_ROUTE", path, `there are two publishers called "${called}"`, "rename one of them");
+      report("MQB_CONFIG_MISSING", path, `the publisher "${label}" needs the field "endpoint"`);
+    if (publishers.some((other) => other.name === label)) {
+      report("MQB_CONFIG_DUPLICATE_ROUTE", path, `there are two publishers called "${label}"`, "rename one of them");
       continue;
     }
-    const idText = textOf(id);
+    const idText = toName(id);
     publishers.push({
-      name: called,
+      name: label,
       ...(idText === undefined ? {} : { id: idText }),
       path: [...path, "endpoint"],
       endpoint,
@@ -60,7 +60,7 @@ export function readPublishers(value: unknown, at: Path, problems: Problem[]): N
 }
 
 /** Reads `name: endpoint` or `name: { endpoint, … }`. */
-function ofMember(name: string, value: unknown, path: Path): NamedEndpoint {
+function readMapEntry(name: string, value: unknown, path: Path): NamedEndpoint {
   const hasFields =
     isMap(value) && Object.hasOwn(value, "endpoint") && Object.keys(value).every((key) => FIELDS.includes(key));
   return hasFields
@@ -68,7 +68,7 @@ function ofMember(name: string, value: unknown, path: Path): NamedEndpoint {
     : { name, path, endpoint: value };
 }
 
-function textOf(value: unknown): string | undefined {
+function toName(value: unknown): string | undefined {
   if (typeof value === "number") return String(value);
   return typeof value === "string" && value !== "" ? value : undefined;
 }

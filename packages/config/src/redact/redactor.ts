@@ -3,7 +3,7 @@ import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { secretText } from "./secret-text.ts";
 import { redactUri } from "./uri.ts";
 import { userInfos } from "./user-info.ts";
-import { oddPasswords } from "./user-passwords.ts";
+import { nonStandardPasswords } from "./user-passwords.ts";
 
 /** Masks secrets in output. Create one per process and apply it immediately before writing. */
 export interface Redactor {
@@ -21,19 +21,19 @@ export interface Redactor {
   json<T>(value: T): T;
 }
 
-const SHORTEST = 4;
+const MIN_SECRET_LENGTH = 4;
 /** A string in place of this map is probably the key itself. */
 const KEY_MAP = "encryption";
 
 export function createRedactor(): Redactor {
   const secrets = new Set<string>();
-  let later: (() => readonly string[])[] = [];
+  let deferred: (() => readonly string[])[] = [];
   let ordered: readonly string[] | undefined = [];
   const add = (secret: string): void => {
     // A reference to a secret is not a secret, and diagnostics have to quote it.
     if (/^\$\{env:\w+\}$/.test(secret)) return;
     for (const form of formsOf(secret)) {
-      if (form.length < SHORTEST || secrets.has(form)) continue;
+      if (form.length < MIN_SECRET_LENGTH || secrets.has(form)) continue;
       secrets.add(form);
       ordered = undefined;
     }
@@ -50,22 +50,22 @@ export function createRedactor(): Redactor {
         if (tail.length > 0)
           for (const part of [`${user}:${head}`, ...password.split(/[/?#@]/), `${tail.at(-1)}@`]) add(part);
         // A short password alone would match ordinary words.
-        if (password.length < SHORTEST) add(`:${password}@`);
+        if (password.length < MIN_SECRET_LENGTH) add(`:${password}@`);
       }
-      for (const { from, to } of oddPasswords(value)) add(value.slice(from, to));
+      for (const { from, to } of nonStandardPasswords(value)) add(value.slice(from, to));
     } else if (value !== null) {
       if (isSecretPair(value)) learn(value[1], "secret");
       const secret = isSecretName(name) ? name : undefined;
       for (const [key, member] of Object.entries(value)) learn(member, secret ?? key);
     }
   };
-  const complete = (): void => {
-    const due = later;
-    later = [];
-    for (const secret of due.flatMap((one) => one())) add(secret);
+  const resolveDeferred = (): void => {
+    const pending = deferred;
+    deferred = [];
+    for (const secret of pending.flatMap((one) => one())) add(secret);
   };
   const text = (text: string): string => {
-    complete();
+    resolveDeferred();
     // Longest first, because one secret may contain another.
     ordered ??= [...secrets].sort((a, b) => b.length - a.length);
     let shown = text;
@@ -75,7 +75,7 @@ export function createRedactor(): Redactor {
   const json = (value: unknown): unknown => {
     if (typeof value === "string") return text(value);
     if (typeof value === "number" || typeof value === "bigint") {
-      complete();
+      resolveDeferred();
       return secrets.has(String(value)) ? "***" : value;
     }
     if (Array.isArray(value)) return value.map(json);
@@ -95,11 +95,11 @@ export function createRedactor(): Redactor {
     add,
     // Deferred, because the process may never print anything.
     learn: (value) =>
-      void later.push(() => {
+      void deferred.push(() => {
         learn(value);
         return [];
       }),
-    addLater: (secrets) => void later.push(secrets),
+    addLater: (secrets) => void deferred.push(secrets),
     text,
     json: <T>(value: T) => json(value) as T,
   };
@@ -107,17 +107,17 @@ export function createRedactor(): Redactor {
 
 /** The forms in which a secret may appear: raw, percent-encoded, or escaped as in JavaScript and JSON. */
 function formsOf(secret: string): string[] {
-  const plain = [secret, safely(decodeURIComponent, secret)];
+  const plain = [secret, tryConvert(decodeURIComponent, secret)];
   const quoted = plain.flatMap((text) => {
     const escaped = JSON.stringify(text).slice(1, -1);
     return [escaped, escaped.replaceAll('\\"', '"'), escaped.replaceAll('\\"', '"').replaceAll("'", "\\'")];
   });
-  const encoded = safely(encodeURIComponent, secret);
+  const encoded = tryConvert(encodeURIComponent, secret);
   return [...plain, ...quoted, encoded, encoded.replace(/%../g, (code) => code.toLowerCase())];
 }
 
 /** Returns the input unchanged if it cannot be encoded or decoded, such as a lone surrogate. */
-function safely(change: (text: string) => string, text: string): string {
+function tryConvert(change: (text: string) => string, text: string): string {
   try {
     return change(text);
   } catch {

@@ -31,7 +31,7 @@ export function userPasswords(text: string): Range[] {
 }
 
 /** The passwords that contain a character that would end a URL embedded in text. */
-export function oddPasswords(uri: string): Range[] {
+export function nonStandardPasswords(uri: string): Range[] {
   return userPasswords(uri).filter(({ from, to }) => /[|\s"]/.test(uri.slice(from, to)));
 }
 

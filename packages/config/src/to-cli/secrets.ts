@@ -8,7 +8,7 @@ import { eachMarked } from "../redact/plan-secrets.ts";
 import { isSecretName, mayBeSecretName } from "../redact/secret-names.ts";
 import { secretParams } from "../redact/uri.ts";
 import { userInfos } from "../redact/user-info.ts";
-import { oddPasswords, type Range } from "../redact/user-passwords.ts";
+import { nonStandardPasswords, type Range } from "../redact/user-passwords.ts";
 
 /** Replaces secrets with variables and records their values. */
 export class SecretVariables {
@@ -80,7 +80,7 @@ function secretsInUrl(text: string): (Range & { readonly name: string })[] {
     from: user === undefined ? start : start + user.length + 1,
     to: end,
   }));
-  const passwords = [...usual, ...oddPasswords(text)].map((one) => ({ ...one, name: "password" }));
+  const passwords = [...usual, ...nonStandardPasswords(text)].map((one) => ({ ...one, name: "password" }));
   const params = text.includes("://") ? secretParams(text) : [];
   return [...passwords, ...params].filter(({ from, to }) => to > from).sort((a, b) => a.from - b.from || b.to - a.to);
 }

@@ -2,7 +2,7 @@ import { isMqbError, MqbError } from "@mqb/core/plugin";
 import { isSecretName, isSecretPair } from "../redact/secret-names.ts";
 import { secretText } from "../redact/secret-text.ts";
 import { redactUri } from "../redact/uri.ts";
-import { oddPasswords, userPasswords } from "../redact/user-passwords.ts";
+import { nonStandardPasswords, userPasswords } from "../redact/user-passwords.ts";
 import { parseLiteral } from "./literal.ts";
 
 const HIDDEN = "***";
@@ -27,7 +27,7 @@ export function withoutSecretsOf<T>(uri: string, read: () => T): T {
 export function shownUri(uri: string): string {
   const parts: string[] = [];
   let at = 0;
-  for (const { from, to } of oddPasswords(uri)) {
+  for (const { from, to } of nonStandardPasswords(uri)) {
     parts.push(uri.slice(at, from), HIDDEN);
     at = to;
   }

@@ -45,7 +45,7 @@ export class ConnectorLab implements AsyncDisposable {
   readonly routes: RouteLab;
   private readonly opened: { close(): Promise<void> }[] = [];
   private readonly sessions: Record<Side, Map<string, unknown>> = { input: new Map(), output: new Map() };
-  private readonly left: Map<string, unknown>[] = [];
+  private readonly extraSessions: Map<string, unknown>[] = [];
   private marks = FIRST_MARK;
 
   private constructor(tested: ConnectorUnderTest, subject: ConnectorSubject, target: TestTarget) {
@@ -122,8 +122,8 @@ export class ConnectorLab implements AsyncDisposable {
       const outcomes = await this.send(publisher, part);
       outcomes.forEach((outcome, i) => {
         if (outcome.type === "accepted" || outcome.type === "replied") return;
-        const why = outcome.type === "failed" ? describeError(outcome.error) : "it was filtered out";
-        throw new AssertionError({ message: `the sink did not accept message ${this.number(part[i]!)}: ${why}` });
+        const reason = outcome.type === "failed" ? describeError(outcome.error) : "it was filtered out";
+        throw new AssertionError({ message: `the sink did not accept message ${this.number(part[i]!)}: ${reason}` });
       });
     }
     await publisher.flush?.();
@@ -171,7 +171,7 @@ export class ConnectorLab implements AsyncDisposable {
   /** Reads at least `count` of the messages that the sink wrote. */
   async arrived(count: number): Promise<readonly Message[]> {
     if (this.target.read)
-      return this.withTimeout(this.target.read(this.context("input")), "reading what the sink has written");
+      return this.withTimeout(this.target.read(this.context("input")), "reading the written messages");
     if (!this.subject.input) {
       throw new TypeError(
         `the test of "${this.tested.endpoint}" has no input to read through: give the target a \`read\``,
@@ -206,7 +206,7 @@ export class ConnectorLab implements AsyncDisposable {
   context(side: Side, options: OpenOptions = {}): FakeContext<Clock> {
     const { plugin, plugins = [] } = this.tested;
     const session = options.newSession ? new Map<string, unknown>() : this.sessions[side];
-    if (options.newSession) this.left.push(session);
+    if (options.newSession) this.extraSessions.push(session);
     return fakeContext<Clock>({
       side,
       path: side,
@@ -223,8 +223,8 @@ export class ConnectorLab implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.routes.stop();
     for (const end of this.opened) await this.withTimeout(end.close(), "closing after the test");
-    for (const session of [...Object.values(this.sessions), ...this.left])
-      await this.withTimeout(disposed(session), "disposing");
+    for (const session of [...Object.values(this.sessions), ...this.extraSessions])
+      await this.withTimeout(disposeSession(session), "disposing");
     await this.target.cleanup?.();
     const secrets = (["input", "output"] as const).flatMap((side) =>
       this.target[side] === undefined ? [] : secretsOf(this.subject.definition.schema, this.target[side]),
@@ -235,9 +235,9 @@ export class ConnectorLab implements AsyncDisposable {
 }
 
 /** Disposes of a session's resources, including those of nested endpoints, as a route does when it ends. */
-async function disposed(session: ReadonlyMap<string, unknown>): Promise<void> {
+async function disposeSession(session: ReadonlyMap<string, unknown>): Promise<void> {
   for (const value of session.values()) {
-    if (value instanceof Map) await disposed(value);
+    if (value instanceof Map) await disposeSession(value);
     else await (value as Partial<AsyncDisposable> | undefined)?.[Symbol.asyncDispose]?.();
   }
 }

@@ -4,7 +4,7 @@ import { FakeClock } from "../fakes/clock.ts";
 import { CollectingPublisher } from "../fakes/collecting-publisher.ts";
 import { messages } from "../fakes/messages.ts";
 import { fakePlugin } from "../fakes/plugin.ts";
-import { ReturningSource } from "./returning-source.ts";
+import { RequeuingSource } from "./requeuing-source.ts";
 import type { MiddlewareSubject } from "./types.ts";
 
 const BATCH = 5;
@@ -14,7 +14,7 @@ export class RouteLab {
   readonly subject: MiddlewareSubject;
   readonly concurrency: number;
   readonly sent: readonly Message[];
-  readonly source: ReturningSource;
+  readonly source: RequeuingSource;
   readonly sink = new CollectingPublisher();
   private readonly clock = new FakeClock();
   private readonly route: Route;
@@ -26,15 +26,15 @@ export class RouteLab {
     this.sent = Array.from({ length: count }, (_, n) =>
       tested.message ? tested.message(n, side) : messages(1, { from: n, metadata: true })[0]!,
     );
-    this.source = new ReturningSource(this.sent);
+    this.source = new RequeuingSource(this.sent);
     const fakes = fakePlugin({
       testkit_source: { consumer: this.source, input: { bounded: true } },
       testkit_sink: { publisher: this.sink },
     });
     const { plugins = [], references = {}, allowFaultInjection = false, baseDir } = tested.context?.() ?? {};
     const registry = createRegistry([...new Set([tested.plugin, ...plugins]), fakes]);
-    const place = baseDir === undefined ? {} : { baseDir };
-    const bridge = createBridge({ registry, clock: this.clock, endpoints: references, ...place });
+    const directory = baseDir === undefined ? {} : { baseDir };
+    const bridge = createBridge({ registry, clock: this.clock, endpoints: references, ...directory });
     const raw = typeof tested.config === "function" ? (tested.config as (side: Side) => unknown)(side) : tested.config;
     const middlewares = [{ [tested.middleware]: raw ?? {} }];
     this.route = bridge.route<unknown>("test", {

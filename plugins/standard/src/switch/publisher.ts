@@ -12,7 +12,7 @@ import {
 import { closeAll, flushAll, statusOf } from "../structural/lifecycle.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
 import { divide } from "./divide.ts";
-import { NOWHERE, type Routed, type Router } from "./router.ts";
+import { NO_DESTINATION, type Routed, type Router } from "./router.ts";
 
 export interface SwitchSetup {
   readonly router: Router;
@@ -45,7 +45,7 @@ export class SwitchPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const routed = this.setup.router.route(batch);
     if (!("all" in routed)) return this.sendEach(batch, routed, signal);
-    if (routed.all !== NOWHERE) return this.publishers[routed.all]!.send(batch, signal);
+    if (routed.all !== NO_DESTINATION) return this.publishers[routed.all]!.send(batch, signal);
     this.drop(batch.length);
     return new Array<Outcome>(batch.length).fill(FILTERED);
   }

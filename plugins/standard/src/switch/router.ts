@@ -20,21 +20,21 @@ export interface Router {
   readonly missingFields: () => readonly string[];
 }
 
-/** No destination: dropped. */
-export const NOWHERE = -1;
+/** The message is dropped. */
+export const NO_DESTINATION = -1;
 
 /** @throws If an expression does not compile. */
 export function routerOf(settings: SwitchSettings, expressions: () => ExpressionCompiler): Router {
   const { metadata_key: key, cases, when, default: other } = settings;
-  const fallback = (before: number): number => (other === undefined ? NOWHERE : before);
+  const fallback = (index: number): number => (other === undefined ? NO_DESTINATION : index);
   if (key == null) {
     const tested = (when ?? []).map((one) => caseOf(one.if, expressions()));
     return {
       route: (batch) => byExpression(batch, tested, fallback(tested.length)),
       missingFields: () =>
         tested.flatMap(({ source, missing }) => {
-          const why = missing.explain();
-          return why === undefined ? [] : [`\`if: ${source}\` ${why}`];
+          const reason = missing.explain();
+          return reason === undefined ? [] : [`\`if: ${source}\` ${reason}`];
         }),
     };
   }
@@ -54,11 +54,11 @@ function caseOf(source: string, compiler: ExpressionCompiler): Case {
 }
 
 function byValue(batch: MessageBatch, key: string, values: ReadonlyMap<string, number>, other: number): Routed {
-  const of = (value: string | undefined): number => (value === undefined ? other : (values.get(value) ?? other));
+  const lookup = (value: string | undefined): number => (value === undefined ? other : (values.get(value) ?? other));
   const shared = batch.shared?.get(key);
-  if (shared !== undefined) return { all: of(shared) };
+  if (shared !== undefined) return { all: lookup(shared) };
   const each = new Int32Array(batch.length);
-  for (let index = 0; index < each.length; index++) each[index] = of(batch.metadata(index).get(key));
+  for (let index = 0; index < each.length; index++) each[index] = lookup(batch.metadata(index).get(key));
   return { each };
 }
 
@@ -66,23 +66,23 @@ function byValue(batch: MessageBatch, key: string, values: ReadonlyMap<string, n
 function byExpression(batch: MessageBatch, cases: readonly Case[], other: number): Routed {
   const each = new Int32Array(batch.length).fill(other);
   const failed: { index: number; error: unknown }[] = [];
-  let open = range(0, batch.length);
+  let unmatched = range(0, batch.length);
   for (const [destination, { predicate, missing }] of cases.entries()) {
-    if (open.length === 0) break;
-    const rest = open.length === batch.length ? batch : batch.select(open);
+    if (unmatched.length === 0) break;
+    const rest = unmatched.length === batch.length ? batch : batch.select(unmatched);
     const tested = predicate.test(rest);
     missing.note(rest, tested.matched.length);
-    const settled = new Uint8Array(open.length);
+    const settled = new Uint8Array(unmatched.length);
     for (const at of tested.matched) {
-      each[open[at]!] = destination;
+      each[unmatched[at]!] = destination;
       settled[at] = 1;
     }
     for (const { index: at, error } of tested.failed ?? []) {
-      each[open[at]!] = NOWHERE;
-      failed.push({ index: open[at]!, error });
+      each[unmatched[at]!] = NO_DESTINATION;
+      failed.push({ index: unmatched[at]!, error });
       settled[at] = 1;
     }
-    open = open.filter((_, at) => settled[at] === 0);
+    unmatched = unmatched.filter((_, at) => settled[at] === 0);
   }
   return { each, failed };
 }

@@ -1,7 +1,7 @@
 import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, type Message } from "@mqb/core/plugin";
 
 /** A source that requeues nacked messages and ends when its queue is empty. */
-export class ReturningSource implements Consumer {
+export class RequeuingSource implements Consumer {
   /** The number of messages that were acked or replied to. */
   acked = 0;
   nacked = 0;
