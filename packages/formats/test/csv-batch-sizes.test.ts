@@ -15,23 +15,23 @@ function write(size: number, onMismatch: "warn" | "fail") {
   });
   let target: CsvTarget = { columns: undefined, empty: true };
   let text = "";
-  const refused: number[] = [];
+  const rejected: number[] = [];
   for (let from = 0; from < RECORDS.length; from += size) {
     const batch = batchOf(RECORDS.slice(from, from + size).map((record) => new Message(record)));
     const encoded = encoder.encode(batch, target);
     text += written(encoded);
-    refused.push(...encoded.refused.map(({ index }) => from + index));
+    rejected.push(...encoded.rejected.map(({ index }) => from + index));
     target = { columns: encoded.columns ?? target.columns, empty: false };
   }
-  return { text, refused, told };
+  return { text, rejected, told };
 }
 
 describe.each([1, 2, 100])("CSV of records with other fields, in batches of %i", (size) => {
   it("produces the same file and reports the mismatch", () => {
-    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", refused: [], told: 2 });
+    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", rejected: [], told: 2 });
   });
 
   it("rejects the same records with on_mismatch: fail", () => {
-    expect(write(size, "fail")).toEqual({ text: "id,a\n1,x\n", refused: [1, 2], told: 0 });
+    expect(write(size, "fail")).toEqual({ text: "id,a\n1,x\n", rejected: [1, 2], told: 0 });
   });
 });

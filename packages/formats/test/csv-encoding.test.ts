@@ -18,7 +18,7 @@ function encode(objects: readonly unknown[], csv: CsvConfig = {}, target: CsvTar
   );
   return {
     text: written(result),
-    refused: result.refused.map(({ index, error }) => [index, codeOf(error)]),
+    rejected: result.rejected.map(({ index, error }) => [index, codeOf(error)]),
     columns: result.columns,
   };
 }
@@ -30,7 +30,7 @@ describe("CSV rows", () => {
         { z: 1, a: "x" },
         { a: "y", z: 2 },
       ]),
-    ).toEqual({ text: "z,a\n1,x\n2,y\n", refused: [], columns: ["z", "a"] });
+    ).toEqual({ text: "z,a\n1,x\n2,y\n", rejected: [], columns: ["z", "a"] });
   });
 
   it("follow the columns that the target has", () => {
@@ -45,11 +45,11 @@ describe("CSV rows", () => {
   ])("never drop all data of a record: %s", (_, objects, options, columns) => {
     const csv: CsvConfig = { ...options, on_mismatch: "warn" };
     const target = { columns, empty: false };
-    expect(encode(objects, csv, target)).toMatchObject({ text: "", refused: [[0, "MQB_FORMATS_CSV_NO_COLUMN"]] });
+    expect(encode(objects, csv, target)).toMatchObject({ text: "", rejected: [[0, "MQB_FORMATS_CSV_NO_COLUMN"]] });
     const kept = { [columns[0]!]: "" };
-    const { text, refused } = encode([kept, ...objects, { ...kept, q: 1 }], csv, target);
+    const { text, rejected } = encode([kept, ...objects, { ...kept, q: 1 }], csv, target);
     expect(text.split("\n")).toHaveLength(3);
-    expect(refused).toEqual([[1, "MQB_FORMATS_CSV_NO_COLUMN"]]);
+    expect(rejected).toEqual([[1, "MQB_FORMATS_CSV_NO_COLUMN"]]);
   });
 
   it("keep a byte-order mark that belongs to the first name or value", () => {
@@ -66,7 +66,7 @@ describe("CSV rows", () => {
         [`{"a":${'{"b":'.repeat(3000)}1${"}".repeat(3000)}}`, { ["k".repeat(5000)]: 1 }],
         {},
         { columns: ["a"], empty: false },
-      ).refused,
+      ).rejected,
     ).toEqual([
       [0, "MQB_FORMATS_CSV_TOO_DEEP"],
       [1, "MQB_FORMATS_CSV_TOO_DEEP"],
@@ -101,7 +101,7 @@ describe("CSV rows", () => {
       encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, a: 5, c: 6 }, { b: 7, a: 8 }], { on_mismatch: "fail" }),
     ).toMatchObject({
       text: "a,b\n1,2\n8,7\n",
-      refused: [
+      rejected: [
         [1, "MQB_FORMATS_CSV_MISSING_KEYS"],
         [2, "MQB_FORMATS_CSV_EXTRA_KEY"],
       ],
@@ -112,7 +112,7 @@ describe("CSV rows", () => {
     const csv: CsvConfig = { columns: ["c", "a"], on_mismatch: "fail" };
     expect(encode([{ a: 1, b: 2, c: 3 }, { a: 4 }, "no", { c: 5, a: 6 }], csv)).toMatchObject({
       text: "c,a\n3,1\n5,6\n",
-      refused: [
+      rejected: [
         [1, "MQB_FORMATS_CSV_MISSING_KEYS"],
         [2, "MQB_FORMATS_CSV_NOT_OBJECT"],
       ],
@@ -125,8 +125,8 @@ describe("CSV rows", () => {
   it("report non-objects alike, whether or not they are JSON", () => {
     const encoder = new CsvEncoder({ csv: csvSettings({}), delimiter: LF });
     const payloads = ["nojson", "[1]", "1", '"text"'].map((text) => new Message(text));
-    const { refused } = encoder.encode(batchOf(payloads), { columns: ["a"], empty: false });
-    expect(refused.map(({ error }) => String(error))).toEqual(
+    const { rejected } = encoder.encode(batchOf(payloads), { columns: ["a"], empty: false });
+    expect(rejected.map(({ error }) => String(error))).toEqual(
       payloads.map(() => expect.stringContaining("this payload is not a JSON object") as string),
     );
   });
@@ -134,7 +134,7 @@ describe("CSV rows", () => {
   it("reject only the payloads that are not non-empty objects", () => {
     expect(encode(["not json", "[1]", {}, { a: 1 }, Buffer.from([0x22, 0xff]).toString("latin1")])).toMatchObject({
       text: "a\n1\n",
-      refused: [0, 1, 2, 4].map((index) => [index, "MQB_FORMATS_CSV_NOT_OBJECT"]),
+      rejected: [0, 1, 2, 4].map((index) => [index, "MQB_FORMATS_CSV_NOT_OBJECT"]),
     });
   });
 
@@ -143,16 +143,16 @@ describe("CSV rows", () => {
   });
 
   it("reject a value or a key with a lone surrogate", () => {
-    expect(encode(['{"a":"\\ud800"}', '{"a":"b"}']).refused).toEqual([[0, "MQB_FORMATS_LONE_SURROGATE"]]);
-    expect(encode(['{"\\ud800":1}']).refused).toEqual([[0, "MQB_FORMATS_LONE_SURROGATE"]]);
+    expect(encode(['{"a":"\\ud800"}', '{"a":"b"}']).rejected).toEqual([[0, "MQB_FORMATS_LONE_SURROGATE"]]);
+    expect(encode(['{"\\ud800":1}']).rejected).toEqual([[0, "MQB_FORMATS_LONE_SURROGATE"]]);
   });
 
   it("reject values that need quotes if quoting is disabled", () => {
     expect(encode([{ a: "x,y" }, { a: "z" }], { quote: "none" })).toMatchObject({
       text: "a\nz\n",
-      refused: [[0, "MQB_FORMATS_CSV_NEEDS_QUOTE"]],
+      rejected: [[0, "MQB_FORMATS_CSV_NEEDS_QUOTE"]],
     });
-    expect(encode([{ "a,b": 1 }], { quote: "none" }).refused).toEqual([[0, "MQB_FORMATS_CSV_NEEDS_QUOTE"]]);
+    expect(encode([{ "a,b": 1 }], { quote: "none" }).rejected).toEqual([[0, "MQB_FORMATS_CSV_NEEDS_QUOTE"]]);
   });
 
   it("treat unusual keys as ordinary columns", () => {

@@ -64,8 +64,8 @@ describe("a batch of binary payloads", () => {
 
   it("reports the message with invalid metadata", () => {
     const broken = new Message(Buffer.of(0xff), new Map([["k", "\ud800"]]));
-    const { refused, chunks } = createEncoder("normal", LF).encode(batchOf([new Message(Buffer.of(0xfe)), broken]));
-    expect(refused.map(({ index }) => index)).toEqual([1]);
+    const { rejected, chunks } = createEncoder("normal", LF).encode(batchOf([new Message(Buffer.of(0xfe)), broken]));
+    expect(rejected.map(({ index }) => index)).toEqual([1]);
     expect(Buffer.concat(chunks).toString()).toContain('"payload_base64":"/g=="');
   });
 });

@@ -55,10 +55,10 @@ describe("envelopes", () => {
   });
 
   it("reject only the message whose metadata has no UTF-8 form", () => {
-    const { chunks, refused } = createEncoder("normal", LF).encode(
+    const { chunks, rejected } = createEncoder("normal", LF).encode(
       batchOf([message("a"), message("b", { k: "\ud800" }), message("c")]),
     );
-    expect(refused.map(({ index, error }) => [index, codeOf(error)])).toEqual([[1, "MQB_FORMATS_LONE_SURROGATE"]]);
+    expect(rejected.map(({ index, error }) => [index, codeOf(error)])).toEqual([[1, "MQB_FORMATS_LONE_SURROGATE"]]);
     expect(Buffer.concat(chunks).toString().split("\n")).toHaveLength(3);
   });
 
@@ -99,8 +99,8 @@ describe("envelopes", () => {
 
 describe("a delimiter that is not a line feed", () => {
   it.each(["}}", "}}}", '"}"}'])("%j, which would end a record too early, rejects it", (text) => {
-    const { chunks, refused } = createEncoder("normal", Buffer.from(text)).encode(batchOf([new Message("a")]));
-    expect([chunks.length, codeOf(refused[0]?.error)]).toEqual([0, "MQB_FORMATS_DELIMITER_IN_SYNTAX"]);
+    const { chunks, rejected } = createEncoder("normal", Buffer.from(text)).encode(batchOf([new Message("a")]));
+    expect([chunks.length, codeOf(rejected[0]?.error)]).toEqual([0, "MQB_FORMATS_DELIMITER_IN_SYNTAX"]);
   });
 
   it("is escaped where it occurs in a string", () => {
@@ -117,8 +117,8 @@ describe("a delimiter that is not a line feed", () => {
 
   it("that JSON needs fails the message, not the batch", () => {
     const encoder = createEncoder("json", Buffer.from(","));
-    const { chunks, refused } = encoder.encode(batchOf([message("[1,2]")]));
-    expect(codeOf(refused[0]!.error)).toBe("MQB_FORMATS_DELIMITER_IN_SYNTAX");
+    const { chunks, rejected } = encoder.encode(batchOf([message("[1,2]")]));
+    expect(codeOf(rejected[0]!.error)).toBe("MQB_FORMATS_DELIMITER_IN_SYNTAX");
     expect(chunks).toEqual([]);
   });
 

@@ -59,5 +59,5 @@ it("encodes a batch as one array and rejects payloads that are not JSON", () => 
   const batch = batchOf(["1,2", '{"a":1.10}', "", "2"].map((text) => new Message(text)));
   const encoded = createEncoder(format, Buffer.from("\n")).encode(batch);
   expect(written(encoded)).toBe('[\n{"a":1.10},\n2\n]\n');
-  expect(encoded.refused.map(({ index }) => index)).toEqual([0, 2]);
+  expect(encoded.rejected.map(({ index }) => index)).toEqual([0, 2]);
 });

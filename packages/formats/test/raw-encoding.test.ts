@@ -20,12 +20,12 @@ describe("raw records", () => {
     ["\r\n", ["a\r", "b\n", "c\r\nd"], ["a\r", "b\n"]],
   ])("with the delimiter %j round-trip or are rejected", (text, payloads, written) => {
     const delimiter = Buffer.from(text);
-    const { chunks, refused } = createEncoder("raw", delimiter).encode(
+    const { chunks, rejected } = createEncoder("raw", delimiter).encode(
       batchOf(payloads.map((one) => new Message(one))),
     );
     expect(payloadsOf(decodeAll(Buffer.concat(chunks).toString(), { format: "raw", delimiter }))).toEqual(written);
-    expect(refused.map(({ index }) => payloads[index])).toEqual(payloads.filter((one) => !written.includes(one)));
-    for (const { error } of refused) expect(codeOf(error)).toBe("MQB_FORMATS_DELIMITER_IN_PAYLOAD");
+    expect(rejected.map(({ index }) => payloads[index])).toEqual(payloads.filter((one) => !written.includes(one)));
+    for (const { error } of rejected) expect(codeOf(error)).toBe("MQB_FORMATS_DELIMITER_IN_PAYLOAD");
   });
 
   it("that lie in a chunk with the same delimiter are written as one view of it", () => {

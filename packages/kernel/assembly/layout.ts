@@ -7,7 +7,7 @@ export const RES_LONG: usize = 80;
 export const RES_LINES: usize = 84;
 export const RES_RAGGED: usize = 88;
 export const RES_FAULT: usize = 92;
-export const RES_REFUSED: usize = 96;
+export const RES_REJECTED: usize = 96;
 
 export const CFG_KEYS: usize = 128;
 export const CFG_KEY_COUNT: usize = 132;

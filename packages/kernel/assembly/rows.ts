@@ -16,7 +16,7 @@ import {
   QUOTE,
   RES_FAULT,
   RES_LONG,
-  RES_REFUSED,
+  RES_REJECTED,
   RES_SHORT,
   RES_STATUS,
   RES_WRITTEN,
@@ -40,7 +40,7 @@ import {
   writeNull,
   writeValue,
 } from "./row-value";
-import { REFUSED } from "./text";
+import { REJECTED } from "./text";
 
 // Another sentinel.
 const MISS: usize = 2;
@@ -318,8 +318,8 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
   let status = STATUS_INPUT_USED;
   let short: u32 = 0;
   let long: u32 = 0;
-  let first = REFUSED;
-  let refused: u32 = 0;
+  let first = REJECTED;
+  let rejected: u32 = 0;
   let o = out;
   let i: u32 = 0;
   for (; i < count; i++, slots += 4) {
@@ -339,16 +339,16 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
       break;
     }
     if (next == REFUSE) {
-      store<u32>(slots + 2 * STRIDE, REFUSED);
+      store<u32>(slots + 2 * STRIDE, REJECTED);
       store<u32>(slots + 3 * STRIDE, reason);
-      refused++;
+      rejected++;
       continue;
     }
     store<u32>(slots + 2 * STRIDE, <u32>(o - outBase));
     store<u32>(slots + 3 * STRIDE, <u32>(next - delimiterLength - outBase));
     o = next;
     if (differs == 0) continue;
-    if (first == REFUSED) first = i;
+    if (first == REJECTED) first = i;
     if (unknown > 0) long++;
     if (present < columnCount) short++;
   }
@@ -357,6 +357,6 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
   store<u32>(RES_SHORT, short);
   store<u32>(RES_LONG, long);
   store<u32>(RES_FAULT, first);
-  store<u32>(RES_REFUSED, refused);
+  store<u32>(RES_REJECTED, rejected);
   return i;
 }

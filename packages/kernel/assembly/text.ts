@@ -10,7 +10,7 @@ import {
   CFG_IDS,
   CFG_OUT_BASE,
   ESCAPE_TABLE,
-  RES_REFUSED,
+  RES_REJECTED,
   RES_STATUS,
   RES_WRITTEN,
   STATUS_INPUT_USED,
@@ -18,7 +18,7 @@ import {
   STRIDE,
 } from "./layout";
 
-export const REFUSED: u32 = 0xffffffff;
+export const REJECTED: u32 = 0xffffffff;
 // Sentinels that are never valid addresses.
 const REFUSE: usize = 0;
 const FULL: usize = 1;
@@ -246,7 +246,7 @@ export function text(mode: u32, count: u32, slots: usize, out: usize, outLimit: 
   let id: usize = load<u32>(CFG_IDS);
   const idAt: usize = load<u32>(CFG_ID_AT);
   const textLimit = outLimit - afterLength;
-  let refused: u32 = 0;
+  let rejected: u32 = 0;
   let status = STATUS_INPUT_USED;
   let o = out;
   let i: u32 = 0;
@@ -276,13 +276,13 @@ export function text(mode: u32, count: u32, slots: usize, out: usize, outLimit: 
       status = STATUS_OUTPUT_FULL;
       break;
     }
-    store<u32>(slots + 2 * STRIDE, next == REFUSE ? REFUSED : <u32>(start - outBase));
-    store<u32>(slots + 3 * STRIDE, next == REFUSE ? REFUSED : <u32>(next - outBase));
-    if (next == REFUSE) refused++;
+    store<u32>(slots + 2 * STRIDE, next == REFUSE ? REJECTED : <u32>(start - outBase));
+    store<u32>(slots + 3 * STRIDE, next == REFUSE ? REJECTED : <u32>(next - outBase));
+    if (next == REFUSE) rejected++;
     else o = put(after, afterLength, next);
   }
   store<u32>(RES_WRITTEN, <u32>(o - out));
-  store<u32>(RES_REFUSED, refused);
+  store<u32>(RES_REJECTED, rejected);
   store<u32>(RES_STATUS, status);
   return i;
 }

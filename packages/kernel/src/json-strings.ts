@@ -3,7 +3,7 @@ import { arenaOf, type Engine } from "./engine.ts";
 import { type Allocate, Gathered } from "./gathered.ts";
 import { illFormed } from "./ill-formed.ts";
 import { CFG, Layout, MAX_SLOTS, RES, SLOT_STRIDE } from "./layout.ts";
-import { REFUSED } from "./loops/text.ts";
+import { REJECTED } from "./loops/text.ts";
 import { loadRanges, type Ranges, rangeAt } from "./ranges.ts";
 
 export interface TextOptions {
@@ -26,7 +26,7 @@ export interface AffixOptions extends TextOptions {
 /** The resulting strings, stored consecutively in a buffer that the caller owns. */
 export interface TextBatch extends Ranges {
   /** The indices of invalid inputs, in order. Their result ranges are empty. */
-  readonly refused: readonly number[];
+  readonly rejected: readonly number[];
 }
 
 const EMPTY = Buffer.alloc(0);
@@ -162,9 +162,9 @@ class TextResult {
   take(arena: Arena, index: number, count: number): void {
     const { words, layout } = arena;
     const starts = layout.slots / 4 + 2 * STRIDE - index;
-    if (words[RES.refused] !== 0 || this.#illFormed.size > 0) {
+    if (words[RES.rejected] !== 0 || this.#illFormed.size > 0) {
       for (let i = index; i < index + count; i++)
-        if (words[starts + i] === REFUSED || this.#illFormed.has(i)) this.#rejected.push(i);
+        if (words[starts + i] === REJECTED || this.#illFormed.has(i)) this.#rejected.push(i);
     }
     if (this.#positions) this.#locate(words, starts, index, count);
     this.#output.add(arena, words[RES.written]!);
@@ -173,7 +173,7 @@ class TextResult {
   #locate(words: Uint32Array, starts: number, index: number, count: number): void {
     const shift = this.#output.size;
     for (let i = index; i < index + count; i++) {
-      if (words[starts + i] === REFUSED || this.#illFormed.has(i)) {
+      if (words[starts + i] === REJECTED || this.#illFormed.has(i)) {
         this.#starts[i] = this.#ends[i] = i === 0 ? 0 : this.#ends[i - 1]!;
       } else {
         this.#starts[i] = words[starts + i]! + shift;
@@ -184,6 +184,6 @@ class TextResult {
 
   finish(): TextBatch {
     const { bytes } = this.#output;
-    return { bytes, starts: this.#starts, ends: this.#ends, count: this.#count, refused: this.#rejected };
+    return { bytes, starts: this.#starts, ends: this.#ends, count: this.#count, rejected: this.#rejected };
   }
 }

@@ -6,7 +6,7 @@ import { illFormed } from "./ill-formed.ts";
 import { jsonColumns } from "./json-columns.ts";
 import { CFG, DELIMITER, FLAG, Layout, RES, SLOT_STRIDE } from "./layout.ts";
 import { COLUMN_SCRATCH, hashName, MAX_PATH, REASON, WALK_SCRATCH } from "./loops/rows.ts";
-import { REFUSED } from "./loops/text.ts";
+import { REJECTED } from "./loops/text.ts";
 import { loadRanges, type Ranges, rangeAt } from "./ranges.ts";
 
 export interface JsonToCsvOptions extends Omit<CsvDialect, "escape"> {
@@ -54,7 +54,7 @@ export interface CsvRows extends Ranges {
   readonly terminator: Uint8Array;
   /** The object index of each row; `undefined` if every object became a row, or with `positions: false`. */
   readonly records: Uint32Array | undefined;
-  readonly refused: readonly CsvRefusal[];
+  readonly rejected: readonly CsvRefusal[];
   /** With `mismatch: "write"`: rows that lack columns, rows with keys that were dropped, and the first of either. */
   readonly missing: number;
   readonly unknown: number;
@@ -106,7 +106,7 @@ export class JsonToCsv {
     this.#allocate = options.allocate ?? Buffer.allocUnsafeSlow;
   }
 
-  /** Encodes one batch. Objects that cannot be written are listed in `refused`. */
+  /** Encodes one batch. Objects that cannot be written are listed in `rejected`. */
   encode(objects: Ranges): CsvRows {
     const bad = illFormed(objects);
     const result = new RowsResult(this.#positions ? objects.count : 0, this.#allocate);
@@ -123,7 +123,7 @@ export class JsonToCsv {
       ...result.rows(),
       count: result.count,
       terminator: this.#dialect.delimiter,
-      refused: result.refused.map(([index, reason]) =>
+      rejected: result.rejected.map(([index, reason]) =>
         bad.has(index) ? { index, reason: "ill_formed_utf8" } : this.#refusal(rangeAt(objects, index), index, reason),
       ),
       missing: result.missing,
@@ -213,7 +213,7 @@ export class JsonToCsv {
 
 /** Gathers the output of several runs. */
 class RowsResult {
-  readonly refused: [index: number, reason: number][] = [];
+  readonly rejected: [index: number, reason: number][] = [];
   count = 0;
   missing = 0;
   unknown = 0;
@@ -235,15 +235,15 @@ class RowsResult {
   take(arena: Arena, index: number, count: number): void {
     const { words, layout } = arena;
     const at = layout.slots / 4 + 2 * STRIDE - index;
-    if (words[RES.refused] !== 0) {
+    if (words[RES.rejected] !== 0) {
       for (let i = index; i < index + count; i++)
-        if (words[at + i] === REFUSED) this.refused.push([i, words[at + STRIDE + i]!]);
+        if (words[at + i] === REJECTED) this.rejected.push([i, words[at + STRIDE + i]!]);
     }
     if (this.#starts.length > 0) this.#locate(words, at, index, count);
-    this.count += count - words[RES.refused]!;
+    this.count += count - words[RES.rejected]!;
     this.missing += words[RES.short]!;
     this.unknown += words[RES.long]!;
-    if (this.first < 0 && words[RES.fault] !== REFUSED) this.first = index + words[RES.fault]!;
+    if (this.first < 0 && words[RES.fault] !== REJECTED) this.first = index + words[RES.fault]!;
     this.#output.add(arena, words[RES.written]!);
   }
 
@@ -251,7 +251,7 @@ class RowsResult {
     const shift = this.#output.size;
     let row = this.count;
     for (let i = index; i < index + count; i++) {
-      if (words[at + i] === REFUSED) continue;
+      if (words[at + i] === REJECTED) continue;
       this.#starts[row] = words[at + i]! + shift;
       this.#ends[row] = words[at + STRIDE + i]! + shift;
       this.#records[row++] = i;
@@ -303,7 +303,7 @@ export function csvHeaderRow(columns: readonly string[], dialect: Omit<CsvDialec
     ends: Uint32Array.of(object.length),
     count: 1,
   });
-  const refusal = rows.refused[0];
+  const refusal = rows.rejected[0];
   if (refusal === undefined) return rows.bytes;
   throw new RangeError(`The column names cannot be written as a CSV row: ${refusal.reason}`);
 }

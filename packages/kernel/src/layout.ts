@@ -17,7 +17,7 @@ export const RES = {
   ragged: 22,
   fault: 23,
   /** Text and row loops: the number of rejected ranges. */
-  refused: 24,
+  rejected: 24,
 } as const;
 
 /** Configuration words of the loops, as indices into the u32 view. */

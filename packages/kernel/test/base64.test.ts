@@ -15,7 +15,7 @@ describe.each(ENGINES)("base64 (%s)", (engine) => {
     }
     const ranges = { bytes, starts: Uint32Array.from(starts), ends: Uint32Array.from(ends), count: starts.length };
     const result = encodeBase64(ranges, { engine });
-    expect(result.refused).toEqual([]);
+    expect(result.rejected).toEqual([]);
     expect(Array.from(result.starts, (start, i) => result.bytes.toString("latin1", start, result.ends[i]))).toEqual(
       starts.map((start, i) => bytes.toString("base64", start, ends[i])),
     );
@@ -55,8 +55,8 @@ function decoded(text: string | Buffer, engine: (typeof ENGINES)[number]): Buffe
     ends: Uint32Array.of(4 + inner.length),
     count: 1,
   };
-  const { bytes: found, refused, starts, ends } = decodeBase64(ranges, { engine });
-  return refused.length > 0 ? undefined : Buffer.from(found.subarray(starts[0], ends[0]));
+  const { bytes: found, rejected, starts, ends } = decodeBase64(ranges, { engine });
+  return rejected.length > 0 ? undefined : Buffer.from(found.subarray(starts[0], ends[0]));
 }
 
 describe.each(ENGINES)("base64 decoding (%s)", (engine) => {
@@ -85,7 +85,7 @@ describe.each(ENGINES)("base64 decoding (%s)", (engine) => {
   });
 
   it.each(["A", "AA", "AAA", "=", "==", "====", "A===", "AB==", "AAB=", "AA==AAAA", "AAA=AAAA", "AAAA====", "AA=A"])(
-    "is refused in another spelling than the one: %s",
+    "is rejected in another spelling than the one: %s",
     (text) => expect(decoded(text, engine)).toBeUndefined(),
   );
 
@@ -96,7 +96,7 @@ describe.each(ENGINES)("base64 decoding (%s)", (engine) => {
     const ends = Uint32Array.from(texts.map((_, i) => texts.slice(0, i + 1).join("").length));
     const starts = Uint32Array.from([0, ...ends.subarray(0, -1)]);
     const result = decodeBase64({ bytes: all, starts, ends, count: texts.length }, { engine });
-    expect(result.refused).toEqual([1]);
+    expect(result.rejected).toEqual([1]);
     const wanted = Buffer.concat([Buffer.from("a"), Buffer.from(large, "base64"), Buffer.from("b")]);
     expect(result.bytes.equals(wanted)).toBe(true);
     expect([result.starts[4], result.ends[4]]).toEqual([wanted.length - 1, wanted.length]);

@@ -37,7 +37,7 @@ describe.each(ENGINES)("the null marker (%s)", (engine) => {
 
   it("is written for a missing field, and cannot be a string without quotes", () => {
     const writer = new JsonToCsv({ engine, nullMarker: "-", quote: null, columns: COLUMNS });
-    const { bytes, refused } = writer.encode(rangesOf(['{"b":""}', '{"a":"-"}']));
-    expect([bytes.toString(), refused]).toEqual(["-,,-\n", [{ index: 1, reason: "unquotable" }]]);
+    const { bytes, rejected } = writer.encode(rangesOf(['{"b":""}', '{"a":"-"}']));
+    expect([bytes.toString(), rejected]).toEqual(["-,,-\n", [{ index: 1, reason: "unquotable" }]]);
   });
 });

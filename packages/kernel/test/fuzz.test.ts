@@ -9,8 +9,8 @@ describe("both engines", () => {
     expect(csv.records).toBeGreaterThan(300);
     expect(Math.min(csv.ragged, csv.repaired, csv.unterminated, csv.tooLong)).toBeGreaterThan(5);
     expect(Math.min(split.records, split.oversize)).toBeGreaterThan(60);
-    expect(Math.min(text.texts, text.refused)).toBeGreaterThan(30);
-    expect(Math.min(rows.rows, rows.refused)).toBeGreaterThan(60);
+    expect(Math.min(text.texts, text.rejected)).toBeGreaterThan(30);
+    expect(Math.min(rows.rows, rows.rejected)).toBeGreaterThan(60);
     expect(Math.min(field.found, field.odd)).toBeGreaterThan(10);
   });
 });

@@ -42,9 +42,9 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
         ends: Uint32Array.from(ends),
         count: records.length,
       };
-      expect(escapeJsonStrings({ ...ranges, terminator }, { engine }).refused).toEqual([1, 2, 4]);
+      expect(escapeJsonStrings({ ...ranges, terminator }, { engine }).rejected).toEqual([1, 2, 4]);
       const some = { ...ranges, starts: ranges.starts.slice(2), ends: ranges.ends.slice(2), count: 4, terminator };
-      expect(escapeJsonStrings(some, { engine }).refused).toEqual([0, 2]);
+      expect(escapeJsonStrings(some, { engine }).rejected).toEqual([0, 2]);
     }
   });
 
@@ -63,7 +63,7 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
   it("are rejected individually if they are not valid string content", () => {
     const broken = ["\\ud800", "\\ude00x", "\\ud83d\\u0041", "\\", "\\q", "\\u12", "\\u00g0", '"', "\n"];
     const result = unescapeJsonStrings(texts(...broken.flatMap((content) => [content, "ok"])), { engine });
-    expect(result.refused).toEqual(broken.map((_, i) => 2 * i));
+    expect(result.rejected).toEqual(broken.map((_, i) => 2 * i));
     expect(all(result)).toEqual(broken.flatMap(() => ["", "ok"]));
   });
 
@@ -76,7 +76,7 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     };
     for (const run of [escapeJsonStrings, unescapeJsonStrings]) {
       const result = run(pair, { engine });
-      expect(result.refused).toEqual([1, 2]);
+      expect(result.rejected).toEqual([1, 2]);
       expect(all(result)).toEqual(["ok", "", ""]);
     }
   });
@@ -88,7 +88,7 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     ranges.bytes[ranges.starts[2]!] = 0xff;
     const result = escapeJsonStrings(ranges, { engine, before, after });
     const contents = ["", 'q\\"', "", "x".repeat(100)];
-    expect(result.refused).toEqual([2]);
+    expect(result.rejected).toEqual([2]);
     expect(result.bytes.toString()).toBe(contents.map((text) => `${before}${text}${after}`).join(""));
     expect(all(result)).toEqual(contents);
   });
@@ -107,7 +107,7 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     const many = Array.from({ length: 70_000 }, (_, i) => `text\t${i}`);
     const list = ["first", large, ...many];
     const escaped = escapeJsonStrings(texts(...list), { engine });
-    expect(escaped.refused).toEqual([]);
+    expect(escaped.rejected).toEqual([]);
     expect(all(unescapeJsonStrings(escaped, { engine })).join("\n") === list.join("\n")).toBe(true);
     const { bytes: buffer, starts, ends } = texts("a\n", "b\n", "c\n");
     const turned = { bytes: buffer, starts: starts.toReversed(), ends: ends.toReversed(), count: 3 };
@@ -116,7 +116,7 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
 
   it("may be an empty list", () => {
     const none = { bytes: Buffer.alloc(0), starts: new Uint32Array(0), ends: new Uint32Array(0), count: 0 };
-    expect(escapeJsonStrings(none, { engine })).toMatchObject({ count: 0, refused: [] });
+    expect(escapeJsonStrings(none, { engine })).toMatchObject({ count: 0, rejected: [] });
   });
 });
 
@@ -131,8 +131,8 @@ describe.each(ENGINES)("ranges that are joined (%s)", (engine) => {
       ends: order.map((i) => ranges.ends[i]!),
       count: 4,
     };
-    const { bytes, refused } = joinRanges(turned, { engine, before: Buffer.from("<"), after: Buffer.from(">\n") });
-    expect(refused).toEqual([]);
+    const { bytes, rejected } = joinRanges(turned, { engine, before: Buffer.from("<"), after: Buffer.from(">\n") });
+    expect(rejected).toEqual([]);
     expect(bytes.toString("latin1")).toBe(`<${"x".repeat(50)}>\n<\xff\n>\n<>\n<a "b">\n`);
   });
 

@@ -97,7 +97,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
   it("writes matching values and counts mismatches by default", () => {
     const result = rows({ columns: ["a", "b"] }, '{"a":1,"b":2}', '{"a":3}', '{"b":4,"c":5}');
     expect(result.bytes.toString()).toBe("1,2\n3,\n,4\n");
-    expect(result).toMatchObject({ missing: 2, unknown: 1, refused: [], firstMismatch: { index: 1, key: undefined } });
+    expect(result).toMatchObject({ missing: 2, unknown: 1, rejected: [], firstMismatch: { index: 1, key: undefined } });
     expect(rows({ columns: ["a"] }, '{"a":1}', '{"a":1,"n":{"x":2}}').firstMismatch).toEqual({ index: 1, key: "n.x" });
   });
 
@@ -113,7 +113,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     );
     expect(recordsOf(result as never)).toEqual(["1,2", "8,7"]);
     expect([...result.records!]).toEqual([0, 3]);
-    expect(result.refused).toEqual([
+    expect(result.rejected).toEqual([
       { index: 1, reason: "missing_column", present: 1 },
       { index: 2, reason: "unknown_key", key: "c" },
       { index: 4, reason: "unknown_key", key: "o.x" },
@@ -141,7 +141,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     ];
     const objects = cases.flatMap(([object]) => [object, '{"a":7}']);
     const result = rows({ columns: ["a"] }, ...objects);
-    expect(result.refused).toEqual(cases.map(([, reason], i) => ({ index: 2 * i, reason })));
+    expect(result.rejected).toEqual(cases.map(([, reason], i) => ({ index: 2 * i, reason })));
     expect(result.bytes.toString()).toBe("7\n".repeat(cases.length));
   });
 
@@ -149,7 +149,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     const objects = texts('{"a":1}', '{"a":"?"}', '{"a":2}');
     objects.bytes[objects.bytes.indexOf("?")] = 0xff;
     const result = new JsonToCsv({ engine, columns: ["a"] }).encode(objects);
-    expect(result.refused).toEqual([{ index: 1, reason: "ill_formed_utf8" }]);
+    expect(result.rejected).toEqual([{ index: 1, reason: "ill_formed_utf8" }]);
     expect(result.bytes.toString()).toBe("1\n2\n");
   });
 
@@ -161,7 +161,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
       '{"a":"n\\nl","b":3}',
     );
     expect(result.bytes.toString()).toBe('q"q,2\n');
-    expect(result.refused.map(({ reason }) => reason)).toEqual(["unquotable", "unquotable"]);
+    expect(result.rejected.map(({ reason }) => reason)).toEqual(["unquotable", "unquotable"]);
   });
 
   it("writes objects and batches larger than the kernel's areas", () => {

@@ -51,7 +51,7 @@ describe("kernel buffers", () => {
     const lines = Buffer.from(`{"a":"x","b":12.5}\n`.repeat(20_000));
     const slab = slabIn(lines, Buffer.alloc(CHUNK_SIZE));
     expect(foundIn(slab).roots).toHaveLength(20_000);
-    expect(escapeJsonStrings(slab, { engine: "simd" }).refused).toEqual([]);
+    expect(escapeJsonStrings(slab, { engine: "simd" }).rejected).toEqual([]);
     for (const [n, bytes] of all.entries()) expect(bytes.every((byte) => byte === n + 1)).toBe(true);
   });
 

@@ -62,7 +62,7 @@ describe("an object for many columns", () => {
       const bytes = object(keys);
       columns.reads = 0;
       const rows = writer.encode({ bytes, starts: Uint32Array.of(0), ends: Uint32Array.of(bytes.length), count: 1 });
-      expect(rows.firstMismatch?.key ?? rows.refused[0]?.key).toBe(unknown);
+      expect(rows.firstMismatch?.key ?? rows.rejected[0]?.key).toBe(unknown);
       expect(columns.reads).toBeLessThan(5 * names.length);
     }
   });

@@ -77,7 +77,7 @@ export class ParquetWriter {
 export interface EncodedParquet {
   /** A complete file, or nothing if no message could become a row. */
   readonly chunks: readonly Buffer[];
-  readonly refused: readonly { readonly index: number; readonly error: unknown }[];
+  readonly rejected: readonly { readonly index: number; readonly error: unknown }[];
 }
 
 /** Encodes a batch as one file with a schema of its own. */
@@ -101,10 +101,10 @@ export function encodeParquet(
   }
   if (schema.isEmpty) {
     const empty = parquetErrors.INVALID_ROW({ reason: "it has no fields" });
-    const refused = Array.from({ length: batch.length }, (_, index) => ({ index, error: errors.get(index) ?? empty }));
-    return { chunks: [], refused };
+    const rejected = Array.from({ length: batch.length }, (_, index) => ({ index, error: errors.get(index) ?? empty }));
+    return { chunks: [], rejected };
   }
   writer.begin(schema);
-  const refused = Array.from(errors, ([index, error]) => ({ index, error }));
-  return { chunks: [writer.write(rows), writer.finish()], refused };
+  const rejected = Array.from(errors, ([index, error]) => ({ index, error }));
+  return { chunks: [writer.write(rows), writer.finish()], rejected };
 }

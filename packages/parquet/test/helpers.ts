@@ -4,8 +4,8 @@ import { encodeParquet, ParquetReader, ParquetWriter } from "../src/index.ts";
 
 export async function encode(rows: readonly string[], codec?: CodecName) {
   const batch = batchOf(rows.map((row) => new Message(row)));
-  const { chunks, refused } = encodeParquet(await ParquetWriter.load(codec), batch);
-  return { file: Buffer.concat(chunks), refused };
+  const { chunks, rejected } = encodeParquet(await ParquetWriter.load(codec), batch);
+  return { file: Buffer.concat(chunks), rejected };
 }
 
 export async function decode(file: Buffer, maxRowGroupBytes?: number): Promise<string[]> {

@@ -44,13 +44,13 @@ describe("writing", () => {
   });
 
   it("rejects only the payloads that are not rows", async () => {
-    const { file, refused } = await encode(['{"a":1}', "text", "[1]", '{"a":1,"a":2}', "{}"]);
-    expect(refused).toMatchObject([1, 2, 3].map((index) => ({ index, error: { kind: "permanent" } })));
+    const { file, rejected } = await encode(['{"a":1}', "text", "[1]", '{"a":1,"a":2}', "{}"]);
+    expect(rejected).toMatchObject([1, 2, 3].map((index) => ({ index, error: { kind: "permanent" } })));
     expect(await decode(file)).toEqual(['{"a":1}', '{"a":null}']);
   });
 
   it("rejects rows if there is no column at all", async () => {
-    expect(await encode(["{}"])).toMatchObject({ file: { length: 0 }, refused: [{ index: 0 }] });
+    expect(await encode(["{}"])).toMatchObject({ file: { length: 0 }, rejected: [{ index: 0 }] });
   });
 });
 

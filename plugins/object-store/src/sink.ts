@@ -133,8 +133,8 @@ class ObjectWriter implements Writer<Item> {
   private async writeByTime({ batch, directory, outcomes, signal }: Upload, indices: Uint32Array | undefined) {
     // Named before the first await, so that names sort in the order of the sends.
     const key = `${directory}${this.byPosition ? "" : this.datePartition()}${freshId()}.${this.extension}`;
-    const { chunks, refused } = this.encode(indices ? batch.select(indices) : batch, this.columns);
-    for (const { index, error } of refused) outcomes[indices?.[index] ?? index] = failed(error);
+    const { chunks, rejected } = this.encode(indices ? batch.select(indices) : batch, this.columns);
+    for (const { index, error } of rejected) outcomes[indices?.[index] ?? index] = failed(error);
     if (chunks.length > 0) await this.context.client.bucket.write(key, await this.pack(chunks), null, signal);
   }
 
@@ -175,15 +175,15 @@ class ObjectWriter implements Writer<Item> {
   private async writePart(upload: Upload, part: PlannedPart): Promise<void> {
     const { batch, directory, outcomes, signal } = upload;
     try {
-      const { chunks, refused } = this.encode(batch.select(part.indices), this.columns);
-      if (refused.length === 0) {
+      const { chunks, rejected } = this.encode(batch.select(part.indices), this.columns);
+      if (rejected.length === 0) {
         const key = directory + partName(part, this.extension);
         await this.context.client.bucket.write(key, await this.pack(chunks), null, signal);
         return this.covered.add(part);
       }
-      for (const { index, error } of refused) outcomes[part.indices[index]!] = failed(error);
+      for (const { index, error } of rejected) outcomes[part.indices[index]!] = failed(error);
       let from = 0;
-      for (const to of [...refused.map(({ index }) => index), part.indices.length]) {
+      for (const to of [...rejected.map(({ index }) => index), part.indices.length]) {
         const range = { start: part.start + BigInt(from), end: part.start + BigInt(to - 1) };
         if (to > from) await this.writePart(upload, { ...part, ...range, indices: part.indices.subarray(from, to) });
         from = to + 1;

@@ -40,7 +40,7 @@ export class EnvelopeDecoder extends LineDecoder {
     if (binary.length > 0 && binary.length / 3 + slow.length === count) payloads = NOTHING;
     else if (this.format !== "json") {
       const texts = unescapeJsonStrings({ bytes, starts, ends, count });
-      for (const index of texts.refused) slow.push(index);
+      for (const index of texts.rejected) slow.push(index);
       payloads = texts.bytes;
       starts.set(texts.starts);
       ends.set(texts.ends);
@@ -182,7 +182,7 @@ function decodeBinary(
     starts[places[i]!] = payloads.length + found.starts[i]!;
     ends[places[i]!] = payloads.length + found.ends[i]!;
   }
-  for (const i of found.refused) slow.push(places[i]!);
+  for (const i of found.rejected) slow.push(places[i]!);
   return payloads.length === 0 ? found.bytes : Buffer.concat([payloads, found.bytes]);
 }
 

@@ -33,7 +33,7 @@ export interface CsvEncoderOptions {
 
 interface Rows {
   readonly chunk: Buffer | undefined;
-  readonly refused: readonly Refused[];
+  readonly rejected: readonly Refused[];
 }
 
 /** `csv`: a row per JSON object. The columns are those of the target, those configured, or those of the first batch. */
@@ -60,15 +60,15 @@ export class CsvEncoder {
   encode(batch: MessageBatch, target: CsvTarget): EncodedRows {
     const payloads = payloadsOf(batch);
     let columns = target.columns ?? this.chooseColumns(payloads);
-    if (columns === undefined) return { chunks: [], refused: this.rejectAll(payloads), columns: undefined };
+    if (columns === undefined) return { chunks: [], rejected: this.rejectAll(payloads), columns: undefined };
     let result = this.writer(columns).encode(payloads);
     if (this.keepsFields && target.columns === undefined && result.unknown > 0) {
       columns = widenColumns(columns, payloads, this.csv.nested, (names) => this.headerOf(names) !== undefined);
       result = this.writer(columns).encode(payloads);
     }
-    const { chunk, refused } = this.finishRows(payloads, columns, result);
-    if (chunk === undefined) return { chunks: [], refused, columns: undefined };
-    this.reportJsonNulls(batch, payloads, refused);
+    const { chunk, rejected } = this.finishRows(payloads, columns, result);
+    if (chunk === undefined) return { chunks: [], rejected, columns: undefined };
+    this.reportJsonNulls(batch, payloads, rejected);
     const chunks = [chunk];
     if (target.empty && this.csv.header) {
       const header = this.headerOf(columns);
@@ -77,7 +77,7 @@ export class CsvEncoder {
     }
     // A reader drops a leading byte-order mark, so one that belongs to the first name or value needs another before it.
     if (target.empty && chunks[0]!.indexOf(BOM) === 0) chunks.unshift(BOM);
-    return { chunks, refused, columns };
+    return { chunks, rejected, columns };
   }
 
   /** See `RecordEncoder.release`. */
@@ -102,9 +102,9 @@ export class CsvEncoder {
     const written = kept ? selectPayloads(payloads, kept) : payloads;
     const result = kept ? this.writer(columns).encode(written) : first;
     this.reportLosses(written, columns, result);
-    const others = result.refused.map((one) => refusal({ ...one, index: kept?.[one.index] ?? one.index }, columns));
-    const refused = [...excluded, ...others].sort((a, b) => a.index - b.index);
-    return { chunk: result.count === 0 ? undefined : result.bytes, refused };
+    const others = result.rejected.map((one) => refusal({ ...one, index: kept?.[one.index] ?? one.index }, columns));
+    const rejected = [...excluded, ...others].sort((a, b) => a.index - b.index);
+    return { chunk: result.count === 0 ? undefined : result.bytes, rejected };
   }
 
   /** The records that the kernel encoded but that must not be written. */
@@ -151,9 +151,9 @@ export class CsvEncoder {
       );
   }
 
-  private reportJsonNulls(batch: MessageBatch, payloads: Payloads, refused: readonly Refused[]): void {
+  private reportJsonNulls(batch: MessageBatch, payloads: Payloads, rejected: readonly Refused[]): void {
     if (!this.onLoss || !containsNull(payloads)) return;
-    const skipped = new Set(refused.map(({ index }) => index));
+    const skipped = new Set(rejected.map(({ index }) => index));
     let count = 0;
     for (let i = 0; i < batch.length; i++) if (!skipped.has(i) && batch.metadata(i).has(JSON_NULLS)) count++;
     if (count > 0)
@@ -162,7 +162,7 @@ export class CsvEncoder {
 
   /** With configured columns and `on_mismatch: fail`, extra keys are dropped but a missing key rejects the record. */
   private incomplete(payloads: Payloads, columns: readonly string[]): Refused[] {
-    const refused: Refused[] = [];
+    const rejected: Refused[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
       const keys = jsonColumns(payloadAt(payloads, index), this.nested, known);
@@ -170,9 +170,9 @@ export class CsvEncoder {
       // The keys are unique.
       const supplied = keys.filter((key) => known.has(key)).length;
       if (supplied < columns.length)
-        refused.push({ index, error: formatErrors.CSV_MISSING_KEYS({ supplied, columns: columns.length }) });
+        rejected.push({ index, error: formatErrors.CSV_MISSING_KEYS({ supplied, columns: columns.length }) });
     }
-    return refused;
+    return rejected;
   }
 
   /** Whether any row may be empty, which would drop all data of its record. */
@@ -188,14 +188,14 @@ export class CsvEncoder {
 
   /** Records that have none of the columns. They are rejected regardless of `on_mismatch`. */
   private foreign(payloads: Payloads, columns: readonly string[]): Refused[] {
-    const refused: Refused[] = [];
+    const rejected: Refused[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
       const keys = jsonColumns(payloadAt(payloads, index), this.nested, known);
       if (keys === undefined || keys.some((key) => known.has(key))) continue;
-      refused.push({ index, error: formatErrors.CSV_NO_COLUMN({ keys, columns }) });
+      rejected.push({ index, error: formatErrors.CSV_NO_COLUMN({ keys, columns }) });
     }
-    return refused;
+    return rejected;
   }
 
   private writer(columns: readonly string[]): JsonToCsv {
@@ -223,8 +223,8 @@ export class CsvEncoder {
 
   private rejectAll(payloads: Payloads): readonly Refused[] {
     const columns = ["_"];
-    const refused = new JsonToCsv({ ...this.dialect, columns }).encode(payloads).refused;
-    const reasons = new Map(refused.map((one) => [one.index, refusalError(one, columns)]));
+    const rejected = new JsonToCsv({ ...this.dialect, columns }).encode(payloads).rejected;
+    const reasons = new Map(rejected.map((one) => [one.index, refusalError(one, columns)]));
     return Array.from({ length: payloads.count }, (_, index) => ({
       index,
       error: reasons.get(index) ?? keyError(payloadAt(payloads, index)),

@@ -11,7 +11,7 @@ export interface EncodedBatch {
   /** Read-only, because they may be views of the batch. Empty if every message was rejected. */
   readonly chunks: readonly Buffer[];
   /** The messages that cannot be encoded in this format, in ascending order. */
-  readonly refused: readonly Refused[];
+  readonly rejected: readonly Refused[];
 }
 
 /** Encodes batches as records, each followed by the delimiter. */

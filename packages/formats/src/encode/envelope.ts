@@ -41,14 +41,14 @@ export class EnvelopeEncoder implements RecordEncoder {
 
   encode(batch: MessageBatch): EncodedBatch {
     const count = batch.length;
-    const refused: Refused[] = [];
-    if (count === 0) return { chunks: [], refused };
+    const rejected: Refused[] = [];
+    if (count === 0) return { chunks: [], rejected };
     const payloads = payloadsOf(batch);
     const binary = this.encodeBinary(batch, payloads);
-    if (binary) return { chunks: [binary], refused };
+    if (binary) return { chunks: [binary], rejected };
     const json = this.format === "json" ? jsonValues(payloads, batch.unsafeSlab?.terminator) : undefined;
     const uniform = this.encodeUniform(batch, json ?? payloads, json);
-    if (uniform) return { chunks: [uniform], refused };
+    if (uniform) return { chunks: [uniform], rejected };
     const values = json ?? this.stringValues(payloads);
     const out = new Output(values.bytes.length + count * (FIXED + 128), this.pool);
     for (let i = 0; i < count; i++) {
@@ -57,7 +57,7 @@ export class EnvelopeEncoder implements RecordEncoder {
       try {
         tail = special?.marked ? this.markedTail(batch.metadata(i)) : this.tail(batch.metadata(i));
       } catch (error) {
-        refused.push({ index: i, error });
+        rejected.push({ index: i, error });
         continue;
       }
       const start = out.at;
@@ -74,10 +74,10 @@ export class EnvelopeEncoder implements RecordEncoder {
         out.replace(start, guardDelimiter(out.written(start, end), this.delimiter), this.delimiter);
       } catch (error) {
         out.at = start;
-        refused.push({ index: i, error });
+        rejected.push({ index: i, error });
       }
     }
-    return { chunks: out.at === 0 ? [] : [out.all()], refused };
+    return { chunks: out.at === 0 ? [] : [out.all()], rejected };
   }
 
   release(chunks: readonly Buffer[]): void {
@@ -104,8 +104,8 @@ export class EnvelopeEncoder implements RecordEncoder {
     const fresh = batch.idBytes?.();
     const ids = fresh && { bytes: fresh, at: HEAD.length };
     const around = { before, after, allocate: this.pool.take, ...(ids ? { ids, positions: false } : {}) };
-    const { bytes, starts, refused } = write(values, around);
-    if (refused.length > 0) {
+    const { bytes, starts, rejected } = write(values, around);
+    if (rejected.length > 0) {
       this.pool.release([bytes]);
       return undefined;
     }
@@ -147,7 +147,7 @@ export class EnvelopeEncoder implements RecordEncoder {
   private stringValues(payloads: Payloads): Values {
     const texts = escapeJsonStrings(payloads);
     const special = new Map<number, Special>();
-    for (const index of texts.refused) {
+    for (const index of texts.rejected) {
       const bytes = payloads.bytes.subarray(payloads.starts[index]!, payloads.ends[index]!);
       special.set(
         index,

@@ -13,12 +13,12 @@ export class JsonArrayEncoder implements RecordEncoder {
 
   encode(batch: MessageBatch): EncodedBatch {
     const out = Buffer.allocUnsafe(batch.byteLength + 2 * batch.length);
-    const refused: Refused[] = [];
+    const rejected: Refused[] = [];
     let length = 0;
     for (let index = 0; index < batch.length; index++) {
       const payload = batch.payload(index);
       if (!isUtf8(payload) || !isJson(payload, 0, payload.length, this.stack)) {
-        refused.push({ index, error: formatErrors.ITEM_NOT_JSON({}) });
+        rejected.push({ index, error: formatErrors.ITEM_NOT_JSON({}) });
         continue;
       }
       if (length > 0) out[length++] = 0x2c;
@@ -26,7 +26,7 @@ export class JsonArrayEncoder implements RecordEncoder {
       out.set(payload, length);
       length += payload.length;
     }
-    return { chunks: length === 0 ? [] : [JSON_ARRAY.head, out.subarray(0, length), JSON_ARRAY.tail], refused };
+    return { chunks: length === 0 ? [] : [JSON_ARRAY.head, out.subarray(0, length), JSON_ARRAY.tail], rejected };
   }
 
   release(): void {}

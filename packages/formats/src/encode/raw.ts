@@ -27,23 +27,23 @@ export class RawEncoder implements RecordEncoder {
   }
 
   encode(original: MessageBatch): EncodedBatch {
-    if (original.length === 0) return { chunks: [], refused: NONE_REFUSED };
+    if (original.length === 0) return { chunks: [], rejected: NONE_REFUSED };
     const batch = this.singleLineJson ? withSingleLineJson(original) : original;
     const { unsafeSlab: slab } = batch;
     const runs =
       slab?.terminator && this.delimiter.equals(slab.terminator) ? runsOf(slab, this.delimiter.length) : undefined;
-    if (runs) return { chunks: runs, refused: NONE_REFUSED };
+    if (runs) return { chunks: runs, rejected: NONE_REFUSED };
     if (this.delimiter.length === 1) {
       const chunk = this.copy(batch);
       this.reportSplit(batch, chunk);
-      return { chunks: [chunk], refused: NONE_REFUSED };
+      return { chunks: [chunk], rejected: NONE_REFUSED };
     }
-    const refused = this.rejectAmbiguous(batch);
-    if (refused.length === 0) return { chunks: [this.copy(batch)], refused };
-    if (refused.length === batch.length) return { chunks: [], refused };
-    const out = new Set(refused.map(({ index }) => index));
+    const rejected = this.rejectAmbiguous(batch);
+    if (rejected.length === 0) return { chunks: [this.copy(batch)], rejected };
+    if (rejected.length === batch.length) return { chunks: [], rejected };
+    const out = new Set(rejected.map(({ index }) => index));
     const kept = Uint32Array.from({ length: batch.length }, (_, index) => index).filter((index) => !out.has(index));
-    return { chunks: [this.copy(batch.select(kept))], refused };
+    return { chunks: [this.copy(batch.select(kept))], rejected };
   }
 
   /** mq-bridge writes a payload that contains a one-byte delimiter, and text output relies on that. */
@@ -68,15 +68,15 @@ export class RawEncoder implements RecordEncoder {
 
   /** Rejects payloads that would be read back as different records. */
   private rejectAmbiguous(batch: MessageBatch): Refused[] {
-    const refused: Refused[] = [];
+    const rejected: Refused[] = [];
     for (let index = 0; index < batch.length; index++) {
       if (!splitsEarly(batch.payload(index), this.delimiter)) continue;
-      refused.push({
+      rejected.push({
         index,
         error: formatErrors.DELIMITER_IN_PAYLOAD({ delimiter: describeDelimiter(this.delimiter) }),
       });
     }
-    return refused;
+    return rejected;
   }
 
   release(chunks: readonly Buffer[]): void {

@@ -1,9 +1,9 @@
 import { CFG, DELIMITER, FLAG, NO_MARKER, NULL_MARKER, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
 import { ESCAPES } from "./escape.ts";
 import { MAX_DEPTH, scanValue, skipBlank, TOO_DEEP } from "./json-walk.ts";
-import { type EscapeCursor, LONE, REFUSED, readEscape, writeUtf8 } from "./text.ts";
+import { type EscapeCursor, LONE, REJECTED, readEscape, writeUtf8 } from "./text.ts";
 
-/** Why an object was rejected. Stored in its end slot, with REFUSED in its start slot. */
+/** Why an object was rejected. Stored in its end slot, with REJECTED in its start slot. */
 export const REASON = {
   notJson: 1,
   notObject: 2,
@@ -51,9 +51,9 @@ export function hashName(bytes: Uint8Array, from: number, to: number): number {
  * one-based u32 column numbers whose size (a power of two) is in CFG.maxField.
  *
  * Output: row i spans `slots[i + 2 STRIDE]` to `slots[i + 3 STRIDE]`, relative to CFG.outBase, and is followed by the
- * delimiter. A rejected object has REFUSED and a REASON there. Stops before a row would exceed outLimit, but may write
+ * delimiter. A rejected object has REJECTED and a REASON there. Stops before a row would exceed outLimit, but may write
  * 64 bytes past it. `RES` holds the bytes written, status, short (rows with missing columns), long (rows with extra
- * keys), fault (the first such row) and refused.
+ * keys), fault (the first such row) and rejected.
  */
 export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   const cursor: EscapeCursor = { code: 0, p: 0 };
@@ -334,8 +334,8 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     let status: number = STATUS.inputUsed;
     let short = 0;
     let long = 0;
-    let first = REFUSED;
-    let refused = 0;
+    let first = REJECTED;
+    let rejected = 0;
     let o = out;
     let i = 0;
     for (let at = slots / 4; i < count; i++, at++) {
@@ -351,16 +351,16 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
         break;
       }
       if (next < 0) {
-        words[at + 2 * stride] = REFUSED;
+        words[at + 2 * stride] = REJECTED;
         words[at + 3 * stride] = reason;
-        refused++;
+        rejected++;
         continue;
       }
       words[at + 2 * stride] = o - outBase;
       words[at + 3 * stride] = next - delimiterLength - outBase;
       o = next;
       if (differs === 0) continue;
-      if (first === REFUSED) first = i;
+      if (first === REJECTED) first = i;
       if (unknown > 0) long++;
       if (present < columnCount) short++;
     }
@@ -369,7 +369,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     words[RES.short] = short;
     words[RES.long] = long;
     words[RES.fault] = first;
-    words[RES.refused] = refused;
+    words[RES.rejected] = rejected;
     return i;
   };
 }

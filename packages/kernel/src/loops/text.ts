@@ -2,7 +2,7 @@ import { CFG, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
 import { ESCAPES, writeEscape } from "./escape.ts";
 
 /** The slot value of a rejected range. */
-export const REFUSED = 0xffff_ffff;
+export const REJECTED = 0xffff_ffff;
 
 const BACKSLASH = 92;
 const HYPHEN = 45;
@@ -108,7 +108,7 @@ export function writeUtf8(memory: Uint8Array, o: number, code: number): number {
  *
  * Input: range i spans the addresses `slots[i]` to `slots[i + STRIDE]`; 32 more bytes may be read.
  *
- * Output: result i spans `slots[i + 2 STRIDE]` to `slots[i + 3 STRIDE]`, relative to CFG.outBase. Both are REFUSED for
+ * Output: result i spans `slots[i + 2 STRIDE]` to `slots[i + 3 STRIDE]`, relative to CFG.outBase. Both are REJECTED for
  * invalid JSON string content or non-canonical base64. CFG.before and CFG.after are written around each result; if
  * CFG.ids is set, each UUID overwrites the prefix at CFG.idAt. Stops before a range would exceed outLimit, but may
  * write 32 bytes past it. `RES` holds the bytes written, status and number of rejected ranges.
@@ -209,7 +209,7 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
     const ids = words[CFG.ids]!;
     const idAt = words[CFG.idAt]!;
     const textLimit = outLimit - afterLength;
-    let refused = 0;
+    let rejected = 0;
     const stride = SLOT_STRIDE / 4;
     let status: number = STATUS.inputUsed;
     let o = out;
@@ -228,10 +228,10 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
         status = STATUS.outputFull;
         break;
       }
-      words[at + 2 * stride] = next < 0 ? REFUSED : start - outBase;
-      words[at + 3 * stride] = next < 0 ? REFUSED : next - outBase;
+      words[at + 2 * stride] = next < 0 ? REJECTED : start - outBase;
+      words[at + 3 * stride] = next < 0 ? REJECTED : next - outBase;
       if (next < 0) {
-        refused++;
+        rejected++;
         continue;
       }
       memory.copyWithin(next, after, after + afterLength);
@@ -239,7 +239,7 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
     }
     words[RES.written] = o - out;
     words[RES.status] = status;
-    words[RES.refused] = refused;
+    words[RES.rejected] = rejected;
     return i;
   };
 }

@@ -8,7 +8,7 @@ import { ranges } from "./text-fuzz.ts";
 export interface RowsCounts {
   inputs: number;
   rows: number;
-  refused: number;
+  rejected: number;
 }
 
 const COLUMNS = [
@@ -56,13 +56,13 @@ export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], co
     const input = ranges(random, objects, -1);
     const got = encoder.encode(input);
     const outcomes: ({ row: string } | { reason: string })[] = [];
-    for (let i = 0, row = 0, refused = 0; i < objects.length; i++) {
-      const refusal = got.refused[refused];
+    for (let i = 0, row = 0, rejected = 0; i < objects.length; i++) {
+      const refusal = got.rejected[rejected];
       if (refusal?.index === i) {
         // The first of two errors wins.
         const both = "reason" in want[i]! && objects[i]!.includes("\\ud800");
         outcomes.push(both ? want[i]! : { reason: refusal.reason });
-        refused++;
+        rejected++;
       } else {
         assert.equal(got.records?.[row] ?? i, i);
         outcomes.push({ row: got.bytes.toString("utf8", got.starts[row], got.ends[row]) });
@@ -77,9 +77,9 @@ export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], co
     const whole = want.map((outcome) => ("row" in outcome ? outcome.row + options.delimiter : "")).join("");
     assert.equal(got.bytes.toString(), whole);
     const bare = new JsonToCsv({ ...settings, positions: false }).encode(input);
-    assert.deepEqual([bare.bytes, bare.count, bare.refused], [got.bytes, got.count, got.refused]);
+    assert.deepEqual([bare.bytes, bare.count, bare.rejected], [got.bytes, got.count, got.rejected]);
   }
   counts.inputs++;
-  counts.refused += want.filter((outcome) => "reason" in outcome).length;
+  counts.rejected += want.filter((outcome) => "reason" in outcome).length;
   counts.rows += want.filter((outcome) => "row" in outcome).length;
 }

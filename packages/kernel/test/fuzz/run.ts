@@ -12,8 +12,8 @@ export function runFuzz(inputs: number, seed: number, arenas: Arenas) {
   const engines = arenas.hasSimd ? (["simd", "js"] as const) : (["js"] as const);
   const csv = { inputs: 0, records: 0, ragged: 0, repaired: 0, unterminated: 0, tooLong: 0 };
   const split = { inputs: 0, records: 0, oversize: 0 };
-  const text = { inputs: 0, texts: 0, refused: 0 };
-  const rows = { inputs: 0, rows: 0, refused: 0 };
+  const text = { inputs: 0, texts: 0, rejected: 0 };
+  const rows = { inputs: 0, rows: 0, rejected: 0 };
   const field = { inputs: 0, objects: 0, found: 0, odd: 0 };
   for (let i = 0; i < inputs; i++) {
     const turn = i % 10;

@@ -6,7 +6,7 @@ import type { Random } from "./random.ts";
 export interface TextCounts {
   inputs: number;
   texts: number;
-  refused: number;
+  rejected: number;
 }
 
 const WORDS = [
@@ -73,21 +73,21 @@ export function fuzzText(random: Random, engines: readonly ("simd" | "js")[], co
   for (const engine of engines) {
     const plain = ranges(random, texts, illFormed);
     const escaped = escapeJsonStrings(plain, { engine });
-    assert.deepEqual(escaped.refused, texts.length > 0 && illFormed >= 0 ? [illFormed] : []);
+    assert.deepEqual(escaped.rejected, texts.length > 0 && illFormed >= 0 ? [illFormed] : []);
     texts.forEach((text, i) => {
       const want = i === illFormed ? "" : JSON.stringify(text).slice(1, -1);
       assert.equal(escaped.bytes.toString("utf8", escaped.starts[i], escaped.ends[i]), want);
     });
     withIds(random, plain, escaped, engine);
     const back = unescapeJsonStrings(ranges(random, contents, -1), { engine });
-    const refused: number[] = [];
+    const rejected: number[] = [];
     contents.forEach((content, i) => {
       const want = parse(content);
-      if (want === undefined) refused.push(i);
+      if (want === undefined) rejected.push(i);
       assert.equal(back.bytes.toString("utf8", back.starts[i], back.ends[i]), want ?? "", content);
     });
-    assert.deepEqual(back.refused, refused);
-    counts.refused += refused.length;
+    assert.deepEqual(back.rejected, rejected);
+    counts.rejected += rejected.length;
   }
   counts.inputs++;
   counts.texts += texts.length;
@@ -105,14 +105,14 @@ function withIds(random: Random, plain: Ranges, escaped: TextBatch, engine: "sim
   const ids = { bytes, at: margins[0].length };
   const got = escapeJsonStrings(plain, { engine, before, after, ids, positions: false });
   const want = Array.from({ length: plain.count }, (_, i) => {
-    if (escaped.refused.includes(i)) return "";
+    if (escaped.rejected.includes(i)) return "";
     const hex = bytes.toString("hex", 16 * i, 16 * i + 16);
     const id = hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
     return margins[0] + id + margins[1] + escaped.bytes.toString("utf8", escaped.starts[i], escaped.ends[i]) + after;
   });
-  assert.deepEqual(got.refused, escaped.refused);
+  assert.deepEqual(got.rejected, escaped.rejected);
   // A rejected string still gets its prefix and suffix.
-  if (got.refused.length === 0) assert.equal(got.bytes.toString(), want.join(""));
+  if (got.rejected.length === 0) assert.equal(got.bytes.toString(), want.join(""));
 }
 
 function parse(content: string): string | undefined {

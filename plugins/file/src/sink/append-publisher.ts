@@ -101,11 +101,11 @@ class AppendPublisher implements Publisher {
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
     if (this.closed) throw fileErrors.CLOSED({ path: this.config.path });
     try {
-      const refused = this.rows ? await this.sendRows(batch, this.rows) : await this.sendRecords(batch, this.encoder!);
+      const rejected = this.rows ? await this.sendRows(batch, this.rows) : await this.sendRecords(batch, this.encoder!);
       if (this.config.fsync === "batch") await this.file.sync();
       this.periodic?.written();
       this.failure = undefined;
-      return outcomesOf(batch, refused, this.context.draining);
+      return outcomesOf(batch, rejected, this.context.draining);
     } catch (error) {
       this.failure = error instanceof Error ? error.message : String(error);
       throw error;
@@ -136,11 +136,11 @@ class AppendPublisher implements Publisher {
   }
 
   private async sendRecords(batch: MessageBatch, encoder: RecordEncoder): Promise<readonly Refused[]> {
-    const { chunks, refused } = encoder.encode(batch);
+    const { chunks, rejected } = encoder.encode(batch);
     try {
       const bytes = this.compressor ? await compressed(chunks, this.compressor) : chunks;
       await this.file.append(() => bytes);
-      return refused;
+      return rejected;
     } finally {
       encoder.release(chunks);
     }
@@ -157,7 +157,7 @@ class AppendPublisher implements Publisher {
         return compressed(encoded.chunks, this.compressor);
       });
       if (encoded?.columns) this.context.session.set("columns", encoded.columns);
-      return encoded?.refused ?? [];
+      return encoded?.rejected ?? [];
     } finally {
       if (encoded) rows.release(encoded.chunks);
     }

@@ -5,12 +5,12 @@ import type { Refused } from "@mqb/formats";
 /** Returns one outcome per message, or undefined if none was rejected. */
 export function outcomesOf(
   batch: MessageBatch,
-  refused: readonly Refused[],
+  rejected: readonly Refused[],
   draining: boolean,
 ): readonly Outcome[] | undefined {
-  if (refused.length === 0) return undefined;
+  if (rejected.length === 0) return undefined;
   const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
-  for (const { index, error } of refused) outcomes[index] = failed(draining ? fatalInDrain(error) : error);
+  for (const { index, error } of rejected) outcomes[index] = failed(draining ? fatalInDrain(error) : error);
   return outcomes;
 }
 

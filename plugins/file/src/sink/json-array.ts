@@ -38,9 +38,9 @@ export async function openJsonArrayPublisher(
     async send(batch) {
       if (closed) throw fileErrors.CLOSED({ path: config.path });
       hasSent = true;
-      const { chunks, refused } = encoder.encode(batch);
+      const { chunks, rejected } = encoder.encode(batch);
       if (chunks.length > 0) await target.append(chunks[1]);
-      return outcomesOf(batch, refused, context.draining);
+      return outcomesOf(batch, rejected, context.draining);
     },
     close: once(async () => {
       closed = true;

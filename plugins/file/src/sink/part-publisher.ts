@@ -145,8 +145,8 @@ class PartPublisher implements Publisher {
   private async writePart(batch: MessageBatch, part: PlannedPart, outcomes: Outcome[]): Promise<boolean> {
     const name = partName(part, this.extension);
     try {
-      const { chunks, refused } = this.encoder.encode(batch.select(part.indices));
-      for (const { index, error } of refused) outcomes[part.indices[index]!] = failed(error);
+      const { chunks, rejected } = this.encoder.encode(batch.select(part.indices));
+      for (const { index, error } of rejected) outcomes[part.indices[index]!] = failed(error);
       if (chunks.length === 0) return false;
       await this.publish(await compressed(chunks, this.compressor), join(this.directory, name));
       this.encoder.release(chunks);

@@ -85,7 +85,7 @@ class StreamPublisher implements Publisher {
         this.columns = rows.columns;
         this.context.session.set("columns", rows.columns);
       }
-      return outcomesOf(batch, encoded.refused, this.context.draining);
+      return outcomesOf(batch, encoded.rejected, this.context.draining);
     } finally {
       (this.rows ?? this.encoder!).release(encoded.chunks);
     }
