@@ -25,13 +25,6 @@ export default {
       to: { path: "^plugins/" },
     },
     {
-      name: "host-or-cli-type-cycle",
-      comment: "These packages have no cycles, even through type-only or dynamic imports.",
-      severity: "error",
-      from: { path: "^(apps/cli|packages/host)/src/" },
-      to: { circular: true },
-    },
-    {
       name: "unresolved-workspace-import",
       comment: "An import that cannot be resolved would bypass the other rules. Declare it in package.json.",
       severity: "error",
@@ -40,10 +33,10 @@ export default {
     },
     {
       name: "import-cycle",
-      comment: "Modules must not import each other at load time. Type-only and dynamic imports are allowed.",
+      comment: "Modules must not import each other, even through type-only or dynamic imports.",
       severity: "error",
       from: {},
-      to: { circular: true, viaOnly: { dependencyTypesNot: ["type-only", "type-import", "dynamic-import"] } },
+      to: { circular: true },
     },
   ],
   options: {

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, it } from "vitest";
@@ -8,7 +8,9 @@ import { root, workspacePackages } from "../workspace.mjs";
 
 type Maker = ((params: unknown) => Error) & { readonly code: string; readonly kind: string };
 
-const packages = workspacePackages().filter(({ manifest }) => manifest.private !== true);
+const packages = workspacePackages().filter(
+  ({ folder, manifest }) => manifest.private !== true && existsSync(join(root, folder, "src")),
+);
 const page = readFileSync(join(root, "docs/reference/errors.md"), "utf8");
 const documented = [...page.matchAll(/^### (\S+)\n\n(\w+): /gm)].map(([, code, kind]) => ({ code, kind }));
 const documentedProblems = [...page.matchAll(/^\| (MQB_\w+) \|/gm)].map(([, code]) => code);

@@ -29,11 +29,11 @@ function checkLayers(files: Record<string, string>) {
   return ran("sh", ["-c", script], workspace, { ...bootstrap({ build: false }), NO_COLOR: "1" });
 }
 
-it("accepts imports of lower layers, imports in tests and type-only cycles", async () => {
+it("accepts imports of lower layers, and imports in tests", async () => {
   const result = await checkLayers({
     "apps/app/src/x.ts": 'import "@mqb/a";',
     "plugins/a/src/x.ts": 'import "@mqb/lib"; import "./y.ts"; export type X = 1;',
-    "plugins/a/src/y.ts": 'import type { X } from "./x.ts";',
+    "plugins/a/src/y.ts": "export {};",
     "plugins/a/test/x.ts": 'import "@mqb/ab";',
   });
   expect(result).toEqual({ code: 0, output: expect.stringContaining("no dependency violations") });

@@ -1,6 +1,6 @@
-import type { Loops } from "./arena.ts";
 import { KERNEL } from "./generated/kernel.gen.ts";
 import { ESCAPE_TABLE, ESCAPE_TABLE_SIZE, type Layout, POWER_COUNT, POWERS } from "./layout.ts";
+import type { Loops } from "./loops/types.ts";
 
 /** The subset of the WebAssembly API used here. The Node.js type definitions do not declare it. */
 declare const WebAssembly: {

@@ -1,5 +1,5 @@
 import type { FindService, InputCapabilities, TableDescription } from "@mqb/core/plugin";
-import { sourceTableName, type SourceTable } from "./changes/table-pattern.ts";
+import { type SourceTable, sourceTableName } from "./changes/table-pattern.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { ChangeCapture, ChangeSettings, Dialect, SqlDriver, TableInfo } from "./contract.ts";
 import { toDescription } from "./description.ts";

@@ -1,6 +1,5 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock, StateStore } from "@mqb/core/plugin";
 import type { CheckpointStorage } from "@mqb/sdk";
-import type { TableStore } from "./state/table-store.ts";
 
 /** The purpose of a state table. */
 export type TablePurpose = "positions" | "dedup" | "aggregate" | "entries";
@@ -12,5 +11,10 @@ export type TablePurpose = "positions" | "dedup" | "aggregate" | "entries";
 export interface OwnTables {
   /** Source positions. The first write creates the table. */
   positions(table: string): CheckpointStorage;
-  store(kept: TablePurpose, table: string, clock: Clock): TableStore;
+  store(kept: TablePurpose, table: string, clock: Clock): SqlStateStore;
+}
+
+/** A state store in a table that `create` creates if necessary. */
+export interface SqlStateStore extends StateStore {
+  create(): Promise<unknown>;
 }

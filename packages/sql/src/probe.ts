@@ -2,11 +2,11 @@ import { describeError, isMqbError, type ProbeContext, type ProbeResult, type Si
 import type { SqlxConfig } from "./config.ts";
 import { settingsOf } from "./database.ts";
 import { driverFor } from "./driver.ts";
+import { keyNames } from "./key.ts";
 import { lateRows } from "./late-rows.ts";
 import { isTemplated } from "./sink/mode.ts";
-import { parseTableName } from "./table-name.ts";
-import { keyNames } from "./key.ts";
 import { isUnique } from "./source/keyset.ts";
+import { parseTableName } from "./table-name.ts";
 
 /** Connects and checks that the table exists. */
 export async function probe(config: SqlxConfig, context: ProbeContext): Promise<readonly ProbeResult[]> {

@@ -1,10 +1,10 @@
-import { type Delivery, type MessageBatch } from "@mqb/core/plugin";
+import type { Delivery, MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { expect, it } from "vitest";
 import { ChangeIds } from "../src/changes/change-id.ts";
 import { INSERT } from "../src/changes/chunk.ts";
-import { changeNames } from "../src/changes/fields.ts";
 import { DeliveryQueue } from "../src/changes/delivery-queue.ts";
+import { changeNames } from "../src/changes/fields.ts";
 import { ChangeLog } from "../src/changes/log.ts";
 import { RowIndexer } from "../src/changes/row-indexer.ts";
 

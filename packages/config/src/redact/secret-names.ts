@@ -5,7 +5,7 @@ const SECRET_NAME = new RegExp(
   [
     "password|passwd|passphrase|token|secret|credential|authorization|cookie|signature|apikey",
     "(?:^|_)(?:sig|pwd|auth|seed|(?:access|api|secret|private|shared|account|encryption|decrypt)_?keys?)$",
-    "(?:^|_)(?:headers|basic_auth)$",
+    "(?:^|_)(?:headers|basic_auth|first_message)$",
   ].join("|"),
 );
 
@@ -33,7 +33,6 @@ const UNDESCRIBED = [
   "key",
   "keys",
   "decrypt_keys",
-  "first_message",
   "username",
   "credentials",
   "authorization",

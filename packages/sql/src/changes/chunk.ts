@@ -1,5 +1,5 @@
 import { Fnv128 } from "./change-id.ts";
-import { sourceTableName, type SourceTable } from "./table-pattern.ts";
+import { type SourceTable, sourceTableName } from "./table-pattern.ts";
 
 export const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
 export const INSERT = 0;

@@ -1,8 +1,8 @@
 import {
   type Consumer,
   type Delivery,
-  describeError,
   type Disposition,
+  describeError,
   type EndpointStatus,
   isEndOfInput,
   type OpenContext,

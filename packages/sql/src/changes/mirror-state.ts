@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
-import { sourceTableName, type SourceTable } from "./table-pattern.ts";
+import { type SourceTable, sourceTableName } from "./table-pattern.ts";
 
 /** A catalog fact that the copied rows depend on: a column, a partition or the table's identity. */
 export interface TablePart {

@@ -6,7 +6,7 @@ import type { FieldOptions } from "./fields.ts";
 import { FlowControl } from "./flow-control.ts";
 import { ChangeLog } from "./log.ts";
 import { RowIndexer } from "./row-indexer.ts";
-import { sourceTableName, type SourceTable } from "./table-pattern.ts";
+import { type SourceTable, sourceTableName } from "./table-pattern.ts";
 
 /** One table of a snapshot. */
 export interface TableScan extends SourceTable {

@@ -4,7 +4,7 @@ import { errors } from "../errors.ts";
 import type { Mapping } from "./column-map.ts";
 import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
-import { isTextThroughout, type ByteGroup, payloadAt, type RowGroup, type RowBuilder, type Rows } from "./rows.ts";
+import { type ByteGroup, isTextThroughout, payloadAt, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
 
 export interface ColumnSetup extends RecordSetup {
   /** Column names as the database spells them. */

@@ -2,6 +2,9 @@ import { CHANGE_METADATA, codeOf, describeError, kindOf, type MessageBatch, type
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { keyNames } from "../key.ts";
+import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
+import { parseStatement } from "../statement/parse.ts";
+import { parseTableName } from "../table-name.ts";
 import { AddedColumns } from "./added-columns.ts";
 import { type BatchWriter, rowWriter } from "./attempt.ts";
 import { ColumnMap } from "./column-map.ts";
@@ -17,9 +20,6 @@ import { type Loaded, SchemaCache } from "./schema-cache.ts";
 import { TemplateRows } from "./template-rows.ts";
 import { TokenValues } from "./token-values.ts";
 import { Warnings } from "./warnings.ts";
-import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
-import { parseStatement } from "../statement/parse.ts";
-import { parseTableName } from "../table-name.ts";
 
 /** The state of one table that survives reconnects. */
 export interface TableState {

@@ -2,8 +2,8 @@ import { slabBatch } from "@mqb/core/unstable";
 import {
   batchOf,
   type Consumer,
-  type Delivery,
   errors as commonErrors,
+  type Delivery,
   describeError,
   type EndpointStatus,
   endOfInput,

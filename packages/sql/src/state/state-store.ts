@@ -3,12 +3,12 @@ import { describeError } from "@mqb/core/plugin";
 import { cursorTable, fitIdentifier } from "@mqb/sdk";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
+import type { SqlStateStore } from "../own-tables.ts";
 import { parsePlainTableName, quoteIdentifier, type TableName } from "../table-name.ts";
 import { AggregateStore } from "./aggregate-store.ts";
 import { CheckpointStore } from "./checkpoint-store.ts";
 import { DedupStore } from "./dedup-store.ts";
 import { EntryStore } from "./entry-store.ts";
-import type { TableStore } from "./table-store.ts";
 import { splitTable } from "./url.ts";
 
 export interface SqlStoreSetup {
@@ -90,7 +90,7 @@ function storeOf(
   kept: TablePurpose,
   database: SqlDatabase,
   { table, sql, bytesType, clock }: { table: string; sql: string; bytesType: string; clock: Clock },
-): TableStore {
+): SqlStateStore {
   if (database.own) return database.own.store(kept, table, clock);
   switch (kept) {
     case "positions":

@@ -2,6 +2,7 @@ import { deepEqual } from "node:assert/strict";
 import type { Runner } from "../runner.ts";
 import { applies, registerSuite } from "../suite.ts";
 import { declared } from "./declared.ts";
+import type { ConnectorScenario } from "./lab.ts";
 import { ConnectorLab } from "./lab.ts";
 import { acks } from "./scenarios/acks.ts";
 import { backPressure } from "./scenarios/back-pressure.ts";
@@ -43,7 +44,7 @@ import { silentPeer } from "./scenarios/silent-peer.ts";
 import { stalledSink } from "./scenarios/stalled-sink.ts";
 import { status } from "./scenarios/status.ts";
 import { statusNumbers } from "./scenarios/status-numbers.ts";
-import type { ConnectorScenario, ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
+import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
 
 export const connectorScenarios: readonly ConnectorScenario[] = [
   ...payloads,

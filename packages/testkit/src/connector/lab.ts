@@ -16,8 +16,9 @@ import { type FakeContext, fakeContext } from "../fakes/context.ts";
 import { type RecordingLogger, recordingLogger } from "../fakes/logger.ts";
 import { messages } from "../fakes/messages.ts";
 import { FakeScope } from "../fakes/scope.ts";
+import type { Scenario } from "../suite.ts";
 import { within } from "../wait/within.ts";
-import { Reader, type ReaderOptions } from "./reader.ts";
+import { type OpenOptions, Reader, type ReaderOptions } from "./reader.ts";
 import { RouteLab } from "./route-lab.ts";
 import { secretsOf } from "./secrets.ts";
 import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
@@ -26,13 +27,7 @@ const WAIT_TIMEOUT_MS = 10_000;
 const SEED_BATCH = 500;
 const FIRST_MARK = 900_000;
 
-export interface OpenOptions {
-  /** Overrides the target's configuration, for example to use a proxy. */
-  readonly config?: unknown;
-  readonly draining?: boolean;
-  /** Simulates a process restart by using a new session. Default: false. */
-  readonly newSession?: boolean;
-}
+export type ConnectorScenario = Scenario<ConnectorSubject, ConnectorLab>;
 
 /** The setup of one connector test. Everything opened through it is closed after the test. */
 export class ConnectorLab implements AsyncDisposable {

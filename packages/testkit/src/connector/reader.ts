@@ -1,10 +1,25 @@
 import { AssertionError } from "node:assert";
 import { type Consumer, type Delivery, type Disposition, describeError, kindOf, type Message } from "@mqb/core/plugin";
 import { within } from "../wait/within.ts";
-import type { ConnectorLab, OpenOptions } from "./lab.ts";
 
 /** Delay before the next `receive` after an empty batch, as in a route. */
 const PAUSE_AFTER_EMPTY_MS = 10;
+
+export interface OpenOptions {
+  /** Overrides the target's configuration, for example to use a proxy. */
+  readonly config?: unknown;
+  readonly draining?: boolean;
+  /** Simulates a process restart by using a new session. Default: false. */
+  readonly newSession?: boolean;
+}
+
+/** The parts of `ConnectorLab` that a reader uses. */
+export interface ReaderLab {
+  readonly waitTimeoutMs: number;
+  consumer(options: OpenOptions): Promise<Consumer>;
+  number(message: Message): number;
+  withTimeout<T>(promise: PromiseLike<T>, what: string): Promise<T>;
+}
 
 export interface ReaderOptions extends OpenOptions {
   /** Reopens the source after a connection error, as a route does. Otherwise the error fails the test. */
@@ -21,11 +36,11 @@ export interface Taken {
 
 /** Reads a source the way a route does: one `receive` at a time, commits in the order of receipt. */
 export class Reader {
-  private readonly lab: ConnectorLab;
+  private readonly lab: ReaderLab;
   private readonly options: ReaderOptions;
   private consumer: Consumer | undefined;
 
-  constructor(lab: ConnectorLab, options: ReaderOptions) {
+  constructor(lab: ReaderLab, options: ReaderOptions) {
     this.lab = lab;
     this.options = options;
   }

@@ -9,8 +9,6 @@ import type {
   Side,
 } from "@mqb/core/plugin";
 import type { Address } from "../proxy/fault-proxy.ts";
-import type { Scenario } from "../suite.ts";
-import type { ConnectorLab } from "./lab.ts";
 
 /** The argument of `testConnector`. `T` is the type of the targets that the fixture creates. */
 export interface ConnectorUnderTest<T extends TestTarget = TestTarget> {
@@ -156,5 +154,3 @@ export interface ConnectorSubject {
   readonly input?: InputCapabilities;
   readonly output?: OutputCapabilities;
 }
-
-export type ConnectorScenario = Scenario<ConnectorSubject, ConnectorLab>;

@@ -1,7 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { ACK } from "@mqb/core/plugin";
+import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const acks: readonly ConnectorScenario[] = [
   {

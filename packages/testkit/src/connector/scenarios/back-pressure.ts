@@ -1,9 +1,8 @@
 import { ok } from "node:assert/strict";
 import { isPending } from "../../wait/eventually.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { kibibytes, LARGE_COUNT, LARGE_PAYLOAD, settledMemory } from "../memory.ts";
 import { holds, input, narrow, ownPayloads, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const BOUND = (LARGE_COUNT * LARGE_PAYLOAD) / 2;
 

@@ -2,11 +2,10 @@ import { deepEqual, ok } from "node:assert/strict";
 import { describeError, isMqbError, kindOf, type Side } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { ScriptedConsumer } from "../../fakes/scripted-consumer.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { newResources } from "../resources.ts";
 import { secretsOf } from "../secrets.ts";
 import { badConfigs, input, output, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const badConfig: readonly ConnectorScenario[] = [
   {

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { isEndOfInput } from "@mqb/core/plugin";
+import type { ConnectorScenario } from "../lab.ts";
 import { bounded, input, output, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const batches: readonly ConnectorScenario[] = [
   {

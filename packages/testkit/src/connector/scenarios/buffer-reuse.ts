@@ -2,7 +2,7 @@ import { deepEqual, ok } from "node:assert/strict";
 import type {} from "@mqb/core/unstable";
 import { slabOf } from "../../fakes/messages.ts";
 import { receiveDuring } from "../exchange.ts";
-import type { ConnectorScenario } from "../types.ts";
+import type { ConnectorScenario } from "../lab.ts";
 
 const BATCH_SIZE = 20;
 const POISON = "#";

@@ -1,9 +1,9 @@
 import { equal } from "node:assert/strict";
 import { batchOf } from "@mqb/core/plugin";
 import { isPending } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { input, output, server, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 /** Closing must not wait for an unresponsive server. */
 export const closingBlocked: readonly ConnectorScenario[] = [

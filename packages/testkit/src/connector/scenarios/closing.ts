@@ -1,6 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
+import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, input, output, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const closing: readonly ConnectorScenario[] = [
   {

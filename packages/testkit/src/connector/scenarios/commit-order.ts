@@ -1,8 +1,7 @@
 import { deepEqual, ok } from "node:assert/strict";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import type { Reader, Taken } from "../reader.ts";
 import { acknowledges, anyCommitOrder, commitsInOrder, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const commitOrder: readonly ConnectorScenario[] = [
   {

@@ -1,7 +1,6 @@
 import { deepEqual, ok } from "node:assert/strict";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { acknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const crashes: readonly ConnectorScenario[] = [
   {

@@ -3,9 +3,8 @@ import type { RouteResult } from "@mqb/core";
 import { describeError } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { dropping } from "../../fakes/dropping.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { acknowledges, input, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const DRAIN = { exit_on_empty: true, concurrency: 4, batch_size: 64 };
 

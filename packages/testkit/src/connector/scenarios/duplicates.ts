@@ -1,7 +1,6 @@
 import { deepEqual } from "node:assert/strict";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { idempotent, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 10;
 

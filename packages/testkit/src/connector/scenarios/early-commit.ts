@@ -1,7 +1,7 @@
 import { ok } from "node:assert/strict";
 import type { Message, MessageBatch, Publisher } from "@mqb/core/plugin";
+import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 64;
 const STUCK = 5;

@@ -4,9 +4,9 @@ import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually } from "../../wait/eventually.ts";
 import { receiveDuring } from "../exchange.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { ReplayingSource } from "../replaying-source.ts";
-import type { ConnectorScenario, ConnectorSubject, EnvironmentFault } from "../types.ts";
+import type { ConnectorSubject, EnvironmentFault } from "../types.ts";
 
 const BEFORE = 5;
 const TOTAL = 25;

@@ -2,10 +2,10 @@ import { equal, ok } from "node:assert/strict";
 import type { Route } from "@mqb/core";
 import { describeError, isMqbError, kindOf } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import { badConfigs, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario, InvalidConfig } from "../types.ts";
+import type { InvalidConfig } from "../types.ts";
 
 /** Retrying cannot fix wrong credentials, topics or TLS names. */
 export const failFast: ConnectorScenario = {

@@ -2,8 +2,8 @@ import { deepEqual } from "node:assert/strict";
 import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { redelivers, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 20;
 

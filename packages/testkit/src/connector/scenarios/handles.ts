@@ -1,9 +1,8 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { exchange } from "../exchange.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { type NewResources, newResources, openFiles } from "../resources.ts";
 import { input, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const handles: readonly ConnectorScenario[] = [
   {

@@ -1,9 +1,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { codeOf, describeError, kindOf, type Message } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { holds, output, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 type Pair = readonly [key: string, value: string];
 

@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { input, listens, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const idleClients: readonly ConnectorScenario[] = [
   {

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
+import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, holds, output, stableIds, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const ids: readonly ConnectorScenario[] = [
   {

@@ -1,8 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import type { Message } from "@mqb/core/plugin";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { acknowledges, input, keyed, output, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const KEYS = 7;
 const COUNT = 280;

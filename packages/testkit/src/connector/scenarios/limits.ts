@@ -1,8 +1,8 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { describeError } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 40;
 const LIMIT = 13;

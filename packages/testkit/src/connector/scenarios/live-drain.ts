@@ -2,8 +2,8 @@ import { deepEqual, equal } from "node:assert/strict";
 import { describeError } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const BEFORE = 200;
 const AT_ONCE = 10;

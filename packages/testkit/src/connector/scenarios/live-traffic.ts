@@ -3,9 +3,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually } from "../../wait/eventually.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { input } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const BATCHES = 24;
 const MESSAGES_PER_BATCH = 6;

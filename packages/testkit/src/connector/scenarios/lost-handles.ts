@@ -1,10 +1,10 @@
 import { deepEqual } from "node:assert/strict";
 import { batchOf, type Consumer, type Publisher } from "@mqb/core/plugin";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { newResources } from "../resources.ts";
 import { server, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario, SideConfigs } from "../types.ts";
+import type { SideConfigs } from "../types.ts";
 
 export const lostHandles: ConnectorScenario = {
   name: "leaks no socket, timer or shared client after its connection was dropped and refused",

@@ -1,9 +1,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { describeError, kindOf } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { holds, output, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const PLAIN: readonly (readonly [string, string])[] = [
   ["region", "north"],

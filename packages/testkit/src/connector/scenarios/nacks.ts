@@ -1,7 +1,7 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { NACK, nack } from "@mqb/core/plugin";
+import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, commitsInOrder, redelivers, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const again = nack(new Error("not now"));
 

@@ -2,10 +2,10 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { batchOf, codeOf, describeError, kindOf } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually, isPending, turns } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import { acknowledges, input, output, restart, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const TURNS_TO_NOTICE = 50;
 const SOON = { reconnect_interval_ms: 20 };

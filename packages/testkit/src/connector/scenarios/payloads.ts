@@ -1,9 +1,9 @@
 import { equal, ok } from "node:assert/strict";
 import { codeOf, describeError, kindOf, type Message } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { holds, input, output, ownPayloads, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario, Preserves } from "../types.ts";
+import type { Preserves } from "../types.ts";
 
 const MEBIBYTE = 1024 * 1024;
 

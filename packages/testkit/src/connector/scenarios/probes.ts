@@ -2,11 +2,10 @@ import { deepEqual, ok } from "node:assert/strict";
 import type { ProbeResult, Side } from "@mqb/core/plugin";
 import { checkConfig } from "../../fakes/check-config.ts";
 import { FaultProxy } from "../../proxy/fault-proxy.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { newResources } from "../resources.ts";
 import { secretsOf } from "../secrets.ts";
 import { input, output, probes, server, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 /** The requirements of `mqb doctor` for an endpoint's `probe`. */
 export const probing: readonly ConnectorScenario[] = [

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { kindOf, type Message, type Publisher } from "@mqb/core/plugin";
 import { ScriptedConsumer } from "../../fakes/scripted-consumer.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import {
   commitsInOrder,
   idempotent,
@@ -13,7 +13,6 @@ import {
   unless,
   unordered,
 } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const publishing: readonly ConnectorScenario[] = [
   {

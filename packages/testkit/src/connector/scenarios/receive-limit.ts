@@ -1,6 +1,6 @@
 import { equal, ok } from "node:assert/strict";
+import type { ConnectorScenario } from "../lab.ts";
 import { input, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const receiveLimit: ConnectorScenario = {
   name: "receive returns at most the requested number of messages and keeps the rest",

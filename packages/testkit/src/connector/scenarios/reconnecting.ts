@@ -3,11 +3,10 @@ import type { Route } from "@mqb/core";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import type { FaultProxy } from "../../proxy/fault-proxy.ts";
 import { eventually, turns } from "../../wait/eventually.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import { acknowledges, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 300;
 const BEFORE = 100;

@@ -1,8 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { type Disposition, Message, type Outcome, reply } from "@mqb/core/plugin";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { acknowledges, sourceReplies, sourceWithoutReplies, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const replies: readonly ConnectorScenario[] = [
   {

@@ -1,10 +1,10 @@
 import { deepEqual } from "node:assert/strict";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually, turns } from "../../wait/eventually.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import { acknowledges, kill, restart, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorFixture, ConnectorScenario } from "../types.ts";
+import type { ConnectorFixture } from "../types.ts";
 
 const COUNT = 300;
 const BEFORE = 100;

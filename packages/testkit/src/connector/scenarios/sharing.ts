@@ -1,8 +1,8 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { eventually } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { input, output, server, shares, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 /** Routes with the same connection settings share one client until the last of them closes. */
 export const sharing: readonly ConnectorScenario[] = [

@@ -1,8 +1,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { batchOf, type Consumer } from "@mqb/core/plugin";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { input, output, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const signals: readonly ConnectorScenario[] = [
   {

@@ -1,8 +1,8 @@
 import { deepEqual } from "node:assert/strict";
 import { isPending } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { detectsDeadPeer, input, server, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const silentPeer: ConnectorScenario = {
   name: "a source detects a dead peer and resumes after it is reopened",

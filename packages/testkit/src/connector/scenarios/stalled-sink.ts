@@ -1,9 +1,9 @@
 import { ok } from "node:assert/strict";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { kibibytes, LARGE_COUNT, LARGE_PAYLOAD, settledMemory } from "../memory.ts";
 import { holds, input, ownPayloads, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 import { seedLarge } from "./back-pressure.ts";
 
 const BOUND = (LARGE_COUNT * LARGE_PAYLOAD) / 2;

@@ -1,7 +1,7 @@
 import { eventually } from "../../wait/eventually.ts";
+import type { ConnectorScenario } from "../lab.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { acknowledges, counts, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 const WAITING = 20;
 

@@ -1,10 +1,9 @@
 import { equal, ok } from "node:assert/strict";
 import type { EndpointStatus } from "@mqb/core/plugin";
 import { eventually } from "../../wait/eventually.ts";
-import type { ConnectorLab } from "../lab.ts";
+import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { secretsOf } from "../secrets.ts";
 import { input, output, unless } from "../skip-reasons.ts";
-import type { ConnectorScenario } from "../types.ts";
 
 export const status: readonly ConnectorScenario[] = [
   {
