@@ -34,6 +34,8 @@ resources:
 # keeps dead letters, checkpoints or a spool in files. Pods are then replaced one after the other, never side by side.
 persistence:
   existingClaim: ""
+  # Accepts a configuration that uses local files although there is no claim.
+  allowEphemeral: false
 
 # Created if there can be more than one replica.
 podDisruptionBudget:

@@ -62,9 +62,14 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     sh(`./mqb check -c ${await directory.write("mqb.yaml", config)}`);
 
     sh(
-      `helm upgrade orders deploy/helm/mqb -n ${namespace} --set image.repository=r,image.tag=1 --set-file config=deploy/compose/mqb.yaml`,
+      `helm upgrade orders deploy/helm/mqb -n ${namespace} --set image.repository=r,image.tag=1,persistence.existingClaim=c --set-file config=deploy/compose/mqb.yaml`,
     );
     expect(sh(`kubectl -n ${namespace} get configmap orders-mqb -o yaml`)).toContain("/data/dead-letters.jsonl");
+  });
+
+  it("the chart rejects dead letters in a file that would be deleted with the pod", () => {
+    const template = "helm template a deploy/helm/mqb --set image.repository=r,image.tag=1 --set-file config=deploy/compose/mqb.yaml";
+    expect(sh(`! ${template}`)).toContain("set persistence.existingClaim");
   });
 
   it("the chart renders its optional resources", () => {
