@@ -13,6 +13,8 @@ import { root, workspacePackages } from "./workspace.mjs";
 /** The last version that runs on Node.js 20. */
 const VERDACCIO = "verdaccio@6.8.0";
 
+// The settings that pnpm passes to scripts would override those below.
+for (const name of Object.keys(process.env)) if (name.startsWith("npm_config_")) delete process.env[name];
 const tools = bootstrap();
 const scratch = mkdtempSync(join(tmpdir(), "mqb-release-"));
 const address = `127.0.0.1:${await freePort()}`;
@@ -83,8 +85,9 @@ function check(title, scenario) {
     PATH,
     NPM_CONFIG_GLOBALCONFIG: npmrc,
     NPM_CONFIG_PREFIX: prefix,
-    npm_config_prefix: prefix,
   };
+  // Never install another publisher's @mqb packages.
+  assert.equal(execFileSync("npm", ["config", "get", "@mqb:registry"], { cwd, env }).toString().trim(), `http://${address}/`);
   scenario((command) => execFileSync("sh", ["-ec", command], { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26 }), cwd);
   process.stdout.write(`ok: ${title}\n`);
 }
