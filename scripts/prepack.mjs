@@ -12,8 +12,8 @@ const compiled = sources
   .filter((file) => /(?<!\.d)\.ts$/.test(file))
   .map((file) => join("dist", file.replace(/ts$/, "js")));
 const assets = files.includes("console") ? ["console/index.html"] : [];
-const missing = [...targets([exports, bin]), ...compiled, ...assets].filter(
-  (file) => !file.includes("*") && !existsSync(file),
+const missing = [...targets([exports, bin, files]), ...compiled, ...assets].filter(
+  (file) => !/[*!]/.test(file) && !existsSync(file),
 );
 if (missing.length > 0) {
   process.stderr.write(`${name} is not built: ${missing[0]} is missing. Run \`pnpm build\` in the repository first.\n`);

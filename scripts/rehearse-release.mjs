@@ -87,7 +87,10 @@ function check(title, scenario) {
     NPM_CONFIG_PREFIX: prefix,
   };
   // Never install another publisher's @mqb packages.
-  assert.equal(execFileSync("npm", ["config", "get", "@mqb:registry"], { cwd, env }).toString().trim(), `http://${address}/`);
+  assert.equal(
+    execFileSync("npm", ["config", "get", "@mqb:registry"], { cwd, env }).toString().trim(),
+    `http://${address}/`,
+  );
   scenario((command) => execFileSync("sh", ["-ec", command], { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26 }), cwd);
   process.stdout.write(`ok: ${title}\n`);
 }

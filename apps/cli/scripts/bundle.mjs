@@ -39,7 +39,7 @@ const { outputFiles, metafile } = await build({
   minifySyntax: true,
   legalComments: "none",
   define: { "import.meta.url": "importMetaUrl" },
-  banner: { js: '"use strict";const importMetaUrl=require("node:url").pathToFileURL(__filename).href;' },
+  banner: { js: '"use strict";const importMetaUrl = require("node:url").pathToFileURL(__filename).href;' },
   plugins: [staticPluginImports()],
   metafile: true,
   write: false,

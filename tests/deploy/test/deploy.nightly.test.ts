@@ -68,7 +68,8 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
   });
 
   it("the chart rejects dead letters in a file that would be deleted with the pod", () => {
-    const template = "helm template a deploy/helm/mqb --set image.repository=r,image.tag=1 --set-file config=deploy/compose/mqb.yaml";
+    const template =
+      "helm template a deploy/helm/mqb --set image.repository=r,image.tag=1 --set-file config=deploy/compose/mqb.yaml";
     expect(sh(`! ${template}`)).toContain("set persistence.existingClaim");
   });
 

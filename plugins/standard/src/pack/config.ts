@@ -2,7 +2,6 @@ import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
 
 export const FRAME_FORMATS = ["mqb", "benthos_binary"] as const;
-export type FrameFormat = (typeof FRAME_FORMATS)[number];
 
 export const packSchema = z
   .strictObject({
