@@ -45,7 +45,7 @@ rmSync(scratch, { recursive: true, force: true });
 mkdirSync(scratch, { recursive: true });
 exec(here("peers/install.sh"));
 exec("node", here("../scripts/pack.mjs"), join(scratch, "tarballs"), "@mqb/all");
-exec("sh", "-c", 'cd "$0" && npm init --yes && npm install --omit=peer --no-audit --no-fund tarballs/*.tgz', scratch);
+exec("sh", "-c", 'cd "$0" && npm init --yes && npm install --omit=peer --no-audit --no-fund ./tarballs/*.tgz', scratch);
 exec("node", here("generate.mjs"), `${rows}`, "1", csv);
 exec("node", here("generate.mjs"), `${rows}`, "1", jsonl, "--jsonl");
 
