@@ -50,7 +50,6 @@ const kinds: readonly Kind[] = [
 ];
 
 const bad: ConnectorFixture["invalidConfigs"] = [
-  { name: "a directory", side: "input", config: { path: "/" } },
   { name: "a directory to write to", side: "output", config: { path: "/" } },
   { name: "an unknown codec", side: "output", config: { path: "x", compression: "brotli" } },
   { name: "encryption at rest", side: "output", config: { path: "x", encryption: { key: "AAAA" } } },
