@@ -43,7 +43,11 @@ describe("the error codes in the sources", () => {
   const literals = packages
     .flatMap(({ folder }) => sources(folder))
     .flatMap(({ path, text }) => {
-      return [...text.matchAll(/["'`](MQB_[A-Z0-9]+_[A-Z0-9_]+)["'`]/g)].map(([, code = ""]) => ({ path, code }));
+      // Table prefixes and environment variables have the same form as codes.
+      return [...text.matchAll(/(?<!defineErrors\(|\[)["'`](MQB_[A-Z0-9]+_[A-Z0-9_]+)["'`]/g)].map(([, code = ""]) => ({
+        path,
+        code,
+      }));
     });
 
   it("all come from a table", () => {

@@ -31,7 +31,7 @@ function checkLayers(files: Record<string, string>) {
 
 it("accepts imports of lower layers, and imports in tests", async () => {
   const result = await checkLayers({
-    "apps/app/src/x.ts": 'import "@mqb/a";',
+    "apps/app/src/x.ts": 'import "@mqb/lib";',
     "plugins/a/src/x.ts": 'import "@mqb/lib"; import "./y.ts"; export type X = 1;',
     "plugins/a/src/y.ts": "export {};",
     "plugins/a/test/x.ts": 'import "@mqb/ab";',

@@ -36,3 +36,16 @@ it("every command of the README works in the order given", async () => {
   expect(printed).toContain("Thank you, Grace!\n");
   expect(printed).toContain("3\n2\n1\n");
 });
+
+it("the commands of the getting started guide work", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "mqb-readme-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const guide = readFileSync(join(root, "docs/getting-started.md"), "utf8");
+  const blocks = [...guide.matchAll(/^```sh\n(?!npm install)(.*?)^```/gms)].map(([, block]) => block);
+  const env = { ...process.env, PATH: `${root}:${process.env["PATH"]}`, MQB__METRICS_ADDR: "127.0.0.1:0" };
+
+  const { code, output } = await ran("sh", ["-ec", blocks.join("")], folder, env);
+
+  expect({ code, output }).toEqual({ code: 0, output: expect.stringContaining('"customer":"Grace"') });
+  expect(readFileSync(join(folder, "large.jsonl"), "utf8")).toBe('{"id":"2","customer":"Grace","total":"250.00"}\n');
+});
