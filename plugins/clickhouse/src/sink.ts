@@ -175,5 +175,8 @@ class RowWriter implements Writer<Row> {
 /** A row that is not UTF-8 was read as Latin-1, and is written the same way. */
 function withFields(row: Row, fields: JsonObject): Row {
   const json = writeJson(fields);
-  return { ...row, fields, bytes: isUtf8(row.bytes!) ? json : Buffer.from(json.toString(), "latin1") };
+  if (isUtf8(row.bytes!)) return { ...row, fields, bytes: json };
+  // Characters above U+00FF come from escapes, such as the server's \u2028, and stand for their UTF-8 bytes.
+  const text = json.toString().replace(/[\u0100-\uffff]+/g, (run) => Buffer.from(run).toString("latin1"));
+  return { ...row, fields, bytes: Buffer.from(text, "latin1") };
 }

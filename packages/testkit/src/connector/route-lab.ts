@@ -110,10 +110,17 @@ export class RouteLab {
   private opening(endpoint: string, context: OpenContext): OpenContext {
     if (endpoint === this.tested.endpoint) this.openings++;
     const own = context.path === context.side ? this.sessions[context.side] : context.session;
+    const local: OpenContext["local"] = (key, create) => this.scope.local(key, create);
+    const memory = this.tested.plugins?.find(({ stores }) => stores?.["memory"])?.stores?.["memory"];
     return {
       ...context,
       session: own,
-      local: (key, make) => this.scope.local(key, make),
+      local,
+      // Each route has its own bridge, but a checkpoint in memory must outlive it.
+      openStore: async (url, options) =>
+        memory && url.startsWith("memory:")
+          ? memory.open(url, { ...context, local }, options)
+          : context.openStore(url, options),
       share: (key, make, dispose) => this.scope.share(key, make, dispose),
     };
   }
