@@ -39,6 +39,8 @@ export class CheckpointLease {
   private holder: LeaseHolder;
   /** The record as last written by this process. */
   private text: string | undefined;
+  /** The record before the lease, restored on release if no position was written. It may be in an older format. */
+  private original: string | undefined;
   private writing: Promise<unknown> = Promise.resolve();
   private cancelRenewal: (() => void) | undefined;
   private state: "held" | "lost" | "released" = "held";
@@ -74,7 +76,11 @@ export class CheckpointLease {
           (await hasExited(holder))
         ) {
           const leased = record.withHolder(text, own);
-          if (await record.compareAndSet(text, leased)) return new CheckpointLease(record, context, own, leased);
+          if (await record.compareAndSet(text, leased)) {
+            const lease = new CheckpointLease(record, context, own, leased);
+            if (!holder) lease.original = text;
+            return lease;
+          }
         } else {
           const inUse = checkpointErrors.IN_USE({ ...holder, id: record.key });
           if (context.draining && wasRenewed) throw inUse;
@@ -92,6 +98,7 @@ export class CheckpointLease {
    * @throws `MQB_CHECKPOINT_LEASE_LOST` if another process has changed the record.
    */
   write(text: string): Promise<void> {
+    this.original = undefined;
     return this.update(() => text, true);
   }
 
@@ -108,7 +115,9 @@ export class CheckpointLease {
       const { record } = this;
       this.holder = { ...this.holder, revision: this.holder.revision + 1 };
       while (this.state === "held" || !keepLease) {
-        const next = record.withHolder(position(), keepLease ? this.holder : undefined);
+        const next = keepLease
+          ? record.withHolder(position(), this.holder)
+          : (this.original ?? record.withHolder(position(), undefined));
         if (await record.compareAndSet(this.text, next)) {
           this.text = next;
           if (this.state === "held") this.scheduleRenewal();

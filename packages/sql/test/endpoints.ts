@@ -29,7 +29,7 @@ export function sqlEndpoints(plugin: Plugin) {
   /** Drains an input and returns its payloads. */
   async function read(options: Options, max = 1000): Promise<string[]> {
     const consumer = await openInput(options as SqlxConfig, {
-      ...fakeContext({ service: registry.service, draining: true }),
+      ...fakeContext({ plugins: [plugin], draining: true }),
       clock: systemClock,
     });
     const texts: string[] = [];

@@ -7,6 +7,7 @@ import {
   kindOf,
   type MessageBatch,
   type Outcome,
+  orAborted,
   type Publisher,
   replied,
   type TableDescription,
@@ -98,7 +99,7 @@ export class SqlPublisher implements Publisher {
 
   private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { writers, reclassify, schema } = this.setup;
-    if (!(await this.prepare(batch))) return undefined;
+    if (!(await orAborted(this.prepare(batch), signal))) return undefined;
     const writer = await writers.get(signal);
     const attempt = new Attempt(
       signal,
