@@ -138,6 +138,6 @@ describe("a plugin of a third party, outside of the workspace", () => {
     app.write("absent.yaml", `plugins: [mqb-plugin-absent]\n${CONFIG}`);
     const { code, output } = await app.mqb("run", "--config", "absent.yaml");
     expect(code).toBe(1);
-    expect(output).toMatch(/MQB_HOST_PLUGIN_MISSING[\s\S]*mqb-plugin-absent/);
+    expect(output).toMatch(/the plugin mqb-plugin-absent is not installed/);
   });
 });

@@ -1,3 +1,5 @@
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Message, systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { type Address, type ConnectorFixture, type EnvironmentFault, fakeContext, TempDir } from "@mqb/testkit";
@@ -12,7 +14,8 @@ function at(server: string, change: (url: URL) => void): string {
   return url.href;
 }
 
-const STORE = { cursor_id: "c", checkpoint_store: "state.json" };
+// Opening takes a lease in the store before the server rejects the configuration.
+const STORE = { cursor_id: "c", checkpoint_store: join(tmpdir(), `mqb-test-${crypto.randomUUID()}.json`) };
 
 export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   ["a wrong password", { url: at(SERVER, (url) => void (url.password = "wrong")), ...STORE }],
