@@ -86,6 +86,22 @@ it("applies change events without the privilege to create the journal, with a wa
   expect(sink.warnings()).toEqual([expect.stringContaining("mqb_applied_changes")]);
 });
 
+it("keeps using the journal after access to the target table was revoked and restored", async () => {
+  const db = await createDatabase("postgres", TABLE);
+  expect(await (await openSink(db)).send(change("insert", { id: 1, v: "a" }))).toEqual(["ok"]);
+  await db.query("GRANT ALL ON t, mqb_applied_changes TO pg_monitor");
+  const sink = await openSink({ url: `${db.url}?options=-c%20role%3Dpg_monitor` });
+  const insert = change("insert", { id: 2, v: "b" });
+
+  await db.query("REVOKE ALL ON t FROM pg_monitor");
+  expect(await sink.send(insert)).not.toEqual(["ok"]);
+  await db.query("GRANT ALL ON t TO pg_monitor");
+  expect(await sink.send(insert)).toEqual(["ok"]);
+
+  expect(sink.warnings()).toEqual([]);
+  expect(await db.query("SELECT count(*) FROM mqb_applied_changes")).toEqual(["2"]);
+});
+
 it("follows a widened column in a lookup", async () => {
   const db = await createDatabase("postgres", TABLE);
   const sink = await openSink(db, { lookup_query: "SELECT v FROM t WHERE id = ${payload:id}" });

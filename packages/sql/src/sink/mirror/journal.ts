@@ -40,6 +40,8 @@ export class Journal {
   private sequence = 0;
   private prunedAt = RETAINED_EVENTS;
   private hasSkipped = false;
+  /** A failure to read the target table must not disable the journal. */
+  private isReadingTarget = false;
 
   private constructor(setup: JournalSetup) {
     this.setup = setup;
@@ -52,7 +54,7 @@ export class Journal {
     try {
       await journal.load(signal);
     } catch (error) {
-      if (codeOf(error) !== "MQB_SQL_ENVIRONMENT") throw error;
+      if (codeOf(error) !== "MQB_SQL_ENVIRONMENT" || journal.isReadingTarget) throw error;
       setup.log.warn(
         `cannot use the table ${TABLE}, so change events are applied again after a crash, which can corrupt columns that they omit as unchanged; grant access to it or set REPLICA IDENTITY FULL on a PostgreSQL source: ${describeError(error)}`,
       );
@@ -106,8 +108,11 @@ export class Journal {
     const from = `FROM ${sql} WHERE sink = '${this.sink}'`;
     const rows = await table.transaction(async ({ query }) => {
       const entries = await query([`SELECT seq, last_change, digests ${from} ORDER BY seq`]);
-      if (entries.at(-1)?.[1] !== "write" || (await query([`SELECT 1 FROM ${info.sql} LIMIT 1`])).length > 0)
-        return entries;
+      if (entries.at(-1)?.[1] !== "write") return entries;
+      this.isReadingTarget = true;
+      const hasRows = (await query([`SELECT 1 FROM ${info.sql} LIMIT 1`])).length > 0;
+      this.isReadingTarget = false;
+      if (hasRows) return entries;
       // The table was emptied by another client, so the events must be applied again.
       return query([`DELETE ${from}`]);
     }, signal);
