@@ -23,6 +23,14 @@ export async function attach(socket: zeromq.Socket, config: Config): Promise<voi
   }
 }
 
+/** Closes a socket. libzmq sends its queue and releases its address in the background; this resolves after both. */
+export function destroy(socket: zeromq.Socket): Promise<void> {
+  return new Promise((resolve) => {
+    socket.events.on("end", () => resolve());
+    socket.close();
+  });
+}
+
 /** Whether a send or receive timed out, or its socket was closed. */
 export function wouldBlock(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === "EAGAIN";

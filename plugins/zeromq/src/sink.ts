@@ -15,7 +15,7 @@ import {
   withTimeout,
 } from "@mqb/sdk";
 import type { Push, Request, XPublisher } from "zeromq";
-import { attach, type Client, wouldBlock } from "./client.ts";
+import { attach, type Client, destroy, wouldBlock } from "./client.ts";
 import { type Config, socketTypeOf } from "./config.ts";
 import { type Frame, fromJson, toFrames, toJsonArray } from "./convert.ts";
 
@@ -138,15 +138,14 @@ class SocketWriter implements Writer<Outgoing> {
     const { socket, context } = this;
     if (!socket || this.writing || !this.hasSent || this.type === "req") return this.flushed;
     this.socket = undefined;
-    const destroyed = new Promise<void>((resolve) => socket.events.on("end", () => resolve()));
-    socket.close();
+    const destroyed = destroy(socket);
     const reason = `up to ${this.capacity} ZeroMQ messages per peer were still queued and may be lost`;
     return (this.flushed = withTimeout(context.clock, context.config.linger_ms, destroyed, () => this.timeout(reason)));
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.closed = true;
-    this.socket?.close();
+    if (this.socket) await destroy(this.socket);
   }
 
   details(): Record<string, unknown> {
@@ -189,8 +188,8 @@ class SocketWriter implements Writer<Outgoing> {
       }
     } catch (error) {
       // A REQ socket cannot send again before it has received the reply.
-      socket.close();
       this.socket = undefined;
+      if (!socket.closed) await destroy(socket);
       throw error;
     }
     const replies = response.length === 1 ? fromJson(response[0]!) : undefined;

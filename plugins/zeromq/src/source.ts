@@ -1,6 +1,6 @@
 import { type ConnectorContext, type Message, pollSource } from "@mqb/sdk";
 import type { Pull, Router, Subscriber } from "zeromq";
-import { attach, type Client, wouldBlock } from "./client.ts";
+import { attach, type Client, destroy, wouldBlock } from "./client.ts";
 import { type Config, socketTypeOf } from "./config.ts";
 import { fromFrames, toJsonArray } from "./convert.ts";
 
@@ -89,7 +89,7 @@ export const source = pollSource<Config, Client, Item>({
       capacity: config.internal_buffer_size,
       close() {
         if (!router && socket.readable) log.warn(`${target} closes with unread messages, which ZeroMQ discards`);
-        socket.close();
+        return destroy(socket);
       },
     };
   },

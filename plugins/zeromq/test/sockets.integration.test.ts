@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { ACK, Message, NACK, outgoingMetadata, reply } from "@mqb/sdk";
 import { eventually, messages } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
@@ -176,4 +178,17 @@ it("probes whether a peer listens", async () => {
   const { url } = await bound(new Pull());
   expect((await probe({ url })).at(-1)).toMatchObject({ check: "peer", ok: true });
   expect((await probe({ url: freshUrl() })).at(-1)).toMatchObject({ ok: false });
+});
+
+describe("a bound address is free when close() resolves", () => {
+  it.each(["input", "output"])("%s", async (side) => {
+    const config = { url: freshUrl(), bind: true };
+    const { hostname: host, port } = new URL(config.url);
+    for (let round = 0; round < 20; round++) {
+      const endpoint = side === "input" ? (await openSource(config)).consumer : (await openSink(config)).publisher;
+      await endpoint.close();
+      await using server = createServer().listen({ host, port });
+      await once(server, "listening");
+    }
+  });
 });
