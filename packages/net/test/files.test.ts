@@ -5,7 +5,7 @@ import { checkTls, readTls, type TlsConfig, tlsSchema } from "../src/index.ts";
 import { systemAuthorities } from "../src/system-authorities.ts";
 
 const pem = testCertificates();
-const folder = await TempDir.make();
+const folder = await TempDir.create();
 const junk = await folder.write("junk.pem", "not a certificate");
 afterAll(() => folder[Symbol.asyncDispose]());
 

@@ -38,7 +38,7 @@ const write = async (dir: TempDir) => {
 };
 
 it.skipIf(process.platform === "win32")("a write is on the disk: file, then its name, then its folder", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const calls = watchCalls();
   await write(dir);
   expect(calls).toEqual(["sync file", "rename", "sync folder"]);
@@ -47,7 +47,7 @@ it.skipIf(process.platform === "win32")("a write is on the disk: file, then its 
 it.skipIf(process.platform === "win32").each(["file", "folder"])(
   "a write whose %s cannot be synced fails",
   async (what) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     watchCalls(what);
     await expect(write(dir)).rejects.toMatchObject({ kind: "connection" });
   },

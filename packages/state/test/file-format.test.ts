@@ -16,7 +16,7 @@ const CHECKPOINT =
   '{\n  "t:c1": "{\\"mqb_checkpoint\\":1,\\"source\\":\\"sqlx:t:id\\",\\"value\\":\\"int:5\\",\\"updated_at_ms\\":1796002405747}"\n}';
 
 it("writes texts as mq-bridge does", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(`file://${dir.file("cp.json")}`);
   await store.putMany([
     text("t:c1", '{"mqb_checkpoint":1,"source":"sqlx:t:id","value":"int:5","updated_at_ms":1796002405747}'),
@@ -27,7 +27,7 @@ it("writes texts as mq-bridge does", async () => {
 });
 
 it("reads what mq-bridge has written, and keeps it when it writes beside it", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write("cp.json", CHECKPOINT);
   const store = await open(dir.file("cp.json"));
   const [entry] = await store.getMany(["t:c1"]);
@@ -37,7 +37,7 @@ it("reads what mq-bridge has written, and keeps it when it writes beside it", as
 });
 
 it("keeps the plain form of a text that is written again unchanged", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(dir.file("cp.json"));
   const versions = new Set<string>();
   for (let i = 0; i < 4; i++) {
@@ -53,7 +53,7 @@ it("keeps the plain form of a text that is written again unchanged", async () =>
 });
 
 it("takes keys that look like its own", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(dir.file("cp.json"));
   const keys = ["mqb:revisions", "mqb:revisions/x", "mqb:revisions/"];
   for (let i = 0; i < 2; i++) await store.putMany(keys.map((key) => text(key, key)));
@@ -71,7 +71,7 @@ it.each([
   ['{"a": {"value": "1"}}', /"a" is neither/],
   ['{"a": "1", "mqb:revisions": "what?"}', /mqb:revisions/],
 ])("refuses the file %j by name and leaves it as it is", async (content, reason) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const path = await dir.write("cp.json", content);
   await expect(open(path)).rejects.toMatchObject({ code: "MQB_STATE_CORRUPT", kind: "config" });
   await expect(open(path)).rejects.toThrow(reason);
@@ -80,7 +80,7 @@ it.each([
 });
 
 it("never overwrites a file that has become corrupt while it was open", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(dir.file("cp.json"));
   await store.putMany([text("a", "1")]);
   await dir.write("cp.json", "{ torn");
@@ -90,7 +90,7 @@ it("never overwrites a file that has become corrupt while it was open", async ()
 });
 
 it("finds relative, absolute and encoded paths", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const forms = [
     "file:a b.json",
     "file:a%20b.json",
@@ -115,7 +115,7 @@ it.each(["file:", "file:///", "file:///a/", "file://host/a.json", "file://a.json
 );
 
 it("makes missing folders only when it writes", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(dir.file("x", "y", "cp.json"));
   await expect(lstat(dir.file("x"))).rejects.toThrow();
   await store.putMany([text("a", "1")]);
@@ -123,7 +123,7 @@ it("makes missing folders only when it writes", async () => {
 });
 
 it("follows a link instead of replacing it", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write("real.json", "{}");
   await symlink(dir.file("real.json"), dir.file("link.json"));
   await (await open(dir.file("link.json"))).putMany([text("a", "1")]);

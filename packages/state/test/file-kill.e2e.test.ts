@@ -22,12 +22,12 @@ async function stored(path: string, name: string): Promise<{ number: number; fil
 }
 
 it("keeps every write that has resolved, whole, when its process is killed at any moment", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const path = dir.file("state.json");
   for (let round = 0; round < ROUNDS; round++) {
     await using child = writer(path, "one");
     await child.line(/^\d+$/);
-    await child.killSomewhere(200);
+    await child.killAtRandom(200);
     const { number, fillers } = await stored(path, "one");
     expect(number).toBeGreaterThanOrEqual(said(child.stdout));
     expect(number).toBeLessThanOrEqual(said(child.stdout) + 1);
@@ -36,14 +36,14 @@ it("keeps every write that has resolved, whole, when its process is killed at an
 });
 
 it("lets two processes share a file, and the one goes on when the other is killed", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const path = dir.file("state.json");
   await using survivor = writer(path, "survivor");
   await survivor.line(/^1$/);
   for (let round = 0; round < ROUNDS / 2; round++) {
     await using child = writer(path, "killed");
     await child.line(/^\d+$/);
-    await child.killSomewhere(200);
+    await child.killAtRandom(200);
     // A lock that the killed one may have held is taken over.
     await survivor.line(new RegExp(`^${said(survivor.stdout) + 2}$`));
     expect((await stored(path, "killed")).number).toBeGreaterThanOrEqual(said(child.stdout));

@@ -8,7 +8,7 @@ const open = (path: string) => openFile(path, new FakeClock());
 const text = (key: string, value: string) => ({ key, value: Buffer.from(value) });
 
 it("writes concurrent calls together", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(dir.file("s.json"));
   await store.putMany([text("first", "1")]);
   let replaced = 0;
@@ -24,7 +24,7 @@ it("writes concurrent calls together", async () => {
 });
 
 it("sees what another handle has written, and loses none of it", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const one = await open(dir.file("s.json"));
   const two = await open(dir.file("s.json"));
   await one.putMany([text("a", "1")]);
@@ -35,7 +35,7 @@ it("sees what another handle has written, and loses none of it", async () => {
 });
 
 it("leaves nothing beside the file", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(dir.file("s.json"));
   await Promise.all([store.putMany([text("a", "1")]), store.deleteMany(["b"]), store.putMany([text("c", "1")])]);
   await store.close();
@@ -43,7 +43,7 @@ it("leaves nothing beside the file", async () => {
 });
 
 it("removes what killed writers have left, and nothing else", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write("s.json.4711.0123456789abcdef.tmp", "{");
   await dir.write("s.json.backup", "keep");
   await dir.write("other.json.4711.0123456789abcdef.tmp", "keep");
@@ -52,7 +52,7 @@ it("removes what killed writers have left, and nothing else", async () => {
 });
 
 it("waits for a lock that is given back soon", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await open(dir.file("s.json"));
   const lock = await acquireFileLock(dir.file("s.json"), 0);
   assert("release" in lock);
@@ -63,7 +63,7 @@ it("waits for a lock that is given back soon", async () => {
 });
 
 it("gives a write up as a connection error while the lock stays, and says who holds it", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const store = await openFile(dir.file("s.json"), new FakeClock(), 20);
   const lock = await acquireFileLock(dir.file("s.json"), 0);
   assert("release" in lock);
@@ -74,7 +74,7 @@ it("gives a write up as a connection error while the lock stays, and says who ho
 });
 
 it("reports a file that cannot be read or written as a connection error", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const failure = { code: "MQB_STATE_IO", kind: "connection" };
   await writeFile(dir.file("plain"), "");
   await expect(open(dir.file("plain", "s.json"))).rejects.toMatchObject(failure);

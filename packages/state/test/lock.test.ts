@@ -15,14 +15,14 @@ async function acquire(path: string, waitMs = 0) {
 }
 
 it("acquires a lock file left under another host name", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write("a.lock", "process 1 on a-container-that-was-killed");
   await using _ = await acquire(dir.file("a"));
   expect(await dir.read("a.lock")).toBe(`process ${process.pid} on ${hostname()}`);
 });
 
 it("does not take the lock from a live holder whose pid is not visible", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await using _ = await acquire(dir.file("a"));
   const holder = `process ${INVISIBLE_PID} on ${hostname()}`;
   await dir.write("a.lock", holder);
@@ -30,7 +30,7 @@ it("does not take the lock from a live holder whose pid is not visible", async (
 });
 
 it("admits one holder at a time, even if locks are released twice", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   let count = 0;
   const increment = async () => {
     const lock = await acquire(dir.file("a"), 60_000);
@@ -44,7 +44,7 @@ it("admits one holder at a time, even if locks are released twice", async () => 
 });
 
 it("makes native and fallback locks exclude each other", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const fallback = await tryFallbackLock(dir.file("a.lock"));
   assert("release" in fallback);
   expect(await acquireFileLock(dir.file("a"), 0)).toHaveProperty("holder");
@@ -55,7 +55,7 @@ it("makes native and fallback locks exclude each other", async () => {
 });
 
 it("takes over an expired fallback lock", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await mkdir(dir.file("a.lock"));
   await utimes(dir.file("a.lock"), 0, 0);
   await using _ = await acquire(dir.file("a"));

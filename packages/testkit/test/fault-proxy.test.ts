@@ -62,7 +62,7 @@ describe("FaultProxy", () => {
     const socket = await client();
     await say(socket, "hello");
     const failed = once(socket, "error");
-    proxy.cut();
+    proxy.disconnect();
     expect((await within(failed, "the reset"))[0]).toMatchObject({ code: "ECONNRESET" });
     expect(await say(await client(), "again")).toBe("again");
   });

@@ -53,7 +53,7 @@ describe("testManifest", () => {
     ["reports a missing schema file", { ...complete, schema: "./schema.json" }, "missing file"],
     ["reports a missing manifest", undefined, 'no "mqb" field'],
   ])("%s", async (_, mqb, expected) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await writeFile(dir.file("package.json"), JSON.stringify({ mqb }));
     const runner = new CapturedRunner();
     testManifest(runner, plugin, pathToFileURL(dir.file("package.json")));

@@ -36,7 +36,7 @@ describe("runProcess", () => {
     await child.line(/ready/);
     expect(
       await within(
-        child.killSomewhere(50, "SIGKILL", () => 0.5),
+        child.killAtRandom(50, "SIGKILL", () => 0.5),
         "the end",
       ),
     ).toEqual({ code: null, signal: "SIGKILL" });
@@ -70,7 +70,7 @@ describe("TempDir", () => {
   it("holds files while it is used, and is gone afterwards", async () => {
     let path = "";
     {
-      await using dir = await TempDir.make();
+      await using dir = await TempDir.create();
       path = dir.path;
       expect(await dir.write("a.txt", "text")).toBe(dir.file("a.txt"));
       expect(await dir.read("a.txt")).toBe("text");

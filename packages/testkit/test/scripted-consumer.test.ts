@@ -10,7 +10,7 @@ describe("ScriptedConsumer", () => {
     expect(texts((await source.receive(2, signal)).batch)).toEqual(["message 0", "message 1"]);
     expect(texts((await source.receive(2, signal)).batch)).toEqual(["message 2"]);
     expect(texts((await source.receive(2, signal)).batch)).toEqual(["message 3"]);
-    expect(source.asked).toEqual([2, 2, 2]);
+    expect(source.requested).toEqual([2, 2, 2]);
   });
 
   it("waits for a push, an abort or a close", async () => {

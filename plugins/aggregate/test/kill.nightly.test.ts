@@ -32,7 +32,7 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
   it.each(["input", "output"])(
     "are whole and have every message, and count again only what was in flight (%s)",
     async (side) => {
-      await using dir = await TempDir.make();
+      await using dir = await TempDir.create();
       const rows = Array.from({ length: COUNT }, (_, id) => `{"id":${id},"k":${id % KEYS},"all":"all"}\n`);
       await dir.write("in.jsonl", rows.join(""));
       let killed = 0;
@@ -40,7 +40,7 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
         const args = ["--conditions=@mqb/source", "--import", "tsx", PROGRAM, dir.path, consistency, side];
         await using child = runProcess({ args, cwd: WORKSPACE });
         await child.line(/^started$/);
-        const { signal } = killed < KILLS ? await child.killSomewhere(300) : await child.ended;
+        const { signal } = killed < KILLS ? await child.killAtRandom(300) : await child.ended;
         if (signal === "SIGKILL") killed++;
         else {
           expect(child.stderr).toBe("");

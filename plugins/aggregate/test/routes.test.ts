@@ -20,7 +20,7 @@ const MODES = {
 
 describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
   it.each([1, 8])("with concurrency %i folds every message once, on both sides", async (concurrency) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     // Every tenth row cannot be folded by the input, every seventh of the others not by the output.
     const rows = Array.from({ length: ROWS }, (_, i) => ({
       k: i % 13,
@@ -81,7 +81,7 @@ describe("aggregate with retry", () => {
     const sink = new CollectingPublisher();
     for (let n = 0; n < 2; n++) sink.rejectNext(new MqbError("MQB_TEST_BUSY", "retryable", "busy"));
     const fakes = fakePlugin({ sink: { publisher: () => sink } });
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await dir.write("in.jsonl", '{"k":1}\n{"k":1}\n{"k":1}\n');
     const bridge = createBridge({ registry: createRegistry([standard, file, plugin, fakes]), baseDir: dir.path });
     const route = bridge.route("r", {
@@ -115,7 +115,7 @@ describe("aggregate with retry", () => {
 
 describe("single-writer states modified by another process", () => {
   it("are detected, and every message of a drain is counted", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await dir.write("in.jsonl", '{"k":1}\n'.repeat(ROWS));
     const log = recordingLogger();
     const bridge = createBridge({ registry, baseDir: dir.path, log });
@@ -185,7 +185,7 @@ async function openStates(baseDir: string): Promise<StateStore> {
 
 describe("a restart", () => {
   it.each(["shared", "single_writer"])("resumes from the stored states (%s)", async (consistency) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const aggregates = {
       consistency,
       store: "file:states.json",

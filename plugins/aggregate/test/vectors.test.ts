@@ -41,7 +41,7 @@ async function run(dir: TempDir): Promise<void> {
 
 describe("recorded runs of mq-bridge", async () => {
   it.each((await readdir(vectors)).sort())("%s", async (name) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await cp(new URL(`${name}/`, vectors), dir.path, { recursive: true });
     const { runs, states } = STORED[name] ?? { runs: 1 };
     for (let n = 0; n < runs; n++) await run(dir);

@@ -103,7 +103,7 @@ describe("TLS", () => {
     const { ca: ca_file, client, encryptedKey, keyPassword: cert_password } = certificates;
     await expect(openOutput({ url, tls: { ca_file } })).rejects.toThrow();
     await expectDelivery({ url, tls: { ca_file, cert_file: client.cert, key_file: encryptedKey, cert_password } });
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const cert_file = join(dir.path, "client.p12");
     const files = ["-in", client.cert, "-inkey", client.key, "-out", cert_file];
     execFileSync("openssl", ["pkcs12", "-export", ...files, "-passout", `pass:${cert_password}`]);

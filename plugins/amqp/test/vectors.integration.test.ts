@@ -222,7 +222,7 @@ it.each(readdirSync(VECTORS))("%s", async (name) => {
       for (const one of names) await channel.queueDelete(one).then(() => channel.exchangeDelete(one));
     }),
   );
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await using proxy = await FaultProxy.to(addressOf(BROKER_URL));
   await dir.write("input.jsonl", read("input.jsonl"));
   const connection = await connect(BROKER_URL, { noDelay: true });
@@ -244,7 +244,7 @@ it.each(readdirSync(VECTORS))("%s", async (name) => {
     else if (op === "amqp.bind") await channel.bindQueue(queue, exchange, key);
     else if (op === "amqp.state") await expectTopology(channel, expected[as] as Topology);
     else if (op === "amqp.get") expect((await takeAll(queue)).map(describeMessage)).toEqual(expected[as]);
-    else if (op === "amqp.close_connections") proxy.cut();
+    else if (op === "amqp.close_connections") proxy.disconnect();
     else if (op === "stop" || op === "kill") await route.stop();
     else if (op === "wait_lines")
       await expect.poll(() => route.status().accounting.delivered, POLL).toBeGreaterThanOrEqual(operation.n);

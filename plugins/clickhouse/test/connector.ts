@@ -45,7 +45,7 @@ export function connectorOn(
     fixture: {
       async fresh() {
         const table = uniqueName();
-        const dir = await TempDir.make();
+        const dir = await TempDir.create();
         await run(`CREATE TABLE ${table} (id Int64, text String) ENGINE = MergeTree ORDER BY id`);
         const via = (address: Address) => sides(address, table, `file://${dir.file("cursors.json")}`);
         const cleanup = async () => {

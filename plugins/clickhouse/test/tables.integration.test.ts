@@ -113,7 +113,7 @@ describe("source", () => {
     // The local time repeats when daylight saving time ends.
     ["DateTime64(6, 'Europe/Berlin')", "fromUnixTimestamp64Micro(1729985400000001 + toInt64(number) * 1800000000)"],
   ])("resumes a %s cursor, and does not split equal values", async (type, value) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const table = await createTable(`c ${type}, n UInt8`);
     const cursor = { cursor_column: "c", cursor_id: "c", checkpoint_store: `file://${dir.file("c.json")}` };
     const read: number[] = [];

@@ -11,7 +11,7 @@ const lines = (path: string) => (existsSync(path) ? readFileSync(path, "utf8").s
 const payloads = (path: string) => lines(path).map((line) => (JSON.parse(line) as { payload: string }).payload);
 
 it.each(readdirSync(ROOT))("%s", async (name) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const recorded = (file: string) => join(ROOT, name, file);
   const database = uniqueName();
   await sql(`CREATE DATABASE ${database}`);

@@ -51,7 +51,7 @@ it(
     expect(first.batch.length).toBe(2);
     expect((await consumer.receive(1, NEVER)).batch.length).toBe(1);
     expect((await consumer.receive(1, NEVER)).batch.length).toBe(1);
-    expect(source.asked).toEqual([10]);
+    expect(source.requested).toEqual([10]);
   },
   PATIENCE_MS,
 );

@@ -15,7 +15,7 @@ const registry = createRegistry([standard, file, plugin]);
 
 describe("recorded runs of mq-bridge", () => {
   it.each(names)("%s", async (name) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const source = new URL(`${name}/`, vectors);
     await cp(source, dir.path, { recursive: true });
     const { routes } = parse(await dir.read("config.yaml")) as { routes: Record<string, unknown> };

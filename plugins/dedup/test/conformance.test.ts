@@ -9,7 +9,7 @@ import { Table } from "../src/table/table.ts";
 let dir: TempDir;
 let folders = 0;
 beforeAll(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
 });
 afterAll(() => dir.remove());
 

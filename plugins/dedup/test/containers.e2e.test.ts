@@ -16,7 +16,7 @@ const inContainer = (flags: readonly string[], path: string) =>
   runProcess({ command: "unshare", args: [...flags, process.execPath, ...NODE_ARGS, path], cwd: WORKSPACE });
 
 it.runIf(permitted(OTHER_HOST))("opens the store of a killed process under another host name", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await using killed = onHost(dir.file("keys"));
   expect(await killed.line(RESULT)).toBe("opened");
   await killed.kill();
@@ -25,7 +25,7 @@ it.runIf(permitted(OTHER_HOST))("opens the store of a killed process under anoth
 });
 
 it.runIf(permitted(OTHER_PIDS))("does not take the store from a live process in another PID namespace", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await using holder = onHost(dir.file("keys"));
   expect(await holder.line(RESULT)).toBe("opened");
   await using second = inContainer(OTHER_PIDS, dir.file("keys"));

@@ -9,7 +9,7 @@ import { NEVER, type Opened, open } from "./opened.ts";
 
 let dir: TempDir;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
 });
 afterEach(() => dir.remove());
 

@@ -16,7 +16,7 @@ describe.each(["memory", "file"])("replay_response with %s:", (scheme) => {
   });
 
   it("replays the first reply to any number of duplicates, also after a reconnect", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const scope = new FakeScope();
     const first = await open(config(dir), { scope });
     first.source.push([new Message("x"), new Message("a")]);
@@ -44,7 +44,7 @@ describe.each(["memory", "file"])("replay_response with %s:", (scheme) => {
   });
 
   it("replies to a waiting duplicate, unless the original failed", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const { source, consumer } = await open(config(dir));
     source.push([new Message("a"), new Message("b")]).push([new Message("a"), new Message("b")]);
     const one = await consumer.receive(10, NEVER);
@@ -58,7 +58,7 @@ describe.each(["memory", "file"])("replay_response with %s:", (scheme) => {
   });
 
   it("is off by default: a duplicate is acked", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const { source, consumer } = await open(config(dir, false));
     source.push([new Message("a")]).push([new Message("a")]);
     await (await consumer.receive(10, NEVER)).commit([reply(ANSWER)]);

@@ -39,7 +39,7 @@ const numbered = (count: number) => Array.from({ length: count }, (_, n) => new 
 
 describe.each([1, 8])("a route with concurrency %i", (concurrency) => {
   it.each(["memory:", "file:", "durable"])("delivers each key once and accounts for the rest: %s", async (kind) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const store = kind === "memory:" ? kind : `file://${dir.file("k")}?durable=${kind === "durable"}`;
     const { source, sink, start } = prepare(store, { concurrency });
     for (let round = 0; round < 3; round++) source.push(batchOf(numbered(100)));

@@ -11,7 +11,7 @@ import plugin from "../src/index.ts";
 it.each(["memory://d", "sled://keys", "sled://keys?durable=true", "file:keys"])(
   "127-dedup-memory, with the store %s",
   async (store) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await cp(new URL("vectors/127-dedup-memory", import.meta.url), dir.path, { recursive: true });
     const config = (await dir.read("config.yaml")).replace("memory://d", store);
     const { routes } = parse(config) as { routes: { r: unknown } };

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
 
 it("delivers a backlog that exceeds one listing in order", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const names = Array.from({ length: 66_000 }, (_, n) => String(n).padStart(9, "0"));
   for (const name of names) writeFileSync(dir.file(`${name}.bin`), name);
   const publisher = new CollectingPublisher();

@@ -8,7 +8,7 @@ interface Target extends TestTarget {
 }
 
 async function target(common: object, input: object, output: object): Promise<Target> {
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   const path = dir.file("spool");
   return {
     folder: path,

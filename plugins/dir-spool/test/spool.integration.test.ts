@@ -36,7 +36,7 @@ let log: ReturnType<typeof recordingLogger>;
 let cleanups: (() => Promise<unknown>)[];
 
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   log = recordingLogger();
   cleanups = [];
 });

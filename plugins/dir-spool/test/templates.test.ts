@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
 
 it("writes one spool per template value, and stays inside its directory", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const bridge = createBridge({ registry: createRegistry([plugin]), baseDir: dir.path });
   const publisher = await bridge.openPublisher({ dir_spool: { path: "spools/${payload:to}" } });
   const batch = batchOf(["a", "..", "b"].map((to) => new Message(JSON.stringify({ to }))));

@@ -28,7 +28,7 @@ function records(text: string): unknown[] {
 }
 
 it.each(await readdir(VECTORS))("matches the recorded mq-bridge run %s", async (name) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await cp(new URL(name, VECTORS), dir.path, { recursive: true });
   const { routes } = parse(await dir.read("config.yaml")) as { routes: { r: unknown } };
   const registry = createRegistry([standard, file, plugin]);

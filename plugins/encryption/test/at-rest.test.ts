@@ -51,7 +51,7 @@ describe.each(CIPHERS)("a file that is encrypted with %s", (cipher) => {
       ["none", "gzip", "lz4", "zstd"].map((compression) => [format, compression] as const),
     ),
   )("gives back what was written: %s, %s", async (format, compression) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const settings = { path: "out.enc", format, compression, encryption };
     const bytes = await write(dir, settings);
     expect(framesIn(bytes)).toBe(3);
@@ -64,7 +64,7 @@ describe.each(CIPHERS)("a file that is encrypted with %s", (cipher) => {
   });
 
   it("is appended to with another key, and read with both", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await write(dir, { path: "f", format: "raw", encryption }, ["a"]);
     const next = { ...encryption, key: OTHER_KEY, key_id: "next", decrypt_keys: { k: KEY } };
     await write(dir, { path: "f", format: "raw", encryption: next }, ["b"]);
@@ -103,7 +103,7 @@ const settings = { path: "f.enc", format: "raw", encryption };
 
 describe("an encrypted file", () => {
   it("delivers the frames before a truncated one, then fails", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const bytes = await write(dir, settings);
     await truncate(dir.file("f.enc"), bytes.length - 1);
     const result = await copy(dir, settings, { path: "back", format: "raw" });
@@ -116,14 +116,14 @@ describe("an encrypted file", () => {
     ["of a key that is not listed", { encryption: { key: KEY, key_id: "other" } }, "MQB_ENCRYPTION_UNKNOWN_KEY"],
     ["without its codec", { compression: "gzip" }, "MQB_CODECS_WRONG_CODEC"],
   ])("%s fails permanently", async (_, more, code) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await write(dir, settings);
     const result = await copy(dir, { ...settings, ...more }, { path: "back", format: "raw" });
     expect(result).toMatchObject({ outcome: "failed", error: { code, kind: "permanent" } });
   });
 
   it("is not appended to with a different key under the same key_id", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const before = await write(dir, settings);
     const copying = copy(dir, { path: "rows", format: "raw" }, { ...settings, encryption: { key: OTHER_KEY } });
     await expect(copying).rejects.toMatchObject({ code: "MQB_FILE_OTHER_KEY" });
@@ -131,7 +131,7 @@ describe("an encrypted file", () => {
   });
 
   it("logs a warning when appending to a truncated file", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const settings = { path: "out.enc", format: "raw", encryption: { ...encryption, cipher: CIPHERS[0], key_id: "k" } };
     const context = () => fakeContext({ baseDir: dir.path, side: "output", path: "output", plugins: [plugin] });
     const opened = async (): Promise<readonly string[]> => {
@@ -149,7 +149,7 @@ describe("an encrypted file", () => {
   });
 
   it("is distinguished from a plain file", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await write(dir, settings);
     await write(dir, { path: "plain", format: "raw" }, ["plain"]);
     const output = { path: "back", format: "raw" };
@@ -164,7 +164,7 @@ describe("an encrypted file", () => {
   });
 
   it("is not appended to without encryption, nor a plain one with it", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await write(dir, settings, ["a"]);
     await write(dir, { path: "plain", format: "raw" }, ["plain"]);
     const input = { path: "rows", format: "raw" };
@@ -177,7 +177,7 @@ describe("an encrypted file", () => {
   });
 
   it("recovers from a partial frame after a crash", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const whole = await write(dir, settings, ["a"]);
     // The mark of a writer that was killed while appending a 500-byte frame.
     const { ino } = await import("node:fs").then(({ statSync }) => statSync(dir.file("f.enc"), { bigint: true }));
@@ -189,7 +189,7 @@ describe("an encrypted file", () => {
   });
 
   it("reuses its CSV header, regardless of the first frame's size", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const csv = { path: "f.csv.enc", format: "csv", encryption };
     const long = JSON.stringify({ b: "x".repeat(1_500_000), a: 1 });
     const bytes = await write(dir, csv, [long]);
@@ -201,7 +201,7 @@ describe("an encrypted file", () => {
   });
 
   it("is followed as it grows", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const sealed = atRest.open({ cipher: "aes256gcm", key_id: "default", key: KEY }, "/");
     const second = sealed.seal(Buffer.from("second\n"));
     await dir.write("f", Buffer.concat([sealed.seal(Buffer.from("first\n")), second.subarray(0, 30)]));
@@ -221,7 +221,7 @@ describe("an encrypted file", () => {
   });
 
   it("is written as part files with the suffix .enc", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await dir.write("rows", "a\nb\n");
     const output = { path: "parts", format: "raw", name_by: "source_position", compression: "gzip", encryption };
     await copy(dir, { path: "rows", format: "raw" }, output);
@@ -242,7 +242,7 @@ describe("an encrypted file", () => {
   });
 
   it("is rejected without the encryption plugin", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await dir.write("rows", "a\n");
     const bridge = createBridge({ registry: createRegistry([file]), baseDir: dir.path });
     const config = { input: { file: { path: "rows" } }, output: { file: settings } };

@@ -70,7 +70,7 @@ describe("a key", () => {
   });
 
   it("is read from a file, as base64 or as its bytes, when the route starts", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const bytes = Buffer.from(OTHER_KEY, "base64");
     const sealed = sealer({ key: OTHER_KEY }).seal(listOf(["x"]));
     for (const content of [`${OTHER_KEY}\n`, bytes]) {

@@ -45,7 +45,7 @@ const letters = (lines: string): unknown[] =>
 
 describe("pack, compression and encryption combined", () => {
   it("reads the output of mq-bridge", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await dir.write("in", await readFile(new URL("expected.out.jsonl", recorded)));
     const { reader } = stack("xchacha20poly1305");
     const result = await copy(dir, { path: "in", middlewares: reader }, { path: "out" });
@@ -55,7 +55,7 @@ describe("pack, compression and encryption combined", () => {
   });
 
   it.each(CIPHERS)("round-trips with the reversed list: %s", async (cipher) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const input = await readFile(new URL("input.jsonl", recorded), "utf8");
     await dir.write("in", input);
     const { writer, reader } = stack(cipher);
@@ -68,7 +68,7 @@ describe("pack, compression and encryption combined", () => {
   });
 
   it("is not read with the list of the writer", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await dir.write("in", await readFile(new URL("expected.out.jsonl", recorded)));
     const { reader } = stack("xchacha20poly1305");
     const result = await copy(dir, { path: "in", middlewares: [...reader].reverse() }, { path: "out" });

@@ -28,7 +28,7 @@ const keys = { key: KEY, decrypt_keys: { k1: KEY } };
 
 describe("recorded runs of mq-bridge", () => {
   it.each(names)("%s", async (name) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const source = new URL(`${name}/`, vectors);
     await cp(source, dir.path, { recursive: true });
     const vector = JSON.parse(await dir.read("vector.json")) as Vector;

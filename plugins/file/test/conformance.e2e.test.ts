@@ -69,7 +69,7 @@ for (const { name, input, both, fixture } of kinds) {
         invalidConfigs: bad,
         ...fixture,
         async fresh() {
-          const dir = await TempDir.make();
+          const dir = await TempDir.create();
           const path = dir.file("records");
           return {
             input: { path, ...both, ...input },

@@ -13,7 +13,7 @@ const CSV = { format: "csv" } as const;
 
 /** Drains a file with this content into a new file. */
 async function copy(content: string | Buffer, input: Options, output: Options, batch_size = 100) {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write("in", content);
   const log = recordingLogger();
   const route = createBridge({ registry: createRegistry([plugin]), baseDir: dir.path, log }).route("r", {

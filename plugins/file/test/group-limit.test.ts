@@ -5,7 +5,7 @@ import plugin from "../src/index.ts";
 import { lines } from "./support.ts";
 
 it("a run with a limit stores the position of the last delivered record", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write("in.txt", lines(1, 31));
   const input = { file: { path: "in.txt", format: "raw", mode: "group_subscribe", group_id: "g" } };
   const run = async (to: string, limit?: number) => {

@@ -9,7 +9,7 @@ const PARQUET = { path: "out.parquet", format: "parquet", compression: "zstd" };
 const { signal } = new AbortController();
 
 async function setUp() {
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
   const bridge = createBridge({ registry: createRegistry([plugin]), log: silentLogger, baseDir: dir.path });
   let runs = 0;

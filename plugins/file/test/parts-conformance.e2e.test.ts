@@ -37,7 +37,7 @@ testConnector(
         ),
       rejectedMessage: () => new Message("no position"),
       async fresh() {
-        const dir = await TempDir.make();
+        const dir = await TempDir.create();
         const parts = dir.file("parts");
         return {
           output: { path: parts, format: "raw", name_by: "source_position" },

@@ -9,7 +9,7 @@ it.each([
   ["an input without positions", { format: "raw", name_by: "source_position" }],
   ["an unknown option", { formt: "raw" }],
 ])("a rejected route creates no directory: %s", async (_, options) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const source = new ScriptedConsumer().push(messageBatch(1)).pushEmpty();
   const registry = createRegistry([plugin, fakePlugin({ source: { consumer: source } })]);
   const bridge = createBridge({ registry, baseDir: dir.path });

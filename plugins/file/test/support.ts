@@ -27,7 +27,7 @@ export class Workbench implements AsyncDisposable {
   }
 
   static async make(): Promise<Workbench> {
-    return new Workbench(await TempDir.make());
+    return new Workbench(await TempDir.create());
   }
 
   context(overrides: FakeContextOverrides<FakeClock, RecordingLogger> = {}): FakeContext {

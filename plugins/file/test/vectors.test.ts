@@ -29,7 +29,7 @@ const names = (await readdir(vectors)).sort();
 
 describe("recorded runs of mq-bridge", () => {
   it.each(names)("%s", async (name) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const source = new URL(`${name}/`, vectors);
     await cp(source, dir.path, { recursive: true });
     const vector = JSON.parse(await dir.read("vector.json")) as Vector;

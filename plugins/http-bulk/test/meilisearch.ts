@@ -55,7 +55,7 @@ export function connectorOn(url: string): ConnectorUnderTest<Target> {
     fixture: {
       async fresh() {
         const uid = randomUUID();
-        const dir = await TempDir.make();
+        const dir = await TempDir.create();
         const grant = () =>
           call<{ key: string }>("POST", `${url}/keys`, { uid, actions: ["*"], indexes: [uid], expiresAt: null });
         const { key } = await grant();

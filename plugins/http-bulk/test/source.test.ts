@@ -63,7 +63,7 @@ describe("pages", () => {
   });
 
   it("scrolls a Qdrant collection, and stays finished after a restart", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await using stub = await httpStub(({ text }) => {
       const isFirst = text.includes('"offset":null');
       return { json: { result: { points: [{ id: isFirst ? 1 : 2 }], next_page_offset: isFirst ? 2 : null } } };

@@ -55,7 +55,7 @@ describe.skipIf(version === "")("curl", () => {
   });
 
   it("sends chunks, waits for 100 Continue, and is rejected before it sends an oversized body", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const file = dir.file("large");
     await writeFile(file, Buffer.alloc(3_000_000, "x"));
     await using server = await echo();
@@ -71,7 +71,7 @@ describe.skipIf(version === "")("curl", () => {
   });
 
   it("sends and accepts gzip", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const file = dir.file("zipped");
     const text = "a line of it\n".repeat(500);
     await writeFile(file, gzipSync(text));

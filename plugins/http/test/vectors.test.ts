@@ -30,7 +30,7 @@ const LENGTH_OF_EMPTY_BODY = new Set(["325-http-out-method-metadata/requests/01.
 
 describe("recorded runs of the original", () => {
   it.each(names.filter((name) => name.includes("-in-")))("%s", async (name) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const vector = await copy(name, dir);
     const routes = await configured(dir, (config) => config.replaceAll(/127\.0\.0\.1:\d+/g, "127.0.0.1:0"));
     const bridge = createBridge({ registry, baseDir: dir.path });
@@ -52,7 +52,7 @@ describe("recorded runs of the original", () => {
   });
 
   it.each(names.filter((name) => name.includes("-out-")))("%s", async (name) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const vector = await copy(name, dir);
     await using server = await recordingServer(RESPONDERS[name.slice(0, 3)]!);
     const routes = await configured(dir, (config) =>

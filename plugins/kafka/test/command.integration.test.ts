@@ -19,7 +19,7 @@ async function mqb(dir: TempDir, ...args: readonly string[]): Promise<string> {
 await withKafka(() => {
   describe("the command", () => {
     it("prints a topic from the beginning and commits nothing", { timeout: 120_000 }, async () => {
-      await using dir = await TempDir.make();
+      await using dir = await TempDir.create();
       const topic = freshName();
       await createTopic(topic, { numPartitions: 2 });
       const values = Array.from({ length: COUNT }, (_, n) => `{"n":${n}}`);
@@ -39,7 +39,7 @@ await withKafka(() => {
     });
 
     it("commits nothing in a dry run, and resumes after a limit", { timeout: 120_000 }, async () => {
-      await using dir = await TempDir.make();
+      await using dir = await TempDir.create();
       const topic = freshName();
       await createTopic(topic, { numPartitions: 2 });
       const values = Array.from({ length: COUNT }, (_, n) => `${n}`);

@@ -72,7 +72,7 @@ await withKafka(() => {
     });
 
     it("preserves them through a file of messages", async () => {
-      await using dir = await TempDir.make();
+      await using dir = await TempDir.create();
       const [from, to] = [await topicWith(RECORDS), await topicWith([])];
       const backup = { file: { path: dir.file("backup.jsonl") } };
       await drain(group(from), { output: backup });

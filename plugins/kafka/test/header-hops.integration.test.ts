@@ -72,7 +72,7 @@ await withKafka(() => {
   });
 
   it("headers of every kind survive a file of messages", { timeout: 60_000 }, async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const [from, to] = [await topicWithHeaders(), freshName()];
     const path = dir.file("messages.jsonl");
     await copy(reading(from), { file: { path, format: "normal" } });

@@ -66,7 +66,7 @@ await withKafka(() => {
         const sent = publisher.send(batchOf(messages(50 * n, 50)), signal());
         await eventually(() => produced() > before, "a request at the broker");
         // Most responses are still pending.
-        if (n % 2 === 0) proxy.cut();
+        if (n % 2 === 0) proxy.disconnect();
         else proxy.abandon();
         expect(await sent).toBeUndefined();
       }

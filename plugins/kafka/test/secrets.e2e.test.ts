@@ -13,7 +13,7 @@ it.each([
   ["check", "--config", "config.yml"],
   ["config", "show", "--config", "config.yml"],
 ])("mqb %s hides secrets in rejected options", { timeout: 60_000 }, async (...args) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write(
     "config.yml",
     `routes:\n  r:\n    input: { memory: { topic: t } }\n    output:\n      kafka:\n        url: localhost\n        producer_options: ${OPTIONS}\n`,

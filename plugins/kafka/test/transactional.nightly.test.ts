@@ -33,7 +33,7 @@ await withKafka(() => {
           "some transactions",
           30_000,
         );
-        proxy.cut();
+        proxy.disconnect();
       }
       await eventually(async () => (await committed(names.from)) === COUNT, "everything to be committed", 60_000);
       await route.stop();

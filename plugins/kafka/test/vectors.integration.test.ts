@@ -54,7 +54,7 @@ interface Ours extends Partial<Vector> {
 await withKafka(() => {
   it.each(names)("recorded run %s", { timeout: 60_000 }, async (name) => {
     const unique = freshName("v");
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const source = new URL(`${name}/`, vectors);
     await cp(source, dir.path, { recursive: true });
     // Use unique topics and groups.

@@ -111,7 +111,7 @@ describe("a lookup on an input", () => {
     await turns();
     asked.release();
     expect(texts((await next).batch)).toEqual(['{"user":1}']);
-    expect(source.asked).toHaveLength(1);
+    expect(source.requested).toHaveLength(1);
     expect(context.clock.pending).toBe(0);
   });
 

@@ -19,7 +19,7 @@ const users: Handler = (message) => {
 
 describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => {
   it("query another route from both sides without loss or duplicates", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const bridge = createBridge({ registry, baseDir: dir.path, drainIdleMs: 20 });
     const options = { concurrency, batch_size: 64 };
     const from = { memory: { topic: "users", request_reply: true } };
@@ -70,7 +70,7 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
 });
 
 it("a retry listed after a lookup repeats only the retryable requests", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const bridge = createBridge({ registry, baseDir: dir.path });
   const asked: string[] = [];
   const handler: Handler = (message) => {

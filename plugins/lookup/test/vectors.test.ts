@@ -45,13 +45,13 @@ function lines(text: string): unknown[] {
 
 describe("recorded runs of mq-bridge", () => {
   it("119-request-lookup-into: a message that cannot hold the response is dropped", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const { drops } = await run("119-request-lookup-into", dir);
     expect(drops).toEqual([expect.objectContaining({ code: "MQB_LOOKUP_NOT_JSON", count: 1 })]);
   });
 
   it("333-http-out-lookup-404: the requests and their results match", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const { drops } = await run("333-http-out-lookup-404", dir);
     expect(drops).toEqual([]);
     expect(requests).toHaveLength(2);

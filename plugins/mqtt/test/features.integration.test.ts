@@ -110,7 +110,7 @@ it.each([
   const dead = await endpoint.input!.open(schema.parse(target.via!(proxy.address).input), context("input"));
   const { signal } = new AbortController();
   for (let count = 0; count < 50; ) count += (await dead.receive(50, signal)).batch.length;
-  proxy.cut();
+  proxy.disconnect();
   await dead.close();
 
   const { sink, start } = testBridge();

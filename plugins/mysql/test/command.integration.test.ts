@@ -7,7 +7,7 @@ import { freshDatabase, sql } from "./server.ts";
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
 it("mqb checkpoint shows, sets and resets a cursor in a mariadb: store", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const database = await freshDatabase();
   onTestFinished(() => database.drop());
   await sql("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)", database.url);

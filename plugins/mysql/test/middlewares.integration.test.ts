@@ -25,7 +25,7 @@ async function through(
   records: readonly object[],
   batch_size = 500,
 ): Promise<string[]> {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await dir.write("in.jsonl", records.map((record) => `${JSON.stringify(record)}\n`).join(""));
   const bridge = createBridge({ registry, baseDir: dir.path });
   const route = bridge.route(name, {

@@ -17,7 +17,7 @@ const TOGETHER = 500;
 let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   database = await freshDatabase();
   await rows("CREATE TABLE source (id BIGINT PRIMARY KEY, text VARCHAR(40)); CREATE TABLE writes (id BIGINT)");
   // A sink that keeps duplicates, so that they can be counted.

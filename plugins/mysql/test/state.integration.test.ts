@@ -13,7 +13,7 @@ const registry = createRegistry([standard, file, dedup, plugin]);
 let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   database = await freshDatabase();
 });
 afterEach(async () => {

@@ -115,7 +115,7 @@ async function databasesFor({ server }: Vector): Promise<Databases & { drop(): P
 }
 
 async function run(name: string): Promise<void> {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await cp(new URL(`${name}/`, folder), dir.path, { recursive: true });
   const vector = JSON.parse(await dir.read("vector.json")) as Vector;
   const databases = await databasesFor(vector);

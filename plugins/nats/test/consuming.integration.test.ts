@@ -112,7 +112,7 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, url: urlOf(proxy.address) });
       const { deliveries } = await take(consumer, 5);
-      proxy.cut();
+      proxy.disconnect();
       await eventually(() => consumer.status?.().healthy === false, "the loss to be noticed");
       await expect(deliveries[0]!.commit()).rejects.toMatchObject({ code: "MQB_CONNECTION_LOST", kind: "connection" });
       await consumer.close();

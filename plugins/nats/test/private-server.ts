@@ -28,7 +28,7 @@ export class PrivateServer implements AsyncDisposable {
   }
 
   static async start(config: string): Promise<PrivateServer> {
-    const folder = await TempDir.make();
+    const folder = await TempDir.create();
     const file = join(folder.path, "nats.conf");
     const store = JSON.stringify(join(folder.path, "js"));
     await writeFile(file, `${config.replaceAll("@STORE@", store)}\n`);

@@ -262,7 +262,7 @@ await withServer("nats", url, () => {
       const publisher = await endpoints.output({ url: urlOf(proxy.address), subject, request_reply: true });
       const sending = publisher.send(batchOf([new Message("1")]), forever);
       await eventually(() => requests.length === 1, "the request");
-      proxy.cut();
+      proxy.disconnect();
       const outcomes = await within(sending, "the end of the request");
       expect(kindOf(failure(outcomes![0]), "retryable")).toBe("connection");
     });

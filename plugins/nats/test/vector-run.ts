@@ -43,7 +43,7 @@ export interface VectorResult {
 
 /** Runs a recorded configuration and replays its client operations. */
 export async function runVector(name: string, servers: VectorServers): Promise<VectorResult> {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await using client = await RawClient.to(servers.url);
   const run = new VectorRun(name, servers, dir.path, client);
   await run.clear();

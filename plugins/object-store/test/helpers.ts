@@ -44,7 +44,7 @@ export function sides(common: { url: string; endpoint?: string }) {
 
 /** A bridge whose relative paths are in a temporary directory. */
 export async function setUp() {
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
   const log = recordingLogger();
   const bridge = createBridge({

@@ -41,7 +41,7 @@ testConnector(
     subset: "smoke",
     fixture: {
       async fresh() {
-        const dir = await TempDir.make();
+        const dir = await TempDir.create();
         return { ...sides({ url: dir.path }), folder: dir.path, cleanup: () => dir.remove() };
       },
     },
@@ -257,7 +257,7 @@ it.each([
   ["out.jsonl", '{"n":1.10}\n{"n":2}\n'],
   ["out.json", '[\n{"n":1.10},\n{"n":2}\n]\n'],
 ])("writes and reads the format that the URI %s names", async (name, content) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const bridge = createBridge({ registry: createRegistry([plugin]), baseDir: dir.path });
   const endpoint = (side: "input" | "output") => ({
     object_store: plugin.schemes!["local-store"]!.config(

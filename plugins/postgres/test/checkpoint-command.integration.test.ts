@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 let dir: TempDir;
 let lab: Lab;
 beforeAll(async () => {
-  [dir, lab] = await Promise.all([TempDir.make(), freshLab()]);
+  [dir, lab] = await Promise.all([TempDir.create(), freshLab()]);
 });
 afterAll(() => Promise.all([dir.remove(), lab.drop()]));
 

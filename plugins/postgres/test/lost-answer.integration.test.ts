@@ -23,7 +23,7 @@ async function losingOneAnswer(): Promise<string> {
     if (state === "waiting" && /(?:INSERT 0|COPY) 3/.test(bytes.toString("latin1"))) state = "written";
     if (state === "written" && bytes.includes(IDLE)) {
       state = "cut";
-      proxy.cut();
+      proxy.disconnect();
     }
     return bytes;
   };

@@ -22,7 +22,7 @@ const HAS_SQLITE = spawnSync("sqlite3", ["-version"]).status === 0;
 let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   database = await freshDatabase();
 });
 afterEach(async () => {

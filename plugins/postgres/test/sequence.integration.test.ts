@@ -10,7 +10,7 @@ let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 const rows = (query: string) => sql(query, database.url);
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   database = await freshDatabase();
   for (const table of ["one", "two", "three"])
     await rows(

@@ -27,7 +27,7 @@ interface Row {
 let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   database = await freshDatabase();
 });
 afterEach(async () => {
@@ -69,7 +69,7 @@ async function killedInBetween(store: string, middleware: string): Promise<numbe
       await completed(child);
       return killed;
     }
-    const { signal } = await child.killSomewhere(400);
+    const { signal } = await child.killAtRandom(400);
     if (signal !== "SIGKILL") return killed;
     killed++;
   }

@@ -97,7 +97,7 @@ function comparable(text: string, name: string): unknown {
 }
 
 async function run(name: string): Promise<void> {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const database = await freshDatabase();
   try {
     await cp(new URL(`${name}/`, folder), dir.path, { recursive: true });

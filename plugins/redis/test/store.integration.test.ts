@@ -66,7 +66,7 @@ describe("connection", () => {
     await using proxy = await FaultProxy.to({ host, port: Number(port) });
     const store = await openStore(`redis://127.0.0.1:${proxy.address.port}?prefix=${ownName()}`);
     await store.putMany([{ key: "k", value }]);
-    proxy.cut();
+    proxy.disconnect();
     await expect(store.getMany(["k"])).rejects.toMatchObject({ kind: "connection" });
     expect(await store.getMany(["k"])).toMatchObject([{ value }]);
   });
@@ -89,7 +89,7 @@ describe("a second bridge continues from the state of the first", () => {
   }
 
   async function runLines(name: string, middleware: object, rows: object[]): Promise<unknown[]> {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = await dir.write("in.jsonl", rows.map((row) => `${JSON.stringify(row)}\n`).join(""));
     return await run(name, { file: { path, format: "raw" }, middlewares: [middleware] });
   }
@@ -115,7 +115,7 @@ describe("a second bridge continues from the state of the first", () => {
 
   it("checkpoint_store of a SQLite cursor", async () => {
     const table = ownName();
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const insert = (id: number) => {
       const database = new DatabaseSync(dir.file("s.db"));
       database.exec(

@@ -165,7 +165,7 @@ describe("starting position", () => {
     const route = await start({ input: { redis_streams: { url, stream, subscriber_mode: true } } });
     proxy.stall();
     await add(["during"]);
-    proxy.cut();
+    proxy.disconnect();
     proxy.resume();
     await add(["after"]);
     await sink.collected(2);
@@ -186,7 +186,7 @@ describe("other clients", () => {
   it("copies entries without a payload field to a JSONL file", async () => {
     const { stream, input } = await createStream();
     await inline(`XADD ${stream} 1-1 sensor 7 reading 20.50 raw "\\x00\\xff"`);
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await testBridge(file).drain({ input: input(), output: { file: { path: dir.file("out.jsonl"), format: "raw" } } });
     expect(await dir.read("out.jsonl")).toBe('{"sensor":"7","reading":"20.50","raw":{"base64":"AP8="}}\n');
   });
@@ -269,7 +269,7 @@ describe("connections", () => {
   });
 
   it("connects through a Unix socket", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const relay = createServer((socket) => {
       const upstream = connect(Number(port), host);
       for (const side of [socket, upstream]) side.on("error", () => {});

@@ -149,7 +149,7 @@ it.each(recorded.map((one) => [one.name, one] as const))("%s", async (name, orig
   const prefix = uniqueName();
   const server = new URL(REDIS_URL);
   const auth = new URL(AUTH_URL);
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await using proxy = await FaultProxy.to({ host: server.hostname, port: Number(server.port) });
   if (id === "521") await proxy.refuse();
   const vector = JSON.parse(
@@ -197,7 +197,7 @@ it.each(recorded.map((one) => [one.name, one] as const))("%s", async (name, orig
     else if (op === "redis.cmd") await admin.call(...args);
     else if (op === "stop") await route.stop();
     // The server is shared, so a restart is replayed as the loss of all connections.
-    else if (op === "service") proxy.cut();
+    else if (op === "service") proxy.disconnect();
     else if (op === "wait_lines") {
       await expect.poll(() => route.status().accounting.delivered, POLL).toBeGreaterThanOrEqual(n);
       // An ack that is in transit when the connection is cut causes a redelivery.

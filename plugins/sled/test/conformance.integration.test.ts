@@ -9,7 +9,7 @@ interface Target extends TestTarget {
 }
 
 async function target(input: object): Promise<Target> {
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   const path = dir.file("queue");
   return { path, input: { path, ...input }, output: { path }, cleanup: () => dir.remove() };
 }

@@ -13,7 +13,7 @@ let scope: FakeScope;
 let opened: { close(): Promise<void> }[];
 
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   scope = new FakeScope();
   opened = [];
 });

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
 
 it("writes each message to the tree that its template names", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const bridge = createBridge({ registry: createRegistry([plugin]), baseDir: dir.path });
   const { signal } = new AbortController();
   const templated = { sled: { path: "db", tree: "${payload:to}" } };

@@ -17,7 +17,7 @@ const trickle: Consumer = {
 };
 
 it.each([1, 4])("a busy route from SQLite to SQLite lets another one work: concurrency %i", async (concurrency) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await sql(
     dir.file("s.db"),
     "CREATE TABLE a (id INTEGER PRIMARY KEY)",

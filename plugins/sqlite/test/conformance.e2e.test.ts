@@ -63,7 +63,7 @@ for (const { name, input, output, create, fixture } of kinds) {
         invalidConfigs: bad,
         ...fixture,
         async fresh() {
-          const dir = await TempDir.make();
+          const dir = await TempDir.create();
           const url = `sqlite://${dir.file("records.db")}`;
           const driver = plugin.services?.["sql:sqlite"];
           const context = { path: "", baseDir: dir.path, log: console, signal: new AbortController().signal };
@@ -91,7 +91,7 @@ testStateStore(
     plugin,
     scheme: "sqlite",
     async fresh() {
-      const dir = await TempDir.make();
+      const dir = await TempDir.create();
       return { url: `sqlite://${dir.file("state.db")}`, cleanup: () => dir.remove() };
     },
   },

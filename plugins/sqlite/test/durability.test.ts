@@ -7,7 +7,7 @@ import { connect } from "../src/driver.ts";
 const FULL = "2";
 
 it.each([true, false])("a commit waits for the disk; write-ahead log: %s", async (writeAhead) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const database = await connect("sqlite://it.db", { baseDir: dir.path, create: true, lockTimeoutMs: 0, writeAhead });
   const level = await database.execute("SELECT synchronous FROM pragma_synchronous", []);
   await database.close();
@@ -17,7 +17,7 @@ it.each([true, false])("a commit waits for the disk; write-ahead log: %s", async
 it.each([true, false])(
   "nothing is written into a file that was taken away; write-ahead log: %s",
   async (writeAhead) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const database = await connect("sqlite://it.db", { baseDir: dir.path, create: true, lockTimeoutMs: 0, writeAhead });
     const [here, away] = [join(dir.path, "it.db"), join(dir.path, "away.db")];
     const gone = { code: "MQB_SQLITE_GONE", kind: "config" };

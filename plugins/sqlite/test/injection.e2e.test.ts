@@ -6,7 +6,7 @@ import { sql } from "./ends.ts";
 
 let dir: TempDir;
 beforeAll(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
 });
 afterAll(() => dir.remove());
 

@@ -9,7 +9,7 @@ import { send, sql } from "./ends.ts";
 
 describe("a lock held by another connection", () => {
   it("is awaited without blocking the event loop", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
     const { DatabaseSync } = await loadProvider();
@@ -29,7 +29,7 @@ describe("a lock held by another connection", () => {
   });
 
   it("for longer than acquire_timeout_ms makes the batch retryable", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
     const { DatabaseSync } = await loadProvider();
@@ -46,7 +46,7 @@ describe("a lock held by another connection", () => {
   });
 
   it("exclusively is awaited at startup, and is retryable after the timeout", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
     const { DatabaseSync } = await loadProvider();
@@ -65,7 +65,7 @@ describe("a lock held by another connection", () => {
   });
 
   it("does not end a route, which continues once it is released", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
     const { DatabaseSync } = await loadProvider();
@@ -91,7 +91,7 @@ describe("a lock held by another connection", () => {
 });
 
 it("a read-only database nacks rows instead of rejecting them", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await sql(dir.file("it.db"), "CREATE TABLE t (a INTEGER)");
   const failed = await send({ url: `sqlite://${dir.file("it.db")}?mode=ro`, table: "t", columns: "auto" }, ['{"a":1}']);
   expect([...failed.values()]).toEqual([expect.stringMatching(/^MQB_SQL_ENVIRONMENT.*readonly/)]);

@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
 it("copies compressed CSV files that match a pattern into a new table", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const copy = async (source: string, target: string): Promise<string> => {
     const args = [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, "--plugin", `${ROOT}/plugins/sqlite`];
     await using mqb = runProcess({ args, cwd: dir.path, env: { HOME: dir.path } });

@@ -6,7 +6,7 @@ import { sql } from "./ends.ts";
 
 let dir: TempDir;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
 });
 afterEach(() => dir.remove());
 

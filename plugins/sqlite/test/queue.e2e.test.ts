@@ -7,7 +7,7 @@ import { sql } from "./ends.ts";
 let dir: TempDir;
 let path: string;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   path = dir.file("q.db");
 });
 afterEach(() => dir.remove());

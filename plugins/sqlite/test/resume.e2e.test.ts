@@ -11,7 +11,7 @@ const SEED = 20_252;
 
 let dir: TempDir;
 beforeEach(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
 });
 afterEach(() => dir.remove());
 

@@ -10,7 +10,7 @@ let dir: TempDir;
 let url: string;
 const rows = (...statements: readonly string[]) => sql(dir.file("types.db"), ...statements);
 beforeAll(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   url = `sqlite://${dir.file("types.db")}`;
 });
 afterAll(() => dir.remove());

@@ -10,7 +10,7 @@ let dir: TempDir;
 let path: string;
 let url: string;
 beforeAll(async () => {
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   path = dir.file("values.db");
   url = `sqlite://${path}`;
 });

@@ -24,7 +24,7 @@ interface Vector {
 }
 
 async function run(name: string): Promise<void> {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await cp(new URL(`${name}/`, folder), dir.path, { recursive: true });
   const vector = JSON.parse(await dir.read("vector.json")) as Vector;
   const config = (await dir.read("config.yaml")).replaceAll("${W}", dir.path);

@@ -151,7 +151,7 @@ describe("split", () => {
 
 describe("handler", () => {
   it("sends results, filters, and fails single messages", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await dir.write(
       "handler.mjs",
       `export async function run(message) {

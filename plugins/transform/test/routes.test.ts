@@ -17,7 +17,7 @@ const ROWS = 2000;
 
 describe.each([1, 8])("transform in a route with concurrency %i", (concurrency) => {
   it("neither loses nor duplicates messages on either side, and dead-letters invalid ones", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     // Every tenth row is rejected by the input, every seventh of the others by the output.
     const rows = Array.from({ length: ROWS }, (_, n) => ({
       n: n % 7 === 0 ? `no ${n}` : `${n}`,

@@ -22,7 +22,7 @@ async function failureOf(transform: unknown, baseDir: string): Promise<unknown> 
 
 describe("schema_file", () => {
   it("is read once per run, relative to the base directory", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await writeFile(dir.file("s.json"), '{"type":"object","properties":{"n":{"type":"integer","default":1.50}}}');
     await expect(failureOf({ schema_file: "s.json" }, dir.path)).resolves.toMatchObject({
       code: "MQB_TRANSFORM_SCHEMA_DEFAULT",
@@ -40,14 +40,14 @@ describe("schema_file", () => {
   });
 
   it("fails startup with the system error if it is missing", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const error = await failureOf({ schema_file: "nowhere.json" }, dir.path);
     expect(error).toMatchObject({ code: "MQB_TRANSFORM_SCHEMA_FILE", kind: "config" });
     expect(error).toMatchObject({ message: expect.stringContaining("nowhere.json"), cause: { code: "ENOENT" } });
   });
 
   it("fails startup with the offset if it is not JSON", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await writeFile(dir.file("notes.txt"), "some text");
     const error = await failureOf({ schema_file: "notes.txt" }, dir.path);
     expect(error).toMatchObject({ code: "MQB_TRANSFORM_SCHEMA_FILE_JSON", kind: "config" });

@@ -44,7 +44,7 @@ describe("recorded mq-bridge runs", () => {
   });
 
   it("353-ws-out", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await cp(new URL("353-ws-out/", vectors), dir.path, { recursive: true });
     const server = createServer();
     server.listen(0, "127.0.0.1");

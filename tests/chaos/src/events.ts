@@ -28,7 +28,7 @@ export async function happen(event: PlannedEvent, product: Product, faults: Faul
       return product.jump();
     case "cut source":
     case "cut sink":
-      return proxy!.cut();
+      return proxy!.disconnect();
     case "stall source":
     case "stall sink":
       return stall(proxy!, lastsMs, chance);
@@ -59,13 +59,13 @@ export async function settle({ source, sink, stateDisk }: Faults): Promise<void>
 async function stall(proxy: FaultProxy, lastsMs: number, chance: number): Promise<void> {
   proxy.stall();
   await wait(lastsMs);
-  if (chance < 0.5) proxy.cut();
+  if (chance < 0.5) proxy.disconnect();
   proxy.resume();
 }
 
 async function refuse(proxy: FaultProxy, lastsMs: number, chance: number): Promise<void> {
   await proxy.refuse(chance < 0.5 ? "refused" : "reset");
-  proxy.cut();
+  proxy.disconnect();
   await wait(lastsMs);
   await proxy.accept();
 }

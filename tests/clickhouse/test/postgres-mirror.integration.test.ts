@@ -31,7 +31,7 @@ async function setUp(definition = TARGET) {
   const name = `mqb_test_${randomUUID().slice(-12)}`;
   const url = new URL(`/${name}`, POSTGRES_URL).href;
   const [admin, source] = [new pg.Client(POSTGRES_URL), new pg.Client(url)];
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   await admin.connect();
   await admin.query(`CREATE DATABASE ${name}`);
   await source.connect();

@@ -19,7 +19,7 @@ const ENDPOINTS = {
 const LINES = Array.from({ length: 600 }, (_, index) => `line ${index}`);
 
 it.each(Object.entries(ENDPOINTS))("lists and replays dead letters in %s", async (_, endpointFor) => {
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
   await dir.write("in.txt", `${LINES.join("\n")}\n`);
   const dlq = { dlq: { endpoint: endpointFor(`mqb-dead-${randomUUID()}`) } };

@@ -58,7 +58,7 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     expect(installed).not.toContain("PodSecurity");
     sh(`kubectl -n ${namespace} get deployment,pdb,service,secret orders-mqb`);
     const config = sh(`kubectl -n ${namespace} get configmap orders-mqb -o 'jsonpath={.data.mqb\\.yaml}'`);
-    await using directory = await TempDir.make();
+    await using directory = await TempDir.create();
     sh(`./mqb check -c ${await directory.write("mqb.yaml", config)}`);
 
     sh(
@@ -84,7 +84,7 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
   });
 
   it("promtool accepts the metrics, alert rules and dashboard queries", async () => {
-    await using directory = await TempDir.make();
+    await using directory = await TempDir.create();
     const metrics = await scrape(`${root}/mqb`, directory);
     sh("promtool check metrics", metrics);
     sh("promtool test rules tests/deploy/test/alerts.test.yaml");
@@ -108,7 +108,7 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
   });
 
   it("the Dockerfile's build steps produce a command that runs without the sources", async () => {
-    await using directory = await TempDir.make();
+    await using directory = await TempDir.create();
     const source = directory.file("src");
     mkdirSync(source);
     sh(`git ls-files -z | tar -c --null -T - | tar -x -C ${source}`);

@@ -21,7 +21,7 @@ function serverUrl(server: string): string {
 
 /** Processes that run one route into an HTTP sink, while rows `row-1`, `row-2`, … are appended to its source. */
 async function createCluster(input: object, append: (ids: number[]) => Promise<unknown>) {
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   const delivered = new Set<number>();
   const counts = new Map<string, number>();
   let hold: { readonly path: string; readonly arrived: () => void; readonly released: Promise<void> } | undefined;
@@ -209,7 +209,7 @@ it.each(["postgres", "mariadb"] as const)(
   { timeout: TEST_TIMEOUT_MS },
   async (server) => {
     const { name, url, query, append } = await createTable(server);
-    await using store = await TempDir.make();
+    await using store = await TempDir.create();
     const stored = { cursor_id: "c", checkpoint_store: store.file("positions.json") };
     if (server === "postgres") await query("CREATE PUBLICATION p FOR TABLE t");
     const input =

@@ -17,7 +17,7 @@ async function copy(dir: TempDir, source: string, target: string): Promise<strin
 }
 
 it("loads a CSV file into a new table, exports it to Parquet and queries it", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const { url, query } = await createDatabase("postgres");
   await writeFile(dir.file("orders.csv"), "id,zip,amount,placed\n1,01234,1.50,2031-04-05T06:07:08Z\n2,99999,,\n");
   const types = (table: string) =>
@@ -46,14 +46,14 @@ it("loads a CSV file into a new table, exports it to Parquet and queries it", as
 });
 
 it("fails the copy of a table if the target stays unwritable", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const { url } = await createDatabase("postgres", "CREATE TABLE a AS SELECT 1 AS id", "CREATE TABLE b (id int)");
   const readOnly = `${url}?table=b&options=-c default_transaction_read_only%3Don`;
   await expect(copy(dir, `${url}?table=a`, readOnly)).rejects.toThrow(/copy failed after 0 rows.*read-only/);
 });
 
 it("copies a MySQL table with its types and primary key", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const source = await createDatabase(
     "mariadb",
     "CREATE TABLE film (film_id smallint unsigned PRIMARY KEY, title varchar(128) NOT NULL, year year, rate decimal(4,2), rating enum('G','PG'), features set('a','b'), views bigint unsigned, flags bit(9))",
@@ -71,7 +71,7 @@ it("copies a MySQL table with its types and primary key", async () => {
 });
 
 it("loads compressed CSV files into a new SQLite database", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await mkdir(dir.file("exports"));
   await writeFile(dir.file("exports/a.csv.gz"), gzipSync("id,amount\n1,2.5\n"));
   await writeFile(dir.file("exports/b.csv.gz"), gzipSync("id,amount,note\n2,0.25,late\n"));

@@ -12,7 +12,7 @@ function change(table: string, operation: ChangeEvent["operation"], row: Record<
 
 describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
   async function loadCsv(csv: string, options: object, ...statements: string[]) {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await writeFile(dir.file("in.csv"), csv);
     const database = await createDatabase(server, ...statements);
     await copy(dir.file("in.csv"), uri(database, "t"), options);

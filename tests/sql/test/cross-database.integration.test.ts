@@ -23,7 +23,7 @@ describe.each([
   it.each((["postgres", "mariadb", "sqlite"] as const).filter((to) => to !== from))(
     "common types keep their values in %s",
     async (to) => {
-      await using dir = await TempDir.make();
+      await using dir = await TempDir.create();
       const source = await createDatabase(from, table(from));
       const target = await createDatabase(to, table(to));
       if (from === "postgres") await source.query("CREATE PUBLICATION p FOR TABLE t");

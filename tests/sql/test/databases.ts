@@ -46,7 +46,7 @@ export function serverUrl(server: string, database?: string): string {
 }
 
 async function createSqlite(name: string) {
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   const client = new DatabaseSync(dir.file(name), { timeout: 30_000 });
   client.exec("PRAGMA journal_mode = WAL");
   onTestFinished(async () => {

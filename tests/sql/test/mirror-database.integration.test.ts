@@ -10,7 +10,7 @@ const POLL = { timeout: 60_000 };
 async function createMirror(from: Server, to: Server, ...statements: string[]) {
   const source = await createDatabase(from, ...statements);
   const target = await createDatabase(to);
-  const dir = await TempDir.make();
+  const dir = await TempDir.create();
   onTestFinished(() => dir.remove());
   const options = { url: source.url, tables: "*", checkpoint_store: dir.file("state.json"), refresh_interval_ms: 50 };
   const input = isPostgres(from)

@@ -103,7 +103,7 @@ it.each(["postgres", "mariadb", "mysql9"] as const)(
   "mirrors a schema from %s to PostgreSQL under concurrent writes and kills",
   { timeout: 900_000 },
   async (server) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const postgres = isPostgres(server);
     const tables = schema(postgres);
     const digits =

@@ -20,7 +20,7 @@ export interface MirrorRun {
 
 /** Applies random DML, kills and restarts the mirror, and expects each target to equal the source after every round. */
 export async function checkMirror(run: MirrorRun): Promise<void> {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const random = randomFrom(run.seed);
   const source = await createDatabase(run.source, TABLE);
   const targets = await Promise.all(run.targets.map((server) => createDatabase(server, TABLE)));

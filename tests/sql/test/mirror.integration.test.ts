@@ -9,7 +9,7 @@ const insert = (from: number, to: number) =>
 
 describe.each(["postgres", "mariadb"] as const)("a mirror of %s", (server) => {
   it("applies deletes that follow a snapshot", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const source = await createDatabase(server, TABLE, insert(1, 20));
     const target = await createDatabase("postgres", TABLE);
     if (server === "postgres") await source.query("CREATE PUBLICATION p FOR TABLE t");
@@ -26,7 +26,7 @@ describe.each(["postgres", "mariadb"] as const)("a mirror of %s", (server) => {
   });
 
   it("keys snapshot rows and changes by the primary key", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const source = await createDatabase(server, TABLE, insert(1, 1));
     const target = await createDatabase("sqlite", "CREATE TABLE t (operation, key, previous_key)");
     if (server === "postgres") {

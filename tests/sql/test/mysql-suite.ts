@@ -87,7 +87,7 @@ export function testMysql(server: Server): void {
   });
 
   it("mysql_cdc warns exactly if the server does not log cascaded deletes", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const source = await createDatabase(
       server,
       "CREATE TABLE parent (id int PRIMARY KEY)",

@@ -71,7 +71,7 @@ describe.each(["session", "transaction"] as const)("PgBouncer in %s mode", (mode
 });
 
 it("a snapshot keeps its values when PgBouncer ignores the startup options", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const table = "CREATE TABLE t (id int PRIMARY KEY, d date, y bytea)";
   const source = await withOtherDefaults(
     table,

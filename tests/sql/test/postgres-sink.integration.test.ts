@@ -123,7 +123,7 @@ it("keeps strings in an array of JSON values", async () => {
 });
 
 it.each(["cursor", "cdc"])("a copy by %s keeps the bounds of arrays", async (mode) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const table = "CREATE TABLE t (id int PRIMARY KEY, v int[])";
   const source = await createDatabase(
     "postgres",
@@ -140,7 +140,7 @@ it.each(["cursor", "cdc"])("a copy by %s keeps the bounds of arrays", async (mod
 });
 
 it.each(["cursor", "cdc"])("a copy by %s distinguishes JSON null from SQL NULL", async (mode) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const table = "CREATE TABLE t (id int PRIMARY KEY, b jsonb, j json, a jsonb[])";
   const source = await createDatabase("postgres", table, "CREATE PUBLICATION p FOR TABLE t");
   const target = await createDatabase("postgres", table);

@@ -92,7 +92,7 @@ it("a sink leaves a standby once a proxy sends new connections to the primary", 
 });
 
 it.each(["capture_all", "capture_new"])("%s drains a standby", async (consume) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const db = await createDatabase("postgres_primary", TABLE, "CREATE PUBLICATION p FOR TABLE t");
   const target = await createDatabase("sqlite", TABLE);
   await db.query("INSERT INTO t VALUES (1, 'before')");
@@ -115,7 +115,7 @@ it.each(["capture_all", "capture_new"])("%s drains a standby", async (consume) =
 });
 
 it("after a promotion, a sink follows the new primary and CDC reports the lost slot", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const db = await createDatabase("postgres_primary", TABLE, "CREATE PUBLICATION p FOR TABLE t");
   const cdc = (options: object) => ({
     input: cdcInput(db, dir, "c", { consume: "capture_new", ...options }),

@@ -11,7 +11,7 @@ it.each([
   ["FOR TABLE t (id, st)", ["1|2|NULL", "2|4|NULL"]],
   ["FOR TABLE t", ["1|NULL|NULL", "2|NULL|NULL"]],
 ])("snapshot rows and changes have the same generated columns: %s", async (publication, expected) => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const source = await createDatabase(
     "postgres18",
     "CREATE TABLE t (id int PRIMARY KEY, st int GENERATED ALWAYS AS (id * 2) STORED, vi int GENERATED ALWAYS AS (id * 3) VIRTUAL)",
@@ -30,7 +30,7 @@ it.each([
 });
 
 it("does not skip the changes made while the publication was missing", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const source = await createDatabase("postgres18", TABLE, "CREATE PUBLICATION p FOR TABLE t");
   const config = { input: cdcInput(source, dir), output: { null: null } };
   await drain(config);

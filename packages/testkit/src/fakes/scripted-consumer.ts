@@ -40,7 +40,7 @@ export class ScriptedConsumer implements Consumer {
   /** Contract violations by the caller, such as overlapping `receive` calls or a second `commit`. */
   readonly violations: string[] = [];
   /** The `max` argument of each `receive` call. */
-  readonly asked: number[] = [];
+  readonly requested: number[] = [];
   /** The number of `close` calls. */
   closes = 0;
   /** The signal of the last `receive`. */
@@ -101,7 +101,7 @@ export class ScriptedConsumer implements Consumer {
 
   /** Resolves when `receive` has been called `count` times. */
   received(count: number): Promise<void> {
-    if (this.asked.length >= count) return Promise.resolve();
+    if (this.requested.length >= count) return Promise.resolve();
     return new Promise((resolve) => this.receiveWaiters.push({ count, resolve }));
   }
 
@@ -114,9 +114,9 @@ export class ScriptedConsumer implements Consumer {
     if (this.closed) this.violations.push("receive was called after close");
     if (!(Number.isSafeInteger(max) && max > 0)) this.violations.push(`receive was asked for ${max} messages`);
     this.busy = true;
-    this.asked.push(max);
+    this.requested.push(max);
     this.lastSignal = signal;
-    for (const waiter of this.receiveWaiters.filter((one) => one.count <= this.asked.length)) {
+    for (const waiter of this.receiveWaiters.filter((one) => one.count <= this.requested.length)) {
       this.receiveWaiters.splice(this.receiveWaiters.indexOf(waiter), 1);
       waiter.resolve();
     }

@@ -86,7 +86,7 @@ export class RunningProcess implements AsyncDisposable {
   }
 
   /** Kills the process at a random time within `withinMs`, unless it exits first. */
-  async killSomewhere(
+  async killAtRandom(
     withinMs: number,
     signal: NodeJS.Signals = "SIGKILL",
     random: () => number = Math.random,

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** A temporary directory that is removed on disposal: `await using dir = await TempDir.make()`. */
+/** A temporary directory that is removed on disposal: `await using dir = await TempDir.create()`. */
 export class TempDir implements AsyncDisposable {
   readonly path: string;
 
@@ -10,7 +10,7 @@ export class TempDir implements AsyncDisposable {
     this.path = path;
   }
 
-  static async make(): Promise<TempDir> {
+  static async create(): Promise<TempDir> {
     return new TempDir(await mkdtemp(join(tmpdir(), "mqb-test-")));
   }
 

@@ -64,7 +64,7 @@ export class FaultProxy implements AsyncDisposable {
   }
 
   /** Resets all open connections. New ones are still accepted. */
-  cut(): void {
+  disconnect(): void {
     for (const { client, server } of this.links) {
       client.resetAndDestroy();
       server.destroy();
@@ -117,7 +117,7 @@ export class FaultProxy implements AsyncDisposable {
     this.closing.abort();
     await this.refuse();
     this.resume();
-    this.cut();
+    this.disconnect();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -77,7 +77,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
         `CREATE TABLE ${table} (id BIGINT PRIMARY KEY, text TEXT); CREATE USER ${table} IDENTIFIED BY '${password}'; GRANT SELECT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO ${table}`,
         server,
       );
-      const dir = await TempDir.make();
+      const dir = await TempDir.create();
       const config = (url: string) => ({
         input: {
           url: at(url, (one) => void (one.username = table)),

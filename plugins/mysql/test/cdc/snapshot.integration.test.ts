@@ -8,7 +8,7 @@ let dir: TempDir;
 const rows = (query: string) => sql(query, database.url);
 beforeEach(async () => {
   database = await freshDatabase();
-  dir = await TempDir.make();
+  dir = await TempDir.create();
 });
 afterEach(async () => {
   await database.drop();

@@ -56,7 +56,7 @@ describe("server settings", () => {
     );
   beforeEach(async () => {
     database = await freshDatabase(SPARE);
-    dir = await TempDir.make();
+    dir = await TempDir.create();
     await rows("CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(5000))");
   });
   afterEach(async () => {
@@ -86,14 +86,14 @@ describe("server settings", () => {
     await expect(unnamed.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_NAMES", kind: "config" });
     await unnamed.close();
     await dir.remove();
-    dir = await TempDir.make();
+    dir = await TempDir.create();
     await pin(options());
     await rows("SET binlog_row_image = MINIMAL; UPDATE t SET v = 'y' WHERE id = 1");
     const partial = await Capture.open(options());
     await expect(partial.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_UNSEEN", kind: "config" });
     await partial.close();
     await dir.remove();
-    dir = await TempDir.make();
+    dir = await TempDir.create();
     await pin(options());
     await rows("SET binlog_format = STATEMENT; CREATE TABLE other (id INT); INSERT INTO other VALUES (1)");
     await rows("INSERT INTO t VALUES (2, 'x')");

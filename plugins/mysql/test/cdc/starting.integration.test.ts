@@ -14,7 +14,7 @@ let dir: TempDir;
 const rows = (query: string) => sql(query, database.url);
 beforeEach(async () => {
   database = await freshDatabase();
-  dir = await TempDir.make();
+  dir = await TempDir.create();
   await rows("CREATE TABLE t (id INT PRIMARY KEY, v INT)");
 });
 afterEach(async () => {

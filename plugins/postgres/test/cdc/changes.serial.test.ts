@@ -256,7 +256,7 @@ it("redelivers a nacked change and all later ones", async () => {
 });
 
 it("names file parts by the positions of their changes", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await table();
   await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'pgoutput')`);
   await lab.sql("INSERT INTO t VALUES (1, 'a'), (2, 'b')");

@@ -44,7 +44,7 @@ describe("a recorded stream", () => {
   });
 
   it("with streamed transactions yields the committed changes in commit order", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const feed = new Feed({ folder: dir.path });
     await feed.push(recorded("pieces"));
     const messages = feed.take();
@@ -90,7 +90,7 @@ describe("a change", () => {
   });
 
   it("of a large transaction is spooled to a file that is removed afterwards", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const feed = new Feed({ folder: dir.path });
     const count = 150;
     const row = (n: number): Buffer => pgoutput.insert(1, [`${n}`, "é\n".repeat(10_000), null]);

@@ -135,7 +135,7 @@ it("a repeated snapshot has no position later than the slot's changes", async ()
 
 describe("a position of another server or timeline", () => {
   it("is ignored in the store in favor of the slot's position", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await (await Capture.open(config())).close();
     await lab.sql("INSERT INTO t VALUES (1, 'a')");

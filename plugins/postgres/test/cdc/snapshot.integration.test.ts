@@ -105,7 +105,7 @@ describe("a snapshot under concurrent writes", () => {
   });
 
   it("converges after a restart in any phase", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const kept = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
     await fill();
     let over = false;
@@ -133,7 +133,7 @@ describe("a snapshot under concurrent writes", () => {
 });
 
 it("repeats rows as changes if they changed during an interruption", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const kept = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
   await lab.sql("INSERT INTO a SELECT n, 0 FROM generate_series(1, 100) n");
   const first = await Capture.open(kept);

@@ -137,7 +137,7 @@ describe("startup fails with a remedy and creates nothing", () => {
   });
 
   it("with a stored position of another server", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await open();
     const stored = { mqb_checkpoint: 1, source: `postgres_cdc:${lab.slot}`, value: "FFFF/0", updated_at_ms: 1 };
@@ -149,7 +149,7 @@ describe("startup fails with a remedy and creates nothing", () => {
   });
 
   it("with a stored position of another source", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const stored = { mqb_checkpoint: 1, source: "sqlx:orders:id", value: "int:3", updated_at_ms: 1 };
     await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${lab.slot}`]: JSON.stringify(stored) }));
@@ -209,7 +209,7 @@ describe("a missing slot", () => {
   });
 
   it.each(["capture_all", "capture_new"])("prevents a start with %s until the checkpoint is reset", async (consume) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const kept = config({ consume, checkpoint_store: `file://${dir.file("cp.json")}` });
     await (await Capture.open(kept)).close();

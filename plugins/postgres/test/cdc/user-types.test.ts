@@ -46,7 +46,7 @@ describe("a user-defined type", () => {
   });
 
   it("is also resolved in a spooled transaction", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const feed = new Feed({ folder: dir.path, catalog: new Map([[20_000, array(INT)]]) });
     await feed.message(pgoutput.begin());
     await feed.message(pgoutput.relation(1, [ID, ["v", TEXT, false]]));

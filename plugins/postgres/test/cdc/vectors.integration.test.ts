@@ -120,7 +120,7 @@ function fnv(bytes: Buffer): string {
 }
 
 async function run(name: string): Promise<void> {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const lab = await freshLab();
   try {
     await cp(new URL(`${name}/`, folder), dir.path, { recursive: true });

@@ -42,7 +42,7 @@ it.each(ENDS)("keeps a read pending when %s, if the source redelivers", async (e
   expect(set.source.lastSignal!.aborted).toBe(false);
   set.source.push(messageBatch(2));
   expect(texts((await set.ahead.receive(5, NEVER)).batch)).toEqual(["message 0", "message 1"]);
-  expect([set.source.asked, set.source.violations]).toEqual([[5], []]);
+  expect([set.source.requested, set.source.violations]).toEqual([[5], []]);
 });
 
 it.each(ENDS)("aborts a read and returns its result when %s, if the source does not redeliver", async (end) => {

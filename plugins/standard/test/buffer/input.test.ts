@@ -23,7 +23,7 @@ it("fills a batch, requesting only the missing count", async () => {
     .push(messageBatch(9, { from: 7 }));
   const first = await came(consumer.receive(512, NEVER));
   expect(texts(first.batch)).toEqual(Array.from({ length: 10 }, (_, n) => `message ${n}`));
-  expect(source.asked).toEqual([10, 6, 3]);
+  expect(source.requested).toEqual([10, 6, 3]);
   expect(clock.pending).toBe(0);
 });
 

@@ -18,7 +18,7 @@ for (const enable_nack of [true, false]) {
           environmentFaults: [{ name: "the consumer is down", inject: ({ relay }) => relay.interrupt() }],
           // The relay stores messages while no consumer listens.
           async fresh() {
-            const dir = await TempDir.make();
+            const dir = await TempDir.create();
             const relay = await Relay.between(dir.file("out.sock"), dir.file("in.sock"));
             return {
               input: { url: `ipc://${dir.file("in.sock")}`, enable_nack },

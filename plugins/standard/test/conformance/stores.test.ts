@@ -10,7 +10,7 @@ testStateStore(
     plugin: standard,
     scheme: "file",
     async fresh() {
-      const folder = await TempDir.make();
+      const folder = await TempDir.create();
       return { url: `file://${folder.path}/state.json`, cleanup: () => folder.remove() };
     },
     manyKeys: 2_000,

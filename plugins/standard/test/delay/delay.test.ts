@@ -20,7 +20,7 @@ it("pauses before each receive", async () => {
   for (let i = 1; i <= 2; i++) {
     const received = consumer.receive(1, NEVER).catch(emptyAtEnd);
     await context.clock.advance(99);
-    expect(source.asked).toHaveLength(i - 1);
+    expect(source.requested).toHaveLength(i - 1);
     await context.clock.advance(1);
     expect((await within(received, "the batch comes")).batch.length).toBe(1);
   }
@@ -33,7 +33,7 @@ it("pauses after each batch in a drain, and returns the batch on abort", async (
   const silence = new AbortController();
   const first = consumer.receive(1, silence.signal).catch(emptyAtEnd);
   await context.clock.advance(1000);
-  expect([source.asked.length, await isPending(first)]).toEqual([1, true]);
+  expect([source.requested.length, await isPending(first)]).toEqual([1, true]);
   silence.abort();
   expect((await within(first, "the batch comes")).batch.length).toBe(1);
 

@@ -13,7 +13,7 @@ it("refills a full batch, requesting only the missing count", async () => {
   const { source, consumer } = await filteredSource();
   source.push(half(0)).push(half(10));
   const delivery = await consumer.receive(10, NEVER);
-  expect(source.asked).toEqual([10, 5]);
+  expect(source.requested).toEqual([10, 5]);
   expect(texts(delivery.batch)).toEqual(["0", "2", "4", "6", "8", "10", "12", "14"]);
 });
 
@@ -21,7 +21,7 @@ it("does not fill the last gaps of a batch message by message", async () => {
   const { source, consumer } = await filteredSource();
   for (let from = 0; from < 10_000; from += 10) source.push(half(from));
   for (let i = 0; i < 10; i++) await consumer.receive(10, NEVER);
-  expect(Math.min(...source.asked)).toBeGreaterThan(2);
+  expect(Math.min(...source.requested)).toBeGreaterThan(2);
 });
 
 it("commits merged deliveries in order, each with its own dispositions", async () => {
@@ -41,7 +41,7 @@ it("does not read ahead if the source does not redeliver", async () => {
   const { source, context, consumer } = await filteredSource("drop", { redelivery: "none" });
   source.push(half(0)).push(half(10));
   expect(texts((await consumer.receive(10, NEVER)).batch)).toEqual(["0", "2", "4", "6", "8"]);
-  expect(source.asked).toEqual([10]);
+  expect(source.requested).toEqual([10]);
   expect(context.clock.pending).toBe(0);
   expect((await consumer.receive(10, NEVER)).batch.length).toBe(5);
 });
@@ -50,7 +50,7 @@ it("passes a short batch on at once", async () => {
   const { source, consumer } = await filteredSource();
   source.push(half(0));
   expect((await consumer.receive(11, NEVER)).batch.length).toBe(5);
-  expect(source.asked).toEqual([11]);
+  expect(source.requested).toEqual([11]);
 });
 
 it("does not wait for an idle source, and loses no later messages", async () => {
@@ -67,7 +67,7 @@ it("does not wait for an idle source, and loses no later messages", async () => 
   const second = await within(consumer.receive(10, NEVER), "the open read is the next answer");
   expect(texts(second.batch)).toEqual(["message 0", "message 1"]);
   expect(source.violations).toEqual([]);
-  expect(source.asked).toEqual([10, 5]);
+  expect(source.requested).toEqual([10, 5]);
 });
 
 it("ends the open read with the signal of the next call", async () => {
@@ -132,6 +132,6 @@ it("stops filling when it has read too many bytes", async () => {
     const dropped = new Message(Buffer.alloc(bytes, "drop"));
     source.push(batchOf([new Message("a"), dropped, dropped, dropped])).push(messageBatch(3));
     await consumer.receive(4, NEVER);
-    expect(source.asked).toEqual(asked);
+    expect(source.requested).toEqual(asked);
   }
 });

@@ -18,7 +18,7 @@ it("requests at most a quarter second of messages, and at least one", async () =
   expect((await consumer.receive(512, NEVER)).batch.length).toBe(25);
   const second = consumer.receive(10, NEVER);
   await clock.advance(249);
-  expect(source.asked).toEqual([25]);
+  expect(source.requested).toEqual([25]);
   await clock.advance(1);
   expect((await within(second, "it comes")).batch.length).toBe(10);
   const slow = await setUp(0.25);
@@ -47,7 +47,7 @@ it("does not treat its delay as the end of a drain", async () => {
   const silence = new AbortController();
   const second = consumer.receive(512, silence.signal);
   await clock.advance(1_000);
-  expect([source.asked.length, await isPending(second)]).toEqual([2, true]);
+  expect([source.requested.length, await isPending(second)]).toEqual([2, true]);
   // Simulates the route's idle timeout.
   silence.abort();
   const pause = await within(second, "it answers");

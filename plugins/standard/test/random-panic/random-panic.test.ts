@@ -55,7 +55,7 @@ it.each(["panic", "disconnect", "timeout", "nack"])(
     const { source, consumer, failure } = await around({ mode });
     source.push(messageBatch(1));
     expect(String(await failure(consumer.receive(1, NEVER)))).toContain("RandomPanicConsumer: Simulated");
-    expect(source.asked).toEqual([]);
+    expect(source.requested).toEqual([]);
   },
 );
 
@@ -65,7 +65,7 @@ it("json_format_error injects a non-JSON message that is counted and committed s
   expect(delivery.batch.length).toBe(1);
   expect(() => delivery.batch.at(0).json()).toThrow(SyntaxError);
   await delivery.commit();
-  expect([source.asked, source.commits, context.accounting.get("received")]).toEqual([[], [], 1]);
+  expect([source.requested, source.commits, context.accounting.get("received")]).toEqual([[], [], 1]);
 });
 
 it("a numbered fault occurs once, even if it causes a reconnect", async () => {

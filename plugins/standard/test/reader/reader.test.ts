@@ -43,7 +43,7 @@ it("reads one message per request and fails the remainder as retryable", async (
   const { source, ask } = await setUp();
   source.push(lineBatch(2));
   expect(await ask(4)).toEqual(["message 0", "message 1", EMPTY, EMPTY]);
-  expect(source.asked).toEqual([4]);
+  expect(source.requested).toEqual([4]);
 });
 
 it("waits for a message from an idle source", async () => {

@@ -86,7 +86,7 @@ it.each([
 });
 
 it("reads the body of a static message from a file", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const path = await dir.write("body.txt", "from a file\n");
   expect(config(`static:?body_file=${encodeURIComponent(path)}`)).toEqual({ static: { body: "from a file\n" } });
 });

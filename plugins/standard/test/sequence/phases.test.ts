@@ -144,7 +144,7 @@ it("stops waiting for the next phase on abort", async () => {
   await new Promise(setImmediate);
   stop.abort();
   expect((await next).batch.length).toBe(0);
-  expect(sources[1]!.asked).toEqual([]);
+  expect(sources[1]!.requested).toEqual([]);
 });
 
 it("does not wait indefinitely for a phase that does not close", async () => {
@@ -165,7 +165,7 @@ it("does not read the next phase after a stop", async () => {
     await close.call(sources[0]);
   };
   expect((await consumer.receive(10, stop.signal)).batch.length).toBe(0);
-  expect(sources[1]!.asked).toEqual([]);
+  expect(sources[1]!.requested).toEqual([]);
 });
 
 it("resumes the current phase after a reconnect", async () => {

@@ -8,7 +8,7 @@ const probe = (scheme: string, url: string, baseDir = "/") => standard.stores![s
 
 describe("a probe of a file store", () => {
   it("counts the entries of a file that is there", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await writeFile(dir.file("s.json"), '{"a": "1", "b": "2"}');
     expect(await probe("file", "file:s.json", dir.path)).toEqual([
       { check: "exists", ok: true, detail: `${dir.file("s.json")} holds 2 entries` },
@@ -17,7 +17,7 @@ describe("a probe of a file store", () => {
   });
 
   it("passes for a missing file and directories without creating them", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const findings = await probe("file", "file:deep/er/s.json", dir.path);
     expect(findings.map(({ check, ok }) => [check, ok])).toEqual([
       ["exists", true],
@@ -30,7 +30,7 @@ describe("a probe of a file store", () => {
     ["no store", "no json"],
     ["empty", ""],
   ])("rejects a file that is %s, and leaves it as it is", async (_, text) => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await writeFile(dir.file("s.json"), text);
     const [exists] = await probe("file", "file:s.json", dir.path);
     expect(exists).toMatchObject({ check: "exists", ok: false, hint: expect.any(String) });
@@ -38,7 +38,7 @@ describe("a probe of a file store", () => {
   });
 
   it("rejects a directory", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await mkdir(dir.file("s.json"));
     expect((await probe("file", "file:s.json", dir.path))[0]).toMatchObject({ check: "exists", ok: false });
   });

@@ -13,7 +13,7 @@ it("returns at most the requested count, and the rest on the next call", async (
   expect(texts((await consumer.receive(2, NEVER)).batch)).toEqual(["message 0", "message 1"]);
   expect(texts((await consumer.receive(2, NEVER)).batch)).toEqual(["message 2", "message 3"]);
   expect(texts((await consumer.receive(2, NEVER)).batch)).toEqual(["message 4"]);
-  expect(source.asked).toHaveLength(1);
+  expect(source.requested).toHaveLength(1);
 });
 
 it("acks a packed message when everything in it has settled, whatever settles first", async () => {
@@ -91,11 +91,11 @@ it("requests only enough packed messages to fill a batch", async () => {
   const { source, consumer } = unpackedSource();
   for (let i = 0; i < 4; i++) source.push([await frame(100, 100 * i)]);
   for (let i = 0; i < 4; i++) await (await consumer.receive(100, NEVER)).commit();
-  expect(source.asked).toEqual([16, 1, 1, 1]);
+  expect(source.requested).toEqual([16, 1, 1, 1]);
   for (let i = 0; i < 2; i++) source.push([await frame(2)]);
   await consumer.receive(100, NEVER);
   await consumer.receive(100, NEVER);
-  expect(source.asked.at(-1)).toBe(50);
+  expect(source.requested.at(-1)).toBe(50);
 });
 
 it("delivers no buffered messages after close", async () => {

@@ -189,7 +189,7 @@ it.each([true, false])("in a drain of a source that knows its end: %s, reads on 
     .push([message("x", "3")]);
   if (!bounded) for (let i = 0; i < 2; i++) expect((await receive()).batch.length).toBe(0);
   expect(payloads((await receive()).batch)).toEqual(["[1,2,3]"]);
-  expect(source.asked.length).toBe(3);
+  expect(source.requested.length).toBe(3);
 });
 
 it("in a drain, discarded groups are not the end of the source", async () => {

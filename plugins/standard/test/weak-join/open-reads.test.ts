@@ -38,5 +38,5 @@ it("over a source that requeues, its read stays open", async () => {
   await source.received(2);
   await clock.advance(300);
   expect(payloads((await within(waiting, "it fires")).batch)).toEqual(["[1]"]);
-  expect([source.lastSignal!.aborted, source.asked.length]).toEqual([false, 2]);
+  expect([source.lastSignal!.aborted, source.requested.length]).toEqual([false, 2]);
 });

@@ -12,10 +12,10 @@ it("fires an incomplete group on timeout without aborting the pending read", asy
   expect(await isPending(waiting)).toBe(true);
   await clock.advance(1);
   expect(payloads((await within(waiting, "it fires")).batch)).toEqual(["[1]"]);
-  expect([source.asked.length, source.lastSignal!.aborted, clock.pending]).toEqual([2, false, 0]);
+  expect([source.requested.length, source.lastSignal!.aborted, clock.pending]).toEqual([2, false, 0]);
   source.push([message("y", "2"), message("y", "3")]);
   expect(payloads((await receive()).batch)).toEqual(["[2,3]"]);
-  expect([source.asked.length, source.violations]).toEqual([2, []]);
+  expect([source.requested.length, source.violations]).toEqual([2, []]);
 });
 
 it("marks a fired group of branches as incomplete", async () => {
@@ -74,11 +74,11 @@ it("pauses reading at max_open_bytes until the oldest group times out", async ()
   await receive();
   const waiting = consumer.receive(100, NEVER);
   await clock.advance(299);
-  expect([await isPending(waiting), source.asked.length]).toEqual([true, 1]);
+  expect([await isPending(waiting), source.requested.length]).toEqual([true, 1]);
   await clock.advance(1);
   expect((await within(waiting, "it fires")).batch.length).toBe(1);
   await receive();
-  expect(source.asked.length).toBe(2);
+  expect(source.requested.length).toBe(2);
 });
 
 it.each([
@@ -96,7 +96,7 @@ it.each([
   const joined = await receive();
   await receive();
   const blocked = consumer.receive(100, NEVER);
-  expect([await isPending(blocked), source.asked.length]).toEqual([true, 3]);
+  expect([await isPending(blocked), source.requested.length]).toEqual([true, 3]);
   await joined.commit();
   if (orderedCommit) {
     // The second batch is settled, but the first one is not.
@@ -106,7 +106,7 @@ it.each([
     expect(source.commits.length).toBe(3);
   } else {
     await within(blocked, "it reads on");
-    expect([source.asked.length, source.commits.length, clock.monotonic()]).toEqual([4, 1, 0]);
+    expect([source.requested.length, source.commits.length, clock.monotonic()]).toEqual([4, 1, 0]);
   }
 });
 

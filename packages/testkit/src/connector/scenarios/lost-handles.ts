@@ -29,7 +29,7 @@ async function loseOnce(lab: ConnectorLab, from: number): Promise<void> {
     publisher?.send(batchOf(lab.messages(1, from + 2)), stop.signal),
   ]);
   await proxy.refuse();
-  proxy.cut();
+  proxy.disconnect();
   stop.abort(new Error("stop"));
   await lab.withTimeout(waiting, "the end of the pending calls");
   await lab.withTimeout(Promise.all([consumer?.close(), publisher?.close()]), "closing after the connection is gone");

@@ -52,7 +52,7 @@ export const networkFailures: readonly ConnectorScenario[] = [
       const waiting = reader.take(1);
       waiting.catch(() => {});
       ok(await isPending(waiting));
-      proxy.cut();
+      proxy.disconnect();
       await lab.seed(lab.messages(1, 1));
       const { numbers } = await waiting;
       deepEqual(numbers, [1]);
@@ -74,7 +74,7 @@ export const networkFailures: readonly ConnectorScenario[] = [
         // Stall the sink so that messages are in flight when the connection drops.
         sink.stall();
         await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
-        proxy.cut();
+        proxy.disconnect();
         await turns(TURNS_TO_NOTICE);
         sink.release();
       }
@@ -94,7 +94,7 @@ export const networkFailures: readonly ConnectorScenario[] = [
       await lab.withTimeout(route.start(), "the start of the route");
       for (const count of [20, 100, 200]) {
         await eventually(() => source.acked >= count, `${count} acked messages`, lab.waitTimeoutMs);
-        proxy.cut();
+        proxy.disconnect();
       }
       const result = await lab.withTimeout(route.done, "the end of the route");
       equal(result.outcome, "completed", describeError(result.error));

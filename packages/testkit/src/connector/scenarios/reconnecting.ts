@@ -38,7 +38,7 @@ const DISTURBANCES: readonly Disturbance[] = [
     name: "is dropped and temporarily refused",
     async disturb(proxy, { resumeUntilReconnect }) {
       await proxy.refuse();
-      proxy.cut();
+      proxy.disconnect();
       await resumeUntilReconnect();
       await proxy.accept();
     },
@@ -47,7 +47,7 @@ const DISTURBANCES: readonly Disturbance[] = [
     name: "is dropped and temporarily reset on reconnect",
     async disturb(proxy, { resumeUntilReconnect }) {
       await proxy.refuse("reset");
-      proxy.cut();
+      proxy.disconnect();
       await resumeUntilReconnect();
       await proxy.accept();
     },
@@ -66,7 +66,7 @@ const DISTURBANCES: readonly Disturbance[] = [
     async disturb(proxy) {
       proxy.stall();
       await new Promise((resolve) => setTimeout(resolve, STALL_MS));
-      proxy.cut();
+      proxy.disconnect();
       proxy.resume();
     },
   },

@@ -27,7 +27,7 @@ export const statusNumbers: readonly ConnectorScenario[] = [
       const publisher = await lab.publisher({ config: via(lab, proxy).output });
       await lab.send(publisher, lab.messages(1));
       await proxy.refuse();
-      proxy.cut();
+      proxy.disconnect();
       // A sink without a persistent connection detects the failure on its next request.
       await lab.withTimeout(Promise.allSettled([lab.send(publisher, lab.messages(1, 1))]), "the end of a send");
       await eventually(() => publisher.status?.().healthy !== true, "an unhealthy status", lab.waitTimeoutMs);

@@ -32,7 +32,7 @@ export const inputBatches: readonly InputScenario[] = [
         await lab.settled(delivery.commit());
       }
       if (!lab.subject.tested.rebatches)
-        ok(Math.max(...lab.source.asked) <= 8, `asked the source for ${lab.source.asked}`);
+        ok(Math.max(...lab.source.requested) <= 8, `asked the source for ${lab.source.requested}`);
     },
   },
   {

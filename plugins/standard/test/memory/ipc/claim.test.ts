@@ -34,7 +34,7 @@ async function stale(path: string): Promise<void> {
 
 describe("a socket is claimed", () => {
   it("with owner-only permissions and no leftover files", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const server = createServer();
     const { release } = await claim(server, dir.file("q.sock"));
     expect(((await stat(dir.file("q.sock"))).mode & 0o777).toString(8)).toBe("600");
@@ -46,7 +46,7 @@ describe("a socket is claimed", () => {
   });
 
   it("from a file that a crash has left", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await stale(dir.file("q.sock"));
     expect((await lstat(dir.file("q.sock"))).isSocket()).toBe(true);
     expect(await isListening(dir.file("q.sock"))).toBe(false);
@@ -58,7 +58,7 @@ describe("a socket is claimed", () => {
   });
 
   it("by exactly one of several processes that race for a stale file", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = dir.file("q.sock");
     for (let round = 0; round < 5; round++) {
       await stale(path);
@@ -83,7 +83,7 @@ describe("a socket is claimed", () => {
   });
 
   it("at a path of the maximum length", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const limit = process.platform === "linux" ? 107 : 103;
     for (const nameLength of [1, 12]) {
       const folder = dir.file("d".repeat(limit - Buffer.byteLength(dir.path) - 2 - nameLength));
@@ -101,7 +101,7 @@ describe("a socket is claimed", () => {
 
 describe("a socket is not claimed", () => {
   it("while another process listens on it", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = dir.file("q.sock");
     const server = createServer();
     const { release } = await claim(server, path);
@@ -113,7 +113,7 @@ describe("a socket is not claimed", () => {
   });
 
   it("from a regular file, which is not modified", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = await dir.write("q.sock", "precious");
     expect(await codeOfClaim(path)).toEqual({
       code: "MQB_STANDARD_IPC_NO_SOCKET",
@@ -125,7 +125,7 @@ describe("a socket is not claimed", () => {
 });
 
 it("release removes only its own socket file", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const path = dir.file("q.sock");
   const server = createServer();
   const { release } = await claim(server, path);

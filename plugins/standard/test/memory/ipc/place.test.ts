@@ -34,7 +34,7 @@ async function listenAt(path: string) {
 
 describe("the socket of a name", () => {
   it("is in /run/mq-bridge, the user's runtime directory or /tmp, in that order", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const base = await around(dir);
     await mkdir(dir.file("good-run"));
     await mkdir(dir.file("user"));
@@ -46,7 +46,7 @@ describe("the socket of a name", () => {
   });
 
   it("is in a new owner-only directory, or an existing one with unchanged permissions", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const socketEnvironment = await around(dir);
     await chmod(dir.file("tmp"), 0o755);
     await resolveListenPath(named, socketEnvironment);
@@ -58,7 +58,7 @@ describe("the socket of a name", () => {
   });
 
   it("ignores another user's directory", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const socketEnvironment = await around(dir);
     await mkdir(dir.file("tmp", "mq-bridge"));
     const path = dir.file("tmp", "mq-bridge", "jobs.sock");
@@ -79,7 +79,7 @@ describe("the socket of a name", () => {
   });
 
   it("fails with all candidates if none is usable", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const error = await rejection(resolveListenPath(named, await around(dir, { tmp: dir.file("tmp-is-a-file") })));
     expect(codeOf(error)).toBe("MQB_STANDARD_IPC_NO_FOLDER");
     expect(describeError(error)).toContain("ipc://jobs");
@@ -88,7 +88,7 @@ describe("the socket of a name", () => {
   });
 
   it("is searched in all candidates, which the error lists", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     await mkdir(dir.file("user"));
     const socketEnvironment = await around(dir, { runtimeDir: dir.file("user") });
     const error = await rejection(resolveConnectPath(named, socketEnvironment));
@@ -102,7 +102,7 @@ describe("the socket of a name", () => {
   });
 
   it("is rejected where its path would be too long, with the path and the limit", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const name = "n".repeat(108);
     const error = await rejection(resolveListenPath({ url: `ipc://${name}`, kind: "name", name }, await around(dir)));
     expect(codeOf(error)).toBe("MQB_STANDARD_IPC_PATH_TOO_LONG");
@@ -112,7 +112,7 @@ describe("the socket of a name", () => {
 
 describe("the socket of a path", () => {
   it("gets owner-only directories", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const path = dir.file("a", "b", "q.sock");
     expect(await resolveListenPath({ url: `ipc://${path}`, kind: "path", path })).toBe(path);
     expect(await mode(dir.file("a"))).toBe("700");
@@ -120,7 +120,7 @@ describe("the socket of a path", () => {
   });
 
   it("is rejected when its directory cannot be created", async () => {
-    await using dir = await TempDir.make();
+    await using dir = await TempDir.create();
     const file = await dir.write("file", "");
     const path = join(file, "q.sock");
     const error = await rejection(resolveListenPath({ url: `ipc://${path}`, kind: "path", path }));

@@ -31,7 +31,7 @@ it("an input requires an unused socket path", async () => {
 });
 
 it("an input requires a writable or creatable directory", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const file = await dir.write("file", "");
   expect(await look(dir.file("a", "b", "q.sock"), "input")).toMatchObject({ check: "writable", ok: true });
   expect(await look(`${file}/q.sock`, "input")).toMatchObject({ ok: false, detail: expect.stringContaining(file) });
@@ -39,7 +39,7 @@ it("an input requires a writable or creatable directory", async () => {
 });
 
 it("a name is probed at the path where it would be created", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   await mkdir(dir.file("tmp"));
   const around = { run: dir.file("run"), runtimeDir: undefined, tmp: dir.file("tmp"), user: process.getuid!() };
   const named: IpcAddress = { url: "ipc://jobs", kind: "name", name: "jobs" };

@@ -21,7 +21,7 @@ const lines = (path: string): number[] =>
 const range = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 
 it("a drain of another process gets everything to the last message, in order", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const url = `ipc://${dir.file("q.sock")}`;
   await using child = consumer(url, dir.file("out"), "drain");
   await child.line(/^ready$/);
@@ -38,7 +38,7 @@ it("a drain of another process gets everything to the last message, in order", a
 });
 
 it("a publisher's route survives a consumer restart, and any loss is reported", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const url = `ipc://${dir.file("q.sock")}`;
   const out = dir.file("out");
   const bridge = createBridge({ registry: createRegistry([standard]) });
@@ -72,7 +72,7 @@ it("a publisher's route survives a consumer restart, and any loss is reported", 
 });
 
 it("the socket of a process that was killed is taken over", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const path = dir.file("q.sock");
   const out = dir.file("out");
   for (let round = 0; round < 2; round++) {
@@ -87,7 +87,7 @@ it("the socket of a process that was killed is taken over", async () => {
 });
 
 it("a socket at which another process listens is rejected by name", async () => {
-  await using dir = await TempDir.make();
+  await using dir = await TempDir.create();
   const path = dir.file("q.sock");
   const server = createServer().listen(path);
   await once(server, "listening");

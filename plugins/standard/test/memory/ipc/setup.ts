@@ -37,7 +37,7 @@ export class Socketed implements AsyncDisposable {
   }
 
   static async make(): Promise<Socketed> {
-    return new Socketed(await TempDir.make());
+    return new Socketed(await TempDir.create());
   }
 
   context(overrides: FakeContextOverrides<Clock, RecordingLogger> = {}): FakeContext<Clock> {
