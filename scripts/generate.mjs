@@ -75,9 +75,9 @@ async function documents() {
  */
 async function reference(outputs, plugins, configuration) {
   const errors = await errorTables(packages.filter(isPublic));
-  const { describedLanguage } = await import(pathToFileURL(join(root, "plugins/expression/dist/reference.js")).href);
+  const { languageReference } = await import(pathToFileURL(join(root, "plugins/expression/dist/reference.js")).href);
   /** @type {Record<string, string>} */
-  const functions = { "@mqb/expression": expressionSections(describedLanguage()) };
+  const functions = { "@mqb/expression": expressionSections(languageReference()) };
   const pages = new Map([
     ["README.md", referenceIndex(plugins)],
     ["errors.md", errorPage(errors, await problemCodes(packages.filter(isPublic)))],

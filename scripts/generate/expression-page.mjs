@@ -1,15 +1,15 @@
 import { code } from "./options-table.mjs";
 
 /**
- * The functions of the expression language as tables, made from the compiler's own table; each example is run by the tests.
- * @param {import("../../plugins/expression/src/reference.ts").DescribedLanguage} language
+ * Renders the function reference of the expression language. The tests run every example.
+ * @param {import("../../plugins/expression/src/reference.ts").LanguageReference} language
  */
 export function expressionSections({ functions, loops, methods }) {
   const sections = [
     ["## Functions", "", table(functions, "")],
     [
       "## Functions of lists",
-      "The second input is computed for each item, which is `#` in it. Instead of a list they take a range such as `[1..10]`.",
+      "The second argument is evaluated for each item, which it refers to as `#`. The first argument can also be a range such as `[1..10]`.",
       table(loops, ""),
     ],
     ["## Date methods", "These are available on the result of `d(…)`.", table(methods, ".")],
@@ -18,18 +18,18 @@ export function expressionSections({ functions, loops, methods }) {
 }
 
 /**
- * @param {readonly import("../../plugins/expression/src/reference.ts").Described[]} described
+ * @param {readonly import("../../plugins/expression/src/reference.ts").ReferenceEntry[]} described
  * @param {string} before
  */
-function table(described, before) {
-  const rows = described.map(
-    ({ name, inputs, gives, example, result }) =>
-      `| ${code(before + name)} | ${inputsText(inputs)} | ${gives} | ${code(example)} | ${code(result)} |`,
+function table(entries, prefix) {
+  const rows = entries.map(
+    ({ name, inputs, description, example, result }) =>
+      `| ${code(prefix + name)} | ${inputsText(inputs)} | ${description} | ${code(example)} | ${code(result)} |`,
   );
-  return ["| Name | Inputs | Gives | Example | Result |", "| --- | --- | --- | --- | --- |", ...rows].join("\n");
+  return ["| Name | Arguments | Returns | Example | Result |", "| --- | --- | --- | --- | --- |", ...rows].join("\n");
 }
 
 /** @param {readonly [number, number]} inputs */
-function inputsText([least, most]) {
-  return least === most ? String(least) : `${least} to ${most}`;
+function inputsText([min, max]) {
+  return min === max ? String(min) : `${min} to ${max}`;
 }

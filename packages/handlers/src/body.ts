@@ -21,18 +21,18 @@ export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): M
   const { kind, metadata = [], id } = options;
   const pairs = new Map(Symbol.iterator in metadata ? metadata : Object.entries(metadata));
   if (kind !== undefined) pairs.set("kind", kind);
-  return new Message(jsonOf(value, "jsonMessage"), pairs, id);
+  return new Message(serialize(value, "jsonMessage"), pairs, id);
 }
 
 /**
- * Converts a body to a message. A bare payload inherits the id and metadata of `like`.
+ * Converts a body to a message. A bare payload inherits the id and metadata of `original`.
  * @throws A `permanent` error that names `where` if the body cannot be converted.
  */
-export function messageOf(body: unknown, where: string, like?: Message): Message {
+export function toMessage(body: unknown, where: string, original?: Message): Message {
   if (isMessage(body)) return body;
   const payload =
-    typeof body === "string" ? Buffer.from(body) : body instanceof Uint8Array ? body : jsonOf(body, where);
-  return like ? like.with({ payload }) : new Message(payload);
+    typeof body === "string" ? Buffer.from(body) : body instanceof Uint8Array ? body : serialize(body, where);
+  return original ? original.with({ payload }) : new Message(payload);
 }
 
 /** Also true for a message of another copy of core. */
@@ -42,7 +42,7 @@ export function isMessage(value: unknown): value is Message {
   return message?.payload instanceof Uint8Array && typeof message.id === "string" && message.metadata instanceof Map;
 }
 
-function jsonOf(value: unknown, where: string): Buffer {
+function serialize(value: unknown, where: string): Buffer {
   let text: string | undefined;
   try {
     text = stringify(value);

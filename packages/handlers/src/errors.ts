@@ -38,9 +38,9 @@ export const errors = defineErrors("MQB_HANDLERS", {
     message: (p) => `receiveBatch of "${p.endpoint}" must return an array of messages, but returned ${p.what}`,
     hint: "wrap a single message in an array",
   }),
-  TOO_MANY: errorRow<{ endpoint: string; asked: number; got: number }>({
+  TOO_MANY: errorRow<{ endpoint: string; max: number; got: number }>({
     kind: "config",
-    message: (p) => `receiveBatch of "${p.endpoint}" returned ${p.got} messages, but the maximum was ${p.asked}`,
+    message: (p) => `receiveBatch of "${p.endpoint}" returned ${p.got} messages, but the maximum was ${p.max}`,
   }),
   WRONG_COUNT: errorRow<{ name: string; method: string; expected: number; got: string }>({
     kind: "config",

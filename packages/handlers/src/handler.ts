@@ -1,5 +1,5 @@
 import type { ConfigSchema, Handler, MaybePromise, Message, SchemaIssue } from "@mqb/core/plugin";
-import { type Body, messageOf } from "./body.ts";
+import { type Body, toMessage } from "./body.ts";
 import { errors } from "./errors.ts";
 import { parsePayload } from "./json.ts";
 
@@ -27,10 +27,10 @@ export function command<Value>(
   handle: (value: Value, message: Message) => MaybePromise<CommandResult>,
   options?: TypedOptions,
 ): Handler;
-export function command(...given: readonly unknown[]): Handler {
-  const handle = functionOf<CommandResult>(given);
+export function command(...args: readonly unknown[]): Handler {
+  const handle = resolveHandler<CommandResult>(args);
   const finish = (result: CommandResult, message: Message): Message | undefined =>
-    result === undefined || result === null ? undefined : messageOf(result, "a command handler", message);
+    result === undefined || result === null ? undefined : toMessage(result, "a command handler", message);
   return (message) => then(handle(message), (result) => finish(result, message));
 }
 
@@ -41,13 +41,13 @@ export function event<Value>(
   handle: (value: Value, message: Message) => unknown,
   options?: TypedOptions,
 ): Handler;
-export function event(...given: readonly unknown[]): Handler {
-  const handle = functionOf<unknown>(given);
+export function event(...args: readonly unknown[]): Handler {
+  const handle = resolveHandler<unknown>(args);
   return (message) => then(handle(message), () => undefined);
 }
 
-function functionOf<Result>(given: readonly unknown[]): (message: Message) => MaybePromise<Result> {
-  const [first, handle, options] = given;
+function resolveHandler<Result>(args: readonly unknown[]): (message: Message) => MaybePromise<Result> {
+  const [first, handle, options] = args;
   if (typeof first === "function" && handle === undefined) return first as (message: Message) => MaybePromise<Result>;
   const schema = first as Partial<ConfigSchema> | null | undefined;
   if (typeof handle === "function" && typeof schema?.["~standard"]?.validate === "function") {
@@ -65,9 +65,9 @@ function withValue<Value, Result>(
 ): (message: Message) => MaybePromise<Result> {
   const { validate } = schema["~standard"];
   return (message) =>
-    then(validate(parse(message)), (checked) => {
-      if (checked.issues) throw errors.INVALID({ id: message.id, issues: checked.issues.map(issueText) });
-      return handle(checked.value, message);
+    then(validate(parse(message)), (result) => {
+      if (result.issues) throw errors.INVALID({ id: message.id, issues: result.issues.map(issueText) });
+      return handle(result.value, message);
     });
 }
 
@@ -89,8 +89,8 @@ function issueText({ path = [], message }: SchemaIssue): string {
 }
 
 /** Like `Promise.then`, but synchronous for a plain value, so that synchronous handlers allocate no promise. */
-function then<A, B>(result: MaybePromise<A>, go: (value: A) => MaybePromise<B>): MaybePromise<B> {
-  return isThenable(result) ? result.then(go) : go(result);
+function then<A, B>(result: MaybePromise<A>, next: (value: A) => MaybePromise<B>): MaybePromise<B> {
+  return isThenable(result) ? result.then(next) : next(result);
 }
 
 function isThenable<T>(value: MaybePromise<T>): value is Promise<T> {

@@ -77,7 +77,8 @@ export class Receiver {
       if (delivery.batch.length === 0) await delivery.commit();
       return new ReceivedBatch(delivery);
     } catch (error) {
-      if (stop.signal.aborted && (error === stop.signal.reason || isAbort(error))) return new ReceivedBatch(NOTHING);
+      if (stop.signal.aborted && (error === stop.signal.reason || isAbort(error)))
+        return new ReceivedBatch(EMPTY_DELIVERY);
       throw error;
     } finally {
       cancel?.();
@@ -88,14 +89,14 @@ export class Receiver {
 
   /** Yields batches until the source ends. The caller must settle each one. */
   async *batches({ max, idleMs, signal }: IterateOptions = {}): AsyncGenerator<ReceivedBatch, void, undefined> {
-    let quietSince = this.clock.monotonic();
+    let idleSince = this.clock.monotonic();
     while (!signal?.aborted && !this.closed) {
       let batch: ReceivedBatch;
       try {
-        const left = idleMs === undefined ? undefined : Math.max(0, quietSince + idleMs - this.clock.monotonic());
+        const remainingMs = idleMs === undefined ? undefined : Math.max(0, idleSince + idleMs - this.clock.monotonic());
         batch = await this.receive({
           ...(max === undefined ? {} : { max }),
-          ...(left === undefined ? {} : { timeoutMs: left }),
+          ...(remainingMs === undefined ? {} : { timeoutMs: remainingMs }),
           ...(signal ? { signal } : {}),
         });
       } catch (error) {
@@ -104,11 +105,11 @@ export class Receiver {
       }
       if (batch.length > 0) {
         yield batch;
-        quietSince = this.clock.monotonic();
-      } else if (idleMs !== undefined && this.clock.monotonic() - quietSince >= idleMs) {
+        idleSince = this.clock.monotonic();
+      } else if (idleMs !== undefined && this.clock.monotonic() - idleSince >= idleMs) {
         return;
       } else if (!signal?.aborted) {
-        await this.pause();
+        await this.backOff();
       }
     }
   }
@@ -151,9 +152,9 @@ export class Receiver {
   }
 
   /** Avoids a busy loop if an idle source returns immediately. */
-  private pause(): Promise<void> {
+  private backOff(): Promise<void> {
     return new Promise((resolve) => {
-      this.clock.timer(EMPTY_PAUSE_MS, resolve);
+      this.clock.timer(IDLE_BACKOFF_MS, resolve);
     });
   }
 }
@@ -163,8 +164,8 @@ function isAbort(error: unknown): boolean {
   return (error as { readonly name?: unknown } | null | undefined)?.name === "AbortError";
 }
 
-const EMPTY_PAUSE_MS = 10;
-const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
+const IDLE_BACKOFF_MS = 10;
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /** Messages that were received together. They are settled once, by `ack`, `nack` or `commit`. */
 export class ReceivedBatch implements Iterable<Message> {

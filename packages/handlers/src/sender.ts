@@ -10,7 +10,7 @@ import {
   type Publisher,
   type UriConfig,
 } from "@mqb/core/plugin";
-import { type Body, messageOf } from "./body.ts";
+import { type Body, toMessage } from "./body.ts";
 import { errors } from "./errors.ts";
 
 export interface SendOptions {
@@ -34,7 +34,7 @@ export async function openSender(
 /** An open sink. After a connection error, the next call reconnects. */
 export class Sender {
   private readonly connect: () => Promise<Publisher>;
-  private held: Promise<Publisher> | undefined;
+  private current: Promise<Publisher> | undefined;
   private closed = false;
 
   /** Use `openSender`. */
@@ -50,23 +50,24 @@ export class Sender {
 
   /** Sends a batch and returns one outcome per message. Rejects only if the sink cannot be opened. */
   async sendBatch(bodies: readonly Body[], { signal = NEVER }: SendOptions = {}): Promise<readonly Outcome[]> {
-    const batch = batchOf(bodies.map((body) => messageOf(body, "the caller")));
+    const batch = batchOf(bodies.map((body) => toMessage(body, "the caller")));
     if (batch.length === 0) return [];
-    const holding = this.open();
-    const publisher = await holding;
+    const connection = this.open();
+    const publisher = await connection;
     try {
       const outcomes = await publisher.send(batch, signal);
-      if (outcomes?.some((outcome) => outcome.type === "failed" && isCut(outcome.error))) this.lose(holding, publisher);
+      if (outcomes?.some((outcome) => outcome.type === "failed" && isConnectionError(outcome.error)))
+        this.disconnect(connection, publisher);
       return outcomes ?? bodies.map(() => ({ type: "accepted" }));
     } catch (error) {
-      if (isCut(error)) this.lose(holding, publisher);
+      if (isConnectionError(error)) this.disconnect(connection, publisher);
       return bodies.map(() => failed(error));
     }
   }
 
   /** Sends a message and returns its reply. Rejects if it fails or is accepted without a reply. */
   async request(body: Body, options?: SendOptions): Promise<Message> {
-    const message = messageOf(body, "the caller");
+    const message = toMessage(body, "the caller");
     const [outcome] = await this.sendBatch([message], options);
     if (outcome!.type === "replied") return outcome!.message;
     throw outcome!.type === "failed" ? outcome!.error : errors.NO_REPLY({ id: message.id });
@@ -74,19 +75,19 @@ export class Sender {
 
   /** Resolves when all accepted messages are as durable as the endpoint supports. */
   async flush(): Promise<void> {
-    await (await this.held)?.flush?.();
+    await (await this.current)?.flush?.();
   }
 
   /** The sink's status; undefined if it is not open or reports none. */
   async status(): Promise<EndpointStatus | undefined> {
-    return (await this.held?.catch(() => undefined))?.status?.();
+    return (await this.current?.catch(() => undefined))?.status?.();
   }
 
   /** Flushes buffered messages and closes the sink. Idempotent. */
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
-    const publisher = await this.held?.catch(() => undefined);
+    const publisher = await this.current?.catch(() => undefined);
     try {
       await publisher?.flush?.();
     } finally {
@@ -97,18 +98,18 @@ export class Sender {
   /** Opens the sink unless it is open. */
   open(): Promise<Publisher> {
     if (this.closed) return Promise.reject(errors.CLOSED({ what: "sender" }));
-    if (this.held) return this.held;
+    if (this.current) return this.current;
     const opening = this.connect();
-    this.held = opening;
+    this.current = opening;
     opening.catch(() => {
-      if (this.held === opening) this.held = undefined;
+      if (this.current === opening) this.current = undefined;
     });
     return opening;
   }
 
-  private lose(holding: Promise<Publisher>, publisher: Publisher): void {
-    if (this.held !== holding) return;
-    this.held = undefined;
+  private disconnect(connection: Promise<Publisher>, publisher: Publisher): void {
+    if (this.current !== connection) return;
+    this.current = undefined;
     publisher.close().catch(() => {});
   }
 
@@ -119,6 +120,6 @@ export class Sender {
 
 const NEVER = new AbortController().signal;
 
-function isCut(error: unknown): boolean {
+function isConnectionError(error: unknown): boolean {
   return kindOf(error, "retryable") === "connection";
 }

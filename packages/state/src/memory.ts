@@ -9,19 +9,19 @@ const MAX_KEYS = 1_000_000;
  * the bridge. Handles with the same name share entries; the first one sets `max_keys`.
  */
 export const memoryStore: StoreDefinition = {
-  description: "Keeps entries in the memory of the process",
+  description: "Stores entries in process memory",
   durable: false,
   probe: async () => [{ check: "reachable", ok: true, detail: "entries are kept in this process, until it ends" }],
   open(url, { clock, log, local }) {
     const { params } = parseStateUrl(url, ["max_keys"]);
-    const given = params.get("max_keys");
-    if (given !== undefined && !/^[1-9][0-9]{0,14}$/.test(given)) {
-      throw stateErrors.INVALID_URL({ url, reason: `max_keys is "${given}", not an integer of at least 1` });
+    const maxKeys = params.get("max_keys");
+    if (maxKeys !== undefined && !/^[1-9][0-9]{0,14}$/.test(maxKeys)) {
+      throw stateErrors.INVALID_URL({ url, reason: `max_keys is "${maxKeys}", not an integer of at least 1` });
     }
     const name = url.split("?", 1)[0];
     return local(
       `@mqb/state:memory-store:${name}`,
-      () => new MemoryEntries(given === undefined ? MAX_KEYS : Number(given), clock, log),
+      () => new MemoryEntries(maxKeys === undefined ? MAX_KEYS : Number(maxKeys), clock, log),
     ).open();
   },
 };

@@ -13,14 +13,14 @@ export function parseStateUrl(url: string, known: readonly string[]): StateUrl {
   const params = new Map(new URLSearchParams(query));
   for (const name of params.keys()) {
     if (known.includes(name)) continue;
-    const takes = known.length > 0 ? `it takes: ${known.join(", ")}` : "it takes none";
-    throw stateErrors.INVALID_URL({ url, reason: `unknown parameter "${name}"; ${takes}` });
+    const supported = known.length > 0 ? `it takes: ${known.join(", ")}` : "it takes none";
+    throw stateErrors.INVALID_URL({ url, reason: `unknown parameter "${name}"; ${supported}` });
   }
   return { body: head, params };
 }
 
-function splitOnce(text: string, at: string): [string, string?] {
-  const index = text.indexOf(at);
+function splitOnce(text: string, separator: string): [string, string?] {
+  const index = text.indexOf(separator);
   return index < 0 ? [text] : [text.slice(0, index), text.slice(index + 1)];
 }
 

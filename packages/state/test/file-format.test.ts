@@ -64,10 +64,10 @@ it("takes keys that look like its own", async () => {
 it.each([
   ["", /empty/],
   ["  \n", /empty/],
-  ['{"a": "1"', /no valid JSON/],
-  ['["a"]', /no JSON object/],
-  ["null", /no JSON object/],
-  ['{"a": 1}', /"a" is neither a text nor/],
+  ['{"a": "1"', /not valid JSON/],
+  ['["a"]', /not a JSON object/],
+  ["null", /not a JSON object/],
+  ['{"a": 1}', /"a" is neither a string nor/],
   ['{"a": {"value": "1"}}', /"a" is neither/],
   ['{"a": "1", "mqb:revisions": "what?"}', /mqb:revisions/],
 ])("refuses the file %j by name and leaves it as it is", async (content, reason) => {

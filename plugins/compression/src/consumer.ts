@@ -11,7 +11,7 @@ export class DecompressingConsumer implements Consumer {
   private readonly settings: DecompressSettings;
   private readonly context: Pick<OpenContext, "accounting" | "log" | "route">;
   /** A partly delivered batch. */
-  private rest: Portions | undefined;
+  private pending: Portions | undefined;
 
   constructor(
     inner: Consumer,
@@ -25,22 +25,22 @@ export class DecompressingConsumer implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    let { rest } = this;
-    if (!rest) {
+    let { pending } = this;
+    if (!pending) {
       const delivery = await this.inner.receive(max, signal);
       if (delivery.batch.length === 0) return delivery;
-      rest = new Portions(delivery, this.settings, this.context);
+      pending = new Portions(delivery, this.settings, this.context);
     }
-    const portion = rest.next(max);
-    this.rest = rest.left > 0 ? rest : undefined;
+    const portion = pending.next(max);
+    this.pending = pending.remaining > 0 ? pending : undefined;
     return portion;
   }
 
   async close(): Promise<void> {
-    const { rest } = this;
-    this.rest = undefined;
+    const { pending } = this;
+    this.pending = undefined;
     try {
-      await rest?.nackRemaining();
+      await pending?.nackRemaining();
     } finally {
       await this.inner.close();
     }

@@ -17,7 +17,11 @@ export const compression = defineMiddleware({
       maxRatio: settings.max_ratio ?? MAX_RATIO,
     };
     const codec = await openPayloadCodec(algorithm);
-    return new DecompressingConsumer(inner, { algorithm, codec, limits, drops: settings.on_error === "drop" }, context);
+    return new DecompressingConsumer(
+      inner,
+      { algorithm, codec, limits, dropsInvalid: settings.on_error === "drop" },
+      context,
+    );
   },
   async output(inner, settings) {
     const algorithm = settings.algorithm ?? "zstd";

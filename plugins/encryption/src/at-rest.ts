@@ -2,17 +2,17 @@ import type { Decompressor } from "@mqb/codecs";
 import { InputQueue } from "@mqb/codecs";
 import type { AtRestCipher, AtRestEncryption } from "@mqb/formats";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
-import { headerOf, nonceBytes, parseHeader } from "./envelope.ts";
+import { encodeHeader, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";
 import type { Key } from "./keys/key.ts";
 import { checkKeys, type Keyring, openKeyring } from "./keys/keyring.ts";
 import { Nonces } from "./nonces.ts";
-import { keyOf, unknownKey } from "./opener.ts";
+import { findKey, unknownKey } from "./opener.ts";
 
 /** Maximum frame size. A frame must be buffered completely before it can be authenticated. */
-const FRAME_MAX = 1024 * 1024 * 1024;
+const MAX_FRAME_BYTES = 1024 * 1024 * 1024;
 const LENGTH_BYTES = 8;
-const NOTHING = Buffer.alloc(0);
+const NO_ADDITIONAL_DATA = Buffer.alloc(0);
 
 /** Encryption at rest. Each frame is a 64-bit big-endian length followed by a version 1 envelope. */
 export const atRest: AtRestEncryption = {
@@ -27,11 +27,11 @@ class FrameCipher implements AtRestCipher {
   private readonly cipher: Cipher;
 
   constructor(keyring: Keyring) {
-    const { cipher, own } = keyring;
+    const { cipher, primary } = keyring;
     this.keyring = keyring;
-    this.header = headerOf(1, cipher, own.idBytes);
+    this.header = encodeHeader(1, cipher, primary.idBytes);
     this.nonces = new Nonces(nonceBytes(cipher));
-    this.cipher = own.cipher(cipher);
+    this.cipher = primary.cipher(cipher);
   }
 
   seal(bytes: Uint8Array): Buffer {
@@ -42,7 +42,7 @@ class FrameCipher implements AtRestCipher {
     frame.writeBigUInt64BE(BigInt(frame.length - LENGTH_BYTES));
     frame.set(header, LENGTH_BYTES);
     frame.set(nonces.bytes, nonceAt);
-    this.cipher.seal(nonces.bytes, NOTHING, bytes, frame.subarray(body));
+    this.cipher.seal(nonces.bytes, NO_ADDITIONAL_DATA, bytes, frame.subarray(body));
     nonces.advance();
     return frame;
   }
@@ -79,10 +79,10 @@ class FrameReader implements Decompressor {
   }
 
   finish(): void {
-    const held = this.input.length;
-    if (held === 0) return;
-    const whole = LENGTH_BYTES + (this.length() ?? 0);
-    throw errors.FRAME_CUT({ source: this.source, offset: this.input.offset, missing: whole - held });
+    const buffered = this.input.length;
+    if (buffered === 0) return;
+    const frameSize = LENGTH_BYTES + (this.length() ?? 0);
+    throw errors.FRAME_TRUNCATED({ source: this.source, offset: this.input.offset, missing: frameSize - buffered });
   }
 
   close(): void {
@@ -93,21 +93,21 @@ class FrameReader implements Decompressor {
   private length(): number | undefined {
     const length = this.input.peek(LENGTH_BYTES)?.readBigUInt64BE();
     if (length === undefined) return undefined;
-    if (length <= FRAME_MAX) return Number(length);
-    throw errors.FRAME_LENGTH({ source: this.source, offset: this.input.offset, limit: FRAME_MAX });
+    if (length <= MAX_FRAME_BYTES) return Number(length);
+    throw errors.FRAME_LENGTH({ source: this.source, offset: this.input.offset, limit: MAX_FRAME_BYTES });
   }
 
   private open(envelope: Buffer): Buffer {
-    const what = `${this.source}, byte ${this.input.offset}: the frame`;
+    const subject = `${this.source}, byte ${this.input.offset}: the frame`;
     const header = parseHeader(envelope, 0, envelope.length);
-    if (!header) throw errors.NOT_SEALED({ what });
-    if (header.version === 2) throw errors.METADATA_BOUND({ what });
-    const key = keyOf(this.keys, header);
-    if (!key) throw unknownKey(what, header);
+    if (!header) throw errors.NOT_SEALED({ subject });
+    if (header.version === 2) throw errors.METADATA_BOUND({ subject });
+    const key = findKey(this.keys, header);
+    if (!key) throw unknownKey(subject, header);
     const body = header.size + nonceBytes(header.cipher);
     const bytes = Buffer.allocUnsafeSlow(envelope.length - header.minSize);
     const nonce = envelope.subarray(header.size, body);
-    if (key.cipher(header.cipher).open(nonce, NOTHING, envelope.subarray(body), bytes)) return bytes;
-    throw errors.NOT_AUTHENTIC({ what, metadata: false });
+    if (key.cipher(header.cipher).open(nonce, NO_ADDITIONAL_DATA, envelope.subarray(body), bytes)) return bytes;
+    throw errors.NOT_AUTHENTIC({ subject, metadata: false });
   }
 }

@@ -27,11 +27,11 @@ export function decryptReceived(
       const opened = opener.open(delivery.batch);
       // Ids and metadata are still read from the received batch.
       const recycle = delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {};
-      if (!opened.kept) return { ...recycle, batch: opened.batch, commit: (own) => delivery.commit(own) };
+      if (!opened.kept) return { ...recycle, batch: opened.batch, commit: (results) => delivery.commit(results) };
 
       const gap = opened.kept.findIndex((index, position) => index !== position);
       const firstFailed = gap < 0 ? opened.kept.length : gap;
-      const stop = stopOf(opened, firstFailed, onError);
+      const stop = findBlockingFailure(opened, firstFailed, onError);
       if (stop?.index === 0) throw stop.error;
       pendingError = stop?.error;
       const end = stop?.index ?? length;
@@ -43,10 +43,10 @@ export function decryptReceived(
       return {
         ...(stop ? {} : recycle),
         batch: stop ? opened.batch.select(kept.map((_, position) => position)) : opened.batch,
-        commit(own) {
-          if (!own && !stop) return delivery.commit();
+        commit(results) {
+          if (!results && !stop) return delivery.commit();
           const dispositions = Array.from({ length }, (_, index) => (index < end ? ACK : NACK));
-          if (own) for (const [position, index] of kept.entries()) dispositions[index] = own[position]!;
+          if (results) for (const [position, index] of kept.entries()) dispositions[index] = results[position]!;
           return delivery.commit(dispositions);
         },
       };
@@ -55,7 +55,7 @@ export function decryptReceived(
 }
 
 /** Returns the first message that must stay at the source, if any. */
-function stopOf({ failure, mismatch }: Opened, firstFailed: number, onError: OnError): Opened["mismatch"] {
+function findBlockingFailure({ failure, mismatch }: Opened, firstFailed: number, onError: OnError): Opened["mismatch"] {
   if (onError === "fail") return { index: firstFailed, error: failure! };
   if (onError === "drop" || !mismatch) return undefined;
   return { index: mismatch.index, error: errors.KEY_MISMATCH({}, { cause: mismatch.error }) };

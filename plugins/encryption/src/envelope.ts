@@ -6,14 +6,14 @@ export type Version = 1 | 2;
 
 const CIPHERS: readonly CipherName[] = ["xchacha20poly1305", "aes256gcm"];
 const NONCE_BYTES: Readonly<Record<CipherName, number>> = { xchacha20poly1305: 24, aes256gcm: 12 };
-const FIXED = 3;
+const FIXED_HEADER_BYTES = 3;
 
 export function nonceBytes(cipher: CipherName): number {
   return NONCE_BYTES[cipher];
 }
 
 /** Creates an envelope header: version, cipher, key id length and key id. */
-export function headerOf(version: Version, cipher: CipherName, id: Uint8Array): Buffer {
+export function encodeHeader(version: Version, cipher: CipherName, id: Uint8Array): Buffer {
   return Buffer.from([version, CIPHERS.indexOf(cipher), id.length, ...id]);
 }
 
@@ -30,12 +30,12 @@ export interface Header {
 
 /** Returns undefined if the bytes are not a complete envelope. */
 export function parseHeader(bytes: Uint8Array, start: number, end: number): Header | undefined {
-  if (end - start < FIXED) return undefined;
+  if (end - start < FIXED_HEADER_BYTES) return undefined;
   const version = bytes[start];
   const cipher = CIPHERS[bytes[start + 1]!];
   if ((version !== 1 && version !== 2) || cipher === undefined) return undefined;
-  const size = FIXED + bytes[start + 2]!;
+  const size = FIXED_HEADER_BYTES + bytes[start + 2]!;
   const minSize = size + NONCE_BYTES[cipher] + TAG_BYTES;
   if (end - start < minSize) return undefined;
-  return { version, cipher, id: Buffer.from(bytes.subarray(start + FIXED, start + size)), size, minSize };
+  return { version, cipher, id: Buffer.from(bytes.subarray(start + FIXED_HEADER_BYTES, start + size)), size, minSize };
 }

@@ -7,7 +7,7 @@ interface FieldParams {
 
 interface EnvelopeParams {
   /** The subject of the error: `the payload`, or a frame with its file and offset. */
-  readonly what: string;
+  readonly subject: string;
 }
 
 /** These errors never contain keys or plaintext. */
@@ -33,54 +33,52 @@ export const errors = defineErrors("MQB_ENCRYPTION", {
   }),
   KEY_ID: errorRow<FieldParams & { bytes: number }>({
     kind: "config",
-    message: (p) => `${p.field} has ${p.bytes} bytes; the name of a key has 1 to 255`,
+    message: (p) => `${p.field} has ${p.bytes} bytes; a key id must have 1 to 255`,
   }),
   KEY_SHADOWED: errorRow<FieldParams & { id: string }>({
     kind: "config",
-    message: (p) => `${p.field} is never used: "${p.id}" is key_id, and key is another key`,
-    hint: "give the new key another key_id, and list the old one in decrypt_keys under its own",
+    message: (p) => `${p.field} is never used: "${p.id}" is also the key_id of a different key`,
+    hint: "give the new key another key_id, and list the old one in decrypt_keys under its previous id",
   }),
   NOT_SEALED: errorRow<EnvelopeParams>({
     kind: "permanent",
-    message: (p) => `${p.what} is not a complete encryption envelope: it is truncated or not encrypted`,
+    message: (p) => `${p.subject} is not a complete encryption envelope: it is truncated or not encrypted`,
     hint: "check that the reader's middlewares match the writer's",
   }),
   UNKNOWN_KEY: errorRow<EnvelopeParams & { id: string | undefined }>({
     kind: "permanent",
     message: (p) =>
-      `${p.what} was encrypted with a key whose name is ${p.id === undefined ? "not printable" : `"${p.id}"`}, and no such key is configured`,
-    hint: "list it in decrypt_keys under that name",
+      `${p.subject} was encrypted with a key whose id is ${p.id === undefined ? "not printable" : `"${p.id}"`}, and no such key is configured`,
+    hint: "list it in decrypt_keys under that id",
   }),
   METADATA_BOUND: errorRow<EnvelopeParams>({
     kind: "permanent",
-    message: (p) => `${p.what} is bound to metadata, but no authenticate_metadata is set here`,
+    message: (p) => `${p.subject} is bound to metadata, but no authenticate_metadata is set here`,
     hint: "set the same authenticate_metadata as the writer",
   }),
   METADATA_NOT_BOUND: errorRow<EnvelopeParams>({
     kind: "permanent",
-    message: (p) => `${p.what} is not bound to metadata, but authenticate_metadata is set here`,
+    message: (p) => `${p.subject} is not bound to metadata, but authenticate_metadata is set here`,
     hint: "read older messages with a separate route without authenticate_metadata",
   }),
   NOT_AUTHENTIC: errorRow<EnvelopeParams & { metadata: boolean }>({
     kind: "permanent",
     message: (p) =>
-      `${p.what} failed authentication: the key is wrong, or the data${p.metadata ? " or the metadata in authenticate_metadata" : ""} was modified`,
+      `${p.subject} failed authentication: the key is wrong, or the data${p.metadata ? " or the metadata in authenticate_metadata" : ""} was modified`,
   }),
   KEY_MISMATCH: errorRow<Record<string, never>>({
     kind: "connection",
     message: () => "a message cannot be decrypted with the configured keys and stays at the source",
     hint: "check key, key_id, decrypt_keys and authenticate_metadata of the input; to discard such messages, set on_error: drop",
   }),
-  FRAME_CUT: errorRow<{ source: string; offset: number; missing: number }>({
+  FRAME_TRUNCATED: errorRow<{ source: string; offset: number; missing: number }>({
     kind: "permanent",
-    message: (p) =>
-      `${p.source}, byte ${p.offset}: the encrypted frame that begins here lacks its last ${p.missing} bytes`,
+    message: (p) => `${p.source}, byte ${p.offset}: the encrypted frame is missing its last ${p.missing} bytes`,
     hint: "the file is truncated; the preceding records were delivered",
   }),
   FRAME_LENGTH: errorRow<{ source: string; offset: number; limit: number }>({
     kind: "permanent",
-    message: (p) =>
-      `${p.source}, byte ${p.offset}: no encrypted frame begins here, or one of more than ${p.limit} bytes`,
+    message: (p) => `${p.source}, byte ${p.offset}: not an encrypted frame, or its length exceeds ${p.limit} bytes`,
     hint: "check that the file is encrypted and that no other program writes to it",
   }),
 });

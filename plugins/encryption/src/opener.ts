@@ -25,8 +25,8 @@ interface Failure {
   isInvalidMessage(): boolean;
 }
 
-const WHAT = "the payload";
-const NOTHING = Buffer.alloc(0);
+const SUBJECT = "the payload";
+const NO_ADDITIONAL_DATA = Buffer.alloc(0);
 
 /** Decrypts the payloads of a batch into one buffer. */
 export class Opener {
@@ -80,22 +80,22 @@ export class Opener {
     if (!header)
       return failure(
         index,
-        () => errors.NOT_SEALED({ what: WHAT }),
+        () => errors.NOT_SEALED({ subject: SUBJECT }),
         () => verified.size > 0,
       );
-    const key = keyOf(this.keys, header);
-    if (!key) return failure(index, () => unknownKey(WHAT, header));
-    if (header.version === 2 && !bound) return failure(index, () => errors.METADATA_BOUND({ what: WHAT }));
-    if (header.version === 1 && bound) return failure(index, () => errors.METADATA_NOT_BOUND({ what: WHAT }));
+    const key = findKey(this.keys, header);
+    if (!key) return failure(index, () => unknownKey(SUBJECT, header));
+    if (header.version === 2 && !bound) return failure(index, () => errors.METADATA_BOUND({ subject: SUBJECT }));
+    if (header.version === 1 && bound) return failure(index, () => errors.METADATA_NOT_BOUND({ subject: SUBJECT }));
     const body = header.size + nonceBytes(header.cipher);
-    const additional = bound?.additionalData(envelope.subarray(0, body), batch.metadata(index)) ?? NOTHING;
+    const additional = bound?.additionalData(envelope.subarray(0, body), batch.metadata(index)) ?? NO_ADDITIONAL_DATA;
     const payload = out.subarray(at, at + envelope.length - header.minSize);
     if (
       !key
         .cipher(header.cipher)
         .open(envelope.subarray(header.size, body), additional, envelope.subarray(body), payload)
     ) {
-      const error = (): Error => errors.NOT_AUTHENTIC({ what: WHAT, metadata: bound !== undefined });
+      const error = (): Error => errors.NOT_AUTHENTIC({ subject: SUBJECT, metadata: bound !== undefined });
       return failure(index, error, () => verified.has(key.id));
     }
     verified.add(key.id);
@@ -108,12 +108,12 @@ function failure(index: number, error: () => Error, isInvalidMessage = (): boole
 }
 
 /** Returns the key that a header names. */
-export function keyOf(keys: readonly Key[], { id }: Header): Key | undefined {
+export function findKey(keys: readonly Key[], { id }: Header): Key | undefined {
   return keys.find((key) => key.idBytes.equals(id));
 }
 
-export function unknownKey(what: string, { id }: Header): Error {
+export function unknownKey(subject: string, { id }: Header): Error {
   // The bytes are untrusted and may be part of a plaintext payload.
   const text = id.toString("latin1");
-  return errors.UNKNOWN_KEY({ what, id: /^[\w.:@/+=-]{1,64}$/.test(text) ? text : undefined });
+  return errors.UNKNOWN_KEY({ subject, id: /^[\w.:@/+=-]{1,64}$/.test(text) ? text : undefined });
 }

@@ -2,11 +2,11 @@ import type { MessageBatch } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { BoundMetadata } from "./bound-metadata.ts";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
-import { headerOf, nonceBytes } from "./envelope.ts";
+import { encodeHeader, nonceBytes } from "./envelope.ts";
 import type { Keyring } from "./keys/keyring.ts";
 import { Nonces } from "./nonces.ts";
 
-const NOTHING = Buffer.alloc(0);
+const NO_ADDITIONAL_DATA = Buffer.alloc(0);
 
 /** Encrypts the payloads of a batch into one buffer. */
 export class Sealer {
@@ -16,10 +16,10 @@ export class Sealer {
   private readonly nonces: Nonces;
 
   /** @param authenticate The metadata keys that are bound to each payload. */
-  constructor({ cipher, own }: Keyring, authenticate: readonly string[]) {
-    this.cipher = own.cipher(cipher);
+  constructor({ cipher, primary }: Keyring, authenticate: readonly string[]) {
+    this.cipher = primary.cipher(cipher);
     this.bound = authenticate.length > 0 ? new BoundMetadata(authenticate) : undefined;
-    this.header = headerOf(this.bound ? 2 : 1, cipher, own.idBytes);
+    this.header = encodeHeader(this.bound ? 2 : 1, cipher, primary.idBytes);
     this.nonces = new Nonces(nonceBytes(cipher));
   }
 
@@ -35,7 +35,8 @@ export class Sealer {
       const body = at + prefix;
       bytes.set(header, at);
       bytes.set(nonces.bytes, at + header.length);
-      const additional = this.bound?.additionalData(bytes.subarray(at, body), batch.metadata(index)) ?? NOTHING;
+      const additional =
+        this.bound?.additionalData(bytes.subarray(at, body), batch.metadata(index)) ?? NO_ADDITIONAL_DATA;
       starts[index] = at;
       ends[index] = at = body + payload.length + TAG_BYTES;
       this.cipher.seal(nonces.bytes, additional, payload, bytes.subarray(body, at));

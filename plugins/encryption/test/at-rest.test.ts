@@ -87,7 +87,7 @@ describe.each(CIPHERS)("a file that is encrypted with %s", (cipher) => {
         .then((piece) => (piece ? "opened" : reader.finish()))
         .catch((cause: unknown) => cause);
       expect(codeOf(error)).toMatch(
-        /^MQB_ENCRYPTION_(?:NOT_AUTHENTIC|NOT_SEALED|UNKNOWN_KEY|METADATA_BOUND|FRAME_CUT|FRAME_LENGTH)$/,
+        /^MQB_ENCRYPTION_(?:NOT_AUTHENTIC|NOT_SEALED|UNKNOWN_KEY|METADATA_BOUND|FRAME_TRUNCATED|FRAME_LENGTH)$/,
       );
       expect(error).toMatchObject({
         kind: "permanent",
@@ -107,7 +107,7 @@ describe("an encrypted file", () => {
     const bytes = await write(dir, settings);
     await truncate(dir.file("f.enc"), bytes.length - 1);
     const result = await copy(dir, settings, { path: "back", format: "raw" });
-    expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_ENCRYPTION_FRAME_CUT" } });
+    expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_ENCRYPTION_FRAME_TRUNCATED" } });
     expect((await dir.read("back")).trimEnd().split("\n")).toEqual(ROWS.slice(0, 2000));
   });
 
@@ -155,7 +155,7 @@ describe("an encrypted file", () => {
     const output = { path: "back", format: "raw" };
     await expect(copy(dir, { path: "f.enc", format: "raw" }, output)).rejects.toThrow("looks encrypted");
     const result = await copy(dir, { ...settings, path: "plain" }, output);
-    expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_ENCRYPTION_FRAME_CUT" } });
+    expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_ENCRYPTION_FRAME_TRUNCATED" } });
     await writeFile(dir.file("plain"), "a longer plain text: its first bytes are no length");
     expect(await copy(dir, { ...settings, path: "plain" }, output)).toMatchObject({
       outcome: "failed",

@@ -75,7 +75,7 @@ describe("a key", () => {
     const sealed = sealer({ key: OTHER_KEY }).seal(listOf(["x"]));
     for (const content of [`${OTHER_KEY}\n`, bytes]) {
       await dir.write("key", content);
-      const own = openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:key}" }, dir.path).own;
+      const own = openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:key}" }, dir.path).primary;
       const [nonce, none, tag] = [Buffer.alloc(12), Buffer.alloc(0), Buffer.alloc(16)];
       own.cipher("aes256gcm").seal(nonce, none, none, tag);
       expect(aes256Gcm(bytes).open(nonce, none, tag, none)).toBe(true);

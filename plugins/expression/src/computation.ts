@@ -11,17 +11,17 @@ import { fromJson, toExactJson, toJson, type Value } from "./value.ts";
  * Compiles an expression over a message and additional variables.
  * @throws A `config` error.
  */
-export function compileComputation(source: string, given: readonly string[]): Computation {
+export function compileComputation(source: string, variables: readonly string[]): Computation {
   const fields = new Fields();
-  const code = compile(parseExpression(source), { source, fields, given: new Set(given) });
-  const from = new MessageSource(fields);
-  const frame = new Frame(from);
+  const code = compile(parseExpression(source), { source, fields, variables: new Set(variables) });
+  const messages = new MessageSource(fields);
+  const frame = new Frame(messages);
   return {
     compute(batch: MessageBatch, index: number, values: readonly unknown[]): Value {
-      from.begin(batch);
-      from.select(index);
+      messages.begin(batch);
+      messages.select(index);
       frame.reset();
-      for (let i = 0; i < given.length; i++) frame.locals.set(given[i]!, values[i] as Value);
+      for (let i = 0; i < variables.length; i++) frame.locals.set(variables[i]!, values[i] as Value);
       return code(frame);
     },
     write: (value, exact) => (exact ? toExactJson(value as Value) : toJson(value as Value)),

@@ -1,19 +1,19 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 /** Number of characters of a long expression that are shown around the error. */
-const SHOWN = 160;
+const CONTEXT_LENGTH = 160;
 
 /** Evaluation errors never contain message values. */
 export const expressionErrors = defineErrors("MQB_EXPRESSION", {
-  SYNTAX: errorRow<{ source: string; at: number; reason: string; near?: string }>({
+  SYNTAX: errorRow<{ source: string; at: number; reason: string; suggestion?: string }>({
     kind: "config",
-    message: ({ source, at, reason, near }) => {
-      const from = Math.max(0, at - SHOWN / 2);
-      const line = source.slice(from, from + SHOWN).replace(/[\r\n\t]/g, " ");
+    message: ({ source, at, reason, suggestion }) => {
+      const from = Math.max(0, at - CONTEXT_LENGTH / 2);
+      const line = source.slice(from, from + CONTEXT_LENGTH).replace(/[\r\n\t]/g, " ");
       // The suggestion precedes the source line, because a hint would follow the caret.
-      const meant = near === undefined ? "" : `; did you mean "${near}"?`;
-      const of = reason.startsWith("the expression ") ? "" : " of the expression";
-      return `${reason}, at column ${at + 1}${of}${meant}\n  ${line}\n  ${" ".repeat(at - from)}^`;
+      const didYouMean = suggestion === undefined ? "" : `; did you mean "${suggestion}"?`;
+      const subject = reason.startsWith("the expression ") ? "" : " of the expression";
+      return `${reason}, at column ${at + 1}${subject}${didYouMean}\n  ${line}\n  ${" ".repeat(at - from)}^`;
     },
   }),
   INDEXED: errorRow<{ source: string; path: string }>({
@@ -21,7 +21,7 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
     message: (p) => `the expression "${p.source}" reads ${p.path}: array indices are not supported here`,
     hint: "some(list, # == value) tests every item",
   }),
-  NO_TEST: errorRow<{ source: string }>({
+  NOT_A_PREDICATE: errorRow<{ source: string }>({
     kind: "config",
     message: (p) => `the expression "${p.source}" sets a value, but tests nothing`,
     hint: "use == to compare; there are ==, !=, <, <=, >, >=, in, not in",
@@ -39,7 +39,7 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
     kind: "permanent",
     message: (p) => `the expression returns a ${p.type}, not true or false`,
   }),
-  TOO_MUCH: errorRow<{ limit: number }>({
+  STEP_LIMIT: errorRow<{ limit: number }>({
     kind: "permanent",
     message: (p) => `the expression took more than ${p.limit} steps for one message`,
   }),

@@ -15,17 +15,17 @@ export interface Expression {
 
 /** Compiles a standard expression. Throws `config` errors. */
 export function compileExpression(source: string): Expression {
-  return over(source, parseExpression(source));
+  return createExpression(source, parseExpression(source));
 }
 
 /** Compiles a unary expression, a test of the context's member `$`. Throws `config` errors. */
 export function compileUnary(source: string): Expression {
-  return over(source, parseUnary(source));
+  return createExpression(source, parseUnary(source));
 }
 
-function over(source: string, node: Node): Expression {
+function createExpression(source: string, node: Node): Expression {
   const fields = new Fields();
-  const code = compile(node, { source, fields, given: new Set() });
+  const code = compile(node, { source, fields, variables: new Set() });
   return { evaluate: (context) => toJson(evaluate(code, fields, fromJson(context))) };
 }
 
@@ -34,9 +34,9 @@ function evaluate(code: Code, fields: Fields, context: Value): Value {
   const source: Source = {
     field: (slot) => at(fields.paths[slot]!),
     plainNumber: () => undefined,
-    isText: (slot, text) => at(fields.paths[slot]!) === text,
+    equalsString: (slot, text) => at(fields.paths[slot]!) === text,
     meta: (key) => at(["meta", key]),
-    wholeMeta: () => at(["meta"]),
+    allMetadata: () => at(["meta"]),
     root: () => context,
   };
   const frame = new Frame(source);

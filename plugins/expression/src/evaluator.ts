@@ -11,10 +11,10 @@ import { toJson, type Value } from "./value.ts";
 /** Compiles a computation on messages. Throws `config` errors. */
 export function compileEvaluator(source: string): Required<Evaluator> {
   const fields = new Fields();
-  const { code, writer } = compileWriter(parseExpression(source), { source, fields, given: new Set() });
+  const { code, writer } = compileWriter(parseExpression(source), { source, fields, variables: new Set() });
   // The payload must be an object, even if the expression does not read it.
-  const from = new MessageSource(fields);
-  const frame = new Frame(from);
+  const messages = new MessageSource(fields);
+  const frame = new Frame(messages);
   const digits = numberScratch();
   const compute = (): Value => {
     frame.reset();
@@ -22,17 +22,17 @@ export function compileEvaluator(source: string): Required<Evaluator> {
   };
   return {
     evaluate(message: Message): Uint8Array {
-      from.begin(batchOf([message]));
-      from.select(0);
+      messages.begin(batchOf([message]));
+      messages.select(0);
       return Buffer.from(toJson(compute()));
     },
-    begin: (batch) => from.begin(batch),
+    begin: (batch) => messages.begin(batch),
     write(index, into) {
-      from.select(index);
+      messages.select(index);
       const mark = into.length;
       frame.reset();
       try {
-        if (writer(frame, from, into)) return;
+        if (writer(frame, messages, into)) return;
       } catch {
         // The writer evaluates in a different order; fall back to the closures for the first error in source order.
       }

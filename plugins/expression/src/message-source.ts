@@ -22,7 +22,7 @@ import { fromJson, type Value } from "./value.ts";
 const BACKSLASH = 0x5c;
 
 /** Compares a JSON string with raw bytes. Returns undefined if it has escapes, which need decoding. */
-export function isQuoted(bytes: Uint8Array, start: number, end: number, quoted: Buffer): boolean | undefined {
+export function equalsQuoted(bytes: Uint8Array, start: number, end: number, quoted: Buffer): boolean | undefined {
   const length = end - start;
   for (let at = 0; at < length; at++) {
     const byte = bytes[start + at]!;
@@ -37,28 +37,28 @@ export function isQuoted(bytes: Uint8Array, start: number, end: number, quoted: 
  */
 export class MessageSource implements Source {
   /** The located fields of the batch. */
-  readonly found: BatchFields;
-  readonly #reads: boolean;
+  readonly located: BatchFields;
+  readonly #readsPayload: boolean;
   /** Each slot's index among the numeric slots, or -1. */
   readonly #columns: readonly number[];
   #batch!: MessageBatch;
   #index = 0;
-  #isReadable: boolean | undefined;
+  #isValidUtf8: boolean | undefined;
   #root: Value | undefined;
   /** The parsed arrays and objects of the current message, by slot. */
   readonly #parsed: Value[] = [];
 
   constructor(fields: Fields) {
-    this.found = compileBatchFields(fields.paths, { numbers: fields.numbers });
+    this.located = compileBatchFields(fields.paths, { numbers: fields.numbers });
     this.#columns = fields.paths.map((_, slot) => fields.numbers.indexOf(slot));
-    this.#reads = fields.paths.length > 0 || fields.whole;
+    this.#readsPayload = fields.paths.length > 0 || fields.readsRoot;
   }
 
   /** Selects a batch. */
   begin(batch: MessageBatch): void {
     this.#batch = batch;
-    this.#isReadable = undefined;
-    if (this.#reads) this.found.begin(batch);
+    this.#isValidUtf8 = undefined;
+    if (this.#readsPayload) this.located.begin(batch);
   }
 
   /**
@@ -69,41 +69,41 @@ export class MessageSource implements Source {
     this.#index = index;
     this.#root = undefined;
     if (this.#parsed.length > 0) this.#parsed.length = 0;
-    if (!this.#reads) return;
-    if (this.found.root(index) !== FieldKind.object) {
+    if (!this.#readsPayload) return;
+    if (this.located.root(index) !== FieldKind.object) {
       throw framingError(this.#batch.payload(index)) ?? expressionErrors.NOT_AN_OBJECT({});
     }
-    this.found.at(index);
+    this.located.at(index);
   }
 
   /** Whether all payloads of the batch are UTF-8. Computed lazily; false if the check would be expensive. */
-  get isReadable(): boolean {
-    this.#isReadable ??= isReadable(this.#batch);
-    return this.#isReadable;
+  get isValidUtf8(): boolean {
+    this.#isValidUtf8 ??= isValidUtf8(this.#batch);
+    return this.#isValidUtf8;
   }
 
   /** Whether the strings that the expression reads are known to have no escapes. */
   get isPlain(): boolean {
-    return this.found.isPlain(this.#index);
+    return this.located.isPlain(this.#index);
   }
 
   /** Whether `select` accepts the message. */
   isObject(index: number): boolean {
-    return !this.#reads || this.found.root(index) === FieldKind.object;
+    return !this.#readsPayload || this.located.root(index) === FieldKind.object;
   }
 
   /** Whether `select` is known to accept every message of the batch. */
   get areObjects(): boolean {
-    return !this.#reads || this.found.areObjects;
+    return !this.#readsPayload || this.located.areObjects;
   }
 
   /** Returns the kind of a field without decoding it. */
   kind(slot: number): number {
-    return this.found.kinds[this.found.base + slot]!;
+    return this.located.kinds[this.located.base + slot]!;
   }
 
   field(slot: number): Value {
-    const { bytes, starts, ends, base } = this.found;
+    const { bytes, starts, ends, base } = this.located;
     const start = starts[base + slot]!;
     const end = ends[base + slot]!;
     switch (this.kind(slot)) {
@@ -128,11 +128,11 @@ export class MessageSource implements Source {
   }
 
   plainNumber(slot: number): number | undefined {
-    const { bytes, starts, ends, base, numbers, numberWidth } = this.found;
+    const { bytes, starts, ends, base, numbers, numberWidth } = this.located;
     const column = this.#columns[slot]!;
     if (column >= 0) {
-      const known = numbers[this.#index * numberWidth + column]!;
-      return Number.isNaN(known) ? undefined : known;
+      const parsedNumber = numbers[this.#index * numberWidth + column]!;
+      return Number.isNaN(parsedNumber) ? undefined : parsedNumber;
     }
     const kind = this.kind(slot);
     if (kind !== FieldKind.number && kind !== FieldKind.string) return undefined;
@@ -141,11 +141,11 @@ export class MessageSource implements Source {
     return Number.isNaN(number) ? undefined : number;
   }
 
-  isText(slot: number, text: string, quoted: Buffer): boolean {
+  equalsString(slot: number, text: string, quoted: Buffer): boolean {
     if (this.kind(slot) !== FieldKind.string) return false;
-    const { bytes, starts, ends, base } = this.found;
+    const { bytes, starts, ends, base } = this.located;
     const start = starts[base + slot]!;
-    const same = isQuoted(bytes, start, ends[base + slot]!, quoted);
+    const same = equalsQuoted(bytes, start, ends[base + slot]!, quoted);
     return same === undefined ? this.field(slot) === text : same;
   }
 
@@ -153,7 +153,7 @@ export class MessageSource implements Source {
     return this.#batch.metadata(this.#index).get(key) ?? null;
   }
 
-  wholeMeta(): Value {
+  allMetadata(): Value {
     return new Map(this.#batch.metadata(this.#index));
   }
 
@@ -175,7 +175,7 @@ function parseObject(payload: Uint8Array): JsonObject {
 }
 
 /** Checks the slab in one call; the separators between payloads are small and valid UTF-8. */
-function isReadable({ unsafeSlab: slab }: MessageBatch): boolean {
+function isValidUtf8({ unsafeSlab: slab }: MessageBatch): boolean {
   if (!slab || slab.starts.length === 0) return false;
   let first = slab.starts[0]!;
   let last = 0;

@@ -2,7 +2,7 @@ import { isMqbError, type Matches, type MessageBatch, type Predicate } from "@mq
 import { FieldKind } from "@mqb/json";
 import { type BulkTest, TestResult } from "./compile/bulk.ts";
 import { compileTest } from "./compile/compile.ts";
-import { Fields, shownPath } from "./compile/fields.ts";
+import { Fields, formatPath } from "./compile/fields.ts";
 import { type Code, Frame } from "./compile/frame.ts";
 import { expressionErrors } from "./errors.ts";
 import { MessageSource } from "./message-source.ts";
@@ -18,11 +18,11 @@ import { isList, isObject, typeName } from "./value.ts";
 export function compilePredicate(source: string): Predicate {
   const fields = new Fields();
   const tree = parseExpression(source);
-  if (tree.type === "block" && !tree.result) throw expressionErrors.NO_TEST({ source });
-  const { code, bulk } = compileTest(tree, { source, fields, given: new Set() });
+  if (tree.type === "block" && !tree.result) throw expressionErrors.NOT_A_PREDICATE({ source });
+  const { code, bulk } = compileTest(tree, { source, fields, variables: new Set() });
   const indexed = fields.paths.find((path) => path.some((step) => typeof step === "number"));
-  if (indexed) throw expressionErrors.INDEXED({ source, path: shownPath(indexed) });
-  return new Test(code, bulk, fields);
+  if (indexed) throw expressionErrors.INDEXED({ source, path: formatPath(indexed) });
+  return new CompiledPredicate(code, bulk, fields);
 }
 
 /** Whether the error is a type mismatch, as opposed to an exceeded limit or an unreadable payload. */
@@ -30,7 +30,7 @@ function isTypeMismatch(error: unknown): boolean {
   return isMqbError(error) && error.code === expressionErrors.EVALUATION.code;
 }
 
-class Test implements Predicate {
+class CompiledPredicate implements Predicate {
   private readonly code: Code;
   private readonly bulk: BulkTest | undefined;
   private readonly fields: Fields;
@@ -57,7 +57,7 @@ class Test implements Predicate {
     source.begin(batch);
     if (this.testResults.length < length) this.testResults = new Uint8Array(length);
     const { testResults } = this;
-    if (bulk) bulk(source.found, batch, testResults);
+    if (bulk) bulk(source.located, batch, testResults);
     if (bulk && source.areObjects) {
       // The common case, without unpredictable branches.
       let all = 0;
@@ -92,7 +92,7 @@ class Test implements Predicate {
     // A non-object payload has no fields; `test` reports it.
     if (!source.isObject(index)) return keys;
     source.select(index);
-    return [...fields.paths.filter((_, slot) => source.kind(slot) === FieldKind.absent).map(shownPath), ...keys];
+    return [...fields.paths.filter((_, slot) => source.kind(slot) === FieldKind.absent).map(formatPath), ...keys];
   }
 
   private matches(index: number): boolean {
@@ -105,13 +105,13 @@ class Test implements Predicate {
       if (value === null || isList(value) || isObject(value)) return false;
       throw expressionErrors.NOT_A_BOOLEAN({ type: typeName(value) });
     } catch (error) {
-      if (isTypeMismatch(error) && this.lacksScalar()) return false;
+      if (isTypeMismatch(error) && this.readsNonScalar()) return false;
       throw error;
     }
   }
 
   /** Whether a field that the expression reads is missing, null, an array or an object. */
-  private lacksScalar(): boolean {
+  private readsNonScalar(): boolean {
     for (let slot = 0; slot < this.slots; slot++) {
       const kind = this.source.kind(slot);
       const scalar =

@@ -3,51 +3,51 @@ import { METHODS } from "./dates/methods.ts";
 import { FUNCTIONS } from "./functions/index.ts";
 
 /** The reference entry of a function. */
-export interface Described {
+export interface ReferenceEntry {
   readonly name: string;
   /** The minimum and maximum number of arguments, excluding a method's receiver. */
   readonly inputs: readonly [number, number];
   /** A description of the result. */
-  readonly gives: string;
+  readonly description: string;
   readonly example: string;
   /** The example's result as JSON. */
   readonly result: string;
 }
 
-export interface DescribedLanguage {
-  readonly functions: readonly Described[];
-  readonly loops: readonly Described[];
-  readonly methods: readonly Described[];
+export interface LanguageReference {
+  readonly functions: readonly ReferenceEntry[];
+  readonly loops: readonly ReferenceEntry[];
+  readonly methods: readonly ReferenceEntry[];
 }
 
-type Words = Readonly<Record<string, readonly [gives: string, example: string, result: string]>>;
-type Inputs = Readonly<Record<string, { readonly inputs: readonly [number, number] }>>;
+type Descriptions = Readonly<Record<string, readonly [description: string, example: string, result: string]>>;
+type Arities = Readonly<Record<string, { readonly inputs: readonly [number, number] }>>;
 
 /**
  * Returns the reference entries of all functions, for the documentation generator.
  * @throws If the descriptions and the functions do not match.
  */
-export function describedLanguage(): DescribedLanguage {
-  const loops: Inputs = Object.fromEntries(Object.keys(LOOPS).map((name) => [name, { inputs: [2, 2] as const }]));
+export function languageReference(): LanguageReference {
+  const loops: Arities = Object.fromEntries(Object.keys(LOOPS).map((name) => [name, { inputs: [2, 2] as const }]));
   return {
-    functions: described(FUNCTIONS, FUNCTION_WORDS),
-    loops: described(loops, LOOP_WORDS),
-    methods: described(METHODS, METHOD_WORDS),
+    functions: toEntries(FUNCTIONS, FUNCTION_DESCRIPTIONS),
+    loops: toEntries(loops, LOOP_DESCRIPTIONS),
+    methods: toEntries(METHODS, METHOD_DESCRIPTIONS),
   };
 }
 
-function described(table: Inputs, words: Words): Described[] {
-  const without = Object.keys({ ...table, ...words }).filter(
-    (name) => !Object.hasOwn(words, name) || !Object.hasOwn(table, name),
+function toEntries(table: Arities, descriptions: Descriptions): ReferenceEntry[] {
+  const mismatched = Object.keys({ ...table, ...descriptions }).filter(
+    (name) => !Object.hasOwn(descriptions, name) || !Object.hasOwn(table, name),
   );
-  if (without.length > 0) throw new Error(`undocumented or unknown functions: ${without.join(", ")}`);
+  if (mismatched.length > 0) throw new Error(`undocumented or unknown functions: ${mismatched.join(", ")}`);
   return Object.entries(table).map(([name, { inputs }]) => {
-    const [gives, example, result] = words[name]!;
-    return { name, inputs, gives, example, result };
+    const [description, example, result] = descriptions[name]!;
+    return { name, inputs, description, example, result };
   });
 }
 
-const FUNCTION_WORDS: Words = {
+const FUNCTION_DESCRIPTIONS: Descriptions = {
   upper: ["the string in upper case", "upper('abc')", '"ABC"'],
   lower: ["the string in lower case", "lower('ABC')", '"abc"'],
   trim: ["the string without surrounding whitespace", "trim(' a b ')", '"a b"'],
@@ -130,7 +130,7 @@ const FUNCTION_WORDS: Words = {
   ],
 };
 
-const LOOP_WORDS: Words = {
+const LOOP_DESCRIPTIONS: Descriptions = {
   map: ["an array of the expression's result for each item", "map([1, 2, 3], # * 2)", "[2,4,6]"],
   flatMap: ["like map, with array results concatenated", "flatMap([1, 2], [#, #])", "[1,1,2,2]"],
   filter: ["the items for which the test is true", "filter([1, 2, 3], # > 1)", "[2,3]"],
@@ -141,39 +141,43 @@ const LOOP_WORDS: Words = {
   count: ["the number of items for which it is true", "count([1, 2, 3], # > 1)", "2"],
 };
 
-const AT = "d('2024-03-15T10:20:30Z')";
-const METHOD_WORDS: Words = {
+const SAMPLE_DATE = "d('2024-03-15T10:20:30Z')";
+const METHOD_DESCRIPTIONS: Descriptions = {
   add: [
     "the time plus a duration: an amount and a unit, or `'1d 2h'`",
-    `${AT}.add(1, 'month').format('%Y-%m-%d')`,
+    `${SAMPLE_DATE}.add(1, 'month').format('%Y-%m-%d')`,
     '"2024-04-15"',
   ],
-  sub: ["the time minus a duration", `${AT}.sub('1d').format('%Y-%m-%d')`, '"2024-03-14"'],
-  set: ["the time with this part changed", `${AT}.set('day', 1).format('%Y-%m-%d')`, '"2024-03-01"'],
-  startOf: ["the start of its unit", `${AT}.startOf('month').format('%Y-%m-%d')`, '"2024-03-01"'],
-  endOf: ["the end of its unit", `${AT}.endOf('month').format('%Y-%m-%d')`, '"2024-03-31"'],
-  diff: ["milliseconds since the other time, or whole units", `${AT}.diff('2024-03-14T10:20:30Z', 'hour')`, "24"],
-  format: ["the time formatted with a strftime pattern", `${AT}.format('%d.%m.%Y')`, '"15.03.2024"'],
-  tz: ["the same moment in another time zone", `${AT}.tz('Asia/Tokyo').hour()`, "19"],
-  isSame: ["whether it is the same time, or in the same unit", `${AT}.isSame('2024-03-01', 'month')`, "true"],
-  isBefore: ["whether it is before the other time", `${AT}.isBefore('2024-03-16')`, "true"],
-  isAfter: ["whether it is after it", `${AT}.isAfter('2024-03-16')`, "false"],
-  isSameOrBefore: ["whether it is not after it", `${AT}.isSameOrBefore('2024-03-16')`, "true"],
-  isSameOrAfter: ["whether it is not before it", `${AT}.isSameOrAfter('2024-03-16')`, "false"],
-  second: ["the second", `${AT}.second()`, "30"],
-  minute: ["the minute", `${AT}.minute()`, "20"],
-  hour: ["the hour", `${AT}.hour()`, "10"],
-  day: ["the day of the month", `${AT}.day()`, "15"],
-  dayOfYear: ["the day of the year", `${AT}.dayOfYear()`, "75"],
-  week: ["the ISO week", `${AT}.week()`, "11"],
-  weekday: ["the day of the week, 1 is Monday", `${AT}.weekday()`, "5"],
-  month: ["the month, 1 to 12", `${AT}.month()`, "3"],
-  quarter: ["the quarter, 1 to 4", `${AT}.quarter()`, "1"],
-  year: ["the year", `${AT}.year()`, "2024"],
-  isLeapYear: ["whether its year has 366 days", `${AT}.isLeapYear()`, "true"],
-  timestamp: ["Unix milliseconds", `${AT}.timestamp()`, "1710498030000"],
-  offsetName: ["the name of its time zone", `${AT}.tz('Europe/Berlin').offsetName()`, '"Europe/Berlin"'],
-  isValid: ["whether it is a time at all", "d('no time').isValid()", "false"],
+  sub: ["the time minus a duration", `${SAMPLE_DATE}.sub('1d').format('%Y-%m-%d')`, '"2024-03-14"'],
+  set: ["the time with this part changed", `${SAMPLE_DATE}.set('day', 1).format('%Y-%m-%d')`, '"2024-03-01"'],
+  startOf: ["the start of its unit", `${SAMPLE_DATE}.startOf('month').format('%Y-%m-%d')`, '"2024-03-01"'],
+  endOf: ["the end of its unit", `${SAMPLE_DATE}.endOf('month').format('%Y-%m-%d')`, '"2024-03-31"'],
+  diff: [
+    "milliseconds since the other time, or whole units",
+    `${SAMPLE_DATE}.diff('2024-03-14T10:20:30Z', 'hour')`,
+    "24",
+  ],
+  format: ["the time formatted with a strftime pattern", `${SAMPLE_DATE}.format('%d.%m.%Y')`, '"15.03.2024"'],
+  tz: ["the same moment in another time zone", `${SAMPLE_DATE}.tz('Asia/Tokyo').hour()`, "19"],
+  isSame: ["whether it is the same time, or in the same unit", `${SAMPLE_DATE}.isSame('2024-03-01', 'month')`, "true"],
+  isBefore: ["whether it is before the other time", `${SAMPLE_DATE}.isBefore('2024-03-16')`, "true"],
+  isAfter: ["whether it is after it", `${SAMPLE_DATE}.isAfter('2024-03-16')`, "false"],
+  isSameOrBefore: ["whether it is not after it", `${SAMPLE_DATE}.isSameOrBefore('2024-03-16')`, "true"],
+  isSameOrAfter: ["whether it is not before it", `${SAMPLE_DATE}.isSameOrAfter('2024-03-16')`, "false"],
+  second: ["the second", `${SAMPLE_DATE}.second()`, "30"],
+  minute: ["the minute", `${SAMPLE_DATE}.minute()`, "20"],
+  hour: ["the hour", `${SAMPLE_DATE}.hour()`, "10"],
+  day: ["the day of the month", `${SAMPLE_DATE}.day()`, "15"],
+  dayOfYear: ["the day of the year", `${SAMPLE_DATE}.dayOfYear()`, "75"],
+  week: ["the ISO week", `${SAMPLE_DATE}.week()`, "11"],
+  weekday: ["the day of the week, 1 is Monday", `${SAMPLE_DATE}.weekday()`, "5"],
+  month: ["the month, 1 to 12", `${SAMPLE_DATE}.month()`, "3"],
+  quarter: ["the quarter, 1 to 4", `${SAMPLE_DATE}.quarter()`, "1"],
+  year: ["the year", `${SAMPLE_DATE}.year()`, "2024"],
+  isLeapYear: ["whether its year has 366 days", `${SAMPLE_DATE}.isLeapYear()`, "true"],
+  timestamp: ["Unix milliseconds", `${SAMPLE_DATE}.timestamp()`, "1710498030000"],
+  offsetName: ["the name of its time zone", `${SAMPLE_DATE}.tz('Europe/Berlin').offsetName()`, '"Europe/Berlin"'],
+  isValid: ["whether the date is valid", "d('no time').isValid()", "false"],
   isToday: ["whether its day is today", "d().isToday()", "true"],
   isYesterday: ["whether it was yesterday", "d().isYesterday()", "false"],
   isTomorrow: ["whether it is tomorrow", "d().add(1, 'day').isTomorrow()", "true"],

@@ -20,13 +20,13 @@ export class Interval {
   readonly from: ZenNumber;
   readonly to: ZenNumber;
   readonly closed: readonly [boolean, boolean];
-  readonly times: boolean;
+  readonly isTemporal: boolean;
 
-  constructor(from: ZenNumber, to: ZenNumber, closed: readonly [boolean, boolean], times = false) {
+  constructor(from: ZenNumber, to: ZenNumber, closed: readonly [boolean, boolean], isTemporal = false) {
     this.from = from;
     this.to = to;
     this.closed = closed;
-    this.times = times;
+    this.isTemporal = isTemporal;
   }
 
   has(value: ZenNumber): boolean {
@@ -36,8 +36,9 @@ export class Interval {
 
   toString(): string {
     const [open, close] = [this.closed[0] ? "[" : "(", this.closed[1] ? "]" : ")"];
-    const shown = (end: ZenNumber): string => (this.times ? String(new Moment(toDouble(end))) : jsonNumberText(end));
-    return `${open}${shown(this.from)}..${shown(this.to)}${close}`;
+    const format = (end: ZenNumber): string =>
+      this.isTemporal ? String(new Moment(toDouble(end))) : jsonNumberText(end);
+    return `${open}${format(this.from)}..${format(this.to)}${close}`;
   }
 }
 
@@ -81,18 +82,18 @@ export function fromJson(value: JsonValue): Value {
 
 /** Serializes a value as compact JSON. A range becomes a string. */
 export function toJson(value: Value): string {
-  return jsonOf(value, jsonNumberText);
+  return serialize(value, jsonNumberText);
 }
 
 /** Like `toJson`, but with all digits of computed numbers, so that `fromJson` restores the value. */
 export function toExactJson(value: Value): string {
-  return jsonOf(value, exactNumberText);
+  return serialize(value, exactNumberText);
 }
 
-function jsonOf(value: Value, number: (value: ZenNumber) => string): string {
+function serialize(value: Value, number: (value: ZenNumber) => string): string {
   if (isNumber(value)) return number(value);
-  if (isList(value)) return `[${value.map((item) => jsonOf(item, number)).join(",")}]`;
+  if (isList(value)) return `[${value.map((item) => serialize(item, number)).join(",")}]`;
   if (isObject(value))
-    return `{${[...value].map(([key, item]) => `${JSON.stringify(key)}:${jsonOf(item, number)}`).join(",")}}`;
+    return `{${[...value].map(([key, item]) => `${JSON.stringify(key)}:${serialize(item, number)}`).join(",")}}`;
   return JSON.stringify(value instanceof Interval || (typeof value === "object" && value) ? String(value) : value);
 }

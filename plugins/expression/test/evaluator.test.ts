@@ -87,14 +87,14 @@ describe("hostile input", () => {
 
   test("stops a huge range at the step limit before allocating it", () => {
     expect(() => evaluate("count([1..1000000000], # > 1)", "{}")).toThrow(
-      expect.objectContaining({ code: "MQB_EXPRESSION_TOO_MUCH" }),
+      expect.objectContaining({ code: "MQB_EXPRESSION_STEP_LIMIT" }),
     );
   });
 
   test("loops within loops share one budget", () => {
     const list = JSON.stringify({ l: Array.from({ length: 2000 }, (_, index) => index) });
     expect(() => evaluate("count(l, some(l, # < 0))", list)).toThrow(
-      expect.objectContaining({ code: "MQB_EXPRESSION_TOO_MUCH" }),
+      expect.objectContaining({ code: "MQB_EXPRESSION_STEP_LIMIT" }),
     );
   });
 
@@ -134,7 +134,7 @@ describe("hostile input", () => {
     const list = Array.from({ length }, (_, index) => index);
     const texts = Array.from({ length: 100 }, () => "x".repeat(1000));
     const payload = JSON.stringify({ a: list, b: list.map((one) => -1 - one), t: texts });
-    expect(() => evaluate(source, payload)).toThrow(expect.objectContaining({ code: "MQB_EXPRESSION_TOO_MUCH" }));
+    expect(() => evaluate(source, payload)).toThrow(expect.objectContaining({ code: "MQB_EXPRESSION_STEP_LIMIT" }));
   });
 
   test("an error never holds a value of the message", () => {

@@ -103,7 +103,7 @@ describe("a predicate", () => {
   test("fails on the step limit or a non-boolean result, even if a field is missing", () => {
     const [batch] = bothForms(['{"tags":["a"],"amount":1}']);
     expect(predicate("count([1..2000000], # > 0) > 5 and tags != null").test(batch!).failed).toEqual([
-      { index: 0, error: expect.objectContaining({ code: "MQB_EXPRESSION_TOO_MUCH" }) },
+      { index: 0, error: expect.objectContaining({ code: "MQB_EXPRESSION_STEP_LIMIT" }) },
     ]);
     expect(predicate("missing == null and tags != null ? amount : false").test(batch!).failed).toEqual([
       { index: 0, error: expect.objectContaining({ code: "MQB_EXPRESSION_NOT_A_BOOLEAN" }) },
@@ -123,9 +123,9 @@ describe("an expression that cannot be compiled", () => {
     ["amount > > 1", '">" is not expected here'],
     ["amount & 1", '"&" is not expected here'],
     ["foo(amount)", 'no function "foo"'],
-    ["len(a, b)", "len takes 1 input, not 2"],
+    ["len(a, b)", "len takes 1 argument, not 2"],
     ["matches(a, '(')", "invalid regular expression"],
-    ["'abc", "a string that is not closed"],
+    ["'abc", "unterminated string"],
     ["", "the expression ends too early"],
     [`${"(".repeat(5000)}1${")".repeat(5000)}`, "nests too deep"],
     [`${"not ".repeat(5000)}true`, "nests too deep"],
@@ -161,7 +161,7 @@ describe("an expression that cannot be compiled", () => {
   test("a single = compares nothing and is rejected", () => {
     expect(() => predicate("amount = 100")).toThrow(
       expect.objectContaining({
-        code: "MQB_EXPRESSION_NO_TEST",
+        code: "MQB_EXPRESSION_NOT_A_PREDICATE",
         kind: "config",
         hint: expect.stringContaining("use =="),
       }),

@@ -1,9 +1,9 @@
 import { parseJson } from "@mqb/json";
 import { expect, it } from "vitest";
 import { compileExpression } from "../src/evaluate.ts";
-import { describedLanguage } from "../src/reference.ts";
+import { languageReference } from "../src/reference.ts";
 
-const { functions, loops, methods } = describedLanguage();
+const { functions, loops, methods } = languageReference();
 
 it.each([...functions, ...loops, ...methods])(
   "the example of $name gives what is written: $example",

@@ -39,8 +39,8 @@ function isExportEnabled(): boolean {
 
 /** The provider is shared by all routes and survives reconnects. It is flushed when the last route ends. */
 async function exportingProvider({ session, share, log }: OpenContext): Promise<TracerProvider> {
-  const held = session.get(SESSION_KEY) as Pick<Shared<TracerProvider>, "value"> | undefined;
-  if (held) return held.value;
+  const cached = session.get(SESSION_KEY) as Pick<Shared<TracerProvider>, "value"> | undefined;
+  if (cached) return cached.value;
   const protocol = variable("EXPORTER_OTLP_TRACES_PROTOCOL") ?? variable("EXPORTER_OTLP_PROTOCOL") ?? "http/protobuf";
   if (protocol !== "http/protobuf")
     throw unsupported("the OTLP protocol", protocol, "http/protobuf (collectors accept it on port 4318)");

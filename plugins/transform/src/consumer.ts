@@ -33,7 +33,8 @@ export function transformReceived(inner: Consumer, transformer: Transformer, con
       return {
         batch,
         unsafeRecycle,
-        commit: (own) => delivery.commit(own && scatter<Disposition>(length, kept, own, ACK, ACK)),
+        commit: (dispositions) =>
+          delivery.commit(dispositions && scatter<Disposition>(length, kept, dispositions, ACK, ACK)),
       };
     },
   };

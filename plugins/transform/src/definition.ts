@@ -7,7 +7,7 @@ import { type TransformSettings, transformSchema } from "./config.ts";
 import { transformReceived } from "./consumer.ts";
 import { errors } from "./errors.ts";
 import { ExpressionStage } from "./expression.ts";
-import { jsonValueOf } from "./json-value.ts";
+import { toJsonValue } from "./json-value.ts";
 import { checkRule, compileMapping } from "./mapping.ts";
 import { transformSent } from "./publisher.ts";
 import { type CompiledSchema, compileSchema } from "./schema/compile.ts";
@@ -15,7 +15,7 @@ import { type SchemaOptions, SchemaStage } from "./schema/stage.ts";
 import { Transformer } from "./transformer.ts";
 
 export const transform = defineMiddleware({
-  description: "Reshapes JSON: a mapping, an expression and a schema that converts and checks, in this order",
+  description: "Reshapes JSON: a mapping, an expression and a schema that coerces and validates, in this order",
   schema: transformSchema,
   unsafeBufferReuse: true,
   async input(inner, settings, context) {
@@ -32,7 +32,7 @@ export const transform = defineMiddleware({
 /** Returns undefined if no stage is configured, so that payloads are not parsed. */
 async function open(settings: TransformSettings, context: OpenContext): Promise<Transformer | undefined> {
   const { mapping, expression, on_error } = settings;
-  const schema = await schemaOf(settings, context);
+  const schema = await loadSchema(settings, context);
   const stages = {
     mapping: mapping && Object.keys(mapping).length > 0 ? compileMapping(mapping) : undefined,
     expression: expression == null ? undefined : new ExpressionStage(expression, context.expressions()),
@@ -42,9 +42,9 @@ async function open(settings: TransformSettings, context: OpenContext): Promise<
   return new Transformer(stages, on_error ?? "reject");
 }
 
-async function schemaOf(settings: TransformSettings, context: OpenContext): Promise<CompiledSchema | undefined> {
+async function loadSchema(settings: TransformSettings, context: OpenContext): Promise<CompiledSchema | undefined> {
   const { schema, schema_file: file } = settings;
-  if (schema != null) return compileSchema(jsonValueOf(schema), optionsOf(settings));
+  if (schema != null) return compileSchema(toJsonValue(schema), optionsOf(settings));
   if (file == null) return undefined;
   const compiled = compileSchema(await readSchema(file, context), optionsOf(settings), file);
   if (compiled.ignored.length > 0)
@@ -54,8 +54,8 @@ async function schemaOf(settings: TransformSettings, context: OpenContext): Prom
 
 /** Reads the file once per run, so that a reconnect does not change the schema. */
 async function readSchema(file: string, { baseDir, session }: OpenContext): Promise<JsonValue> {
-  const known = session.get("schema") as JsonValue | undefined;
-  if (known !== undefined) return known;
+  const cached = session.get("schema") as JsonValue | undefined;
+  if (cached !== undefined) return cached;
   let bytes: Buffer;
   try {
     bytes = await readFile(resolve(baseDir, file));
@@ -83,12 +83,12 @@ function check(settings: TransformSettings, context: CheckContext): readonly Dia
     }
   };
   const { mapping, expression, schema, schema_file } = settings;
-  if (schema != null && schema_file != null) diagnostics.push(toDiagnostic([], errors.TWO_SCHEMAS({})));
+  if (schema != null && schema_file != null) diagnostics.push(toDiagnostic([], errors.CONFLICTING_SCHEMAS({})));
   for (const [key, rule] of Object.entries(mapping ?? {})) attempt(["mapping", key], () => checkRule(key, rule));
   if (expression != null) attempt(["expression"], () => context.expressions().evaluator(expression));
   if (schema != null) {
     attempt(["schema"], () => {
-      const { ignored } = compileSchema(jsonValueOf(schema), optionsOf(settings));
+      const { ignored } = compileSchema(toJsonValue(schema), optionsOf(settings));
       if (ignored.length === 0) return;
       diagnostics.push({ ...toDiagnostic(["schema"], errors.SCHEMA_IGNORED({ keywords: ignored })), level: "note" });
     });

@@ -46,9 +46,9 @@ export const errors = defineErrors("MQB_TRANSFORM", {
     message: (p) => `the handler ${p.file} failed for message ${p.id}`,
     hint: "add retry and dlq after the handler, or throw an error with retryable: false to reject the message",
   }),
-  TWO_SCHEMAS: errorRow<None>({
+  CONFLICTING_SCHEMAS: errorRow<None>({
     kind: "config",
-    message: () => "transform.schema and transform.schema_file exclude each other",
+    message: () => "transform.schema and transform.schema_file are mutually exclusive",
     hint: "keep one of them",
   }),
   SCHEMA: errorRow<{ path: string; reason: string; file?: string | undefined }>({
@@ -76,6 +76,6 @@ export const errors = defineErrors("MQB_TRANSFORM", {
   }),
   MAPPING_KEY: errorRow<{ key: string }>({
     kind: "config",
-    message: (p) => `"${p.key}" cannot be the name of a field: a part between its dots is empty`,
+    message: (p) => `"${p.key}" is not a valid field name: it has an empty segment`,
   }),
 });

@@ -11,7 +11,7 @@ import {
 import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
 import { type Failure, parseFailure } from "./failure.ts";
 
-const NO_OBJECT = "expression requires a structured JSON object payload";
+const NOT_AN_OBJECT = "expression requires a structured JSON object payload";
 
 /** Computes documents from messages. */
 export class ExpressionStage {
@@ -24,7 +24,7 @@ export class ExpressionStage {
   /** @throws If the expression does not compile. */
   constructor(source: string, compiler: ExpressionCompiler) {
     this.evaluator = compiler.evaluator(source);
-    this.rootFinder = refusesNoObject(this.evaluator) ? undefined : compileFields([]);
+    this.rootFinder = rejectsNonObjects(this.evaluator) ? undefined : compileFields([]);
   }
 
   /** Selects the batch for `write`. */
@@ -51,7 +51,7 @@ export class ExpressionStage {
     const { payload } = message;
     if (this.rootFinder) {
       this.rootFinder.find(payload, 0, payload.length);
-      if (this.rootFinder.root !== FieldKind.object) return this.fail(payload, NO_OBJECT);
+      if (this.rootFinder.root !== FieldKind.object) return this.fail(payload, NOT_AN_OBJECT);
     }
     try {
       return this.evaluator.evaluate(message);
@@ -61,7 +61,7 @@ export class ExpressionStage {
   }
 
   private failedWith(error: unknown, payload: Uint8Array): undefined {
-    return this.fail(payload, isNoObject(error) ? NO_OBJECT : describeError(error));
+    return this.fail(payload, isNotAnObjectError(error) ? NOT_AN_OBJECT : describeError(error));
   }
 
   private fail(payload: Uint8Array, text: string): undefined {
@@ -70,15 +70,15 @@ export class ExpressionStage {
   }
 }
 
-function refusesNoObject(evaluator: Evaluator): boolean {
+function rejectsNonObjects(evaluator: Evaluator): boolean {
   try {
-    evaluator.evaluate(new Message("no JSON"));
+    evaluator.evaluate(new Message("not JSON"));
     return false;
   } catch (error) {
-    return isNoObject(error);
+    return isNotAnObjectError(error);
   }
 }
 
-function isNoObject(error: unknown): boolean {
+function isNotAnObjectError(error: unknown): boolean {
   return isMqbError(error) && error.code === "MQB_EXPRESSION_NOT_AN_OBJECT";
 }

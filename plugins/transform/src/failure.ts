@@ -11,12 +11,12 @@ export interface Failure {
   readonly text: string;
 }
 
-const DEPTH = 1024;
+const MAX_DEPTH = 1024;
 
 /** Returns the JSON syntax error, if any. Builds a tree, so use it only after a failure. */
-export function whyNotJson(bytes: Uint8Array): string | undefined {
+export function jsonSyntaxError(bytes: Uint8Array): string | undefined {
   try {
-    parseJson(bytes, { maxDepth: DEPTH });
+    parseJson(bytes, { maxDepth: MAX_DEPTH });
     return undefined;
   } catch (error) {
     return isMqbError(error) ? error.message.replace(/^not JSON: /, "") : String(error);
@@ -25,6 +25,8 @@ export function whyNotJson(bytes: Uint8Array): string | undefined {
 
 /** Returns the failure for an invalid payload, or undefined for valid JSON. */
 export function parseFailure(payload: Uint8Array): Failure | undefined {
-  const why = whyNotJson(payload);
-  return why === undefined ? undefined : { path: "$", reason: "parse", text: `payload is not valid JSON: ${why}` };
+  const detail = jsonSyntaxError(payload);
+  return detail === undefined
+    ? undefined
+    : { path: "$", reason: "parse", text: `payload is not valid JSON: ${detail}` };
 }

@@ -14,7 +14,7 @@ import type { MappingRule } from "./config.ts";
 import { errors } from "./errors.ts";
 import { type Failure, parseFailure } from "./failure.ts";
 import { keySegment } from "./field-path.ts";
-import { jsonValueOf } from "./json-value.ts";
+import { toJsonValue } from "./json-value.ts";
 import { Output } from "./output.ts";
 
 interface Rule {
@@ -34,7 +34,7 @@ interface OutputField {
   readonly opening: Buffer;
   readonly next: Buffer;
   rule: number;
-  readonly inside: OutputField[];
+  readonly children: OutputField[];
 }
 
 const OPEN = 0x7b;
@@ -56,8 +56,8 @@ export function checkRule(key: string, rule: MappingRule): void {
 export class Mapping {
   failure: Failure | undefined;
   private readonly rules: readonly Rule[];
-  private readonly obliged: readonly number[];
-  private readonly found: BatchFields;
+  private readonly requiredRules: readonly number[];
+  private readonly located: BatchFields;
   private readonly outputFields: readonly OutputField[];
   /** Whether no output field has children. */
   private readonly isFlat: boolean;
@@ -65,47 +65,49 @@ export class Mapping {
 
   constructor(rules: readonly (Rule & { readonly steps: ReturnType<typeof parsePath> })[]) {
     this.rules = rules;
-    this.found = compileBatchFields(rules.map(({ steps }) => steps));
+    this.located = compileBatchFields(rules.map(({ steps }) => steps));
     this.outputFields = buildOutputFields(rules);
-    this.isFlat = this.outputFields.every(({ inside }) => inside.length === 0);
-    this.obliged = [...rules.keys()].filter((index) => rules[index]!.required && rules[index]!.default === undefined);
+    this.isFlat = this.outputFields.every(({ children }) => children.length === 0);
+    this.requiredRules = [...rules.keys()].filter(
+      (index) => rules[index]!.required && rules[index]!.default === undefined,
+    );
   }
 
   /** Selects the batch for `apply`. */
   begin(batch: MessageBatch): void {
-    this.found.begin(batch);
+    this.located.begin(batch);
   }
 
   /** Appends a message's new document. On failure, returns false and sets `failure`. */
   apply(batch: MessageBatch, index: number, out: ByteSink): boolean {
-    const { found } = this;
-    if (found.root(index) === FieldKind.absent) {
+    const { located } = this;
+    if (located.root(index) === FieldKind.absent) {
       this.failure = parseFailure(batch.payload(index));
       return false;
     }
-    found.at(index);
-    for (let i = 0; i < this.obliged.length; i++) {
-      const rule = this.obliged[i]!;
-      if (found.kinds[found.base + rule] === FieldKind.absent) return this.isMissing(this.rules[rule]!);
+    located.at(index);
+    for (let i = 0; i < this.requiredRules.length; i++) {
+      const rule = this.requiredRules[i]!;
+      if (located.kinds[located.base + rule] === FieldKind.absent) return this.failMissing(this.rules[rule]!);
     }
-    if (this.isFlat) return this.flat(out);
+    if (this.isFlat) return this.writeFlat(out);
     const { scratch } = this;
     scratch.length = 0;
-    if (!this.object(this.outputFields, "$", scratch)) return false;
+    if (!this.writeObject(this.outputFields, "$", scratch)) return false;
     out.copy(scratch.bytes, 0, scratch.length);
     return true;
   }
 
-  private flat(out: ByteSink): boolean {
-    const { outputFields, found, rules } = this;
-    const { bytes, base, kinds, starts, ends } = found;
+  private writeFlat(out: ByteSink): boolean {
+    const { outputFields, located, rules } = this;
+    const { bytes, base, kinds, starts, ends } = located;
     let count = 0;
     for (let i = 0; i < outputFields.length; i++) {
       const { rule, opening, next } = outputFields[i]!;
       const at = base + rule;
-      const isThere = kinds[at] !== FieldKind.absent;
-      const fallback = isThere ? undefined : rules[rule]!.default;
-      if (!isThere && !fallback) continue;
+      const isPresent = kinds[at] !== FieldKind.absent;
+      const fallback = isPresent ? undefined : rules[rule]!.default;
+      if (!isPresent && !fallback) continue;
       out.constant(count++ === 0 ? opening : next);
       if (fallback) out.constant(fallback);
       else out.copy(bytes, starts[at]!, ends[at]!);
@@ -115,7 +117,7 @@ export class Mapping {
     return true;
   }
 
-  private object(outputFields: readonly OutputField[], path: string, out: Output): boolean {
+  private writeObject(outputFields: readonly OutputField[], path: string, out: Output): boolean {
     out.byte(OPEN);
     let count = 0;
     for (let i = 0; i < outputFields.length; i++) {
@@ -130,7 +132,7 @@ export class Mapping {
 
   private has(outputField: OutputField): boolean {
     if (this.hasOwn(outputField)) return true;
-    for (let i = 0; i < outputField.inside.length; i++) if (this.has(outputField.inside[i]!)) return true;
+    for (let i = 0; i < outputField.children.length; i++) if (this.has(outputField.children[i]!)) return true;
     return false;
   }
 
@@ -140,60 +142,60 @@ export class Mapping {
   }
 
   private value(outputField: OutputField, path: string, out: Output): boolean {
-    if (!this.hasOwn(outputField)) return this.object(outputField.inside, path, out);
-    if (outputField.inside.length === 0 || !outputField.inside.some((inside) => this.has(inside))) {
-      this.own(outputField.rule, out);
+    if (!this.hasOwn(outputField)) return this.writeObject(outputField.children, path, out);
+    if (outputField.children.length === 0 || !outputField.children.some((child) => this.has(child))) {
+      this.writeOwnValue(outputField.rule, out);
       return true;
     }
-    return this.extended(outputField, `${path}${keySegment(outputField.name)}`, out);
+    return this.writeMerged(outputField, `${path}${keySegment(outputField.name)}`, out);
   }
 
-  private own(rule: number, out: Output): void {
-    const { bytes, base, starts, ends } = this.found;
+  private writeOwnValue(rule: number, out: Output): void {
+    const { bytes, base, starts, ends } = this.located;
     if (this.kind(rule) === FieldKind.absent) out.put(this.rules[rule]!.default!);
     else out.copy(bytes, starts[base + rule]!, ends[base + rule]!);
   }
 
   private kind(rule: number): number {
-    return this.found.kinds[this.found.base + rule]!;
+    return this.located.kinds[this.located.base + rule]!;
   }
 
   /** Slow path for a copied field that also has mapped children. */
-  private extended(outputField: OutputField, path: string, out: Output): boolean {
+  private writeMerged(outputField: OutputField, path: string, out: Output): boolean {
     const mark = out.length;
-    this.own(outputField.rule, out);
+    this.writeOwnValue(outputField.rule, out);
     const copied = out.since(mark);
     if (copied[0] !== OPEN) {
-      const child = outputField.inside.find((inside) => this.has(inside))!;
-      const text = `cannot set '${child.name}': parent is a ${kindName(copied)}`;
-      this.failure = { path: path + keySegment(child.name), reason: "type_mismatch", text };
+      const firstChild = outputField.children.find((child) => this.has(child))!;
+      const text = `cannot set '${firstChild.name}': parent is a ${kindName(copied)}`;
+      this.failure = { path: path + keySegment(firstChild.name), reason: "type_mismatch", text };
       return false;
     }
     const edits: FieldEdit[] = [];
-    for (const inside of outputField.inside) {
-      if (!this.has(inside)) continue;
+    for (const child of outputField.children) {
+      if (!this.has(child)) continue;
       const from = out.length;
-      if (!this.value(inside, path, out)) return false;
-      edits.push({ path: [inside.name], value: out.since(from) });
+      if (!this.value(child, path, out)) return false;
+      edits.push({ path: [child.name], value: out.since(from) });
     }
     out.length = mark;
     out.put(spliceFields(copied, 0, copied.length, edits));
     return true;
   }
 
-  private isMissing({ path, key }: Rule): false {
+  private failMissing({ path, key }: Rule): false {
     const text = `required source field is missing (mapped to '${key}')`;
     this.failure = { path, reason: "missing_required", text };
     return false;
   }
 }
 
-function compileRule(key: string, written: MappingRule): Rule & { readonly steps: ReturnType<typeof parsePath> } {
-  const rule = typeof written === "string" ? { path: written } : written;
+function compileRule(key: string, configured: MappingRule): Rule & { readonly steps: ReturnType<typeof parsePath> } {
+  const rule = typeof configured === "string" ? { path: configured } : configured;
   const parts = key.split(".");
   if (parts.includes("")) throw errors.MAPPING_KEY({ key });
   const steps = parsePath(rule.path);
-  const fallback = "default" in rule && rule.default !== undefined ? writeJson(jsonValueOf(rule.default)) : undefined;
+  const fallback = "default" in rule && rule.default !== undefined ? writeJson(toJsonValue(rule.default)) : undefined;
   const required = "required" in rule && rule.required === true;
   return { key, parts, path: rule.path, steps, default: fallback, required };
 }
@@ -204,9 +206,9 @@ function buildOutputFields(rules: readonly Rule[]): OutputField[] {
     let level = roots;
     let outputField: OutputField | undefined;
     for (const name of parts) {
-      outputField = level.find((one) => one.name === name);
+      outputField = level.find((sibling) => sibling.name === name);
       if (!outputField) level.push((outputField = createOutputField(name)));
-      level = outputField.inside;
+      level = outputField.children;
     }
     outputField!.rule = index;
   }
@@ -217,13 +219,13 @@ function buildOutputFields(rules: readonly Rule[]): OutputField[] {
 /** Sorts by the bytes of the names, as mq-bridge does. */
 function sortOutputFields(outputFields: OutputField[]): void {
   outputFields.sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
-  for (const { inside } of outputFields) sortOutputFields(inside);
+  for (const { children } of outputFields) sortOutputFields(children);
 }
 
 function createOutputField(name: string): OutputField {
   const first = Buffer.from(`${JSON.stringify(name)}:`);
   const [opening, next] = [Buffer.from(`{${first}`), Buffer.from(`,${first}`)];
-  return { name, first, opening, next, rule: NO_RULE, inside: [] };
+  return { name, first, opening, next, rule: NO_RULE, children: [] };
 }
 
 function kindName(value: Buffer): string {

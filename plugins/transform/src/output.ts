@@ -1,9 +1,9 @@
 import type { ByteSink } from "@mqb/core/plugin";
 
 /** Above this size, a native copy is faster than a loop. */
-const SHORT = 256;
+const MAX_LOOP_COPY_BYTES = 256;
 const WORD = 4;
-const LEAST = 1024;
+const MIN_CAPACITY = 1024;
 
 /** A growable byte buffer. */
 export class Output implements ByteSink {
@@ -15,7 +15,7 @@ export class Output implements ByteSink {
   #sourceView: DataView;
 
   constructor(capacity: number) {
-    this.#bytes = Buffer.allocUnsafeSlow(Math.max(capacity, LEAST) + WORD);
+    this.#bytes = Buffer.allocUnsafeSlow(Math.max(capacity, MIN_CAPACITY) + WORD);
     this.#view = viewOf(this.#bytes);
     this.#sourceView = this.#view;
   }
@@ -33,7 +33,7 @@ export class Output implements ByteSink {
   put(bytes: Uint8Array): void {
     const size = bytes.length;
     if (this.length + size > this.#bytes.length) this.#grow(size);
-    if (size > SHORT) this.#bytes.set(bytes, this.length);
+    if (size > MAX_LOOP_COPY_BYTES) this.#bytes.set(bytes, this.length);
     else {
       const into = this.#bytes;
       const at = this.length;
@@ -72,20 +72,20 @@ export class Output implements ByteSink {
     if (this.length + size + WORD > this.#bytes.length) this.#grow(size + WORD);
     let at = this.length;
     this.length += size;
-    if (size > SHORT) {
+    if (size > MAX_LOOP_COPY_BYTES) {
       this.#bytes.set(new Uint8Array(source.buffer, source.byteOffset + from, size), at);
       return;
     }
     const into = this.#view;
     // The last word may overrun the range; later writes overwrite the excess.
-    const whole = Math.min(to, source.byteLength - WORD + 1);
+    const wordsEnd = Math.min(to, source.byteLength - WORD + 1);
     let i = from;
-    for (; i < whole; i += WORD, at += WORD) into.setUint32(at, source.getUint32(i, true), true);
+    for (; i < wordsEnd; i += WORD, at += WORD) into.setUint32(at, source.getUint32(i, true), true);
     for (; i < to; i++, at++) into.setUint8(at, source.getUint8(i));
   }
 
-  #grow(room: number): void {
-    const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.#bytes.length, this.length + room));
+  #grow(additional: number): void {
+    const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.#bytes.length, this.length + additional));
     this.#bytes.copy(larger, 0, 0, this.length);
     this.#bytes = larger;
     this.#view = viewOf(larger);

@@ -20,33 +20,34 @@ interface Prepared {
 /** Transforms messages before sending. Rejected messages fail permanently, so that a `dlq` receives them. */
 export function transformSent(inner: Publisher, transformer: Transformer, below: OutputCapabilities): Publisher {
   /** Results for prepared batches that are not sent yet. */
-  const ahead = new WeakMap<MessageBatch, Prepared>();
+  const pending = new WeakMap<MessageBatch, Prepared>();
   return {
     unsafePrepareSend(batch) {
-      const made = prepared(transformer, batch);
-      ahead.set(batch, made);
-      if (made.transformed && made.transformed.batch.length > 0) inner.unsafePrepareSend?.(made.transformed.batch);
+      const prepared = prepare(transformer, batch);
+      pending.set(batch, prepared);
+      if (prepared.transformed && prepared.transformed.batch.length > 0)
+        inner.unsafePrepareSend?.(prepared.transformed.batch);
     },
     close: () => inner.close(),
     ...(inner.flush ? { flush: () => inner.flush!() } : {}),
     ...(inner.status ? { status: () => inner.status!() } : {}),
-    async send(given, signal) {
-      const { transformed, error } = ahead.get(given) ?? prepared(transformer, given);
+    async send(original, signal) {
+      const { transformed, error } = pending.get(original) ?? prepare(transformer, original);
       // A retry transforms the batch again, because the result's buffer is recycled.
-      ahead.delete(given);
+      pending.delete(original);
       if (!transformed) throw error;
       const { batch, kept, rejected, release } = transformed;
       const sent = batch.length > 0 ? await inner.send(batch, signal) : undefined;
       if (below.unsafeBufferReuse) release();
       if (!kept) return sent;
-      const outcomes = scatter<Outcome>(given.length, kept, sent, ACCEPTED, ACCEPTED);
+      const outcomes = scatter<Outcome>(original.length, kept, sent, ACCEPTED, ACCEPTED);
       for (const { index, failure } of rejected) outcomes[index] = failed(errors.FAILED(failure));
       return outcomes;
     },
   };
 }
 
-function prepared(transformer: Transformer, batch: MessageBatch): Prepared {
+function prepare(transformer: Transformer, batch: MessageBatch): Prepared {
   try {
     return { transformed: transformer.run(batch) };
   } catch (error) {

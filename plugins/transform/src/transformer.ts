@@ -35,9 +35,9 @@ const LINE_BREAK = 10;
 /** The pool holds one buffer per batch in flight, and no oversized buffers. */
 const POOL_SIZE = 4;
 const MAX_POOLED_BYTES = 16 * 1024 * 1024;
-const ROOM = 1.05;
-const LEAST = 1024;
-const NONE = Buffer.alloc(0);
+const GROWTH_FACTOR = 1.05;
+const HEADROOM_BYTES = 1024;
+const EMPTY = Buffer.alloc(0);
 
 /** Transforms each batch into one slab. Message objects are created only if an expression needs them. */
 export class Transformer {
@@ -57,12 +57,12 @@ export class Transformer {
   run(batch: MessageBatch): Transformed {
     const { length, unsafeSlab: slab } = batch;
     const out = this.pieces;
-    out.begin(slab ? slab.bytes : NONE);
+    out.begin(slab ? slab.bytes : EMPTY);
     const terminated = endsInLineBreaks(slab);
-    const readable = slab !== undefined && isReadable(slab);
+    const isKnownUtf8 = slab !== undefined && isValidUtf8(slab);
     const starts = new Uint32Array(length);
     const ends = new Uint32Array(length);
-    const places = new Uint32Array(length);
+    const indices = new Uint32Array(length);
     const rejected: Rejected[] = [];
     let reasons: Map<number, string> | undefined;
     const { mapping, expression, schema } = this.stages;
@@ -73,7 +73,7 @@ export class Transformer {
       const start = slab ? slab.starts[index]! : 0;
       const end = slab ? slab.ends[index]! : bytes.length;
       const mark = out.length;
-      if (!this.one(batch, index, bytes, start, end, readable, out)) {
+      if (!this.transformMessage(batch, index, bytes, start, end, isKnownUtf8, out)) {
         out.length = mark;
         const failure = this.failure!;
         if (!this.passThrough) {
@@ -85,10 +85,10 @@ export class Transformer {
       }
       starts[count] = mark;
       ends[count] = out.length;
-      places[count++] = index;
+      indices[count++] = index;
       if (terminated) out.byte(LINE_BREAK);
     }
-    const kept = count < length ? places.slice(0, count) : undefined;
+    const kept = count < length ? indices.slice(0, count) : undefined;
     const written: Slab = {
       bytes: out.join(this.allocate),
       starts: kept ? starts.slice(0, count) : starts,
@@ -107,20 +107,20 @@ export class Transformer {
     const memory = this.pool.pop();
     if (memory && memory.byteLength >= size) return Buffer.from(memory, 0, size);
     // Over-allocate, so that the next batch of similar size fits.
-    return Buffer.allocUnsafeSlow(Math.ceil(size * ROOM) + LEAST).subarray(0, size);
+    return Buffer.allocUnsafeSlow(Math.ceil(size * GROWTH_FACTOR) + HEADROOM_BYTES).subarray(0, size);
   };
 
-  private one(
+  private transformMessage(
     batch: MessageBatch,
     index: number,
     bytes: Uint8Array,
     start: number,
     end: number,
-    readable: boolean,
+    isKnownUtf8: boolean,
     out: ByteSink,
   ): boolean {
     const { mapping, expression, schema } = this.stages;
-    if (!readable && !isUtf8(bytes.subarray(start, end))) {
+    if (!isKnownUtf8 && !isUtf8(bytes.subarray(start, end))) {
       this.failure = parseFailure(bytes.subarray(start, end));
       return false;
     }
@@ -143,7 +143,7 @@ export class Transformer {
     }
     if (schema && !mapping && !expression) return schema.applyTo(index, from, at, to, out) || this.failed(schema);
     if (!schema) out.copy(from, at, to);
-    else if (!schema.applyAlone(from, at, to, out)) return this.failed(schema);
+    else if (!schema.applyBuffered(from, at, to, out)) return this.failed(schema);
     return true;
   }
 
@@ -159,12 +159,12 @@ export function failureText({ path, reason, text }: Failure): string {
 
 /** A stage only writes a line break if the payload contained one. */
 function endsInLineBreaks(slab: Slab | undefined): boolean {
-  const { terminator = NONE } = slab ?? {};
+  const { terminator = EMPTY } = slab ?? {};
   return terminator.length === 1 && terminator[0] === LINE_BREAK;
 }
 
 /** Whether all payloads are valid UTF-8, checked in one call. */
-function isReadable({ bytes, starts, ends }: Slab): boolean {
+function isValidUtf8({ bytes, starts, ends }: Slab): boolean {
   if (starts.length === 0) return true;
   let first = starts[0]!;
   let last = 0;

@@ -33,7 +33,7 @@ describe("transform validation", () => {
       schema_file: "s.json",
     });
     expect(findings.map(({ path, code }) => [path.join("."), code])).toEqual([
-      ["", "MQB_TRANSFORM_TWO_SCHEMAS"],
+      ["", "MQB_TRANSFORM_CONFLICTING_SCHEMAS"],
       ["mapping.a..b", "MQB_TRANSFORM_MAPPING_KEY"],
       ["mapping.c", "MQB_JSON_PATH"],
       ["mapping.d", "MQB_JSON_PATH"],
@@ -51,7 +51,7 @@ describe("transform validation", () => {
     expect(faultIn({ properties: [] })).toContain("properties must be an object");
     expect(faultIn({ properties: { "a.b": true } })).toContain("a schema must be an object (at $['a.b'])");
     expect(faultIn({ items: [{}] })).toContain("a schema must be an object");
-    expect(faultIn({ required: "a" })).toContain("required must be a list of strings");
+    expect(faultIn({ required: "a" })).toContain('"required" must be a list of strings');
     expect(faultIn({ enum: 5 })).toContain("enum must be a list");
     expect(faultIn({ contentMediaType: 5 })).toContain("contentMediaType must be a string");
     expect(faultIn({ properties: { a: { type: "integer", default: "x" } } })).toContain(

@@ -1,11 +1,11 @@
 import { createRegistry, type Registry, type RegistryOptions } from "@mqb/core";
 import { API_VERSION, definePlugin, type Plugin, type SchemeDefinition } from "@mqb/core/plugin";
-import { type EndpointFactory, type EndpointOptions, endpointOf } from "./endpoint.ts";
-import { type MiddlewareFactory, type MiddlewareOptions, middlewareOf } from "./middleware.ts";
+import { type EndpointFactory, type EndpointOptions, toEndpointDefinition } from "./endpoint.ts";
+import { type MiddlewareFactory, type MiddlewareOptions, toMiddlewareDefinition } from "./middleware.ts";
 
 /**
  * A registry that also accepts endpoints and middlewares defined by functions. They are referenced by name, as `{
- * shelf: config }` or `{ custom: { name: "shelf", config } }`; an endpoint's name is also a URI scheme. Changes do not
+ * inventory: config }` or `{ custom: { name: "inventory", config } }`; an endpoint's name is also a URI scheme. Changes do not
  * affect existing routes.
  */
 export interface CodeRegistry extends Registry {
@@ -25,8 +25,8 @@ export interface CodeRegistry extends Registry {
 export function createCodeRegistry(plugins: readonly unknown[] = [], options: RegistryOptions = {}): CodeRegistry {
   const endpoints = new Map<string, Plugin>();
   const middlewares = new Map<string, Plugin>();
-  const build = (more?: Plugin): Registry =>
-    createRegistry([...plugins, ...endpoints.values(), ...middlewares.values(), ...(more ? [more] : [])], options);
+  const build = (added?: Plugin): Registry =>
+    createRegistry([...plugins, ...endpoints.values(), ...middlewares.values(), ...(added ? [added] : [])], options);
   let current = build();
 
   const add = (to: Map<string, Plugin>, name: string, plugin: Plugin): void => {
@@ -34,9 +34,9 @@ export function createCodeRegistry(plugins: readonly unknown[] = [], options: Re
     to.set(name, plugin);
   };
   const remove = (from: Map<string, Plugin>, name: string): boolean => {
-    const there = from.delete(name);
-    if (there) current = build();
-    return there;
+    const existed = from.delete(name);
+    if (existed) current = build();
+    return existed;
   };
 
   return {
@@ -53,28 +53,28 @@ export function createCodeRegistry(plugins: readonly unknown[] = [], options: Re
     scheme: (name) => current.scheme(name),
     names: (what) => current.names(what),
     packageFor: (what, name) => current.packageFor(what, name),
-    registerEndpoint(name, factory, made) {
-      mustBeFunction("registerEndpoint", name, factory);
-      const definition = endpointOf(name, factory as EndpointFactory, made);
+    registerEndpoint(name, factory, endpointOptions) {
+      assertFunction("registerEndpoint", name, factory);
+      const definition = toEndpointDefinition(name, factory as EndpointFactory, endpointOptions);
       // A name that is not a valid URI scheme is only usable as a configuration key.
       const schemes = /^[a-z][a-z0-9+.-]*$/.test(name) ? { [name]: schemeOf(name) } : {};
-      add(endpoints, name, pluginOf("registerEndpoint", name, { endpoints: { [name]: definition }, schemes }));
+      add(endpoints, name, createPlugin("registerEndpoint", name, { endpoints: { [name]: definition }, schemes }));
     },
     registerMiddleware(name, factory, options) {
-      mustBeFunction("registerMiddleware", name, factory);
-      const definition = middlewareOf(name, factory as MiddlewareFactory, options);
-      add(middlewares, name, pluginOf("registerMiddleware", name, { middlewares: { [name]: definition } }));
+      assertFunction("registerMiddleware", name, factory);
+      const definition = toMiddlewareDefinition(name, factory as MiddlewareFactory, options);
+      add(middlewares, name, createPlugin("registerMiddleware", name, { middlewares: { [name]: definition } }));
     },
     unregisterEndpoint: (name) => remove(endpoints, name),
     unregisterMiddleware: (name) => remove(middlewares, name),
   };
 }
 
-function pluginOf(how: string, name: string, parts: Partial<Plugin>): Plugin {
-  return definePlugin({ name: `${how}("${name}")`, apiVersion: API_VERSION, ...parts });
+function createPlugin(method: string, name: string, parts: Partial<Plugin>): Plugin {
+  return definePlugin({ name: `${method}("${name}")`, apiVersion: API_VERSION, ...parts });
 }
 
-/** `shelf://letters?size=3` is `{ url: "shelf://letters", size: "3" }`. */
+/** `inventory://orders?size=3` is `{ url: "inventory://orders", size: "3" }`. */
 function schemeOf(name: string): SchemeDefinition {
   return {
     endpoint: name,
@@ -86,6 +86,7 @@ function schemeOf(name: string): SchemeDefinition {
   };
 }
 
-function mustBeFunction(how: string, name: string, factory: unknown): void {
-  if (typeof factory !== "function") throw new TypeError(`${how}("${name}") needs a function, not ${typeof factory}`);
+function assertFunction(method: string, name: string, factory: unknown): void {
+  if (typeof factory !== "function")
+    throw new TypeError(`${method}("${name}") needs a function, not ${typeof factory}`);
 }

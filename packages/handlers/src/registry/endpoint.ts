@@ -19,7 +19,7 @@ import {
   type Publisher,
   replied,
 } from "@mqb/core/plugin";
-import { type Body, describe, isMessage, messageOf } from "../body.ts";
+import { type Body, describe, isMessage, toMessage } from "../body.ts";
 import { errors } from "../errors.ts";
 import { ANY_CONFIG, type FactoryContext, factoryContext } from "./factory.ts";
 
@@ -86,15 +86,19 @@ const INPUT: InputCapabilities = {
 };
 const OUTPUT: OutputCapabilities = { confirms: true, replies: true, ordered: false, idempotent: false };
 
-export function endpointOf(name: string, factory: EndpointFactory, options: EndpointOptions = {}): EndpointDefinition {
+export function toEndpointDefinition(
+  name: string,
+  factory: EndpointFactory,
+  options: EndpointOptions = {},
+): EndpointDefinition {
   const open = async (config: unknown, context: OpenContext, method: "receiveBatch" | "sendBatch") => {
-    const made = await factory(context.route, config, factoryContext(context));
-    if (typeof made !== "object" || made === null) throw errors.NO_OBJECT({ name, what: describe(made) });
-    if (typeof made[method] !== "function") {
-      await made.close?.();
+    const endpoint = await factory(context.route, config, factoryContext(context));
+    if (typeof endpoint !== "object" || endpoint === null) throw errors.NO_OBJECT({ name, what: describe(endpoint) });
+    if (typeof endpoint[method] !== "function") {
+      await endpoint.close?.();
       throw errors.NO_METHOD({ endpoint: name, side: context.side, method });
     }
-    return made;
+    return endpoint;
   };
   return defineEndpoint({
     description: options.description ?? "Defined by the host application",
@@ -126,20 +130,20 @@ class CodeEndpointAdapter {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.shut());
+    return (this.closing ??= this.closeEndpoint());
   }
 
   status(): EndpointStatus {
     return this.code.status?.() ?? { healthy: this.closing === undefined, target: this.name };
   }
 
-  private async shut(): Promise<void> {
+  private async closeEndpoint(): Promise<void> {
     await this.code.close?.();
   }
 }
 
 class CodeConsumer extends CodeEndpointAdapter implements Consumer {
-  private waiting: AbortController | undefined;
+  private pendingReceive: AbortController | undefined;
   private readonly endsWhenEmpty: boolean;
 
   constructor(name: string, code: CodeEndpoint, endsWhenEmpty: boolean) {
@@ -150,7 +154,7 @@ class CodeConsumer extends CodeEndpointAdapter implements Consumer {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     const messages = await this.next(max, signal);
     if (messages.length === 0 && this.endsWhenEmpty && !signal.aborted) throw endOfInput();
-    if (messages.length > max) throw errors.TOO_MANY({ endpoint: this.name, asked: max, got: messages.length });
+    if (messages.length > max) throw errors.TOO_MANY({ endpoint: this.name, max, got: messages.length });
     return {
       batch: batchOf(messages),
       commit: async (dispositions) => {
@@ -161,19 +165,19 @@ class CodeConsumer extends CodeEndpointAdapter implements Consumer {
 
   /** Aborts a pending receive first. */
   override close(): Promise<void> {
-    this.waiting?.abort();
+    this.pendingReceive?.abort();
     return super.close();
   }
 
   private async next(max: number, signal: AbortSignal): Promise<Message[]> {
-    const waiting = new AbortController();
-    const stop = (): void => waiting.abort(signal.reason);
+    const pendingReceive = new AbortController();
+    const stop = (): void => pendingReceive.abort(signal.reason);
     if (signal.aborted) stop();
     signal.addEventListener("abort", stop, { once: true });
-    this.waiting = waiting;
+    this.pendingReceive = pendingReceive;
     try {
-      const given = listOf(await this.code.receiveBatch!(max, waiting.signal), this.name);
-      return Array.from(given, (body) => messageOf(body, `receiveBatch of "${this.name}"`));
+      const bodies = toIterable(await this.code.receiveBatch!(max, pendingReceive.signal), this.name);
+      return Array.from(bodies, (body) => toMessage(body, `receiveBatch of "${this.name}"`));
     } finally {
       signal.removeEventListener("abort", stop);
     }
@@ -181,11 +185,11 @@ class CodeConsumer extends CodeEndpointAdapter implements Consumer {
 }
 
 /** Strings and bytes are iterable, but each is one message, not a list. */
-function listOf(given: unknown, endpoint: string): Iterable<unknown> {
-  if (given === undefined || given === null) return [];
-  if (typeof given === "object" && Symbol.iterator in given && !ArrayBuffer.isView(given))
-    return given as Iterable<unknown>;
-  throw errors.NO_LIST({ endpoint, what: describe(given) });
+function toIterable(bodies: unknown, endpoint: string): Iterable<unknown> {
+  if (bodies === undefined || bodies === null) return [];
+  if (typeof bodies === "object" && Symbol.iterator in bodies && !ArrayBuffer.isView(bodies))
+    return bodies as Iterable<unknown>;
+  throw errors.NO_LIST({ endpoint, what: describe(bodies) });
 }
 
 function dispositionNames(length: number, dispositions: readonly Disposition[] | undefined): ("ack" | "nack")[] {

@@ -14,7 +14,7 @@ import {
   type Publisher,
   scatter,
 } from "@mqb/core/plugin";
-import { type Body, describe, messageOf } from "../body.ts";
+import { type Body, describe, toMessage } from "../body.ts";
 import { errors } from "../errors.ts";
 import { ANY_CONFIG, type FactoryContext, factoryContext } from "./factory.ts";
 
@@ -47,30 +47,31 @@ export interface MiddlewareOptions {
   readonly keepIds?: boolean;
 }
 
-export function middlewareOf(
+export function toMiddlewareDefinition(
   name: string,
   factory: MiddlewareFactory,
   { description = "Defined by the host application", keepIds = false }: MiddlewareOptions = {},
 ): MiddlewareDefinition {
-  const make = async (config: unknown, context: OpenContext): Promise<CodeMiddleware> => {
-    const made = await factory(context.route, config, factoryContext(context));
-    if (typeof made !== "object" || made === null) throw errors.NO_OBJECT({ name, what: describe(made) });
-    return made;
+  const create = async (config: unknown, context: OpenContext): Promise<CodeMiddleware> => {
+    const middleware = await factory(context.route, config, factoryContext(context));
+    if (typeof middleware !== "object" || middleware === null)
+      throw errors.NO_OBJECT({ name, what: describe(middleware) });
+    return middleware;
   };
   return defineMiddleware({
     description,
     schema: ANY_CONFIG,
     inputCapabilities: (inner) => (keepIds ? inner : withoutIdentity(inner)),
     async input(inner, config, context) {
-      const made = await make(config, context);
-      const mapMessages = createMapper(name, "onReceive", made, keepIds);
-      return changedConsumer(inner, mapMessages, closeOnce(inner, made), (count) => {
+      const middleware = await create(config, context);
+      const mapMessages = createMapper(name, "onReceive", middleware, keepIds);
+      return mappedConsumer(inner, mapMessages, closeOnce(inner, middleware), (count) => {
         context.accounting.settle("filtered", count);
       });
     },
     async output(inner, config, context) {
-      const made = await make(config, context);
-      return changedPublisher(inner, createMapper(name, "onSend", made, false), closeOnce(inner, made));
+      const middleware = await create(config, context);
+      return mappedPublisher(inner, createMapper(name, "onSend", middleware, false), closeOnce(inner, middleware));
     },
   });
 }
@@ -94,12 +95,12 @@ type BatchMapper = (messages: readonly Message[]) => Promise<MappedBatch>;
 function createMapper(
   name: string,
   method: "onReceive" | "onSend",
-  made: CodeMiddleware,
+  middleware: CodeMiddleware,
   keepIds: boolean,
 ): BatchMapper | undefined {
-  if (!made[method]) return undefined;
+  if (!middleware[method]) return undefined;
   return async (before) => {
-    const after = await made[method]!(before);
+    const after = await middleware[method]!(before);
     if (!Array.isArray(after) || after.length !== before.length) {
       throw errors.WRONG_COUNT({ name, method, expected: before.length, got: describe(after) });
     }
@@ -107,9 +108,9 @@ function createMapper(
     const positions: number[] = [];
     for (const [i, body] of (after as readonly (Body | null | undefined)[]).entries()) {
       if (body === null || body === undefined) continue;
-      const like = before[i]!;
-      const message = messageOf(body, `${method} of "${name}"`, like);
-      messages.push(keepIds && message.id !== like.id ? message.with({ id: like.id }) : message);
+      const original = before[i]!;
+      const message = toMessage(body, `${method} of "${name}"`, original);
+      messages.push(keepIds && message.id !== original.id ? message.with({ id: original.id }) : message);
       positions.push(i);
     }
     return { messages, positions: Uint32Array.from(positions) };
@@ -117,19 +118,19 @@ function createMapper(
 }
 
 /** Closes the inner endpoint, then the middleware. */
-function closeOnce(inner: Consumer | Publisher, made: CodeMiddleware): () => Promise<void> {
+function closeOnce(inner: Consumer | Publisher, middleware: CodeMiddleware): () => Promise<void> {
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
     try {
       await inner.close();
     } finally {
-      await made.close?.();
+      await middleware.close?.();
     }
   };
   return () => (closing ??= close());
 }
 
-function changedConsumer(
+function mappedConsumer(
   inner: Consumer,
   mapMessages: BatchMapper | undefined,
   close: () => Promise<void>,
@@ -144,15 +145,18 @@ function changedConsumer(
       if (messages.length < length) dropped(length - messages.length);
       const batch = batchOf(messages);
       if (messages.length === 0) return { batch, commit: () => delivery.commit() };
-      if (messages.length === length) return { batch, commit: (own) => delivery.commit(own) };
-      return { batch, commit: (own) => delivery.commit(own && scatter(length, positions, own, ACK, ACK)) };
+      if (messages.length === length) return { batch, commit: (dispositions) => delivery.commit(dispositions) };
+      return {
+        batch,
+        commit: (dispositions) => delivery.commit(dispositions && scatter(length, positions, dispositions, ACK, ACK)),
+      };
     },
     close,
     ...(inner.status ? { status: () => inner.status!() } : {}),
   };
 }
 
-function changedPublisher(
+function mappedPublisher(
   inner: Publisher,
   mapMessages: BatchMapper | undefined,
   close: () => Promise<void>,

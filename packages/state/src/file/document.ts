@@ -19,17 +19,17 @@ export function parseDocument(text: string, path: string): Map<string, FileEntry
   try {
     document = JSON.parse(text);
   } catch (cause) {
-    throw invalid("it holds no valid JSON", cause);
+    throw invalid("it is not valid JSON", cause);
   }
-  if (!isMap(document)) throw invalid("it holds no JSON object");
+  if (!isMap(document)) throw invalid("it is not a JSON object");
   const revisions = parseRevisions(document[REVISIONS]);
-  if (!revisions) throw invalid(`the value of "${REVISIONS}" is not the one that mqb writes`);
+  if (!revisions) throw invalid(`the value of "${REVISIONS}" is malformed`);
   const entries = new Map<string, FileEntry>();
   for (const [stored, value] of Object.entries(document)) {
     if (stored === REVISIONS) continue;
     const key = fromStored(stored);
     const entry = parseEntry(value, revisions.get(key));
-    if (!entry) throw invalid(`the value of "${key}" is neither a text nor an entry of mqb`);
+    if (!entry) throw invalid(`the value of "${key}" is neither a string nor an mqb entry`);
     entries.set(key, entry);
   }
   return entries;

@@ -21,7 +21,7 @@ export function locateStateFile(url: string, baseDir: string): string {
     try {
       return fileURLToPath(`file:${body}`);
     } catch (cause) {
-      throw stateErrors.INVALID_URL({ url, reason: "it is no path of this system" }, { cause });
+      throw stateErrors.INVALID_URL({ url, reason: "it is not a valid path on this platform" }, { cause });
     }
   }
   return resolve(baseDir, decode(body));

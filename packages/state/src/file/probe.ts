@@ -6,12 +6,12 @@ import { parseDocument } from "./document.ts";
 
 /** Inspects the state file and its directory without creating either. */
 export async function probeStore(path: string): Promise<ProbeResult[]> {
-  const folder = await nearestFolder(dirname(path));
+  const directory = await nearestExistingDirectory(dirname(path));
   // Every write replaces the file, so the directory must be writable.
-  return [await contents(path), await writable(folder)];
+  return [await probeContents(path), await probeWritable(directory)];
 }
 
-async function contents(path: string): Promise<ProbeResult> {
+async function probeContents(path: string): Promise<ProbeResult> {
   try {
     const entries = parseDocument(await readFile(path, "utf8"), path);
     return { check: "exists", ok: true, detail: `${path} holds ${entries.size} entries` };
@@ -22,23 +22,23 @@ async function contents(path: string): Promise<ProbeResult> {
       check: "exists",
       ok: false,
       detail: describeError(error),
-      hint: "name another file, or move this one away",
+      hint: "use another file, or move this one away",
     };
   }
 }
 
-async function writable(folder: string): Promise<ProbeResult> {
+async function probeWritable(directory: string): Promise<ProbeResult> {
   try {
-    await access(folder, constants.W_OK);
-    return { check: "writable", ok: true, detail: `${folder} is writable` };
+    await access(directory, constants.W_OK);
+    return { check: "writable", ok: true, detail: `${directory} is writable` };
   } catch (error) {
-    const detail = `${folder} is not writable: ${describeError(error)}`;
-    return { check: "writable", ok: false, detail, hint: "check its permissions, and who runs mqb" };
+    const detail = `${directory} is not writable: ${describeError(error)}`;
+    return { check: "writable", ok: false, detail, hint: "check its permissions and the user that runs mqb" };
   }
 }
 
-async function nearestFolder(folder: string): Promise<string> {
-  for (let at = folder; ; at = dirname(at)) {
+async function nearestExistingDirectory(directory: string): Promise<string> {
+  for (let at = directory; ; at = dirname(at)) {
     if (at === dirname(at) || (await stat(at).catch(() => undefined))) return at;
   }
 }

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 
 /** Replaces a file atomically and syncs it to disk. The directory must exist. */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  const folder = dirname(path);
+  const directory = dirname(path);
   const temporary = `${path}.${process.pid}.${randomBytes(8).toString("hex")}.tmp`;
   try {
     const file = await open(temporary, "wx", await modeOf(path));
@@ -19,18 +19,18 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     await rm(temporary, { force: true });
     throw error;
   }
-  await syncFolder(folder);
+  await syncDirectory(directory);
 }
 
 /** Removes temporary files left by killed writers. The caller must hold the lock. */
 export async function removeTemporaryFiles(path: string): Promise<void> {
-  const folder = dirname(path);
-  const start = `${basename(path)}.`;
-  const names = await readdir(folder).catch(() => []);
-  const left = names.filter(
-    (name) => name.startsWith(start) && /^\d+\.[0-9a-f]{16}\.tmp$/.test(name.slice(start.length)),
+  const directory = dirname(path);
+  const prefix = `${basename(path)}.`;
+  const names = await readdir(directory).catch(() => []);
+  const stale = names.filter(
+    (name) => name.startsWith(prefix) && /^\d+\.[0-9a-f]{16}\.tmp$/.test(name.slice(prefix.length)),
   );
-  for (const name of left) await rm(join(folder, name), { force: true });
+  for (const name of stale) await rm(join(directory, name), { force: true });
 }
 
 async function modeOf(path: string): Promise<number> {
@@ -39,9 +39,9 @@ async function modeOf(path: string): Promise<number> {
 }
 
 /** Makes the rename durable. Windows cannot sync a directory. */
-async function syncFolder(folder: string): Promise<void> {
+async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === "win32") return;
-  const handle = await open(folder, "r");
+  const handle = await open(directory, "r");
   try {
     await handle.sync();
   } finally {

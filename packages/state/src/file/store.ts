@@ -12,29 +12,29 @@ import { removeTemporaryFiles, replaceFile } from "./replace.ts";
 
 /** `file:///path/state.json` or a plain path. Compatible with the checkpoint files of mq-bridge. */
 export const fileStore: StoreDefinition = {
-  description: "Keeps entries in one JSON file, which is replaced as a whole by every write; for few entries",
+  description: "Stores entries in one JSON file, which every write replaces atomically; suitable for a few entries",
   durable: true,
   open: (url, { clock, baseDir }) => openFile(locateStateFile(url, baseDir), clock),
   probe: (url, { baseDir }) => probeStore(locateStateFile(url, baseDir)),
 };
 
 /** Opens a file store. Nothing is created on disk before the first write. */
-export async function openFile(written: string, clock: Clock, lockWaitMs = 10_000): Promise<StateStore> {
-  const path = await realPath(written);
+export async function openFile(configuredPath: string, clock: Clock, lockWaitMs = 10_000): Promise<StateStore> {
+  const path = await realPath(configuredPath);
   const store = new FileStore(path, clock, lockWaitMs);
   await store.load();
   return store;
 }
 
-/** Cached file content; `stamp` detects a change on disk. */
+/** Cached file content; `fingerprint` detects a change on disk. */
 interface Snapshot {
   readonly entries: Entries;
-  readonly stamp: string;
+  readonly fingerprint: string;
 }
 
 const ABSENT = "absent";
 
-interface Job {
+interface PendingWrite {
   /** Changes the entries; called with the lock held. Returns whether it changed any. */
   apply(entries: Map<string, FileEntry>): boolean;
   done(): void;
@@ -49,9 +49,9 @@ class FileStore implements StateStore {
   private readonly path: string;
   private readonly clock: Clock;
   private readonly lockWaitMs: number;
-  private snapshot: Snapshot = { entries: new Map(), stamp: ABSENT };
-  private jobs: Job[] = [];
-  private working: Promise<void> | undefined;
+  private snapshot: Snapshot = { entries: new Map(), fingerprint: ABSENT };
+  private pendingWrites: PendingWrite[] = [];
+  private flushing: Promise<void> | undefined;
   private cleaned = false;
   private closed = false;
 
@@ -72,10 +72,10 @@ class FileStore implements StateStore {
 
   async putMany(writes: readonly StateWrite[]): Promise<readonly WriteResult[]> {
     // Copy now: the caller may reuse its buffers.
-    const made = writes.map(({ value, expiresAt }) => createEntry(value, expiresAt));
+    const prepared = writes.map(({ value, expiresAt }) => createEntry(value, expiresAt));
     let results: readonly WriteResult[] = [];
     await this.change((entries) => {
-      results = writes.map((write, i) => this.put(entries, write, made[i]!));
+      results = writes.map((write, i) => this.put(entries, write, prepared[i]!));
       return results.some((result) => result.type === "written");
     });
     return results;
@@ -87,77 +87,77 @@ class FileStore implements StateStore {
 
   async close(): Promise<void> {
     this.closed = true;
-    await this.working;
+    await this.flushing;
   }
 
   /** Returns the current content, rereading the file only if it changed. */
   async load(): Promise<Snapshot> {
     try {
-      const stamp = await stampOf(this.path);
-      if (stamp === this.snapshot.stamp) return this.snapshot;
-      const entries = stamp === ABSENT ? new Map() : parseDocument(await readFile(this.path, "utf8"), this.path);
+      const fingerprint = await fingerprintOf(this.path);
+      if (fingerprint === this.snapshot.fingerprint) return this.snapshot;
+      const entries = fingerprint === ABSENT ? new Map() : parseDocument(await readFile(this.path, "utf8"), this.path);
       // If the file was replaced after the stat, the next call rereads it.
-      this.snapshot = { entries, stamp };
+      this.snapshot = { entries, fingerprint };
       return this.snapshot;
     } catch (error) {
       throw isMqbError(error) ? error : stateErrors.IO({ path: this.path, action: "read" }, { cause: error });
     }
   }
 
-  private change(apply: Job["apply"]): Promise<void> {
+  private change(apply: PendingWrite["apply"]): Promise<void> {
     if (this.closed) return Promise.reject(stateErrors.CLOSED({}));
     return new Promise((done, fail) => {
-      this.jobs.push({ apply, done, fail });
-      this.working ??= this.work();
+      this.pendingWrites.push({ apply, done, fail });
+      this.flushing ??= this.flush();
     });
   }
 
-  private async work(): Promise<void> {
-    while (this.jobs.length > 0) {
-      const jobs = this.jobs;
-      this.jobs = [];
+  private async flush(): Promise<void> {
+    while (this.pendingWrites.length > 0) {
+      const pendingWrites = this.pendingWrites;
+      this.pendingWrites = [];
       try {
-        await this.locked(() => this.write(jobs));
-        for (const job of jobs) job.done();
+        await this.withLock(() => this.write(pendingWrites));
+        for (const pending of pendingWrites) pending.done();
       } catch (error) {
-        for (const job of jobs) job.fail(error);
+        for (const pending of pendingWrites) pending.fail(error);
       }
     }
-    this.working = undefined;
+    this.flushing = undefined;
   }
 
-  private async locked(write: () => Promise<void>): Promise<void> {
+  private async withLock(write: () => Promise<void>): Promise<void> {
     try {
       await mkdir(dirname(this.path), { recursive: true });
-      const held = await acquireFileLock(this.path, this.lockWaitMs);
-      if ("holder" in held) throw stateErrors.LOCKED({ path: this.path, holder: held.holder });
+      const lock = await acquireFileLock(this.path, this.lockWaitMs);
+      if ("holder" in lock) throw stateErrors.LOCKED({ path: this.path, holder: lock.holder });
       try {
         await write();
       } finally {
-        await held.release();
+        await lock.release();
       }
     } catch (error) {
       throw isMqbError(error) ? error : stateErrors.IO({ path: this.path, action: "written" }, { cause: error });
     }
   }
 
-  private async write(jobs: readonly Job[]): Promise<void> {
+  private async write(pendingWrites: readonly PendingWrite[]): Promise<void> {
     if (!this.cleaned) await removeTemporaryFiles(this.path);
     this.cleaned = true;
     const entries = new Map((await this.load()).entries);
-    const changed = jobs.map((job) => job.apply(entries)).includes(true);
+    const changed = pendingWrites.map((pending) => pending.apply(entries)).includes(true);
     if (!changed) return;
     for (const [key, entry] of entries) if (!this.live(entry)) entries.delete(key);
     await replaceFile(this.path, formatDocument(entries));
-    this.snapshot = { entries, stamp: await stampOf(this.path) };
+    this.snapshot = { entries, fingerprint: await fingerprintOf(this.path) };
   }
 
-  private put(entries: Map<string, FileEntry>, { key, expectedVersion }: StateWrite, made: FileEntry): WriteResult {
+  private put(entries: Map<string, FileEntry>, { key, expectedVersion }: StateWrite, prepared: FileEntry): WriteResult {
     const current = this.live(entries.get(key));
     if (expectedVersion !== undefined && expectedVersion !== (current?.version ?? null)) {
       return current ? { type: "conflict", current: asState(key, current) } : { type: "conflict" };
     }
-    const entry = nextRevision(made, current);
+    const entry = nextRevision(prepared, current);
     entries.set(key, entry);
     return { type: "written", version: entry.version };
   }
@@ -172,7 +172,7 @@ function asState(key: string, { value, version, expiresAt }: FileEntry): StateEn
 }
 
 /** Changes whenever the file is replaced or written to. */
-async function stampOf(path: string): Promise<string> {
+async function fingerprintOf(path: string): Promise<string> {
   try {
     const { ino, mtimeNs, size } = await stat(path, { bigint: true });
     return `${ino} ${mtimeNs} ${size}`;

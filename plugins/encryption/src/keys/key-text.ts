@@ -4,7 +4,7 @@ import { errors } from "../errors.ts";
 
 export const KEY_BYTES = 32;
 
-const ELSEWHERE = /^\$\{(env|file):([^}]+)\}$/;
+const KEY_REFERENCE = /^\$\{(env|file):([^}]+)\}$/;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /**
@@ -13,7 +13,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
  * @throws A `config` error that names `field`.
  */
 export function readKey(field: string, text: string, baseDir: string | undefined): Buffer | undefined {
-  const [, from, name] = ELSEWHERE.exec(text.trim()) ?? [];
+  const [, from, name] = KEY_REFERENCE.exec(text.trim()) ?? [];
   if (from === "env") {
     const value = process.env[name!];
     if (value === undefined || value === "") throw errors.KEY_VARIABLE({ field, variable: name! });

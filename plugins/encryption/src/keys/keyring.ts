@@ -15,8 +15,8 @@ export interface KeySettings {
 /** The encryption key and all decryption keys. */
 export interface Keyring {
   readonly cipher: CipherName;
-  readonly own: Key;
-  /** Includes `own`. */
+  readonly primary: Key;
+  /** Includes `primary`. */
   readonly all: readonly Key[];
 }
 
@@ -27,11 +27,11 @@ export interface Keyring {
 export function openKeyring(settings: KeySettings, baseDir: string): Keyring {
   const key = (field: string, id: string, text: string): Key =>
     new Key(checkId(field, id), readKey(field, text, baseDir)!);
-  const own = key("key", settings.key_id, settings.key);
+  const primary = key("key", settings.key_id, settings.key);
   const others = Object.entries(settings.decrypt_keys ?? {})
     .filter(([id]) => id !== settings.key_id)
     .map(([id, text]) => key(`decrypt_keys.${id}`, id, text));
-  return { cipher: settings.cipher, own, all: [own, ...others] };
+  return { cipher: settings.cipher, primary, all: [primary, ...others] };
 }
 
 /** Validates the keys. Key files are not read, because they may exist only on the deployment machine. */
@@ -47,16 +47,16 @@ export function checkKeys(settings: KeySettings): Diagnostic[] {
     }
   };
   attempt(["key_id"], () => checkId("key_id", settings.key_id));
-  let own: Buffer | undefined;
+  let primary: Buffer | undefined;
   attempt(["key"], () => {
-    own = readKey("key", settings.key, undefined);
+    primary = readKey("key", settings.key, undefined);
   });
   for (const [id, text] of Object.entries(settings.decrypt_keys ?? {})) {
     const field = `decrypt_keys.${id}`;
     attempt(["decrypt_keys", id], () => {
       checkId(field, id);
       const bytes = readKey(field, text, undefined);
-      if (id !== settings.key_id || !own || !bytes || bytes.equals(own)) return;
+      if (id !== settings.key_id || !primary || !bytes || bytes.equals(primary)) return;
       const { code, message, hint } = errors.KEY_SHADOWED({ field, id });
       diagnostics.push({ level: "warning", path: ["decrypt_keys", id], code, message, ...(hint ? { hint } : {}) });
     });

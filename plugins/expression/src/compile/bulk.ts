@@ -1,22 +1,22 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { type BatchFields, FieldKind } from "@mqb/json";
-import { isQuoted } from "../message-source.ts";
+import { equalsQuoted } from "../message-source.ts";
 import { negate } from "../number/arithmetic.ts";
 import { readNumberText } from "../number/text.ts";
 import type { Node } from "../syntax/tree.ts";
 
 /**
- * The result of a test for one message. `unfit`: a field that it reads is not a scalar; `unknown`: evaluate the
+ * The result of a test for one message. `notScalar`: a field that it reads is not a scalar; `unknown`: evaluate the
  * closures instead.
  */
-export const TestResult = { no: 0, yes: 1, unknown: 2, unfit: 3 } as const;
+export const TestResult = { no: 0, yes: 1, unknown: 2, notScalar: 3 } as const;
 
-/** Writes the result for each message of the batch selected in `found`. */
-export type BulkTest = (found: BatchFields, batch: MessageBatch, testResults: Uint8Array) => void;
+/** Writes the result for each message of the batch selected in `located`. */
+export type BulkTest = (located: BatchFields, batch: MessageBatch, testResults: Uint8Array) => void;
 
 /** Name resolution provided by the compiler. */
-export interface Names {
+export interface SlotResolver {
   /** Returns the slot of the payload field that a node reads, if any. */
   slotOf(node: Node): number | undefined;
   /** Registers a slot for numeric parsing and returns its index among the numeric slots. */
@@ -26,7 +26,7 @@ export interface Names {
 type Binary = Extract<Node, { type: "binary" }>;
 
 /** The result of each comparison operator for less, equal and greater. */
-const ORDERS: Readonly<Record<string, readonly [number, number, number]>> = {
+const COMPARISON_RESULTS: Readonly<Record<string, readonly [number, number, number]>> = {
   "==": [0, 1, 0],
   "!=": [1, 0, 1],
   "<": [1, 0, 0],
@@ -41,21 +41,25 @@ const SWAPPED: Readonly<Record<string, string>> = { "<": ">", "<=": ">=", ">": "
  * Compiles comparisons of fields with constants, and their logical combinations, to a test on the bytes of a whole
  * batch. The results equal those of the closures. Returns undefined for other expressions.
  */
-export function bulkTest(node: Node, names: Names): BulkTest | undefined {
-  if (node.type === "name" || node.type === "member") return flag(node, names);
-  if (node.type === "unary" && node.operator === "not") return inverse(bulkTest(node.of, names));
+export function bulkTest(node: Node, resolver: SlotResolver): BulkTest | undefined {
+  if (node.type === "name" || node.type === "member") return booleanTest(node, resolver);
+  if (node.type === "unary" && node.operator === "not") return negateTest(bulkTest(node.of, resolver));
   if (node.type !== "binary") return undefined;
   const { operator, left, right } = node;
   if (operator === "and" || operator === "or")
-    return joined(bulkTest(left, names), bulkTest(right, names), operator === "and" ? TestResult.yes : TestResult.no);
-  if (operator === "in" || operator === "not in") return membership(node, names);
-  if (!ORDERS[operator]) return undefined;
-  return textTest(operator, left, right, names) ?? numberTest(node, names);
+    return combineTests(
+      bulkTest(left, resolver),
+      bulkTest(right, resolver),
+      operator === "and" ? TestResult.yes : TestResult.no,
+    );
+  if (operator === "in" || operator === "not in") return membership(node, resolver);
+  if (!COMPARISON_RESULTS[operator]) return undefined;
+  return stringTest(operator, left, right, resolver) ?? numberTest(node, resolver);
 }
 
 /** A field used directly as a boolean. */
-function flag(node: Node, names: Names): BulkTest | undefined {
-  const slot = names.slotOf(node);
+function booleanTest(node: Node, resolver: SlotResolver): BulkTest | undefined {
+  const slot = resolver.slotOf(node);
   if (slot === undefined) return undefined;
   return ({ kinds, width }, { length }, testResults) => {
     for (let i = 0, at = slot; i < length; i++, at += width) {
@@ -63,67 +67,76 @@ function flag(node: Node, names: Names): BulkTest | undefined {
       if (kind === FieldKind.true) testResults[i] = TestResult.yes;
       else if (kind === FieldKind.false) testResults[i] = TestResult.no;
       else
-        testResults[i] = kind === FieldKind.number || kind === FieldKind.string ? TestResult.unknown : TestResult.unfit;
+        testResults[i] =
+          kind === FieldKind.number || kind === FieldKind.string ? TestResult.unknown : TestResult.notScalar;
     }
   };
 }
 
-function inverse(test: BulkTest | undefined): BulkTest | undefined {
+function negateTest(test: BulkTest | undefined): BulkTest | undefined {
   if (!test) return undefined;
-  return (found, batch, testResults) => {
-    test(found, batch, testResults);
+  return (located, batch, testResults) => {
+    test(located, batch, testResults);
     for (let i = 0; i < batch.length; i++) if (testResults[i]! <= TestResult.yes) testResults[i] = 1 - testResults[i]!;
   };
 }
 
-/** The second operand decides where the first one yields `open`. */
-function joined(first: BulkTest | undefined, second: BulkTest | undefined, open: number): BulkTest | undefined {
+/** The second operand decides where the first one yields `undecided`. */
+function combineTests(
+  first: BulkTest | undefined,
+  second: BulkTest | undefined,
+  undecided: number,
+): BulkTest | undefined {
   if (!first || !second) return undefined;
   let others = new Uint8Array(0);
-  return (found, batch, testResults) => {
+  return (located, batch, testResults) => {
     if (others.length < batch.length) others = new Uint8Array(batch.length);
-    first(found, batch, testResults);
-    second(found, batch, others);
-    for (let i = 0; i < batch.length; i++) if (testResults[i] === open) testResults[i] = others[i]!;
+    first(located, batch, testResults);
+    second(located, batch, others);
+    for (let i = 0; i < batch.length; i++) if (testResults[i] === undecided) testResults[i] = others[i]!;
   };
 }
 
-function textTest(operator: string, left: Node, right: Node, names: Names): BulkTest | undefined {
-  const order = operator === "==" || operator === "!=" ? ORDERS[operator]! : undefined;
+function stringTest(operator: string, left: Node, right: Node, resolver: SlotResolver): BulkTest | undefined {
+  const order = operator === "==" || operator === "!=" ? COMPARISON_RESULTS[operator]! : undefined;
   const [field, text] = left.type === "literal" ? [right, left] : [left, right];
-  return order && text.type === "literal" ? isOneOf([text], names.slotOf(field), order[1], order[0], false) : undefined;
+  return order && text.type === "literal"
+    ? isOneOf([text], resolver.slotOf(field), order[1], order[0], false)
+    : undefined;
 }
 
-function membership({ operator, left, right }: Binary, names: Names): BulkTest | undefined {
+function membership({ operator, left, right }: Binary, resolver: SlotResolver): BulkTest | undefined {
   if (right.type !== "list") return undefined;
-  return isOneOf(right.items, names.slotOf(left), operator === "in" ? 1 : 0, operator === "in" ? 0 : 1, true);
+  return isOneOf(right.items, resolver.slotOf(left), operator === "in" ? 1 : 0, operator === "in" ? 0 : 1, true);
 }
 
-/** Tests whether a field is one of the constant strings. With `reads`, other values are decoded too, which can fail. */
+/** Tests whether a field is one of the constant strings. With `decodesOthers`, other values are decoded too, which can fail. */
 function isOneOf(
-  texts: readonly Node[],
+  literals: readonly Node[],
   slot: number | undefined,
   yes: number,
   no: number,
-  reads: boolean,
+  decodesOthers: boolean,
 ): BulkTest | undefined {
-  const values = texts.map((text) =>
+  const values = literals.map((text) =>
     text.type === "literal" && typeof text.value === "string" ? text.value : undefined,
   );
   const quoted = values.map((value) => Buffer.from(JSON.stringify(value ?? "")));
-  if (slot === undefined || values.includes(undefined) || quoted.some((one) => one.includes(0x5c))) return undefined;
+  if (slot === undefined || values.includes(undefined) || quoted.some((encoded) => encoded.includes(0x5c)))
+    return undefined;
   return ({ kinds, starts, ends, width }, batch, testResults) => {
     const { length, unsafeSlab: slab } = batch;
     for (let i = 0, at = slot; i < length; i++, at += width) {
       const kind = kinds[at]!;
       if (kind !== FieldKind.string) {
-        testResults[i] = reads && (kind === FieldKind.number || kind >= FieldKind.object) ? TestResult.unknown : no;
+        testResults[i] =
+          decodesOthers && (kind === FieldKind.number || kind >= FieldKind.object) ? TestResult.unknown : no;
         continue;
       }
       testResults[i] = no;
       const bytes = slab ? slab.bytes : batch.payload(i);
       for (let t = 0; t < quoted.length; t++) {
-        const same = isQuoted(bytes, starts[at]!, ends[at]!, quoted[t]!);
+        const same = equalsQuoted(bytes, starts[at]!, ends[at]!, quoted[t]!);
         if (same === false) continue;
         testResults[i] = same ? yes : TestResult.unknown;
         break;
@@ -133,21 +146,21 @@ function isOneOf(
 }
 
 /** Compares a field, or `number(field)`, with a number. */
-function numberTest({ operator, left, right }: Binary, names: Names): BulkTest | undefined {
-  const [of, literal, turned] =
-    numeral(right) === undefined ? [right, numeral(left), true] : [left, numeral(right), false];
+function numberTest({ operator, left, right }: Binary, resolver: SlotResolver): BulkTest | undefined {
+  const [operand, literal, isSwapped] =
+    numericLiteral(right) === undefined ? [right, numericLiteral(left), true] : [left, numericLiteral(right), false];
   if (literal === undefined) return undefined;
-  const made = of.type === "call" && of.name === "number" && of.inputs.length === 1;
-  const slot = names.slotOf(made ? of.inputs[0]! : of);
+  const isConverted = operand.type === "call" && operand.name === "number" && operand.inputs.length === 1;
+  const slot = resolver.slotOf(isConverted ? operand.inputs[0]! : operand);
   if (slot === undefined) return undefined;
-  const name = turned ? (SWAPPED[operator] ?? operator) : operator;
-  const [less, equal, greater] = ORDERS[name]!;
+  const name = isSwapped ? (SWAPPED[operator] ?? operator) : operator;
+  const [less, equal, greater] = COMPARISON_RESULTS[name]!;
   const isEquality = name === "==" || name === "!=";
   // The results for a missing or null field, for an array or object (which may be unreadable), and for a boolean.
-  const bare = made || !isEquality ? TestResult.unfit : less;
-  const nested = made || !isEquality ? TestResult.unfit : TestResult.unknown;
-  const truth = made || !isEquality ? TestResult.unknown : less;
-  const column = names.numberOf(slot);
+  const missingResult = isConverted || !isEquality ? TestResult.notScalar : less;
+  const nestedResult = isConverted || !isEquality ? TestResult.notScalar : TestResult.unknown;
+  const booleanResult = isConverted || !isEquality ? TestResult.unknown : less;
+  const column = resolver.numberOf(slot);
   return ({ kinds, width, numbers, numberWidth }, { length }, testResults) => {
     // Branchless, because the outcome is unpredictable.
     let others = 0;
@@ -163,17 +176,17 @@ function numberTest({ operator, left, right }: Binary, names: Names): BulkTest |
       if (Number.isNaN(numbers[at]!)) {
         const kind = kinds[i * width + slot]!;
         if (kind === FieldKind.number || kind === FieldKind.string) testResults[i] = TestResult.unknown;
-        else if (kind === FieldKind.true || kind === FieldKind.false) testResults[i] = truth;
-        else testResults[i] = kind >= FieldKind.object ? nested : bare;
+        else if (kind === FieldKind.true || kind === FieldKind.false) testResults[i] = booleanResult;
+        else testResults[i] = kind >= FieldKind.object ? nestedResult : missingResult;
       }
     }
   };
 }
 
 /** Returns a numeric literal's value if a double represents it exactly. */
-function numeral(node: Node): number | undefined {
+function numericLiteral(node: Node): number | undefined {
   if (node.type === "unary" && node.operator !== "not") {
-    const of = node.of.type === "number" ? numeral(node.of) : undefined;
+    const of = node.of.type === "number" ? numericLiteral(node.of) : undefined;
     if (of === undefined) return undefined;
     const signed = node.operator === "-" ? negate(of) : of;
     return typeof signed === "number" ? signed : undefined;

@@ -21,27 +21,27 @@ export interface Compilation {
   readonly source: string;
   readonly fields: Fields;
   /** Names of variables outside the payload, such as the state of an aggregate. */
-  readonly given: ReadonlySet<string>;
+  readonly variables: ReadonlySet<string>;
 }
 
 /**
  * Compiles a syntax tree to closures.
  * @throws A `config` error for an unknown function or a wrong argument count.
  */
-export function compile(node: Node, to: Compilation): Code {
-  return new Compiler(to).code(node);
+export function compile(node: Node, compilation: Compilation): Code {
+  return new Compiler(compilation).code(node);
 }
 
 /** Like `compile`, and also creates a writer for JSON output. */
-export function compileWriter(node: Node, to: Compilation): { code: Code; writer: Writer } {
-  const compiler = new Compiler(to);
+export function compileWriter(node: Node, compilation: Compilation): { code: Code; writer: Writer } {
+  const compiler = new Compiler(compilation);
   const code = compiler.code(node);
   return { code, writer: compiler.writer(node, code) };
 }
 
 /** Like `compile`, and also creates a batch test if the expression allows it. */
-export function compileTest(node: Node, to: Compilation): { code: Code; bulk: BulkTest | undefined } {
-  const compiler = new Compiler(to);
+export function compileTest(node: Node, compilation: Compilation): { code: Code; bulk: BulkTest | undefined } {
+  const compiler = new Compiler(compilation);
   return { code: compiler.code(node), bulk: bulkTest(node, compiler) };
 }
 
@@ -50,15 +50,15 @@ const RESERVED_NAMES = new Set(["#", "$", "$root", "meta"]);
 const COMPARISONS = new Set(["==", "!=", "<", ">", "<=", ">="]);
 
 class Compiler {
-  private readonly to: Compilation;
+  private readonly compilation: Compilation;
   /** Names defined by earlier assignments. */
   private readonly locals = new Set<string>();
 
   /** The element names of the enclosing loops, outermost first. */
   private readonly aliases: (string | undefined)[] = [];
 
-  constructor(to: Compilation) {
-    this.to = to;
+  constructor(compilation: Compilation) {
+    this.compilation = compilation;
   }
 
   code(node: Node): Code {
@@ -73,7 +73,7 @@ class Compiler {
       }
       case "name":
       case "member":
-        return this.reading(node);
+        return this.fieldAccess(node);
       case "slice": {
         const [of, from, to] = [this.code(node.of), node.from && this.code(node.from), node.to && this.code(node.to)];
         return (frame) => slice(of(frame), from?.(frame), to?.(frame));
@@ -82,9 +82,9 @@ class Compiler {
         return this.unary(node.operator, this.code(node.of));
       case "binary":
         return this.binary(node);
-      case "choice": {
+      case "conditional": {
         const [when, then, other] = [this.code(node.when), this.code(node.then), this.code(node.other)];
-        return (frame) => (truth(when(frame)) ? then(frame) : other(frame));
+        return (frame) => (expectBoolean(when(frame)) ? then(frame) : other(frame));
       }
       case "list": {
         const items = node.items.map((item) => this.code(item));
@@ -105,7 +105,7 @@ class Compiler {
       case "method":
         return this.method(node.name, this.code(node.of), node.inputs, node.at);
       case "block":
-        return this.block(node.sets, node.result);
+        return this.block(node.assignments, node.result);
     }
   }
 
@@ -122,12 +122,12 @@ class Compiler {
   }
 
   /** Compiles a name or member access on the payload, the metadata, a loop element or another value. */
-  private reading(node: Node): Code {
+  private fieldAccess(node: Node): Code {
     const slot = this.slotOf(node);
     if (slot !== undefined) return (frame) => frame.source.field(slot);
     const chain = chainOf(node);
     if (chain?.name !== "meta" || this.isVariable("meta")) return this.member(node);
-    if (typeof chain.path[0] === "string") this.to.fields.meta.add(chain.path[0]);
+    if (typeof chain.path[0] === "string") this.compilation.fields.meta.add(chain.path[0]);
     return metadata(chain.path);
   }
 
@@ -135,16 +135,16 @@ class Compiler {
   slotOf(node: Node): number | undefined {
     const chain = chainOf(node);
     if (!chain || RESERVED_NAMES.has(chain.name) || this.isVariable(chain.name)) return undefined;
-    return this.to.fields.slot([chain.name, ...chain.path]);
+    return this.compilation.fields.slot([chain.name, ...chain.path]);
   }
 
   private isVariable(name: string): boolean {
-    return this.locals.has(name) || this.aliases.includes(name) || this.to.given.has(name);
+    return this.locals.has(name) || this.aliases.includes(name) || this.compilation.variables.has(name);
   }
 
   /** Registers a slot for numeric parsing and returns its index among the numeric slots. */
   numberOf(slot: number): number {
-    return this.to.fields.number(slot);
+    return this.compilation.fields.number(slot);
   }
 
   private member(node: Node): Code {
@@ -157,7 +157,7 @@ class Compiler {
     const depth = this.aliases.lastIndexOf(name);
     if (depth >= 0) return (frame) => frame.elements[depth] ?? null;
     if (name === "$root") {
-      this.to.fields.whole = true;
+      this.compilation.fields.readsRoot = true;
       const assigned = [...this.locals];
       return (frame) => {
         const root = frame.source.root();
@@ -186,18 +186,18 @@ class Compiler {
 
   private binary({ operator, left, right }: Extract<Node, { type: "binary" }>): Code {
     if (operator === "==" || operator === "!=") {
-      const test = this.textTest(left, right) ?? this.textTest(right, left);
+      const test = this.stringTest(left, right) ?? this.stringTest(right, left);
       if (test) return operator === "==" ? test : (frame) => !test(frame);
     }
     const [a, b] = [this.code(left), this.code(right)];
     // CSV fields and metadata are strings: a boolean literal implies that the other side is meant as a boolean.
     if (operator === "==" || operator === "!=") {
       const equals = OPERATORS[operator]!;
-      if (isReading(left) && isBoolean(right)) return (frame) => equals(asBoolean(a(frame)), b(frame));
-      if (isReading(right) && isBoolean(left)) return (frame) => equals(a(frame), asBoolean(b(frame)));
+      if (isFieldAccess(left) && isBoolean(right)) return (frame) => equals(asBoolean(a(frame)), b(frame));
+      if (isFieldAccess(right) && isBoolean(left)) return (frame) => equals(a(frame), asBoolean(b(frame)));
     }
-    if (operator === "and") return (frame) => (truth(a(frame)) ? b(frame) : false);
-    if (operator === "or") return (frame) => (truth(a(frame)) ? true : b(frame));
+    if (operator === "and") return (frame) => (expectBoolean(a(frame)) ? b(frame) : false);
+    if (operator === "or") return (frame) => (expectBoolean(a(frame)) ? true : b(frame));
     if (operator === "??") return (frame) => a(frame) ?? b(frame);
     if (operator === "in" || operator === "not in") {
       const contains = OPERATORS[operator]!;
@@ -211,7 +211,10 @@ class Compiler {
     // Metadata, CSV fields and many columns are strings: a numeric literal implies that the other side is meant as a
     // number.
     const compares = COMPARISONS.has(operator);
-    const [leftRead, rightRead] = [isReading(left) && isNumeral(right), isReading(right) && isNumeral(left)];
+    const [leftRead, rightRead] = [
+      isFieldAccess(left) && isNumericLiteral(right),
+      isFieldAccess(right) && isNumericLiteral(left),
+    ];
     const asNumbers = compares && (leftRead || rightRead);
     const compute = withOperandErrors(OPERATORS[operator]!, { operator, left, right, asNumbers });
     if (compares && leftRead) return (frame) => compute(asNumber(a(frame)), b(frame));
@@ -220,13 +223,13 @@ class Compiler {
   }
 
   /** Fast path for comparing a payload field with a string. */
-  private textTest(field: Node, text: Node): ((frame: Frame) => boolean) | undefined {
+  private stringTest(field: Node, text: Node): ((frame: Frame) => boolean) | undefined {
     if (text.type !== "literal" || typeof text.value !== "string") return undefined;
     const slot = this.slotOf(field);
     const quoted = Buffer.from(JSON.stringify(text.value));
     if (slot === undefined || quoted.includes(0x5c)) return undefined;
     const { value } = text;
-    return (frame) => frame.source.isText(slot, value, quoted);
+    return (frame) => frame.source.equalsString(slot, value, quoted);
   }
 
   private object(members: readonly (readonly [Node, Node])[]): Code {
@@ -240,41 +243,41 @@ class Compiler {
 
   private call({ name, inputs, alias, at }: CallNode): Code {
     if (Object.hasOwn(LOOPS, name)) {
-      if (inputs.length !== 2) throw this.syntaxError(at, `${name} takes 2 inputs, not ${inputs.length}`);
+      if (inputs.length !== 2) throw this.syntaxError(at, `${name} takes 2 arguments, not ${inputs.length}`);
       const list = this.code(inputs[0]!);
       this.aliases.push(alias);
-      const inside = this.code(inputs[1]!);
+      const body = this.code(inputs[1]!);
       this.aliases.pop();
       const loop = LOOPS[name]!;
-      return (frame) => loop(elementsOf(list(frame), frame), inside, frame);
+      return (frame) => loop(elementsOf(list(frame), frame), body, frame);
     }
-    const found = Object.hasOwn(FUNCTIONS, name) ? FUNCTIONS[name]! : undefined;
-    if (!found) throw this.syntaxError(at, `there is no function "${name}"`);
+    const definition = Object.hasOwn(FUNCTIONS, name) ? FUNCTIONS[name]! : undefined;
+    if (!definition) throw this.syntaxError(at, `there is no function "${name}"`);
     if (alias !== undefined) throw this.syntaxError(at, `${name} is not a loop, so it does not support "as"`);
-    this.checkCount(name, found.inputs, inputs.length, at);
+    this.checkArity(name, definition.inputs, inputs.length, at);
     const codes = inputs.map((input) => this.code(input));
     const constants = inputs.map((input) => (input.type === "literal" ? input.value : undefined));
-    const call = found.prepare ? this.prepared(() => found.prepare!(constants), at) : found.call;
-    const whole: Code = (frame) => {
+    const call = definition.prepare ? this.specialize(() => definition.prepare!(constants), at) : definition.call;
+    const generic: Code = (frame) => {
       const values = codes.map((code) => code(frame));
       for (const value of values) if (isList(value)) frame.step(value.length);
       return call(values, frame);
     };
     const slot = name === "number" ? this.slotOf(inputs[0]!) : undefined;
-    if (slot === undefined) return whole;
+    if (slot === undefined) return generic;
     this.numberOf(slot);
-    return (frame) => frame.source.plainNumber(slot) ?? whole(frame);
+    return (frame) => frame.source.plainNumber(slot) ?? generic(frame);
   }
 
   private method(name: string, of: Code, inputs: readonly Node[], at: number): Code {
-    const found = Object.hasOwn(METHODS, name) ? METHODS[name]! : undefined;
-    if (!found) throw this.syntaxError(at, `there is no method "${name}"`);
-    this.checkCount(name, found.inputs, inputs.length, at);
+    const definition = Object.hasOwn(METHODS, name) ? METHODS[name]! : undefined;
+    if (!definition) throw this.syntaxError(at, `there is no method "${name}"`);
+    this.checkArity(name, definition.inputs, inputs.length, at);
     const codes = inputs.map((input) => this.code(input));
     return (frame) => {
       const value = of(frame);
       if (!(value instanceof Moment)) throw unsupported(name);
-      return found.call(
+      return definition.call(
         value,
         codes.map((code) => code(frame)),
       );
@@ -282,8 +285,8 @@ class Compiler {
   }
 
   /** Without a final expression, the value is an object of the assigned names. */
-  private block(sets: readonly Assignment[], result: Node | undefined): Code {
-    const steps = sets.map(([path, node]) => {
+  private block(assignments: readonly Assignment[], result: Node | undefined): Code {
+    const steps = assignments.map(([path, node]) => {
       const [name, ...keys] = path;
       const value = this.code(node);
       const current = keys.length > 0 ? this.code({ type: "name", at: node.at, name }) : undefined;
@@ -302,14 +305,14 @@ class Compiler {
     };
   }
 
-  private checkCount(name: string, [least, most]: readonly [number, number], count: number, at: number): void {
-    if (count >= least && count <= most) return;
-    const takes = least === most ? String(least) : `${least} to ${most}`;
-    throw this.syntaxError(at, `${name} takes ${takes} input${takes === "1" ? "" : "s"}, not ${count}`);
+  private checkArity(name: string, [min, max]: readonly [number, number], count: number, at: number): void {
+    if (count >= min && count <= max) return;
+    const expected = min === max ? String(min) : `${min} to ${max}`;
+    throw this.syntaxError(at, `${name} takes ${expected} argument${expected === "1" ? "" : "s"}, not ${count}`);
   }
 
   /** An invalid constant argument is a compile error. */
-  private prepared<T>(prepare: () => T, at: number): T {
+  private specialize<T>(prepare: () => T, at: number): T {
     try {
       return prepare();
     } catch (error) {
@@ -318,18 +321,18 @@ class Compiler {
   }
 
   private syntaxError(at: number, reason: string): Error {
-    return expressionErrors.SYNTAX({ source: this.to.source, at, reason });
+    return expressionErrors.SYNTAX({ source: this.compilation.source, at, reason });
   }
 }
 
 function metadata(path: readonly (string | number)[]): Code {
   const [key, ...rest] = path;
-  if (key === undefined) return (frame) => frame.source.wholeMeta();
+  if (key === undefined) return (frame) => frame.source.allMetadata();
   if (rest.length > 0 || typeof key === "number") return () => null;
   return (frame) => frame.source.meta(key);
 }
 
-function truth(value: Value): boolean {
+function expectBoolean(value: Value): boolean {
   if (typeof value === "boolean") return value;
   throw unsupported("JumpIfFalse");
 }
@@ -340,7 +343,7 @@ function interval(from: Value, to: Value, closed: readonly [boolean, boolean]): 
   throw unsupported("Interval");
 }
 
-function isNumeral(node: Node): boolean {
+function isNumericLiteral(node: Node): boolean {
   return node.type === "number" || (node.type === "unary" && node.operator !== "not" && node.of.type === "number");
 }
 
@@ -352,7 +355,7 @@ function asBoolean(value: Value): Value {
   return typeof value === "string" && /^(?:true|false)$/i.test(value) ? value.length === "true".length : value;
 }
 
-function isReading(node: Node): boolean {
+function isFieldAccess(node: Node): boolean {
   return chainOf(node) !== undefined;
 }
 

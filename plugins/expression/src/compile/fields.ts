@@ -9,20 +9,20 @@ export class Fields {
   /** The metadata keys that are read. */
   readonly meta = new Set<string>();
   /** Whether `$root`, the entire payload, is read. */
-  whole = false;
+  readsRoot = false;
 
   /** The slot of a path. */
   slot(path: JsonPath): number {
-    const known = this.paths.findIndex(
-      (one) => one.length === path.length && one.every((step, at) => step === path[at]),
+    const index = this.paths.findIndex(
+      (other) => other.length === path.length && other.every((step, at) => step === path[at]),
     );
-    return known >= 0 ? known : this.paths.push(path) - 1;
+    return index >= 0 ? index : this.paths.push(path) - 1;
   }
 
   /** Returns a slot's index in `numbers`. */
   number(slot: number): number {
-    const known = this.numbers.indexOf(slot);
-    return known >= 0 ? known : this.numbers.push(slot) - 1;
+    const index = this.numbers.indexOf(slot);
+    return index >= 0 ? index : this.numbers.push(slot) - 1;
   }
 }
 
@@ -50,6 +50,6 @@ function constantStep(key: Node): string | number | undefined {
 }
 
 /** Formats a path for error messages: `a.b[0]`. */
-export function shownPath(path: JsonPath): string {
+export function formatPath(path: JsonPath): string {
   return path.map((step, at) => (typeof step === "number" ? `[${step}]` : `${at > 0 ? "." : ""}${step}`)).join("");
 }

@@ -9,12 +9,12 @@ export interface Source {
   /** The field that was compiled to this slot. */
   field(slot: number): Value;
   /** Compares a field's bytes with a string whose JSON has no escapes, without decoding the field. */
-  isText(slot: number, text: string, quoted: Buffer): boolean;
+  equalsString(slot: number, text: string, quoted: Buffer): boolean;
   /** Returns a number or numeric string if a double represents it exactly, otherwise undefined. */
   plainNumber(slot: number): number | undefined;
   /** Returns a metadata value, or null. */
   meta(key: string): Value;
-  wholeMeta(): Value;
+  allMetadata(): Value;
   /** `$root`, the whole payload. */
   root(): Value;
 }
@@ -40,7 +40,7 @@ export class Frame {
 
   step(count = 1): void {
     this.steps += count;
-    if (this.steps > MAX_STEPS) throw expressionErrors.TOO_MUCH({ limit: MAX_STEPS });
+    if (this.steps > MAX_STEPS) throw expressionErrors.STEP_LIMIT({ limit: MAX_STEPS });
   }
 }
 

@@ -4,27 +4,27 @@ import { Interval, isList, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";
 import { unsupported } from "./operators.ts";
 
-type Loop = (items: readonly Value[], inside: Code, frame: Frame) => Value;
+type Loop = (items: readonly Value[], body: Code, frame: Frame) => Value;
 
 /** Functions that evaluate their second argument for each element of the first, which is bound to `#`. */
 export const LOOPS: Readonly<Record<string, Loop>> = {
-  map: (items, inside, frame) => items.map((item) => within(item, inside, frame)),
-  flatMap: (items, inside, frame) => {
-    const found = items.map((item) => within(item, inside, frame));
-    return found.flatMap((one) => (isList(one) ? one : [one]));
+  map: (items, body, frame) => items.map((item) => evaluateWith(item, body, frame)),
+  flatMap: (items, body, frame) => {
+    const results = items.map((item) => evaluateWith(item, body, frame));
+    return results.flatMap((result) => (isList(result) ? result : [result]));
   },
-  filter: (items, inside, frame) => items.filter((item) => holds(item, inside, frame)),
-  some: (items, inside, frame) => items.some((item) => holds(item, inside, frame)),
-  all: (items, inside, frame) => items.every((item) => holds(item, inside, frame)),
-  none: (items, inside, frame) => !items.some((item) => holds(item, inside, frame)),
-  one: (items, inside, frame) => items.filter((item) => holds(item, inside, frame)).length === 1,
-  count: (items, inside, frame) => items.filter((item) => holds(item, inside, frame)).length,
+  filter: (items, body, frame) => items.filter((item) => matches(item, body, frame)),
+  some: (items, body, frame) => items.some((item) => matches(item, body, frame)),
+  all: (items, body, frame) => items.every((item) => matches(item, body, frame)),
+  none: (items, body, frame) => !items.some((item) => matches(item, body, frame)),
+  one: (items, body, frame) => items.filter((item) => matches(item, body, frame)).length === 1,
+  count: (items, body, frame) => items.filter((item) => matches(item, body, frame)).length,
 };
 
 /** Returns the elements of an array, or the integers of a range. */
 export function elementsOf(value: Value, frame: Frame): readonly Value[] {
   if (isList(value)) return value;
-  if (!(value instanceof Interval) || value.times) throw unsupported("Begin");
+  if (!(value instanceof Interval) || value.isTemporal) throw unsupported("Begin");
   const first = Math.trunc(toDouble(value.from)) + (value.closed[0] ? 0 : 1);
   const last = toDouble(roundTo(value.to, 0, "trunc")) - (value.closed[1] || value.to instanceof Decimal ? 0 : 1);
   const count = Math.max(0, Math.floor(last) - first + 1);
@@ -33,16 +33,16 @@ export function elementsOf(value: Value, frame: Frame): readonly Value[] {
   return Array.from({ length: count }, (_, index) => first + index);
 }
 
-function within(item: Value, inside: Code, frame: Frame): Value {
+function evaluateWith(item: Value, body: Code, frame: Frame): Value {
   frame.step();
   frame.elements.push(item);
-  const value = inside(frame);
+  const value = body(frame);
   frame.elements.pop();
   return value;
 }
 
-function holds(item: Value, inside: Code, frame: Frame): boolean {
-  const value = within(item, inside, frame);
+function matches(item: Value, body: Code, frame: Frame): boolean {
+  const value = evaluateWith(item, body, frame);
   if (typeof value === "boolean") return value;
   throw unsupported("JumpIfFalse");
 }

@@ -23,14 +23,14 @@ export const OPERATORS: Readonly<Record<string, Operator>> = {
   "^": arithmetic("Exponent", power),
 };
 
-export function unsupported(what: string): Error {
-  return evaluationError(`${what}: unsupported type`);
+export function unsupported(operation: string): Error {
+  return evaluationError(`${operation}: unsupported type`);
 }
 
-function arithmetic(what: string, compute: (a: never, b: never) => Value): Operator {
+function arithmetic(operation: string, compute: (a: never, b: never) => Value): Operator {
   return (left, right) => {
     if (isNumber(left) && isNumber(right)) return compute(left as never, right as never);
-    throw unsupported(what);
+    throw unsupported(operation);
   };
 }
 
@@ -49,8 +49,8 @@ export function order(left: Value, right: Value): number {
 function isIn(value: Value, container: Value): boolean {
   if (isList(container)) return container.some((item) => isEqual(item, value));
   if (container instanceof Interval) {
-    if (container.times && value instanceof Moment) return container.has(value.epoch);
-    if (!container.times && isNumber(value)) return container.has(value);
+    if (container.isTemporal && value instanceof Moment) return container.has(value.epoch);
+    if (!container.isTemporal && isNumber(value)) return container.has(value);
   }
   if (isObject(container) && typeof value === "string") return container.has(value);
   throw unsupported("In");

@@ -1,27 +1,27 @@
 import type { ByteSink } from "@mqb/core/plugin";
 
 const MICRO = 1_000_000;
-const SMALL = 1_000_000_000_000_000;
-const SIZE = 24;
+const MAX_MICROS = 1_000_000_000_000_000;
+const SCRATCH_BYTES = 24;
 const MINUS = 45;
 const POINT = 46;
 const ZERO = 48;
 
 /** Creates a reusable scratch buffer for the digits of a number. */
 export function numberScratch(): Uint8Array {
-  return new Uint8Array(SIZE);
+  return new Uint8Array(SCRATCH_BYTES);
 }
 
 /** Appends a number in JavaScript's format, with a fast path for common values. */
 export function writeNumber(value: number, into: ByteSink, digits: Uint8Array): void {
-  const size = Math.abs(value);
-  const millionths = Math.round(size * MICRO);
+  const magnitude = Math.abs(value);
+  const millionths = Math.round(magnitude * MICRO);
   // Decimals of up to 15 digits map to distinct doubles, so a match is the shortest form.
-  if (!(millionths < SMALL) || millionths / MICRO !== size) {
+  if (!(millionths < MAX_MICROS) || millionths / MICRO !== magnitude) {
     into.ascii(String(value));
     return;
   }
-  let at = SIZE;
+  let at = SCRATCH_BYTES;
   const whole = Math.floor(millionths / MICRO);
   // Small-integer arithmetic is several times faster.
   let rest = (millionths - whole * MICRO) | 0;
@@ -37,12 +37,12 @@ export function writeNumber(value: number, into: ByteSink, digits: Uint8Array): 
     }
     digits[--at] = POINT;
   }
-  // Below 10^9, because of the SMALL check.
-  let left = whole | 0;
+  // Below 10^9, because of the MAX_MICROS check.
+  let remaining = whole | 0;
   do {
-    digits[--at] = ZERO + (left % 10);
-    left = (left / 10) | 0;
-  } while (left > 0);
+    digits[--at] = ZERO + (remaining % 10);
+    remaining = (remaining / 10) | 0;
+  } while (remaining > 0);
   if (value < 0) digits[--at] = MINUS;
-  into.copy(digits, at, SIZE);
+  into.copy(digits, at, SCRATCH_BYTES);
 }

@@ -1,7 +1,7 @@
 import type { ByteSink } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
 import type { MessageSource } from "../message-source.ts";
-import { isPlainText } from "../number/bytes.ts";
+import { isCanonicalNumber } from "../number/bytes.ts";
 import { toJson, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";
 import { numberScratch, writeNumber } from "./write-number.ts";
@@ -29,17 +29,17 @@ export function valueWriter(code: Code): Writer {
 export function fieldWriter(slot: number): Writer {
   const digits = numberScratch();
   return (_, source, into) => {
-    const { bytes, starts, ends, base, kinds } = source.found;
+    const { bytes, starts, ends, base, kinds } = source.located;
     const start = starts[base + slot]!;
     const end = ends[base + slot]!;
     switch (kinds[base + slot]) {
       case FieldKind.string:
-        if (!source.isReadable || (!source.isPlain && hasEscape(bytes, start, end)))
+        if (!source.isValidUtf8 || (!source.isPlain && hasEscape(bytes, start, end)))
           writeValue(source.field(slot), into, digits);
         else into.copy(bytes, start, end);
         return true;
       case FieldKind.number:
-        if (isPlainText(bytes, start, end)) into.copy(bytes, start, end);
+        if (isCanonicalNumber(bytes, start, end)) into.copy(bytes, start, end);
         else writeValue(source.field(slot), into, digits);
         return true;
       case FieldKind.absent:

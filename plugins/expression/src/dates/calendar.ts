@@ -21,24 +21,24 @@ export const MILLISECONDS: Readonly<Partial<Record<Unit, number>>> = {
   week: 604_800_000,
 };
 
-export function unitOf(name: string): Unit {
+export function parseUnit(name: string): Unit {
   const found = (Object.keys(NAMES) as Unit[]).find((unit) => NAMES[unit].includes(name));
   if (!found) throw evaluationError(`"${name.slice(0, 20)}" is not a unit of time`);
   return found;
 }
 
 /** Parses amounts and units, such as `1d 2h`. */
-export function amountsOf(text: string): readonly { readonly amount: number; readonly unit: Unit }[] {
+export function parseDuration(text: string): readonly { readonly amount: number; readonly unit: Unit }[] {
   if (text.length > 200) throw evaluationError("duration: the string is too long");
   const parts = [...text.matchAll(/\s*(\d+)\s*([A-Za-z]+)/gy)];
   const read = parts.reduce((sum, [part]) => sum + part.length, 0);
   if (parts.length === 0 || text.slice(read).trim() !== "") throw evaluationError("duration: expected e.g. 1d 2h");
-  return parts.map(([, amount, unit]) => ({ amount: Number(amount), unit: unitOf(unit!) }));
+  return parts.map(([, amount, unit]) => ({ amount: Number(amount), unit: parseUnit(unit!) }));
 }
 
 /** The functions below take wall-clock times, represented as if they were UTC. */
 
-export function shifted(wall: number, amount: number, unit: Unit): number {
+export function addUnits(wall: number, amount: number, unit: Unit): number {
   const fixed = MILLISECONDS[unit];
   if (fixed !== undefined) return wall + amount * fixed;
   const months = amount * (unit === "year" ? 12 : unit === "quarter" ? 3 : 1);
@@ -66,7 +66,7 @@ export function startOf(wall: number, unit: Unit): number {
 
 /** The last second of the unit. */
 export function endOf(wall: number, unit: Unit): number {
-  return shifted(startOf(wall, unit), 1, unit) - 1000;
+  return addUnits(startOf(wall, unit), 1, unit) - 1000;
 }
 
 /** Returns the number of complete units between two times. */
@@ -76,7 +76,7 @@ export function unitsBetween(from: number, to: number, unit: Unit): number {
   if (to < from) return -unitsBetween(to, from, unit) + 0;
   const [a, b] = [new Date(from), new Date(to)];
   let months = (b.getUTCFullYear() - a.getUTCFullYear()) * 12 + b.getUTCMonth() - a.getUTCMonth();
-  if (shifted(from, months, "month") > to) months--;
+  if (addUnits(from, months, "month") > to) months--;
   return Math.trunc(months / (unit === "year" ? 12 : unit === "quarter" ? 3 : 1));
 }
 

@@ -33,7 +33,7 @@ export function strftime(pattern: string, wall: number, offset: number, zone: st
   const date = new Date(wall);
   const [year, hour] = [date.getUTCFullYear(), date.getUTCHours()];
   const isoYear = (): number => new Date(wall + (4 - weekday(wall)) * 86_400_000).getUTCFullYear();
-  const week = (daysSinceItsStart: number): number => Math.floor((dayOfYear(wall) + 6 - daysSinceItsStart) / 7);
+  const week = (daysSinceWeekStart: number): number => Math.floor((dayOfYear(wall) + 6 - daysSinceWeekStart) / 7);
   /** A number is given with its width and default padding. */
   const directives: Readonly<Record<string, () => string | readonly [number, number, string?]>> = {
     Y: () => [year, 4],
@@ -70,10 +70,10 @@ export function strftime(pattern: string, wall: number, offset: number, zone: st
     t: () => "\t",
     "%": () => "%",
   };
-  return pattern.replace(DIRECTIVE, (written, flag: string, name: string) => {
+  return pattern.replace(DIRECTIVE, (directive, flag: string, name: string) => {
     if (name.endsWith("f")) return fractionText(name, date.getUTCMilliseconds() * 1e6 + nanos);
     if (Object.hasOwn(COMPOSITES, name)) return strftime(COMPOSITES[name]!, wall, offset, zone, nanos);
-    const value = Object.hasOwn(directives, name) ? directives[name]!() : written;
+    const value = Object.hasOwn(directives, name) ? directives[name]!() : directive;
     return typeof value === "string" ? value : String(value[0]).padStart(value[1], PADDING[flag] ?? value[2] ?? "0");
   });
 }

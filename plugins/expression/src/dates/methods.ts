@@ -2,16 +2,16 @@ import { evaluationError } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, type Value } from "../value.ts";
 import {
-  amountsOf,
+  parseDuration,
   dayOfYear,
   endOf,
   isLeapYear,
   isoWeek,
   MILLISECONDS,
-  shifted,
+  addUnits,
   startOf,
   type Unit,
-  unitOf,
+  parseUnit,
   unitsBetween,
   weekday,
 } from "./calendar.ts";
@@ -21,116 +21,126 @@ import { offsetAt } from "./zone.ts";
 
 interface Method {
   readonly inputs: readonly [number, number];
-  readonly call: (of: Moment, inputs: readonly Value[]) => Value;
+  readonly call: (moment: Moment, inputs: readonly Value[]) => Value;
 }
 
-const part = (compute: (wall: number) => Value): Method => ({
+const component = (compute: (wall: number) => Value): Method => ({
   inputs: [0, 0],
-  call: (of) => (Number.isNaN(of.epoch) ? null : compute(of.wall)),
+  call: (moment) => (Number.isNaN(moment.epoch) ? null : compute(moment.wall)),
 });
-const test = (holds: (a: number, b: number) => boolean): Method => ({
+const comparison = (compare: (a: number, b: number) => boolean): Method => ({
   inputs: [1, 2],
-  call(of, [other = null, unit]) {
+  call(moment, [other = null, unit]) {
     const right = createMoment(other);
-    if (unit === undefined) return holds(of.epoch, right.epoch);
-    const start = unitOf(text(unit));
-    return holds(startOf(of.wall, start), startOf(right.wall, start));
+    if (unit === undefined) return compare(moment.epoch, right.epoch);
+    const start = parseUnit(expectString(unit));
+    return compare(startOf(moment.wall, start), startOf(right.wall, start));
   },
 });
 const shift = (sign: 1 | -1): Method => ({
   inputs: [1, 2],
-  call(of, [amount = null, unit]) {
-    if (Number.isNaN(of.epoch)) return of;
+  call(moment, [amount = null, unit]) {
+    if (Number.isNaN(moment.epoch)) return moment;
     const amounts = isNumber(amount)
-      ? [{ amount: toDouble(amount), unit: unitOf(text(unit ?? null)) }]
-      : amountsOf(text(amount));
-    return of.at(amounts.reduce((wall, one) => shifted(wall, sign * one.amount, one.unit), of.wall));
+      ? [{ amount: toDouble(amount), unit: parseUnit(expectString(unit ?? null)) }]
+      : parseDuration(expectString(amount));
+    return moment.at(amounts.reduce((wall, term) => addUnits(wall, sign * term.amount, term.unit), moment.wall));
   },
 });
 const toUnit = (compute: (wall: number, unit: Unit) => number, nanos: number): Method => ({
   inputs: [1, 1],
-  call: (of, [unit = null]) => of.at(compute(of.wall, unitOf(text(unit))), nanos),
+  call: (moment, [unit = null]) => moment.at(compute(moment.wall, parseUnit(expectString(unit))), nanos),
 });
 
 /** The methods of moments, `d(…).name(…)`. */
 export const METHODS: Readonly<Record<string, Method>> = {
   add: shift(1),
   sub: shift(-1),
-  set: { inputs: [2, 2], call: (of, [unit = null, value = null]) => of.at(changed(of.wall, text(unit), value)) },
+  set: {
+    inputs: [2, 2],
+    call: (moment, [unit = null, value = null]) => moment.at(setComponent(moment.wall, expectString(unit), value)),
+  },
   startOf: toUnit(startOf, 0),
   endOf: toUnit((wall, unit) => endOf(wall, unit) + 999, 999_999),
   diff: { inputs: [1, 2], call: difference },
   format: {
     inputs: [0, 1],
-    call: (of, [pattern]) => of.format(pattern === undefined ? "%Y-%m-%d %H:%M:%S%.f %Z" : text(pattern)),
+    call: (moment, [pattern]) =>
+      moment.format(pattern === undefined ? "%Y-%m-%d %H:%M:%S%.f %Z" : expectString(pattern)),
   },
-  tz: { inputs: [1, 1], call: (of, [zone = null]) => new Moment(of.epoch, knownZone(text(zone)), of.nanos) },
-  isSame: test((a, b) => a === b),
-  isBefore: test((a, b) => a < b),
-  isAfter: test((a, b) => a > b),
-  isSameOrBefore: test((a, b) => a <= b),
-  isSameOrAfter: test((a, b) => a >= b),
-  second: part((wall) => new Date(wall).getUTCSeconds()),
-  minute: part((wall) => new Date(wall).getUTCMinutes()),
-  hour: part((wall) => new Date(wall).getUTCHours()),
-  day: part((wall) => new Date(wall).getUTCDate()),
-  dayOfYear: part(dayOfYear),
-  week: part(isoWeek),
-  weekday: part(weekday),
-  month: part((wall) => new Date(wall).getUTCMonth() + 1),
-  quarter: part((wall) => Math.floor(new Date(wall).getUTCMonth() / 3) + 1),
-  year: part((wall) => new Date(wall).getUTCFullYear()),
-  isLeapYear: part(isLeapYear),
-  timestamp: { inputs: [0, 0], call: (of) => (Number.isNaN(of.epoch) ? null : of.epoch) },
-  offsetName: { inputs: [0, 0], call: (of) => of.zone },
-  isValid: { inputs: [0, 0], call: (of) => !Number.isNaN(of.epoch) },
+  tz: {
+    inputs: [1, 1],
+    call: (moment, [zone = null]) => new Moment(moment.epoch, validateZone(expectString(zone)), moment.nanos),
+  },
+  isSame: comparison((a, b) => a === b),
+  isBefore: comparison((a, b) => a < b),
+  isAfter: comparison((a, b) => a > b),
+  isSameOrBefore: comparison((a, b) => a <= b),
+  isSameOrAfter: comparison((a, b) => a >= b),
+  second: component((wall) => new Date(wall).getUTCSeconds()),
+  minute: component((wall) => new Date(wall).getUTCMinutes()),
+  hour: component((wall) => new Date(wall).getUTCHours()),
+  day: component((wall) => new Date(wall).getUTCDate()),
+  dayOfYear: component(dayOfYear),
+  week: component(isoWeek),
+  weekday: component(weekday),
+  month: component((wall) => new Date(wall).getUTCMonth() + 1),
+  quarter: component((wall) => Math.floor(new Date(wall).getUTCMonth() / 3) + 1),
+  year: component((wall) => new Date(wall).getUTCFullYear()),
+  isLeapYear: component(isLeapYear),
+  timestamp: { inputs: [0, 0], call: (moment) => (Number.isNaN(moment.epoch) ? null : moment.epoch) },
+  offsetName: { inputs: [0, 0], call: (moment) => moment.zone },
+  isValid: { inputs: [0, 0], call: (moment) => !Number.isNaN(moment.epoch) },
   isToday: onDay(0),
   isYesterday: onDay(-1),
   isTomorrow: onDay(1),
 };
 
 /** The difference in milliseconds or complete units. */
-function difference(of: Moment, [other = null, unit]: readonly Value[]): Value {
+function difference(moment: Moment, [other = null, unit]: readonly Value[]): Value {
   const right = createMoment(other);
-  if (Number.isNaN(of.epoch) || Number.isNaN(right.epoch)) return null;
-  return unit === undefined ? of.epoch - right.epoch : unitsBetween(right.wall, of.wall, unitOf(text(unit)));
+  if (Number.isNaN(moment.epoch) || Number.isNaN(right.epoch)) return null;
+  return unit === undefined
+    ? moment.epoch - right.epoch
+    : unitsBetween(right.wall, moment.wall, parseUnit(expectString(unit)));
 }
 
-function changed(wall: number, name: string, to: Value): number {
-  const unit = unitOf(name);
+function setComponent(wall: number, name: string, to: Value): number {
+  const unit = parseUnit(name);
   if (!isNumber(to)) throw evaluationError("set: the value is not a number");
   const value = Math.trunc(toDouble(to));
   const date = new Date(wall);
-  if (unit === "year") return shifted(wall, value - date.getUTCFullYear(), "year");
-  if (unit === "month") return shifted(wall, value - 1 - date.getUTCMonth(), "month");
-  const now = {
+  if (unit === "year") return addUnits(wall, value - date.getUTCFullYear(), "year");
+  if (unit === "month") return addUnits(wall, value - 1 - date.getUTCMonth(), "month");
+  const current = {
     second: date.getUTCSeconds(),
     minute: date.getUTCMinutes(),
     hour: date.getUTCHours(),
     day: date.getUTCDate(),
   };
-  if (!(unit in now)) throw evaluationError(`set: not for ${unit}s`);
-  return wall + (value - now[unit as keyof typeof now]) * MILLISECONDS[unit]!;
+  if (!(unit in current)) throw evaluationError(`set: the unit ${unit} is not supported`);
+  return wall + (value - current[unit as keyof typeof current]) * MILLISECONDS[unit]!;
 }
 
 function onDay(days: number): Method {
   return {
     inputs: [0, 0],
-    call: (of) =>
-      startOf(of.wall, "day") === startOf(Date.now() + offsetAt(Date.now(), of.zone), "day") + days * 86_400_000,
+    call: (moment) =>
+      startOf(moment.wall, "day") ===
+      startOf(Date.now() + offsetAt(Date.now(), moment.zone), "day") + days * 86_400_000,
   };
 }
 
-export function knownZone(zone: string): string {
+export function validateZone(zone: string): string {
   try {
     offsetAt(0, zone);
     return zone;
   } catch {
-    throw evaluationError("there is no such time zone");
+    throw evaluationError("unknown time zone");
   }
 }
 
-function text(value: Value): string {
+function expectString(value: Value): string {
   if (typeof value === "string") return value;
   throw evaluationError("expected a string");
 }

@@ -16,7 +16,7 @@ export interface ZenFunction {
   readonly prepare?: (constants: readonly (Value | undefined)[]) => ZenFunction["call"];
 }
 
-export function textAt(inputs: readonly Value[], index: number): string {
+export function stringAt(inputs: readonly Value[], index: number): string {
   const value = inputs[index] ?? null;
   if (typeof value === "string") return value;
   throw evaluationError(`argument ${index} is a ${typeName(value)}, not a string`);

@@ -5,34 +5,34 @@ import type { ZenNumber } from "../number/decimal.ts";
 import { isNumber, type Value } from "../value.ts";
 import { listAt, numberAt, numbersAt, type ZenFunction } from "./arguments.ts";
 
-const one = (compute: (number: ZenNumber) => Value): ZenFunction => ({
+const unary = (compute: (number: ZenNumber) => Value): ZenFunction => ({
   inputs: [1, 1],
   call: (inputs) => compute(numberAt(inputs, 0)),
 });
-const many = (compute: (numbers: ZenNumber[]) => Value): ZenFunction => ({
+const aggregate = (compute: (numbers: ZenNumber[]) => Value): ZenFunction => ({
   inputs: [1, 1],
   call: (inputs) => compute(numbersAt(inputs, 0)),
 });
-const rounded = (how: "trunc" | "half"): ZenFunction => ({
+const rounded = (rounding: "trunc" | "half"): ZenFunction => ({
   inputs: [1, 2],
-  call: (inputs) => roundTo(numberAt(inputs, 0), inputs.length > 1 ? places(numberAt(inputs, 1)) : 0, how),
+  call: (inputs) => roundTo(numberAt(inputs, 0), inputs.length > 1 ? decimalPlaces(numberAt(inputs, 1)) : 0, rounding),
 });
 
 export const NUMBERS: Readonly<Record<string, ZenFunction>> = {
-  abs: one((number) => (compare(number, 0) < 0 ? negate(number) : number)),
-  floor: one((number) => roundTo(number, 0, "floor")),
-  ceil: one((number) => roundTo(number, 0, "ceil")),
+  abs: unary((number) => (compare(number, 0) < 0 ? negate(number) : number)),
+  floor: unary((number) => roundTo(number, 0, "floor")),
+  ceil: unary((number) => roundTo(number, 0, "ceil")),
   round: rounded("half"),
   trunc: rounded("trunc"),
-  sum: many((numbers) => numbers.reduce(add, 0)),
-  avg: many((numbers) => divide(some(numbers).reduce(add, 0), numbers.length)),
-  median: many(median),
-  mode: many(mode),
+  sum: aggregate((numbers) => numbers.reduce(add, 0)),
+  avg: aggregate((numbers) => divide(nonEmpty(numbers).reduce(add, 0), numbers.length)),
+  median: aggregate(median),
+  mode: aggregate(mode),
   min: { inputs: [1, 1], call: (inputs) => extreme(inputs, -1) },
   max: { inputs: [1, 1], call: (inputs) => extreme(inputs, 1) },
-  rand: one((number) => {
+  rand: unary((number) => {
     const limit = typeof number === "number" ? Math.trunc(number) : 0;
-    if (limit < 1) throw evaluationError("rand: takes a number of at least 1");
+    if (limit < 1) throw evaluationError("rand: the argument must be at least 1");
     return 1 + Math.floor(Math.random() * limit);
   }),
 };
@@ -43,11 +43,11 @@ function extreme(inputs: readonly Value[], sign: number): Value {
   if (items.length > 0 && items.every((item) => item instanceof Moment)) {
     return items.reduce((best, item) => ((item.epoch - best.epoch) * sign > 0 ? item : best));
   }
-  return some(numbersAt(inputs, 0)).reduce((best, item) => (compare(item, best) * sign > 0 ? item : best));
+  return nonEmpty(numbersAt(inputs, 0)).reduce((best, item) => (compare(item, best) * sign > 0 ? item : best));
 }
 
 function median(numbers: ZenNumber[]): Value {
-  const sorted = some(numbers).toSorted(compare);
+  const sorted = nonEmpty(numbers).toSorted(compare);
   const middle = sorted.length >> 1;
   if (sorted.length % 2 === 1) return sorted[middle]!;
   return divide(add(sorted[middle - 1]!, sorted[middle]!), 2);
@@ -55,21 +55,21 @@ function median(numbers: ZenNumber[]): Value {
 
 /** Returns the most frequent number; the smallest one on a tie. */
 function mode(numbers: ZenNumber[]): Value {
-  const sorted = some(numbers).toSorted(compare);
-  let [best, most, run] = [sorted[0]!, 0, 0];
+  const sorted = nonEmpty(numbers).toSorted(compare);
+  let [best, bestCount, run] = [sorted[0]!, 0, 0];
   for (const [index, number] of sorted.entries()) {
     run = index > 0 && compare(number, sorted[index - 1]!) === 0 ? run + 1 : 1;
-    if (run > most) [best, most] = [number, run];
+    if (run > bestCount) [best, bestCount] = [number, run];
   }
   return best;
 }
 
-function some(numbers: ZenNumber[]): ZenNumber[] {
+function nonEmpty(numbers: ZenNumber[]): ZenNumber[] {
   if (numbers.length === 0) throw evaluationError("the array is empty");
   return numbers;
 }
 
-function places(number: Value): number {
+function decimalPlaces(number: Value): number {
   if (isNumber(number) && typeof number === "number" && Number.isInteger(number) && number >= 0) return number;
   throw evaluationError("the number of digits is not an integer");
 }

@@ -1,41 +1,41 @@
 import { RE2JS, RE2JSSyntaxException } from "re2js";
 import { evaluationError } from "../errors.ts";
 import { isEqual, isList, typeName, type Value } from "../value.ts";
-import { type Steps, textAt, type ZenFunction } from "./arguments.ts";
+import { type Steps, stringAt, type ZenFunction } from "./arguments.ts";
 
-const one = (compute: (text: string) => Value): ZenFunction => ({
+const unary = (compute: (text: string) => Value): ZenFunction => ({
   inputs: [1, 1],
-  call: (inputs) => compute(textAt(inputs, 0)),
+  call: (inputs) => compute(stringAt(inputs, 0)),
 });
-const two = (compute: (text: string, other: string) => Value): ZenFunction => ({
+const binary = (compute: (text: string, other: string) => Value): ZenFunction => ({
   inputs: [2, 2],
-  call: (inputs) => compute(textAt(inputs, 0), textAt(inputs, 1)),
+  call: (inputs) => compute(stringAt(inputs, 0), stringAt(inputs, 1)),
 });
 
 export const STRINGS: Readonly<Record<string, ZenFunction>> = {
-  upper: one((text) => text.toUpperCase()),
-  lower: one((text) => text.toLowerCase()),
-  trim: one((text) => text.trim()),
-  startsWith: two((text, start) => text.startsWith(start)),
-  endsWith: two((text, end) => text.endsWith(end)),
-  split: two((text, separator) => (separator === "" ? ["", ...text, ""] : text.split(separator))),
+  upper: unary((text) => text.toUpperCase()),
+  lower: unary((text) => text.toLowerCase()),
+  trim: unary((text) => text.trim()),
+  startsWith: binary((text, start) => text.startsWith(start)),
+  endsWith: binary((text, end) => text.endsWith(end)),
+  split: binary((text, separator) => (separator === "" ? ["", ...text, ""] : text.split(separator))),
   matches: withPattern((text, pattern) => pattern.matcher(text).find()),
   extract: withPattern(extract),
-  contains: { inputs: [2, 2], call: ([of, part]) => contains(of ?? null, part ?? null) },
+  contains: { inputs: [2, 2], call: ([target, part]) => contains(target ?? null, part ?? null) },
   fuzzyMatch: { inputs: [2, 2], call: fuzzyMatch },
-  len: { inputs: [1, 1], call: ([of]) => length(of ?? null) },
+  len: { inputs: [1, 1], call: ([target]) => length(target ?? null) },
 };
 
-function length(of: Value): number {
-  if (typeof of === "string") return Buffer.byteLength(of);
-  if (isList(of)) return of.length;
-  throw evaluationError(`len: a ${typeName(of)} has no length`);
+function length(target: Value): number {
+  if (typeof target === "string") return Buffer.byteLength(target);
+  if (isList(target)) return target.length;
+  throw evaluationError(`len: a ${typeName(target)} has no length`);
 }
 
-function contains(of: Value, part: Value): boolean {
-  if (typeof of === "string" && typeof part === "string") return of.includes(part);
-  if (isList(of)) return of.some((item) => isEqual(item, part));
-  throw evaluationError(`contains: not for ${typeName(of)} and ${typeName(part)}`);
+function contains(target: Value, part: Value): boolean {
+  if (typeof target === "string" && typeof part === "string") return target.includes(part);
+  if (isList(target)) return target.some((item) => isEqual(item, part));
+  throw evaluationError(`contains: unsupported types ${typeName(target)} and ${typeName(part)}`);
 }
 
 /** Returns the match and its groups, omitting groups that did not match. */
@@ -54,16 +54,16 @@ function extract(text: string, pattern: RE2JS): Value {
 function withPattern(compute: (text: string, pattern: RE2JS) => Value): ZenFunction {
   return {
     inputs: [2, 2],
-    call: (inputs) => compute(textAt(inputs, 0), compiled(textAt(inputs, 1))),
+    call: (inputs) => compute(stringAt(inputs, 0), compilePattern(stringAt(inputs, 1))),
     prepare([, constant]) {
       if (typeof constant !== "string") return this.call;
-      const pattern = compiled(constant);
-      return (inputs) => compute(textAt(inputs, 0), pattern);
+      const pattern = compilePattern(constant);
+      return (inputs) => compute(stringAt(inputs, 0), pattern);
     },
   };
 }
 
-function compiled(pattern: string): RE2JS {
+function compilePattern(pattern: string): RE2JS {
   try {
     return RE2JS.compile(pattern);
   } catch (error) {
@@ -72,27 +72,28 @@ function compiled(pattern: string): RE2JS {
   }
 }
 
-const MAX_FUZZY = 1000;
+const MAX_FUZZY_LENGTH = 1000;
 const CELLS_PER_STEP = 10;
 
 /** Returns the similarity, 0 to 1, by edit distance. An array yields one score per item. */
 function fuzzyMatch(inputs: readonly Value[], steps: Steps): Value {
-  const other = textAt(inputs, 1);
-  const [of = null] = inputs;
-  if (isList(of)) return of.map((_, index) => likeness(textAt(of, index), other, steps));
-  return likeness(textAt(inputs, 0), other, steps);
+  const other = stringAt(inputs, 1);
+  const [target = null] = inputs;
+  if (isList(target)) return target.map((_, index) => similarity(stringAt(target, index), other, steps));
+  return similarity(stringAt(inputs, 0), other, steps);
 }
 
-function likeness(a: string, b: string, steps: Steps): number {
+function similarity(a: string, b: string, steps: Steps): number {
   const [x, y] = [[...a], [...b]];
   const longest = Math.max(x.length, y.length);
   steps.step(Math.ceil((x.length * y.length) / CELLS_PER_STEP));
-  if (longest > MAX_FUZZY) throw evaluationError(`fuzzyMatch: a string has more than ${MAX_FUZZY} characters`);
-  return longest === 0 ? 1 : Number((1 - edits(x, y) / longest).toPrecision(15));
+  if (longest > MAX_FUZZY_LENGTH)
+    throw evaluationError(`fuzzyMatch: a string has more than ${MAX_FUZZY_LENGTH} characters`);
+  return longest === 0 ? 1 : Number((1 - editDistance(x, y) / longest).toPrecision(15));
 }
 
 /** The restricted Damerau-Levenshtein (optimal string alignment) distance. */
-function edits(a: readonly string[], b: readonly string[]): number {
+function editDistance(a: readonly string[], b: readonly string[]): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (let i = 1; i <= a.length; i++) {

@@ -1,13 +1,13 @@
-import { amountsOf, dayOfYear, endOf, isoWeek, startOf, type Unit, unitOf, weekday } from "../dates/calendar.ts";
+import { parseDuration, dayOfYear, endOf, isoWeek, startOf, type Unit, parseUnit, weekday } from "../dates/calendar.ts";
 import { createMoment } from "../dates/create.ts";
 import { dayName, monthName, strftime } from "../dates/format.ts";
-import { knownZone } from "../dates/methods.ts";
+import { validateZone } from "../dates/methods.ts";
 import { parseTime, parseTimeOfDay } from "../dates/parse.ts";
 import { UTC } from "../dates/zone.ts";
 import { evaluationError } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, typeName, type Value } from "../value.ts";
-import { textAt, type ZenFunction } from "./arguments.ts";
+import { stringAt, type ZenFunction } from "./arguments.ts";
 
 /** Seconds per unit. Variable-length units use the values of mq-bridge. */
 const SECONDS: Readonly<Record<Unit, number>> = {
@@ -21,35 +21,35 @@ const SECONDS: Readonly<Record<Unit, number>> = {
   year: 31_557_600,
 };
 
-const of = (compute: (wall: number) => Value): ZenFunction => ({
+const fromTime = (compute: (wall: number) => Value): ZenFunction => ({
   inputs: [1, 1],
   call: ([value = null]) => compute(secondsOf(value) * 1000),
 });
-const edge = (compute: (wall: number, unit: Unit) => number): ZenFunction => ({
+const boundary = (compute: (wall: number, unit: Unit) => number): ZenFunction => ({
   inputs: [2, 2],
-  call: (inputs) => compute(secondsOf(inputs[0] ?? null) * 1000, edgeUnit(textAt(inputs, 1))) / 1000,
+  call: (inputs) => compute(secondsOf(inputs[0] ?? null) * 1000, boundaryUnit(stringAt(inputs, 1))) / 1000,
 });
 
 /** Functions on Unix seconds in UTC. Each also accepts a date string. */
 export const TIMES: Readonly<Record<string, ZenFunction>> = {
-  date: of((wall) => wall / 1000),
+  date: fromTime((wall) => wall / 1000),
   time: { inputs: [1, 1], call: ([value = null]) => timeOfDay(value) },
   duration: { inputs: [1, 1], call: ([value = null]) => duration(value) },
-  year: of((wall) => new Date(wall).getUTCFullYear()),
-  dayOfWeek: of(weekday),
-  dayOfMonth: of((wall) => new Date(wall).getUTCDate()),
-  dayOfYear: of(dayOfYear),
-  weekOfYear: of(isoWeek),
-  monthOfYear: of((wall) => new Date(wall).getUTCMonth() + 1),
-  monthString: of((wall) => monthName(new Date(wall).getUTCMonth() + 1)),
-  weekdayString: of((wall) => dayName(weekday(wall))),
-  dateString: of((wall) => strftime("%Y-%m-%d %H:%M:%S", wall, 0, UTC)),
-  startOf: edge(startOf),
-  endOf: edge(endOf),
+  year: fromTime((wall) => new Date(wall).getUTCFullYear()),
+  dayOfWeek: fromTime(weekday),
+  dayOfMonth: fromTime((wall) => new Date(wall).getUTCDate()),
+  dayOfYear: fromTime(dayOfYear),
+  weekOfYear: fromTime(isoWeek),
+  monthOfYear: fromTime((wall) => new Date(wall).getUTCMonth() + 1),
+  monthString: fromTime((wall) => monthName(new Date(wall).getUTCMonth() + 1)),
+  weekdayString: fromTime((wall) => dayName(weekday(wall))),
+  dateString: fromTime((wall) => strftime("%Y-%m-%d %H:%M:%S", wall, 0, UTC)),
+  startOf: boundary(startOf),
+  endOf: boundary(endOf),
   d: {
     inputs: [0, 2],
     call: (inputs) => {
-      const zone = inputs.length > 1 ? knownZone(textAt(inputs, 1)) : UTC;
+      const zone = inputs.length > 1 ? validateZone(stringAt(inputs, 1)) : UTC;
       return createMoment(inputs.length === 0 ? Date.now() : inputs[0]!, zone);
     },
   },
@@ -75,11 +75,11 @@ function timeOfDay(value: Value): Value {
 function duration(value: Value): Value {
   if (isNumber(value)) return value;
   if (typeof value !== "string") throw evaluationError(`duration: a ${typeName(value)} is not a duration`);
-  return amountsOf(value).reduce((sum, { amount, unit }) => sum + amount * SECONDS[unit], 0);
+  return parseDuration(value).reduce((sum, { amount, unit }) => sum + amount * SECONDS[unit], 0);
 }
 
-function edgeUnit(name: string): Unit {
-  const unit = unitOf(name);
+function boundaryUnit(name: string): Unit {
+  const unit = parseUnit(name);
   if (unit === "quarter") throw evaluationError("quarters are not supported");
   return unit;
 }

@@ -3,19 +3,19 @@ import { numberFromText, numberText } from "../number/text.ts";
 import { isList, isNumber, isObject, typeName, type Value } from "../value.ts";
 import type { ZenFunction } from "./arguments.ts";
 
-const one = (compute: (value: Value) => Value): ZenFunction => ({
+const unary = (compute: (value: Value) => Value): ZenFunction => ({
   inputs: [1, 1],
   call: ([value]) => compute(value ?? null),
 });
 
 export const TYPES: Readonly<Record<string, ZenFunction>> = {
-  type: one(typeName),
-  number: one(toNumber),
-  string: one(toText),
-  bool: one(toBool),
-  isNumeric: one((value) => isNumber(value) || (typeof value === "string" && numberFromText(value) !== undefined)),
-  keys: one(keys),
-  values: one((value) => {
+  type: unary(typeName),
+  number: unary(toNumber),
+  string: unary(toText),
+  bool: unary(toBool),
+  isNumeric: unary((value) => isNumber(value) || (typeof value === "string" && numberFromText(value) !== undefined)),
+  keys: unary(keys),
+  values: unary((value) => {
     if (isObject(value)) return [...value.values()];
     throw evaluationError(`values: a ${typeName(value)} has no values`);
   }),

@@ -1,11 +1,11 @@
 const MINUS = 45;
 const POINT = 46;
 const ZERO = 48;
-const SHORT = 15;
+const MAX_EXACT_LENGTH = 15;
 
 /** Whether a JSON number is already in output form: at most 15 characters and no redundant zeros. */
-export function isPlainText(bytes: Uint8Array, start: number, end: number): boolean {
-  if (end - start > SHORT) return false;
+export function isCanonicalNumber(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start > MAX_EXACT_LENGTH) return false;
   const first = bytes[start] === MINUS ? start + 1 : start;
   let point = -1;
   for (let at = first; at < end; at++) {

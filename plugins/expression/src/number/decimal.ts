@@ -13,8 +13,8 @@ export const MAX_SCALE = 28;
 /** Normalizes a value, rounding excess fractional digits half to even. Returns undefined on overflow. */
 export function createNumber(coefficient: bigint, scale: number, approximate = false): ZenNumber | undefined {
   let [value, digits] = [coefficient, scale];
-  const tooMany = Math.max(digits - MAX_SCALE, 0);
-  if (tooMany > 0) [value, digits] = [divideRounded(value, powerOfTen(tooMany)), MAX_SCALE];
+  const excessDigits = Math.max(digits - MAX_SCALE, 0);
+  if (excessDigits > 0) [value, digits] = [divideRounded(value, powerOfTen(excessDigits)), MAX_SCALE];
   while (magnitude(value) > MAX_COEFFICIENT) {
     if (digits === 0) return undefined;
     const drop = Math.min(digits, Math.max(1, String(magnitude(value)).length - 29));

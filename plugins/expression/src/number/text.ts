@@ -2,16 +2,16 @@ import { Decimal, doubleText, JsonNumber, powerOfTen } from "@mqb/json";
 import { evaluationError } from "../errors.ts";
 import { createNumber, decimalOf, type ZenNumber } from "./decimal.ts";
 
-const SHORT = 15;
-const LONG = 400;
+const MAX_EXACT_LENGTH = 15;
+const MAX_LENGTH = 400;
 
 /**
- * A number from its text in a payload or expression, JSON's grammar. Nothing is rounded.
+ * Parses a JSON number from a payload or an expression, without rounding.
  * @throws A `permanent` error for more than 400 characters, or a very large or small value that no double represents.
  */
 export function readNumberText(text: string): ZenNumber {
-  if (text.length <= SHORT) return exactDouble(text);
-  if (text.length > LONG) throw evaluationError(`a number has more than ${LONG} characters`);
+  if (text.length <= MAX_EXACT_LENGTH) return exactDouble(text);
+  if (text.length > MAX_LENGTH) throw evaluationError(`a number has more than ${MAX_LENGTH} characters`);
   const decimal = decimalOf(text);
   if (!decimal) return exactDouble(text);
   const number = createNumber(decimal.coefficient, decimal.scale);
@@ -23,7 +23,7 @@ function exactDouble(text: string): number {
   const number = Number(text);
   if (!Number.isFinite(number)) throw evaluationError("a number is too large");
   // Up to 15 digits survive in a double, unless it is subnormal.
-  if (text.length <= SHORT && Math.abs(number) > 1e-300) return number;
+  if (text.length <= MAX_EXACT_LENGTH && Math.abs(number) > 1e-300) return number;
   const exact =
     number === 0
       ? !/^[^eE]*[1-9]/.test(text)
@@ -38,7 +38,8 @@ function exactDouble(text: string): number {
 export function numberFromText(text: string): ZenNumber | undefined {
   if (isPlain(text)) return Number(text) + 0;
   const trimmed = text.trim();
-  if (trimmed.length > LONG || !/^[+-]?(?:\d[\d_]*\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/.test(trimmed)) return undefined;
+  if (trimmed.length > MAX_LENGTH || !/^[+-]?(?:\d[\d_]*\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/.test(trimmed))
+    return undefined;
   const plain = trimmed
     .replace(/^\+/, "")
     .replaceAll("_", "")
@@ -49,7 +50,7 @@ export function numberFromText(text: string): ZenNumber | undefined {
 
 /** Whether the string is a short decimal, with an optional sign and point, that a double represents exactly. */
 function isPlain(text: string): boolean {
-  if (text.length === 0 || text.length > SHORT) return false;
+  if (text.length === 0 || text.length > MAX_EXACT_LENGTH) return false;
   let points = 0;
   const first = text.charCodeAt(0) === 45 ? 1 : 0;
   for (let at = first; at < text.length; at++) {
@@ -70,7 +71,7 @@ export function numberText(value: ZenNumber): string {
 }
 
 /**
- * How a number is written to JSON: an exact value keeps all digits. An approximate one, such as 1 / 3, is the
+ * Formats a number as JSON. An exact value keeps all digits. An approximate one, such as 1 / 3, is the
  * nearest double, as in mq-bridge, unless that would lose digits before the point.
  */
 export function jsonNumberText(value: ZenNumber): string {
@@ -108,6 +109,6 @@ function isSame(
 ): boolean {
   const other = decimalOf(String(number));
   if (!other) return false;
-  const most = Math.max(other.scale, scale);
-  return other.coefficient * powerOfTen(most - other.scale) === coefficient * powerOfTen(most - scale);
+  const maxScale = Math.max(other.scale, scale);
+  return other.coefficient * powerOfTen(maxScale - other.scale) === coefficient * powerOfTen(maxScale - scale);
 }

@@ -11,8 +11,8 @@ export interface Token {
 }
 
 const OPERATORS = ["==", "!=", "<=", ">=", "??", "&&", "||", "..", ..."+-*/%^<>=?:,.;()[]{}!"];
-const WORDS: Readonly<Record<string, string>> = { and: "and", or: "or", not: "not", in: "in" };
-const BLANK = /\s*/y;
+const KEYWORDS: Readonly<Record<string, string>> = { and: "and", or: "or", not: "not", in: "in" };
+const WHITESPACE = /\s*/y;
 const NUMBER = /\d[\d_]*(?:\.(?!\.)[\d_]*)?(?:e[+-]?\d+)?/y;
 const NAME = /[A-Za-z_$#][\w$#]*/y;
 
@@ -24,7 +24,7 @@ export function tokenize(source: string): Token[] {
   const tokens: Token[] = [];
   let at = 0;
   for (;;) {
-    at = behind(BLANK, source, at)!;
+    at = matchEnd(WHITESPACE, source, at)!;
     if (at >= source.length) break;
     const [token, next] = tokenAt(source, at);
     tokens.push(token);
@@ -38,24 +38,24 @@ function tokenAt(source: string, at: number): [Token, number] {
   const first = source[at]!;
   if (first === '"' || first === "'") {
     const close = source.indexOf(first, at + 1);
-    if (close < 0) throw unexpected(source, at, "a string that is not closed");
+    if (close < 0) throw unexpected(source, at, "unterminated string");
     return [{ kind: "text", text: source.slice(at + 1, close), at }, close + 1];
   }
   if (first === "`") return template(source, at);
-  const number = behind(NUMBER, source, at);
+  const number = matchEnd(NUMBER, source, at);
   if (number !== undefined) {
     return [{ kind: "number", text: source.slice(at, number).replaceAll("_", ""), at }, number];
   }
-  const name = behind(NAME, source, at);
+  const name = matchEnd(NAME, source, at);
   if (name !== undefined) {
     const text = source.slice(at, name);
-    const word = Object.hasOwn(WORDS, text) ? WORDS[text] : undefined;
-    return [{ kind: word === undefined ? "name" : "operator", text: word ?? text, at }, name];
+    const keyword = Object.hasOwn(KEYWORDS, text) ? KEYWORDS[text] : undefined;
+    return [{ kind: keyword === undefined ? "name" : "operator", text: keyword ?? text, at }, name];
   }
-  const operator = OPERATORS.find((one) => source.startsWith(one, at));
+  const operator = OPERATORS.find((candidate) => source.startsWith(candidate, at));
   if (operator === undefined) {
-    const shown = String.fromCodePoint(source.codePointAt(at)!);
-    throw unexpected(source, at, `"${shown}" is not expected here`);
+    const character = String.fromCodePoint(source.codePointAt(at)!);
+    throw unexpected(source, at, `"${character}" is not expected here`);
   }
   // Accept the C-style aliases.
   const text = operator === "&&" ? "and" : operator === "||" ? "or" : operator === "!" ? "not" : operator;
@@ -67,13 +67,13 @@ function template(source: string, start: number): [Token, number] {
   let text = "";
   let at = start + 1;
   while (source[at] !== "`") {
-    if (at >= source.length) throw unexpected(source, start, "a template that is not closed");
+    if (at >= source.length) throw unexpected(source, start, "unterminated template");
     if (!source.startsWith("${", at)) {
       text += source[at++];
       continue;
     }
     const close = source.indexOf("}", at);
-    if (close < 0) throw unexpected(source, at, "a ${ that is not closed");
+    if (close < 0) throw unexpected(source, at, "unterminated ${");
     parts.push(text, { source: source.slice(at + 2, close), at: at + 2 });
     text = "";
     at = close + 1;
@@ -82,7 +82,7 @@ function template(source: string, start: number): [Token, number] {
   return [{ kind: "template", text: "a template", at: start, parts }, at + 1];
 }
 
-function behind(pattern: RegExp, source: string, at: number): number | undefined {
+function matchEnd(pattern: RegExp, source: string, at: number): number | undefined {
   pattern.lastIndex = at;
   return pattern.test(source) ? pattern.lastIndex : undefined;
 }

@@ -3,7 +3,7 @@ import { type Token, tokenize } from "./lexer.ts";
 import type { Assignment, Node } from "./tree.ts";
 
 /** Operator precedence. All operators are left-associative except `^`. */
-const LEVELS: Readonly<Record<string, number>> = {
+const PRECEDENCE: Readonly<Record<string, number>> = {
   or: 1,
   and: 2,
   "==": 3,
@@ -24,7 +24,7 @@ const LEVELS: Readonly<Record<string, number>> = {
 };
 /** `not` binds more loosely than addition and more tightly than comparisons. */
 const NOT_PRECEDENCE = 4;
-const SIGN_TAKES = 9;
+const SIGN_PRECEDENCE = 9;
 const MAX_DEPTH = 200;
 /** Each operator nests a closure call. `in [ … ]` has no length limit. */
 const MAX_CHAIN = 1000;
@@ -62,21 +62,21 @@ class Parser {
 
   program(): Node {
     const start = this.token.at;
-    const sets: Assignment[] = [];
+    const assignments: Assignment[] = [];
     let result: Node | undefined;
     while (this.token.kind !== "end") {
       const path = this.assignmentTarget();
-      if (path) sets.push([path, this.expression()]);
+      if (path) assignments.push([path, this.expression()]);
       else {
         result = this.expression();
         break;
       }
-      if (!this.takes(";")) break;
+      if (!this.accept(";")) break;
     }
-    if (sets.length === 0 && result === undefined) throw this.unexpected();
+    if (assignments.length === 0 && result === undefined) throw this.unexpected();
     this.end();
-    if (sets.length === 0) return result!;
-    return { type: "block", at: start, sets, ...(result ? { result } : {}) };
+    if (assignments.length === 0) return result!;
+    return { type: "block", at: start, assignments, ...(result ? { result } : {}) };
   }
 
   /** Consumes `a.b =` if it comes next. */
@@ -93,7 +93,7 @@ class Parser {
 
   tests(): Node {
     let left = this.conjunction();
-    while (this.takes(",") || this.takes("or"))
+    while (this.accept(",") || this.accept("or"))
       left = { type: "binary", at: left.at, operator: "or", left, right: this.conjunction() };
     this.end();
     return left;
@@ -101,7 +101,7 @@ class Parser {
 
   private conjunction(): Node {
     let left = this.test();
-    while (this.takes("and")) left = { type: "binary", at: left.at, operator: "and", left, right: this.test() };
+    while (this.accept("and")) left = { type: "binary", at: left.at, operator: "and", left, right: this.test() };
     return left;
   }
 
@@ -111,42 +111,42 @@ class Parser {
     const operator = this.comparison();
     if (operator !== undefined) return { type: "binary", at, operator, left: subject, right: this.binary(4) };
     this.readsSubject = false;
-    const value = this.choice(LEVELS["=="]);
+    const value = this.conditional(PRECEDENCE["=="]);
     if (this.readsSubject) return value;
     return { type: "binary", at, operator: value.type === "interval" ? "in" : "==", left: subject, right: value };
   }
 
   private comparison(): string | undefined {
     const operator = this.infix();
-    if (operator === undefined || LEVELS[operator] !== 3) return undefined;
-    this.takeInfix(operator);
+    if (operator === undefined || PRECEDENCE[operator] !== 3) return undefined;
+    this.consumeInfix(operator);
     return operator;
   }
 
   private expression(): Node {
-    if (++this.depth > MAX_DEPTH) throw this.syntaxError(this.token.at, "it nests too deep");
-    const node = this.choice();
+    if (++this.depth > MAX_DEPTH) throw this.syntaxError(this.token.at, "the expression nests too deeply");
+    const node = this.conditional();
     this.depth--;
     return node;
   }
 
-  private choice(level = 1): Node {
+  private conditional(level = 1): Node {
     const when = this.binary(level);
-    if (!this.takes("?")) return when;
+    if (!this.accept("?")) return when;
     const then = this.expression();
     this.expect(":");
-    return { type: "choice", at: when.at, when, then, other: this.expression() };
+    return { type: "conditional", at: when.at, when, then, other: this.expression() };
   }
 
   private binary(level: number): Node {
     let left = this.unary();
     for (let count = 0; ; count++) {
       const operator = this.infix();
-      if (operator === undefined || LEVELS[operator]! < level) return left;
+      if (operator === undefined || PRECEDENCE[operator]! < level) return left;
       if (count === MAX_CHAIN) throw this.syntaxError(this.token.at, `more than ${MAX_CHAIN} operators in a row`);
       const { at } = this.token;
-      this.takeInfix(operator);
-      const right = this.binary(operator === "^" ? LEVELS[operator]! : LEVELS[operator]! + 1);
+      this.consumeInfix(operator);
+      const right = this.binary(operator === "^" ? PRECEDENCE[operator]! : PRECEDENCE[operator]! + 1);
       left = { type: "binary", at, operator, left, right };
     }
   }
@@ -155,20 +155,20 @@ class Parser {
     const { kind, text } = this.token;
     if (kind !== "operator") return undefined;
     if (text === "not") return this.peekIs(1, "in") ? "not in" : undefined;
-    return Object.hasOwn(LEVELS, text) ? text : undefined;
+    return Object.hasOwn(PRECEDENCE, text) ? text : undefined;
   }
 
-  private takeInfix(operator: string): void {
-    this.take();
-    if (operator === "not in") this.take();
+  private consumeInfix(operator: string): void {
+    this.advance();
+    if (operator === "not in") this.advance();
   }
 
   private unary(): Node {
     const { at, kind, text } = this.token;
     if (kind !== "operator" || (text !== "not" && text !== "-" && text !== "+")) return this.postfix();
-    if (++this.depth > MAX_DEPTH) throw this.syntaxError(at, "it nests too deep");
-    this.take();
-    const of = this.binary(text === "not" ? NOT_PRECEDENCE : SIGN_TAKES);
+    if (++this.depth > MAX_DEPTH) throw this.syntaxError(at, "the expression nests too deeply");
+    this.advance();
+    const of = this.binary(text === "not" ? NOT_PRECEDENCE : SIGN_PRECEDENCE);
     this.depth--;
     return { type: "unary", at, operator: text, of };
   }
@@ -177,24 +177,24 @@ class Parser {
     let node = this.primary();
     for (;;) {
       const { at } = this.token;
-      if (this.takes(".")) {
+      if (this.accept(".")) {
         if (this.token.kind !== "name") throw this.unexpected("a field");
-        const name = this.take().text;
-        if (this.takes("(")) node = { type: "method", at, of: node, name, inputs: this.list(")") };
+        const name = this.advance().text;
+        if (this.accept("(")) node = { type: "method", at, of: node, name, inputs: this.list(")") };
         else node = { type: "member", at, of: node, key: { type: "literal", at, value: name } };
-      } else if (this.takes("[")) node = this.subscript(node, at);
+      } else if (this.accept("[")) node = this.subscript(node, at);
       else return node;
     }
   }
 
   private subscript(of: Node, at: number): Node {
-    if (this.takes(":")) {
+    if (this.accept(":")) {
       const to = this.binary(1);
       this.expect("]");
       return { type: "slice", at, of, to };
     }
     const key = this.binary(1);
-    if (!this.takes(":")) {
+    if (!this.accept(":")) {
       this.expect("]");
       return { type: "member", at, of, key };
     }
@@ -206,49 +206,51 @@ class Parser {
   private primary(): Node {
     const token = this.token;
     const { at, kind, text } = token;
-    if (kind === "number") return this.took({ type: "number", at, text });
-    if (kind === "text") return this.took({ type: "literal", at, value: text });
+    if (kind === "number") return this.advanceWith({ type: "number", at, text });
+    if (kind === "text") return this.advanceWith({ type: "literal", at, value: text });
     if (kind === "template") {
-      const parts = token.parts!.map((part) => (typeof part === "string" ? part : this.inside(part.source, part.at)));
-      return this.took({ type: "template", at, parts });
+      const parts = token.parts!.map((part) =>
+        typeof part === "string" ? part : this.interpolation(part.source, part.at),
+      );
+      return this.advanceWith({ type: "template", at, parts });
     }
     if (kind === "name") return this.name();
-    if (this.takes("(")) return this.bracketed(at, false);
+    if (this.accept("(")) return this.bracketed(at, false);
     if (this.is("]")) {
-      this.take();
+      this.advance();
       return this.interval(this.binary(1), at, false);
     }
-    if (this.takes("[")) return this.bracketed(at, true);
-    if (this.takes("{")) return this.object(at);
+    if (this.accept("[")) return this.bracketed(at, true);
+    if (this.accept("{")) return this.object(at);
     throw this.unexpected();
   }
 
   private name(): Node {
-    const { at, text } = this.take();
+    const { at, text } = this.advance();
     if (text === "true" || text === "false") return { type: "literal", at, value: text === "true" };
     if (text === "null") return { type: "literal", at, value: null };
     if (text === "$") this.readsSubject = true;
-    if (this.takes("(")) return this.call(text, at);
+    if (this.accept("(")) return this.call(text, at);
     return { type: "name", at, name: text };
   }
 
   private call(name: string, at: number): Node {
-    if (this.takes(")")) return { type: "call", at, name, inputs: [] };
+    if (this.accept(")")) return { type: "call", at, name, inputs: [] };
     const inputs = [this.expression()];
     let alias: string | undefined;
     if (this.token.kind === "name" && this.token.text === "as") {
-      this.take();
+      this.advance();
       if (this.token.kind !== "name") throw this.unexpected("a name");
-      alias = this.take().text;
+      alias = this.advance().text;
     }
-    while (this.takes(",")) inputs.push(this.expression());
+    while (this.accept(",")) inputs.push(this.expression());
     this.expect(")");
     return { type: "call", at, name, inputs, ...(alias === undefined ? {} : { alias }) };
   }
 
   /** A parenthesis or a list, either of which may turn out to be a range: `(1..5]`. */
   private bracketed(at: number, closed: boolean): Node {
-    if (closed && this.takes("]")) return { type: "list", at, items: [] };
+    if (closed && this.accept("]")) return { type: "list", at, items: [] };
     const first = this.expression();
     if (this.is("..")) return this.interval(first, at, closed);
     if (!closed) {
@@ -256,7 +258,7 @@ class Parser {
       return first;
     }
     const items = [first];
-    while (this.takes(",")) {
+    while (this.accept(",")) {
       if (this.is("]")) break;
       items.push(this.expression());
     }
@@ -267,25 +269,25 @@ class Parser {
   private interval(from: Node, at: number, closed: boolean): Node {
     this.expect("..");
     const to = this.binary(1);
-    if (this.takes("]")) return { type: "interval", at, from, to, closed: [closed, true] };
-    if (!this.takes(")")) this.expect("[");
+    if (this.accept("]")) return { type: "interval", at, from, to, closed: [closed, true] };
+    if (!this.accept(")")) this.expect("[");
     return { type: "interval", at, from, to, closed: [closed, false] };
   }
 
   private object(at: number): Node {
     const members: [Node, Node][] = [];
-    if (this.takes("}")) return { type: "object", at, members };
+    if (this.accept("}")) return { type: "object", at, members };
     do {
       const key = this.key();
       this.expect(":");
       members.push([key, this.expression()]);
-    } while (this.takes(","));
+    } while (this.accept(","));
     this.expect("}");
     return { type: "object", at, members };
   }
 
   private key(): Node {
-    if (this.takes("[")) {
+    if (this.accept("[")) {
       const key = this.expression();
       this.expect("]");
       return key;
@@ -293,20 +295,20 @@ class Parser {
     const { kind, at, text } = this.token;
     const word = kind === "operator" && /^[a-z]+$/.test(text);
     if (kind !== "name" && kind !== "text" && kind !== "number" && !word) throw this.unexpected("a key");
-    return this.took({ type: "literal", at, value: text });
+    return this.advanceWith({ type: "literal", at, value: text });
   }
 
   private list(close: string): Node[] {
     const items: Node[] = [];
-    if (this.takes(close)) return items;
+    if (this.accept(close)) return items;
     do items.push(this.expression());
-    while (this.takes(","));
+    while (this.accept(","));
     this.expect(close);
     return items;
   }
 
   /** Parses an expression in a template, with offsets relative to the entire source. */
-  private inside(source: string, offset: number): Node {
+  private interpolation(source: string, offset: number): Node {
     const tokens = tokenize(" ".repeat(offset) + source);
     const parser = new Parser(this.source, tokens, this.depth + 1);
     const node = parser.expression();
@@ -319,14 +321,14 @@ class Parser {
     return this.tokens[this.at]!;
   }
 
-  private take(): Token {
+  private advance(): Token {
     const token = this.token;
     if (token.kind !== "end") this.at++;
     return token;
   }
 
-  private took<N extends Node>(node: N): N {
-    this.take();
+  private advanceWith<N extends Node>(node: N): N {
+    this.advance();
     return node;
   }
 
@@ -339,14 +341,14 @@ class Parser {
     return token?.kind === "operator" && token.text === operator;
   }
 
-  private takes(operator: string): boolean {
+  private accept(operator: string): boolean {
     if (!this.is(operator)) return false;
     this.at++;
     return true;
   }
 
   private expect(operator: string): void {
-    if (!this.takes(operator)) throw this.unexpected(`"${operator}"`);
+    if (!this.accept(operator)) throw this.unexpected(`"${operator}"`);
   }
 
   private end(): void {
@@ -358,15 +360,15 @@ class Parser {
     if (kind === "end") return this.syntaxError(at, "the expression ends too early");
     const found = kind === "template" ? text : `"${text}"`;
     // An operator is missing between two values; it may be misspelled.
-    const near =
-      kind === "name" && expected === "the end" ? WORD_OPERATORS.find((one) => isTypo(text, one)) : undefined;
-    const wanted = expected === undefined || expected === "the end" ? "" : `, but ${expected}`;
-    return this.syntaxError(at, `${found} is not expected here${wanted}`, near);
+    const suggestion =
+      kind === "name" && expected === "the end" ? WORD_OPERATORS.find((keyword) => isTypo(text, keyword)) : undefined;
+    const expectation = expected === undefined || expected === "the end" ? "" : ` (expected ${expected})`;
+    return this.syntaxError(at, `${found} is not expected here${expectation}`, suggestion);
   }
 
-  private syntaxError(at: number, reason: string, near?: string): Error {
-    const place = { source: this.source, at: Math.min(at, this.source.length) };
-    return expressionErrors.SYNTAX({ ...place, reason, ...(near === undefined ? {} : { near }) });
+  private syntaxError(at: number, reason: string, suggestion?: string): Error {
+    const location = { source: this.source, at: Math.min(at, this.source.length) };
+    return expressionErrors.SYNTAX({ ...location, reason, ...(suggestion === undefined ? {} : { suggestion }) });
   }
 }
 

@@ -7,7 +7,13 @@ export type Node =
   | { readonly type: "slice"; readonly at: number; readonly of: Node; readonly from?: Node; readonly to?: Node }
   | { readonly type: "unary"; readonly at: number; readonly operator: "not" | "-" | "+"; readonly of: Node }
   | BinaryNode
-  | { readonly type: "choice"; readonly at: number; readonly when: Node; readonly then: Node; readonly other: Node }
+  | {
+      readonly type: "conditional";
+      readonly at: number;
+      readonly when: Node;
+      readonly then: Node;
+      readonly other: Node;
+    }
   | { readonly type: "list"; readonly at: number; readonly items: readonly Node[] }
   | { readonly type: "object"; readonly at: number; readonly members: readonly (readonly [Node, Node])[] }
   | IntervalNode
@@ -17,7 +23,7 @@ export type Node =
   | {
       readonly type: "block";
       readonly at: number;
-      readonly sets: readonly Assignment[];
+      readonly assignments: readonly Assignment[];
       readonly result?: Node;
     };
 

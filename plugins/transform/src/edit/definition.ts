@@ -27,7 +27,7 @@ import {
   type TemplateOptions,
 } from "@mqb/sdk";
 import { errors } from "../errors.ts";
-import { jsonValueOf } from "../json-value.ts";
+import { toJsonValue } from "../json-value.ts";
 import { type EditSettings, editSchema } from "./config.ts";
 import { EACH, find, isSettable, parsePattern } from "./paths.ts";
 
@@ -117,7 +117,7 @@ function exactPath(text: string): JsonPath {
 
 function compileValue(value: unknown, options: TemplateOptions): Value {
   if (typeof value !== "string") {
-    const constant = writeJson(jsonValueOf(value));
+    const constant = writeJson(toJsonValue(value));
     return () => constant;
   }
   const [only, second] = parseTemplate(value, options.env);

@@ -75,10 +75,10 @@ class SchemaCompiler {
     const types = (names as TypeName[]).filter((name) => name !== "null");
     if (types.length > 1) throw this.invalid(path, `its type lists more than one non-null type: ${types.join(", ")}`);
     // As in mq-bridge, an empty list allows any type, including null.
-    const listed = written === "null" || (isJsonArray(written) && (names.length === 0 || names.includes("null")));
+    const listsNull = written === "null" || (isJsonArray(written) && (names.length === 0 || names.includes("null")));
     return {
       type: types[0] ?? (written === "null" ? "null" : undefined),
-      nullable: listed || schema.get("nullable") === true,
+      nullable: listsNull || schema.get("nullable") === true,
     };
   }
 
@@ -95,14 +95,14 @@ class SchemaCompiler {
     const required = schema.get("required") ?? [];
     if (!isJsonObject(properties)) throw this.invalid(path, "its properties must be an object");
     if (!isJsonArray(required) || !required.every((key) => typeof key === "string"))
-      throw this.invalid(path, "its required must be a list of strings");
+      throw this.invalid(path, '"required" must be a list of strings');
     const keys = [...new Set([...properties.keys(), ...(required as readonly string[])])].sort((a, b) =>
       Buffer.compare(Buffer.from(a), Buffer.from(b)),
     );
     if (keys.length === 0) return undefined;
     const member = (key: string): Member<SchemaNode> => {
-      const inside = properties.get(key);
-      const node = inside === undefined ? undefined : this.node(inside, path + keySegment(key));
+      const subschema = properties.get(key);
+      const node = subschema === undefined ? undefined : this.node(subschema, path + keySegment(key));
       return { key, node, required: required.includes(key) };
     };
     return new Members(keys.map(member));
@@ -112,9 +112,9 @@ class SchemaCompiler {
     const media = schema.get("contentMediaType");
     if (media !== undefined && typeof media !== "string")
       throw this.invalid(path, "its contentMediaType must be a string");
-    const inside = schema.get("contentSchema");
+    const subschema = schema.get("contentSchema");
     // Always compiled, so that errors in it are reported.
-    const node = inside === undefined ? undefined : this.node(inside, `${path}(content)`);
+    const node = subschema === undefined ? undefined : this.node(subschema, `${path}(content)`);
     return media !== undefined && isJsonMedia(media) && !schema.has("contentEncoding") ? { schema: node } : undefined;
   }
 

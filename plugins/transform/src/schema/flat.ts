@@ -9,18 +9,18 @@ const POWERS = Float64Array.from({ length: 15 }, (_, exponent) => 10 ** exponent
 
 /** Fast path for flat objects in which each field is either unchanged or a numeric string that loses its quotes. */
 export class FlatSchema {
-  private readonly found: BatchFields;
+  private readonly located: BatchFields;
   /** Each field's index among the numeric fields, or -1. */
   private readonly columns: Int32Array;
   private readonly nodes: readonly (SchemaNode | undefined)[];
   /** For each field, a bit mask of the value kinds that are always valid. */
-  private readonly kept: Uint32Array;
+  private readonly validKinds: Uint32Array;
   private readonly expected: readonly number[];
   private readonly coerce: boolean;
   /** The fields in document order. */
   private readonly order: Uint32Array;
   /** For each field, the end of the value to unquote; 0 if it is unchanged. */
-  private readonly bare: Uint32Array;
+  private readonly unquotedEnds: Uint32Array;
 
   private constructor(
     keys: readonly string[],
@@ -29,69 +29,69 @@ export class FlatSchema {
     options: { readonly coerce: boolean; readonly emptyAsNull: boolean },
   ) {
     const numbers = [...keys.keys()].filter((field) => isNumeric(nodes[field]));
-    this.found = compileBatchFields(
+    this.located = compileBatchFields(
       keys.map((key) => [key]),
       { numbers: options.coerce ? numbers : [] },
     );
     this.columns = Int32Array.from(keys.keys(), (field) => (options.coerce ? numbers.indexOf(field) : -1));
     this.nodes = nodes;
-    this.kept = Uint32Array.from(keys.keys(), (field) => kindsKept(nodes[field], options.emptyAsNull));
+    this.validKinds = Uint32Array.from(keys.keys(), (field) => alwaysValidKinds(nodes[field], options.emptyAsNull));
     this.expected = expected;
     this.coerce = options.coerce;
     this.order = Uint32Array.from(keys.keys());
-    this.bare = new Uint32Array(keys.length);
+    this.unquotedEnds = new Uint32Array(keys.length);
   }
 
   /** Returns undefined for a schema without object properties. */
   static of(
-    { type, enum: listed, content, members }: SchemaNode,
+    { type, enum: enumValues, content, members }: SchemaNode,
     options: { readonly coerce: boolean; readonly emptyAsNull: boolean },
   ): FlatSchema | undefined {
-    if (!members || (type !== undefined && type !== "object") || listed || content) return undefined;
-    return new FlatSchema(members.texts, members.nodes, members.expected, options);
+    if (!members || (type !== undefined && type !== "object") || enumValues || content) return undefined;
+    return new FlatSchema(members.names, members.nodes, members.expected, options);
   }
 
   begin(batch: MessageBatch): void {
-    this.found.begin(batch);
+    this.located.begin(batch);
   }
 
   /** Appends the document in `bytes[start, end)`. Returns false, without writing, if it needs the general path. */
   apply(index: number, bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
-    const { found, expected, order, bare, nodes, kept } = this;
-    if (found.root(index) !== FieldKind.object || !found.isTight(index)) return false;
-    const base = index * found.width;
-    const { kinds, starts, ends, numbers, numberWidth } = found;
+    const { located, expected, order, unquotedEnds, nodes, validKinds } = this;
+    if (located.root(index) !== FieldKind.object || !located.isTight(index)) return false;
+    const base = index * located.width;
+    const { kinds, starts, ends, numbers, numberWidth } = located;
     for (let i = 0; i < expected.length; i++) if (kinds[base + expected[i]!] === FieldKind.absent) return false;
     let last = 0;
     for (let i = 0; i < order.length; i++) {
       const field = order[i]!;
       const at = base + field;
       const kind = kinds[at]!;
-      bare[i] = 0;
+      unquotedEnds[i] = 0;
       if (kind === FieldKind.absent) continue;
       if (starts[at]! < last) {
         this.sort(base);
         return this.apply(index, bytes, start, end, out);
       }
       last = starts[at]!;
-      if ((kept[field]! >>> kind) & 1) continue;
+      if ((validKinds[field]! >>> kind) & 1) continue;
       const node = nodes[field]!;
       if (this.isValidUnchanged(node, kind, bytes, last, ends[at]!)) continue;
       const column = this.columns[field]!;
       const isPlain =
         column >= 0 &&
         kind === FieldKind.string &&
-        isWrittenPlainly(node, numbers[index * numberWidth + column]!, bytes, last + 1, ends[at]! - 1);
-      const close = isPlain ? ends[at]! - 1 : this.bareEnd(node, kind, bytes, last, ends[at]!);
+        isCanonicalNumber(node, numbers[index * numberWidth + column]!, bytes, last + 1, ends[at]! - 1);
+      const close = isPlain ? ends[at]! - 1 : this.unquotedEnd(node, kind, bytes, last, ends[at]!);
       if (close < 0) return false;
-      bare[i] = close;
+      unquotedEnds[i] = close;
     }
     let from = start;
     for (let i = 0; i < order.length; i++) {
-      if (bare[i] === 0) continue;
+      if (unquotedEnds[i] === 0) continue;
       const at = base + order[i]!;
       out.copy(bytes, from, starts[at]!);
-      out.copy(bytes, starts[at]! + 1, bare[i]!);
+      out.copy(bytes, starts[at]! + 1, unquotedEnds[i]!);
       from = ends[at]!;
     }
     out.copy(bytes, from, end);
@@ -100,36 +100,36 @@ export class FlatSchema {
 
   /** Whether a value of another kind is valid unchanged. Returns false if that cannot be decided cheaply. */
   private isValidUnchanged(
-    { type, enum: listed, content }: SchemaNode,
+    { type, enum: enumValues, content }: SchemaNode,
     kind: number,
     bytes: Uint8Array,
     start: number,
     end: number,
   ): boolean {
-    if (listed || content) return false;
+    if (enumValues || content) return false;
     if (kind === FieldKind.string) return (type === undefined || type === "string") && end - start > 2;
     return kind === FieldKind.number && type === "integer" && isInteger(bytes, start, end);
   }
 
   /** Returns the end of the number in a string that must be coerced, or -1. */
-  private bareEnd(
-    { type, enum: listed }: SchemaNode,
+  private unquotedEnd(
+    { type, enum: enumValues }: SchemaNode,
     kind: number,
     bytes: Uint8Array,
     start: number,
     end: number,
   ): number {
-    if (kind !== FieldKind.string || !this.coerce || listed) return -1;
+    if (kind !== FieldKind.string || !this.coerce || enumValues) return -1;
     if (type === "integer") return isPlainInteger(bytes, start + 1, end - 1) ? end - 1 : -1;
     return type === "number" ? plainNumberEnd(bytes, start + 1, end - 1) : -1;
   }
 
   /** Sorts the fields into document order, with missing fields last. */
   private sort(base: number): void {
-    const { kinds, starts } = this.found;
-    const place = (field: number): number =>
+    const { kinds, starts } = this.located;
+    const offset = (field: number): number =>
       kinds[base + field] === FieldKind.absent ? Number.POSITIVE_INFINITY : starts[base + field]!;
-    this.order.sort((a, b) => place(a) - place(b) || a - b);
+    this.order.sort((a, b) => offset(a) - offset(b) || a - b);
   }
 }
 
@@ -141,7 +141,7 @@ function isNumeric(node: SchemaNode | undefined): boolean {
  * Whether the text of `number` (NaN if invalid) is already in JSON form. Returns false if that cannot be decided
  * cheaply.
  */
-function isWrittenPlainly(
+function isCanonicalNumber(
   { type }: SchemaNode,
   number: number,
   bytes: Uint8Array,
@@ -156,11 +156,11 @@ function isWrittenPlainly(
 }
 
 /** Returns a bit mask of the value kinds that are always valid. */
-function kindsKept(node: SchemaNode | undefined, emptyAsNull: boolean): number {
+function alwaysValidKinds(node: SchemaNode | undefined, emptyAsNull: boolean): number {
   if (!node) return -1;
-  const { type, nullable, enum: listed, members, items, content } = node;
-  if (listed || content) return 0;
-  const kept: readonly [kind: number, isKept: boolean][] = [
+  const { type, nullable, enum: enumValues, members, items, content } = node;
+  if (enumValues || content) return 0;
+  const validKinds: readonly [kind: number, isValid: boolean][] = [
     [FieldKind.string, (type === undefined || type === "string") && !emptyAsNull],
     [FieldKind.number, type === undefined || type === "number"],
     [FieldKind.null, nullable],
@@ -169,5 +169,5 @@ function kindsKept(node: SchemaNode | undefined, emptyAsNull: boolean): number {
     [FieldKind.true, type === undefined || type === "boolean"],
     [FieldKind.false, type === undefined || type === "boolean"],
   ];
-  return kept.reduce((bits, [kind, isKept]) => (isKept ? bits | (1 << kind) : bits), 0);
+  return validKinds.reduce((bits, [kind, isValid]) => (isValid ? bits | (1 << kind) : bits), 0);
 }

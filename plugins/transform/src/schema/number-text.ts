@@ -7,15 +7,15 @@ const ZERO = 48;
 /** Digit counts that always fit a 64-bit integer, and that round-trip through a double. */
 const INTEGER_DIGITS = 18;
 const DECIMAL_DIGITS = 15;
-const LEAST = -(2n ** 63n);
-const MOST = 2n ** 64n - 1n;
+const MIN_INTEGER = -(2n ** 63n);
+const MAX_INTEGER = 2n ** 64n - 1n;
 
 /** Whether mq-bridge treats a JSON number as an integer: 64 bits, no point or exponent, and not `-0`. */
 export function isInteger(bytes: Uint8Array, start: number, end: number): boolean {
   const first = bytes[start] === MINUS ? start + 1 : start;
   for (let at = first; at < end; at++) if (!isDigit(bytes[at]!)) return false;
   if (first > start && bytes[first] === ZERO) return false;
-  return end - first <= INTEGER_DIGITS || fits(Buffer.from(bytes.subarray(start, end)).toString("latin1"));
+  return end - first <= INTEGER_DIGITS || fitsIn64Bits(Buffer.from(bytes.subarray(start, end)).toString("latin1"));
 }
 
 /** Whether a string's contents are an integer in JSON syntax. */
@@ -48,48 +48,48 @@ export function plainNumberEnd(bytes: Uint8Array, start: number, end: number): n
 }
 
 /** Converts a string to a JSON integer; undefined unless it is a 64-bit integer. */
-export function integerOfText(text: string): string | undefined {
+export function coerceToInteger(text: string): string | undefined {
   const trimmed = trimWhitespace(text);
   const signed = trimmed.startsWith("-") || trimmed.startsWith("+");
-  const written = signed ? trimmed.slice(1) : trimmed;
-  if (!/^\d+$/.test(written)) return undefined;
-  const digits = withoutZeros(written);
+  const unsigned = signed ? trimmed.slice(1) : trimmed;
+  if (!/^\d+$/.test(unsigned)) return undefined;
+  const digits = stripLeadingZeros(unsigned);
   const integer = trimmed.startsWith("-") && digits !== "0" ? `-${digits}` : digits;
-  return fits(integer) ? integer : undefined;
+  return fitsIn64Bits(integer) ? integer : undefined;
 }
 
 /**
  * Converts a string to a JSON number. Integers are unchanged; other values use the format of mq-bridge if that is
  * lossless, and otherwise their own digits. Returns undefined if it is invalid or out of the double range.
  */
-export function numberOfText(text: string): string | undefined {
+export function coerceToNumber(text: string): string | undefined {
   const parts = /^([+-]?)(\d*)(?:(\.)(\d*))?(?:[eE]([+-]?\d+))?$/.exec(trimWhitespace(text));
   if (!parts) return undefined;
   const [, sign, whole = "", point, fraction = "", exponent] = parts;
   if (whole === "" && fraction === "") return undefined;
   const minus = sign === "-" ? "-" : "";
-  const digits = withoutZeros(whole);
+  const digits = stripLeadingZeros(whole);
   if (point === undefined && exponent === undefined) return digits === "0" && minus !== "" ? "-0.0" : minus + digits;
   const exact = `${minus}${digits}${fraction === "" ? "" : `.${fraction}`}${exponent === undefined ? "" : `e${exponent}`}`;
   const double = Number(exact);
-  return Number.isFinite(double) ? shorter(double, exact) : undefined;
+  return Number.isFinite(double) ? losslessForm(double, exact) : undefined;
 }
 
 /** Converts a JSON number to a string, in the format of mq-bridge if that is lossless. */
-export function textOfNumber(number: string): string {
+export function coerceToString(number: string): string {
   if (number === "-0") return "-0.0";
   if (/^-?\d+$/.test(number)) return number;
   const double = Number(number);
-  return Number.isFinite(double) ? shorter(double, number) : number;
+  return Number.isFinite(double) ? losslessForm(double, number) : number;
 }
 
-function shorter(double: number, exact: string): string {
-  const text = textOfDouble(double);
+function losslessForm(double: number, exact: string): string {
+  const text = formatDouble(double);
   return new JsonNumber(text).equals(new JsonNumber(exact)) ? text : exact;
 }
 
 /** Formats a double as mq-bridge does: `100.0`, `1e+16`, `0.00001`, `1e-6`. */
-function textOfDouble(double: number): string {
+function formatDouble(double: number): string {
   if (double === 0) return Object.is(double, -0) ? "-0.0" : "0.0";
   const [, sign, first, rest = "", power] = /^(-?)(\d)(?:\.(\d+))?e([+-]\d+)$/.exec(double.toExponential())!;
   const exponent = Number(power);
@@ -101,16 +101,16 @@ function textOfDouble(double: number): string {
 }
 
 /** Removes leading zeros. A regular expression would take quadratic time. */
-function withoutZeros(digits: string): string {
+function stripLeadingZeros(digits: string): string {
   let first = 0;
   while (first < digits.length - 1 && digits.charCodeAt(first) === ZERO) first++;
   return digits.slice(first) || "0";
 }
 
-function fits(integer: string): boolean {
+function fitsIn64Bits(integer: string): boolean {
   if (integer.length > 20) return false;
   const value = BigInt(integer);
-  return value >= LEAST && value <= MOST;
+  return value >= MIN_INTEGER && value <= MAX_INTEGER;
 }
 
 function isDigit(byte: number): boolean {

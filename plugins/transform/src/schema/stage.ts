@@ -1,13 +1,20 @@
 import type { ByteSink, MessageBatch } from "@mqb/core/plugin";
 import { type JsonObject, jsonEquals, numberText, parseJson, readString, writeJson } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
-import { type Failure, parseFailure, type Reason, whyNotJson } from "../failure.ts";
+import { type Failure, parseFailure, type Reason, jsonSyntaxError } from "../failure.ts";
 import { Output } from "../output.ts";
 import { withoutDuplicateKeys } from "./duplicate-keys.ts";
 import { FlatSchema } from "./flat.ts";
 import type { Members } from "./members.ts";
 import { ANYTHING, type Content, type EnumValues, type SchemaNode } from "./node.ts";
-import { integerOfText, isInteger, isPlainInteger, numberOfText, plainNumberEnd, textOfNumber } from "./number-text.ts";
+import {
+  coerceToInteger,
+  isInteger,
+  isPlainInteger,
+  coerceToNumber,
+  plainNumberEnd,
+  coerceToString,
+} from "./number-text.ts";
 import { trimWhitespace } from "./whitespace.ts";
 
 export interface SchemaOptions {
@@ -44,7 +51,7 @@ export class SchemaStage {
   /** All bytes before this offset are written or omitted. */
   private from = 0;
   /** The error path, built from the failing field outwards. */
-  private trail = "";
+  private errorPath = "";
   private reason: Reason = "parse";
   private text = "";
 
@@ -61,11 +68,11 @@ export class SchemaStage {
 
   /** Like `apply`, for the batch's message in `bytes[start, end)`. */
   applyTo(index: number, bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
-    return this.flat?.apply(index, bytes, start, end, out) || this.applyAlone(bytes, start, end, out);
+    return this.flat?.apply(index, bytes, start, end, out) || this.applyBuffered(bytes, start, end, out);
   }
 
   /** Appends the coerced document. On failure, returns false and sets `failure`. */
-  applyAlone(bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
+  applyBuffered(bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
     const { scratch } = this;
     scratch.length = 0;
     if (!this.apply(bytes, start, end, scratch)) return false;
@@ -73,14 +80,14 @@ export class SchemaStage {
     return true;
   }
 
-  /** Like `applyAlone`, for bytes that stay valid for a second pass. */
+  /** Like `applyBuffered`, for bytes that stay valid for a second pass. */
   apply(bytes: Uint8Array, start: number, end: number, out: Output): boolean {
     this.bytes = bytes;
     this.end = end;
     this.out = out;
     if (this.document(this.root, start)) return true;
     this.failure = parseFailure(bytes.subarray(start, end)) ?? {
-      path: `$${this.trail}`,
+      path: `$${this.errorPath}`,
       reason: this.reason,
       text: this.text,
     };
@@ -100,24 +107,24 @@ export class SchemaStage {
 
   /** These methods return the offset after the value at `at`, or FAILED. */
   private value(node: SchemaNode, at: number): number {
-    if (node.enum === undefined) return this.shaped(node, at);
+    if (node.enum === undefined) return this.typedValue(node, at);
     this.flush(at);
     const mark = this.out.length;
-    const valueEnd = this.shaped(node, at);
+    const valueEnd = this.typedValue(node, at);
     if (valueEnd < 0) return valueEnd;
     this.flush(valueEnd);
-    return this.isListed(node, node.enum, mark) ? valueEnd : this.fail("enum", `value is not one of ${node.enum.text}`);
+    return this.isInEnum(node, node.enum, mark) ? valueEnd : this.fail("enum", `value is not one of ${node.enum.text}`);
   }
 
-  private isListed({ nullable }: SchemaNode, { written, values }: EnumValues, mark: number): boolean {
+  private isInEnum({ nullable }: SchemaNode, { written, values }: EnumValues, mark: number): boolean {
     const value = this.out.bytes.subarray(mark, this.out.length);
-    if (written.some((one) => one.equals(value))) return true;
+    if (written.some((allowed) => allowed.equals(value))) return true;
     if (nullable && NULL.equals(value)) return true;
-    const whole = parseJson(value, { maxDepth: MAX_JSON_DEPTH });
-    return values.some((one) => jsonEquals(one, whole));
+    const parsed = parseJson(value, { maxDepth: MAX_JSON_DEPTH });
+    return values.some((allowed) => jsonEquals(allowed, parsed));
   }
 
-  private shaped(node: SchemaNode, at: number): number {
+  private typedValue(node: SchemaNode, at: number): number {
     const { type } = node;
     const first = at < this.end ? this.bytes[at]! : 0;
     switch (first) {
@@ -147,9 +154,9 @@ export class SchemaStage {
     const fallback = this.options.applyDefaults ? node.default : undefined;
     if (!node.nullable && fallback) return this.replace(at, valueEnd, fallback);
     if (node.nullable || node.type === undefined) return empty ? this.replace(at, valueEnd, NULL) : valueEnd;
-    const what = empty ? "an empty string, read as null by coerce_empty_as_null," : "null";
-    const lacks = node.default ? "apply_defaults is off" : "has no default";
-    return this.fail("type_mismatch", `field is ${what} but is not nullable and ${lacks}`);
+    const actual = empty ? "an empty string, read as null by coerce_empty_as_null," : "null";
+    const defaultNote = node.default ? "apply_defaults is off" : "has no default";
+    return this.fail("type_mismatch", `field is ${actual} but is not nullable and ${defaultNote}`);
   }
 
   private string(node: SchemaNode, at: number): number {
@@ -165,17 +172,17 @@ export class SchemaStage {
     if (!this.options.coerce) return this.mismatch(node, "string");
     if (type === "integer") {
       if (isPlainInteger(bytes, at + 1, close)) return this.unquote(at, close, valueEnd);
-      return this.replaceText(node, at, valueEnd, integerOfText(readString(bytes, at, valueEnd)));
+      return this.replaceText(node, at, valueEnd, coerceToInteger(readString(bytes, at, valueEnd)));
     }
     if (type === "number") {
       const end = plainNumberEnd(bytes, at + 1, close);
       if (end >= 0) return this.unquote(at, end, valueEnd);
-      return this.replaceText(node, at, valueEnd, numberOfText(readString(bytes, at, valueEnd)));
+      return this.replaceText(node, at, valueEnd, coerceToNumber(readString(bytes, at, valueEnd)));
     }
     if (type !== "boolean") return this.mismatch(node, "string");
     const text = trimWhitespace(readString(bytes, at, valueEnd));
-    const truth = text === "true" || text === "1" ? "true" : text === "false" || text === "0" ? "false" : undefined;
-    return this.replaceText(node, at, valueEnd, truth);
+    const literal = text === "true" || text === "1" ? "true" : text === "false" || text === "0" ? "false" : undefined;
+    return this.replaceText(node, at, valueEnd, literal);
   }
 
   private number(node: SchemaNode, at: number): number {
@@ -184,13 +191,13 @@ export class SchemaStage {
     const { type } = node;
     if (type === undefined || type === "number") return valueEnd;
     if (type === "string" && this.options.coerce) {
-      const text = textOfNumber(numberText(this.bytes, at, valueEnd));
+      const text = coerceToString(numberText(this.bytes, at, valueEnd));
       if (node.content) return this.content(node.content, at, valueEnd, text);
       return this.replaceText(node, at, valueEnd, `"${text}"`);
     }
-    const whole = isInteger(this.bytes, at, valueEnd);
-    if (whole && type === "integer") return valueEnd;
-    return this.mismatch(node, whole ? "integer" : "number");
+    const isIntegral = isInteger(this.bytes, at, valueEnd);
+    if (isIntegral && type === "integer") return valueEnd;
+    return this.mismatch(node, isIntegral ? "integer" : "number");
   }
 
   private object(members: Members<SchemaNode>, open: number): number {
@@ -208,10 +215,10 @@ export class SchemaStage {
       if (at >= end || bytes[at] !== COLON) return this.malformed();
       at = this.skipWhitespace(at + 1);
       if (index < 0) at = this.skip(at);
-      else if (members.see(index)) {
+      else if (members.markSeen(index)) {
         const node = members.nodes[index];
         at = node ? this.value(node, at) : this.skip(at);
-        if (at < 0) return this.inside(members, index, open, mark, from);
+        if (at < 0) return this.memberFailed(members, index, open, mark, from);
       } else return this.retryWithoutDuplicates(members, open, mark, from);
       if (at < 0) return at;
       count++;
@@ -241,15 +248,15 @@ export class SchemaStage {
   }
 
   private missing(members: Members<SchemaNode>, index: number): number {
-    const why = members.nodes[index]?.default ? "apply_defaults is off" : "no default is defined";
-    this.fail("missing_required", `required field is missing and ${why}`);
-    this.trail = members.segments[index]!;
+    const detail = members.nodes[index]?.default ? "apply_defaults is off" : "no default is defined";
+    this.fail("missing_required", `required field is missing and ${detail}`);
+    this.errorPath = members.segments[index]!;
     return FAILED;
   }
 
   /** Handles a failed field. A later duplicate may override it, and a missing required field takes precedence. */
-  private inside(members: Members<SchemaNode>, index: number, open: number, mark: number, from: number): number {
-    this.trail = members.segments[index]! + this.trail;
+  private memberFailed(members: Members<SchemaNode>, index: number, open: number, mark: number, from: number): number {
+    this.errorPath = members.segments[index]! + this.errorPath;
     const valueEnd = scanJsonValue(this.bytes, open, this.end, this.stack);
     if (valueEnd < 0) return FAILED;
     const text = this.bytes.subarray(open, valueEnd);
@@ -266,7 +273,7 @@ export class SchemaStage {
     for (let position = 0; ; position++) {
       at = this.value(items, at);
       if (at < 0) {
-        this.trail = `[${position}]${this.trail}`;
+        this.errorPath = `[${position}]${this.errorPath}`;
         return at;
       }
       at = this.skipWhitespace(at);
@@ -296,12 +303,14 @@ export class SchemaStage {
    */
   private content(content: Content, at: number, valueEnd: number, text: string | undefined): number {
     let inner: Buffer = Buffer.from(text ?? readString(this.bytes, at, valueEnd));
-    const broken = inner.includes(10) || inner.includes(13);
-    if (broken && whyNotJson(inner) === undefined) inner = writeJson(parseJson(inner, { maxDepth: MAX_JSON_DEPTH }));
+    const hasLineBreaks = inner.includes(10) || inner.includes(13);
+    if (hasLineBreaks && jsonSyntaxError(inner) === undefined)
+      inner = writeJson(parseJson(inner, { maxDepth: MAX_JSON_DEPTH }));
     return this.substitute(at, valueEnd, inner, () => {
       if (this.document(content.schema ?? ANYTHING, 0)) return true;
-      const why = whyNotJson(inner);
-      if (why !== undefined) this.fail("content", `contentMediaType is JSON but the string does not parse: ${why}`);
+      const detail = jsonSyntaxError(inner);
+      if (detail !== undefined)
+        this.fail("content", `contentMediaType is JSON but the string does not parse: ${detail}`);
       return false;
     });
   }
@@ -375,7 +384,7 @@ export class SchemaStage {
   }
 
   private fail(reason: Reason, text: string): number {
-    this.trail = "";
+    this.errorPath = "";
     this.reason = reason;
     this.text = text;
     return FAILED;

@@ -12,9 +12,9 @@ function failure(source: string, payload: string, metadata?: Record<string, stri
 const ROW = '{"amount":"s3cr3t","limit":"100","order":{"total":"n/a"},"count":3}';
 
 test.each([
-  ["amount > 100", "amount is a non-numeric string, and > compares it with one"],
-  ["100 <= order.total", "order.total is a non-numeric string, and <= compares it with one"],
-  ["meta.size > 1", "meta.size is a non-numeric string, and > compares it with one"],
+  ["amount > 100", "amount is a non-numeric string, and > compares it with a number"],
+  ["100 <= order.total", "order.total is a non-numeric string, and <= compares it with a number"],
+  ["meta.size > 1", "meta.size is a non-numeric string, and > compares it with a number"],
   [
     "amount > limit",
     "amount and limit are strings, and > takes numbers: write number(amount) > number(limit), or d(…) on both sides for times",
