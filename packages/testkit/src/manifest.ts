@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { readManifest } from "@mqb/core";
 import type { Plugin } from "@mqb/core/plugin";
-import type { Runner } from "./runner.ts";
+import type { Runner } from "./suite.ts";
 
 /**
  * Registers a test that compares the `mqb` field of a package.json with the plugin. The CLI uses that field to decide

@@ -18,6 +18,6 @@ export function pick<T>(random: Random, items: readonly T[]): T {
 }
 
 /** A random integer in an inclusive range. */
-export function integer(random: Random, least: number, most: number): number {
-  return least + Math.floor(random() * (most - least + 1));
+export function integer(random: Random, min: number, max: number): number {
+  return min + Math.floor(random() * (max - min + 1));
 }

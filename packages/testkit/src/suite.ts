@@ -1,4 +1,8 @@
-import type { Runner } from "./runner.ts";
+/** The test runner functions that the suites use. Compatible with Vitest and `node:test`. */
+export interface Runner {
+  readonly describe: (name: string, body: () => void) => unknown;
+  readonly it: (name: string, options: { readonly timeout: number }, body: () => Promise<void>) => unknown;
+}
 
 /** One required behavior. `S` is the subject under test and `L` the setup of one test. */
 export interface Scenario<S, L> {

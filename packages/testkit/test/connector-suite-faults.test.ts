@@ -2,8 +2,8 @@ import { Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { testConnector } from "../src/index.ts";
 import { ackFaults } from "./faults/ack-faults.ts";
-import type { Broken, Faults } from "./faults/broken.ts";
 import { closeFaults } from "./faults/close-faults.ts";
+import type { Faults, FaultyConnector } from "./faults/helpers.ts";
 import { drainFaults, orderFaults } from "./faults/order-faults.ts";
 import { batchFaults, payloadFaults } from "./faults/payload-faults.ts";
 import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
@@ -33,48 +33,48 @@ const FAULTS: Faults = {
 };
 
 describe("the connector suite detects", () => {
-  for (const [name, broken] of Object.entries(FAULTS)) {
+  for (const [name, faulty] of Object.entries(FAULTS)) {
     it(`one that ${name}`, async () => {
       const runner = new CapturedRunner();
-      register(runner, broken);
-      const names = runner.named(broken.scenario);
+      register(runner, faulty);
+      const names = runner.named(faulty.scenario);
       expect(names).toHaveLength(1);
       const failure = await runner.failure(names[0]!);
       for (const timer of leaks.splice(0)) clearInterval(timer);
       expect(failure).toBeInstanceOf(Error);
-      expect(String(failure)).toMatch(broken.error ?? /./);
+      expect(String(failure)).toMatch(faulty.error ?? /./);
     });
   }
 });
 
-function register(runner: CapturedRunner, broken: Broken): void {
+function register(runner: CapturedRunner, faulty: FaultyConnector): void {
   let n = 0;
-  const endpoint = broken.in ?? "queue";
-  const plugin = endpoint === "queue" ? queuePlugin(broken.fault) : logPlugin(broken.fault);
-  const suiteOnly = broken.scenario.startsWith("the sample configuration");
-  const config = { topic: "any", ...(suiteOnly ? {} : broken.config) };
+  const endpoint = faulty.in ?? "queue";
+  const plugin = endpoint === "queue" ? queuePlugin(faulty.fault) : logPlugin(faulty.fault);
+  const suiteOnly = faulty.scenario.startsWith("the sample configuration");
+  const config = { topic: "any", ...(suiteOnly ? {} : faulty.config) };
   testConnector(runner, {
     plugin,
     endpoint,
     config: { input: config, output: config },
     fixture: {
       environmentFaults: { none: "covered by environment-fault.test.ts" },
-      waitTimeoutMs: broken.error ? 2000 : 250,
-      rejectedMessage: () => new Message("refuse me"),
+      waitTimeoutMs: faulty.error ? 2000 : 250,
+      rejectedMessage: () => new Message("reject me"),
       withKey: (message, key) => message.with({ metadata: [["key", key]] }),
       reportsBacklog: true,
       async fresh() {
-        const place = { topic: `topic-${n++}`, password: "geheim-7", ...broken.config };
-        return { input: place, output: place };
+        const options = { topic: `topic-${n++}`, password: "s3cret-7", ...faulty.config };
+        return { input: options, output: options };
       },
       limitedCapacity: {
         capacity: 3,
         async fresh() {
-          const place = { topic: `narrow-${n++}`, capacity: 3 };
-          return { input: place, output: place };
+          const options = { topic: `narrow-${n++}`, capacity: 3 };
+          return { input: options, output: options };
         },
       },
-      ...broken.fixture,
+      ...faulty.fixture,
     },
   });
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type TestTarget, testConnector } from "../src/index.ts";
 import { CapturedRunner } from "./support/captured-runner.ts";
-import { Listening } from "./support/listening.ts";
+import { ListeningSource } from "./support/listening-source.ts";
 import { livePlugin } from "./support/live-connector.ts";
 import { type QueueConfig, queuePlugin } from "./support/queue-connector.ts";
 import { Topic } from "./support/topic.ts";
@@ -20,8 +20,8 @@ describe("with an ephemeral system,", () => {
         ephemeral: true,
         environmentFaults: { none: "covered by environment-fault.test.ts" },
         async fresh() {
-          const place = { topic: `live ${n++}` };
-          return { input: place, output: place };
+          const endpoint = { topic: `live ${n++}` };
+          return { input: endpoint, output: endpoint };
         },
       },
     },
@@ -48,16 +48,16 @@ describe("with a sink only, which the fixture reads,", () => {
 });
 
 describe("with a source that listens,", () => {
-  const listening = new Listening(false);
-  const place = () => ({ input: { topic: `listening ${n++}` } });
+  const listening = new ListeningSource(false);
+  const endpoint = () => ({ input: { topic: `listening ${n++}` } });
   const named = (name: string): boolean => name.startsWith("idle clients");
   testConnector(
     { describe, it: (name, options, body) => named(name) && it(name, options, body) },
     {
       plugin: queuePlugin(listening.fault),
       endpoint: "queue",
-      config: place(),
-      fixture: { fresh: async () => place(), listenAddress: listening.address },
+      config: endpoint(),
+      fixture: { fresh: async () => endpoint(), listenAddress: listening.address },
     },
   );
 });
@@ -84,7 +84,7 @@ describe("testConnector rejects", () => {
         config: { input: { topik: "any" } },
         fixture,
       });
-    expect(register).toThrow(/the input configuration of the test of "queue" is refused: .*topik/);
+    expect(register).toThrow(/the input configuration of the test of "queue" is invalid: .*topik/);
   });
 
   it("no side at all", () => {
@@ -98,10 +98,10 @@ describe("testConnector rejects", () => {
 function oneSided(side: "input" | "output"): () => Promise<TestTarget> {
   return async () => {
     const server = new Topic();
-    const place: QueueConfig = { topic: `one-sided ${n++}`, server };
-    if (side === "output") return { output: place, read: async () => server.waiting.map(({ message }) => message) };
+    const endpoint: QueueConfig = { topic: `one-sided ${n++}`, server };
+    if (side === "output") return { output: endpoint, read: async () => server.waiting.map(({ message }) => message) };
     return {
-      input: place,
+      input: endpoint,
       async seed(messages) {
         for (const message of messages) server.put({ message });
       },

@@ -1,16 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bufferReuse } from "../src/connector/scenarios/buffer-reuse.ts";
-import { closingBlocked } from "../src/connector/scenarios/closing-blocked.ts";
-import { handles } from "../src/connector/scenarios/handles.ts";
-import { lostHandles } from "../src/connector/scenarios/lost-handles.ts";
-import { networkFailures } from "../src/connector/scenarios/network-failures.ts";
+import { closingBlocked } from "../src/connector/scenarios/closing.ts";
+import { handles, handlesAfterDisconnect } from "../src/connector/scenarios/leaks.ts";
+import { deadPeer, networkFailures } from "../src/connector/scenarios/network-failures.ts";
 import { manyMessages } from "../src/connector/scenarios/payloads.ts";
 import { probing } from "../src/connector/scenarios/probes.ts";
 import { reconnecting } from "../src/connector/scenarios/reconnecting.ts";
-import { serverGone } from "../src/connector/scenarios/server-gone.ts";
+import { serverRestart } from "../src/connector/scenarios/server-restart.ts";
 import { sharing } from "../src/connector/scenarios/sharing.ts";
-import { silentPeer } from "../src/connector/scenarios/silent-peer.ts";
-import { statusNumbers } from "../src/connector/scenarios/status-numbers.ts";
+import { statusReporting } from "../src/connector/scenarios/status.ts";
 import { type Address, type ConnectorFixture, type Runner, testConnector } from "../src/index.ts";
 import { networkFaults } from "./faults/network-faults.ts";
 import { wireFaults } from "./faults/wire-faults.ts";
@@ -47,8 +45,16 @@ const sides = { input: config, output: config };
 
 // The in-memory connectors run the full suite. Only the network scenarios run over TCP.
 const overTcp = [
-  ...[...networkFailures, ...reconnecting, ...serverGone, ...sharing, ...closingBlocked, lostHandles, ...handles],
-  ...[manyMessages, bufferReuse, ...probing, ...statusNumbers],
+  ...[
+    ...networkFailures,
+    ...reconnecting,
+    ...serverRestart,
+    ...sharing,
+    ...closingBlocked,
+    handlesAfterDisconnect,
+    ...handles,
+  ],
+  ...[manyMessages, bufferReuse, ...probing, ...statusReporting],
 ];
 const names = new Set(overTcp.map((scenario) => scenario.name));
 const runner: Runner = {
@@ -63,7 +69,7 @@ testConnector(runner, { plugin: wirePlugin(), endpoint: "wire", config: sides, f
 // Heartbeats would close the connections that other scenarios stall.
 const beating = { ...config, heartbeatMs: 100 };
 testConnector(
-  { describe, it: (name, options, body) => name === silentPeer.name && it(name, options, body) },
+  { describe, it: (name, options, body) => name === deadPeer.name && it(name, options, body) },
   {
     plugin: wirePlugin(),
     endpoint: "wire",
@@ -73,8 +79,8 @@ testConnector(
       async fresh() {
         const topic = `beating ${Math.random()}`;
         const via = (address: Address) => {
-          const place = { topic, ...address, heartbeatMs: 100 };
-          return { input: place, output: place };
+          const endpoint = { topic, ...address, heartbeatMs: 100 };
+          return { input: endpoint, output: endpoint };
         };
         return { ...via(server.address), via };
       },

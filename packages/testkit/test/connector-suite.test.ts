@@ -10,10 +10,10 @@ const fixture = (more: object = {}): ConnectorFixture => {
   let n = 0;
   return {
     async fresh() {
-      const config = { topic: `topic-${n++}`, password: "geheim-7", ...more };
+      const config = { topic: `topic-${n++}`, password: "s3cret-7", ...more };
       return { input: config, output: config };
     },
-    rejectedMessage: () => new Message("refuse me"),
+    rejectedMessage: () => new Message("reject me"),
     withKey: keyed,
     environmentFaults: { none: "covered by environment-fault.test.ts" },
     reportsBacklog: true,

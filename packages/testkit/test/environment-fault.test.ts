@@ -1,7 +1,7 @@
 import { type ErrorKind, MqbError, type Side } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { testConnector } from "../src/index.ts";
-import { sink, source } from "./faults/broken.ts";
+import { sink, source } from "./faults/helpers.ts";
 import { CapturedRunner } from "./support/captured-runner.ts";
 import { queuePlugin } from "./support/queue-connector.ts";
 

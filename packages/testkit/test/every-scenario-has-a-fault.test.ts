@@ -18,7 +18,7 @@ import { trafficFaults } from "./faults/traffic-faults.ts";
 import { wireFaults } from "./faults/wire-faults.ts";
 
 /** Proves that every scenario can fail. */
-describe("every scenario is known to find a fault", () => {
+describe("every scenario detects at least one bug", () => {
   const connectorFaults = {
     ...payloadFaults,
     ...batchFaults,

@@ -24,15 +24,15 @@ describe("fakeContext", () => {
   it("shares a resource until its last holder has released it", async () => {
     const context = fakeContext();
     const disposed: number[] = [];
-    let made = 0;
+    let created = 0;
     const hold = () =>
       context.share(
         "client",
-        async () => ++made,
+        async () => ++created,
         async (value) => void disposed.push(value),
       );
     const [a, b] = await Promise.all([hold(), hold()]);
-    expect([a.value, b.value, made]).toEqual([1, 1, 1]);
+    expect([a.value, b.value, created]).toEqual([1, 1, 1]);
     await a.release();
     await a.release();
     expect(disposed).toEqual([]);

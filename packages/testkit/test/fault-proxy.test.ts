@@ -33,22 +33,22 @@ describe("FaultProxy", () => {
     return socket;
   }
 
-  async function say(socket: Socket, text: string): Promise<string> {
-    const answer = once(socket, "data");
+  async function roundTrip(socket: Socket, text: string): Promise<string> {
+    const response = once(socket, "data");
     socket.write(text);
-    return String((await within(answer, "an answer"))[0]);
+    return String((await within(response, "a response"))[0]);
   }
 
   it("forwards in both directions and counts", async () => {
     const socket = await client();
-    expect(await say(socket, "hello")).toBe("hello");
+    expect(await roundTrip(socket, "hello")).toBe("hello");
     expect(proxy).toMatchObject({ accepted: 1, connections: 1, bytesToServer: 5, bytesToClient: 5 });
     socket.end();
     await within(once(socket, "end"), "the end");
-    await eventually(() => proxy.connections === 0, "the connection to go");
+    await eventually(() => proxy.connections === 0, "the connection to close");
   });
 
-  it("forwards much data unchanged", async () => {
+  it("forwards a large payload unchanged", async () => {
     const socket = await client();
     const sent = Buffer.alloc(3_000_000, "0123456789");
     const got: Buffer[] = [];
@@ -58,29 +58,29 @@ describe("FaultProxy", () => {
     expect(Buffer.concat(got).equals(sent)).toBe(true);
   });
 
-  it("cut resets what is open and accepts new connections", async () => {
+  it("disconnect resets open connections and accepts new connections", async () => {
     const socket = await client();
-    await say(socket, "hello");
+    await roundTrip(socket, "hello");
     const failed = once(socket, "error");
     proxy.disconnect();
     expect((await within(failed, "the reset"))[0]).toMatchObject({ code: "ECONNRESET" });
-    expect(await say(await client(), "again")).toBe("again");
+    expect(await roundTrip(await client(), "again")).toBe("again");
   });
 
   it("stall forwards nothing until resume", async () => {
     const socket = await client();
-    await say(socket, "hello");
+    await roundTrip(socket, "hello");
     proxy.stall();
-    const answer = once(socket, "data");
+    const response = once(socket, "data");
     socket.write("are you there?");
-    expect(await isPending(answer, 200)).toBe(true);
+    expect(await isPending(response, 200)).toBe(true);
     proxy.resume();
-    expect(String((await within(answer, "an answer"))[0])).toBe("are you there?");
+    expect(String((await within(response, "a response"))[0])).toBe("are you there?");
   });
 
   it("stall keeps bytes out of the proxy's own memory", async () => {
     const socket = await client();
-    await say(socket, "hello");
+    await roundTrip(socket, "hello");
     proxy.stall();
     socket.write(Buffer.alloc(32 * 1024 * 1024));
     await eventually(() => socket.writableLength > 0 && socket.bytesWritten > 5, "the client to be held back");
@@ -94,10 +94,10 @@ describe("FaultProxy", () => {
     await proxy.refuse();
     const refused = connect(proxy.address);
     expect((await within(once(refused, "error"), "the refusal"))[0]).toMatchObject({ code: "ECONNREFUSED" });
-    expect(await say(before, "still here")).toBe("still here");
+    expect(await roundTrip(before, "still here")).toBe("still here");
     await proxy.accept();
     expect(proxy.address.port).toBe(port);
-    expect(await say(await client(), "back")).toBe("back");
+    expect(await roundTrip(await client(), "back")).toBe("back");
   });
 
   it("refuse by reset ends new connections at once", async () => {
@@ -105,12 +105,12 @@ describe("FaultProxy", () => {
     const socket = connect(proxy.address);
     expect((await within(once(socket, "error"), "the reset"))[0]).toMatchObject({ code: "ECONNRESET" });
     await proxy.accept();
-    expect(await say(await client(), "back")).toBe("back");
+    expect(await roundTrip(await client(), "back")).toBe("back");
   });
 
   it("halfClose ends the client's reads and still forwards its writes", async () => {
     const socket = await client();
-    await say(socket, "hello");
+    await roundTrip(socket, "hello");
     const end = once(socket, "end");
     socket.resume();
     proxy.halfClose();
@@ -138,7 +138,7 @@ describe("FaultProxy", () => {
 
   it("propagates a server disconnect", async () => {
     const socket = await client();
-    await say(socket, "hello");
+    await roundTrip(socket, "hello");
     const failed = once(socket, "error");
     for (const one of sockets) if (one !== socket) one.resetAndDestroy();
     expect((await within(failed, "the reset"))[0]).toMatchObject({ code: "ECONNRESET" });
@@ -146,17 +146,17 @@ describe("FaultProxy", () => {
 
   it("abandon silently drops open connections and forwards new ones", async () => {
     const old = await client();
-    await say(old, "hello");
-    const answers: string[] = [];
-    old.on("data", (chunk: Buffer) => answers.push(String(chunk)));
+    await roundTrip(old, "hello");
+    const responses: string[] = [];
+    old.on("data", (chunk: Buffer) => responses.push(String(chunk)));
     proxy.abandon();
     old.write("are you there?");
     const other = await client();
-    expect(await say(other, "hello")).toBe("hello");
-    expect(answers).toEqual([]);
+    expect(await roundTrip(other, "hello")).toBe("hello");
+    expect(responses).toEqual([]);
     expect(old.readyState).toBe("open");
     old.destroy();
-    await eventually(() => proxy.connections === 1, "the abandoned connection to go");
+    await eventually(() => proxy.connections === 1, "the abandoned connection to close");
   });
 
   it("rewrites the server's bytes", async () => {
@@ -165,6 +165,6 @@ describe("FaultProxy", () => {
     });
     const socket = connect(other.address);
     sockets.add(socket);
-    expect(await say(socket, "here: the port")).toBe(`here: ${String(other.address.port).padEnd(8)}`);
+    expect(await roundTrip(socket, "here: the port")).toBe(`here: ${String(other.address.port).padEnd(8)}`);
   });
 });

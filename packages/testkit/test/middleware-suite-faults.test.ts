@@ -10,7 +10,7 @@ import { middlewarePlugin } from "./support/middlewares.ts";
 
 const removed = (n: number): Message => new Message(`unwanted ${n}`);
 
-describe("the suite of middlewares finds", () => {
+describe("the middleware suite detects", () => {
   for (const [name, fault] of Object.entries({ ...inputFaults, ...outputFaults, ...routeFaults })) {
     it(`one that ${name}`, async () => {
       const runner = new CapturedRunner();

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { integer, pick, randomFrom } from "../src/index.ts";
 
 describe("randomFrom", () => {
-  it("gives the same numbers for the same seed, and others for another one", () => {
+  it("returns the same sequence only for the same seed", () => {
     const list = (seed: number) => Array.from({ length: 5 }, randomFrom(seed));
     expect(list(7)).toEqual(list(7));
     expect(list(7)).not.toEqual(list(8));

@@ -6,7 +6,7 @@ const WAITS =
   "process.on('SIGTERM', () => { console.log('stopping'); process.exit(3); }); console.log('ready'); setInterval(() => {}, 1000);";
 
 describe("runProcess", () => {
-  it("gives the output and the exit code", async () => {
+  it("returns the output and the exit code", async () => {
     await using child = runProcess({ args: ["-e", "console.log('out'); console.error('err'); process.exitCode = 7"] });
     expect(await within(child.ended, "the end")).toEqual({ code: 7, signal: null });
     expect(child.stdout).toBe("out\n");
@@ -21,7 +21,7 @@ describe("runProcess", () => {
 
   it("reports the output if the line never appears", async () => {
     await using child = runProcess({ args: ["-e", "console.log('something else')"] });
-    await expect(within(child.line(/^ready$/), "the refusal")).rejects.toThrow("something else");
+    await expect(within(child.line(/^ready$/), "the rejection")).rejects.toThrow("something else");
   });
 
   it("kills by signal", async () => {

@@ -76,7 +76,7 @@ describe("ScriptedConsumer", () => {
       "a batch of 2 was committed with 1 dispositions",
       "a delivery was committed twice",
       "receive was called again before it had settled",
-      "receive was asked for 0 messages",
+      "receive was called for 0 messages",
       "receive was called after close",
     ]);
   });

@@ -9,7 +9,7 @@ const DISKS = () => new Map<string, FakeStateStore>();
 
 function storePlugin(
   durable: boolean,
-  break_: (store: StateStore, clock: Clock) => StateStore = (store) => store,
+  injectFault: (store: StateStore, clock: Clock) => StateStore = (store) => store,
 ): Plugin {
   const disks = DISKS();
   return definePlugin({
@@ -17,12 +17,12 @@ function storePlugin(
     apiVersion: API_VERSION,
     stores: {
       ref: {
-        description: "A store of a test.",
+        description: "A store for tests.",
         durable,
         open(url, { clock }) {
-          if (!durable) return break_(new FakeStateStore(clock).view(), clock);
+          if (!durable) return injectFault(new FakeStateStore(clock).view(), clock);
           if (!disks.has(url)) disks.set(url, new FakeStateStore(clock));
-          return break_(disks.get(url)!.view(), clock);
+          return injectFault(disks.get(url)!.view(), clock);
         },
       },
     },
@@ -37,7 +37,7 @@ function underTest(plugin: Plugin): StateStoreUnderTest {
 testStateStore({ describe, it }, underTest(storePlugin(true)));
 testStateStore({ describe, it }, underTest(storePlugin(false)));
 
-describe("the suite of state stores finds", () => {
+describe("the state store suite detects", () => {
   for (const [name, { scenario, fault, exclusive }] of Object.entries(storeFaults)) {
     it(`a store that ${name}`, async () => {
       const runner = new CapturedRunner();

@@ -1,7 +1,7 @@
 import type { Consumer } from "@mqb/core/plugin";
 import { describe, it } from "vitest";
 import { type ConnectorFixture, type Runner, testConnector } from "../src/index.ts";
-import { source } from "./faults/broken.ts";
+import { source } from "./faults/helpers.ts";
 import { logPlugin } from "./support/log-connector.ts";
 import { queuePlugin } from "./support/queue-connector.ts";
 
@@ -30,7 +30,7 @@ function fixture(): ConnectorFixture {
 }
 
 /** The slow bulk scenarios are irrelevant here. */
-const LONG = /ten thousand|memory does not grow|stands still/;
+const LONG = /ten thousand|memory does not grow|stalled sink/;
 const runner: Runner = { describe, it: (name, ...rest) => !LONG.test(name) && it(name, ...rest) };
 const config = { input: { topic: "any" }, output: { topic: "any" } };
 

@@ -16,15 +16,15 @@ describe("within", () => {
 
 describe("eventually", () => {
   it("waits for a value and returns it", async () => {
-    let looks = 0;
-    expect(await eventually(() => (++looks < 70 ? undefined : { looks }), "the seventieth look")).toEqual({
-      looks: 70,
+    let polls = 0;
+    expect(await eventually(() => (++polls < 70 ? undefined : { polls }), "the seventieth poll")).toEqual({
+      polls: 70,
     });
   });
 
   it("accepts 0 and the empty string as values", async () => {
     expect(await eventually(() => 0, "zero")).toBe(0);
-    expect(await eventually(async () => "", "nothing said")).toBe("");
+    expect(await eventually(async () => "", "an empty string")).toBe("");
   });
 
   it("rejects if the check throws or times out", async () => {
@@ -65,7 +65,7 @@ describe("recordingLogger", () => {
 
   it("shows the causes of errors in its text", () => {
     const log = recordingLogger();
-    log.error("failed", { error: new Error("outer", { cause: new Error("password=geheim") }), size: 7n });
-    expect(log.text()).toContain("password=geheim");
+    log.error("failed", { error: new Error("outer", { cause: new Error("password=s3cret") }), size: 7n });
+    expect(log.text()).toContain("password=s3cret");
   });
 });

@@ -1,5 +1,5 @@
 import type { Message, Outcome } from "@mqb/core/plugin";
-import { eventually } from "../wait/eventually.ts";
+import { eventually } from "../wait.ts";
 import type { ConnectorLab } from "./lab.ts";
 
 export interface Exchange {
@@ -14,8 +14,8 @@ export async function exchange(lab: ConnectorLab, sent: readonly Message[]): Pro
   const { ephemeral } = lab.tested.fixture;
   if (!ephemeral || lab.target.read) {
     const outcomes = await sendAndFlush(lab, sent);
-    const taken = count(outcomes);
-    return { outcomes, received: taken > 0 ? await lab.arrived(taken) : [] };
+    const accepted = countAccepted(outcomes);
+    return { outcomes, received: accepted > 0 ? await lab.readWritten(accepted) : [] };
   }
   const reader = lab.reader();
   await reader.open();
@@ -24,7 +24,7 @@ export async function exchange(lab: ConnectorLab, sent: readonly Message[]): Pro
   const reading = reader.readInto(received, stop.signal);
   try {
     const outcomes = await sendAndFlush(lab, sent);
-    await eventually(() => received.length >= count(outcomes), "the messages to arrive", lab.waitTimeoutMs);
+    await eventually(() => received.length >= countAccepted(outcomes), "the messages to arrive", lab.waitTimeoutMs);
     return { outcomes, received };
   } finally {
     stop.abort();
@@ -41,7 +41,7 @@ async function sendAndFlush(lab: ConnectorLab, sent: readonly Message[]): Promis
   return outcomes;
 }
 
-function count(outcomes: readonly Outcome[]): number {
+function countAccepted(outcomes: readonly Outcome[]): number {
   return outcomes.filter((outcome) => outcome.type === "accepted" || outcome.type === "replied").length;
 }
 
@@ -57,7 +57,7 @@ export async function receiveDuring(
   if (lab.target.read) {
     await write();
     const read = async (): Promise<boolean> => {
-      received = [...(await lab.arrived(expected.length))];
+      received = [...(await lab.readWritten(expected.length))];
       return complete();
     };
     await eventually(read, what, lab.waitTimeoutMs);

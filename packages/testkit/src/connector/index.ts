@@ -1,56 +1,47 @@
 import { deepEqual } from "node:assert/strict";
-import type { Runner } from "../runner.ts";
-import { applies, registerSuite } from "../suite.ts";
-import { declared } from "./declared.ts";
-import type { ConnectorScenario } from "./lab.ts";
-import { ConnectorLab } from "./lab.ts";
+import { applies, type Runner, registerSuite } from "../suite.ts";
+import { declaredCapabilities } from "./capabilities.ts";
+import { ConnectorLab, type ConnectorScenario } from "./lab.ts";
 import { acks } from "./scenarios/acks.ts";
-import { backPressure } from "./scenarios/back-pressure.ts";
-import { badConfig } from "./scenarios/bad-config.ts";
-import { batches } from "./scenarios/batches.ts";
+import { backpressure, stalledSink } from "./scenarios/backpressure.ts";
+import { batches, receiveLimit } from "./scenarios/batches.ts";
 import { bufferReuse } from "./scenarios/buffer-reuse.ts";
-import { closing } from "./scenarios/closing.ts";
-import { closingBlocked } from "./scenarios/closing-blocked.ts";
+import { closing, closingBlocked } from "./scenarios/closing.ts";
 import { commitOrder } from "./scenarios/commit-order.ts";
 import { crashes } from "./scenarios/crashes.ts";
 import { draining } from "./scenarios/draining.ts";
 import { duplicates } from "./scenarios/duplicates.ts";
 import { earlyCommit } from "./scenarios/early-commit.ts";
 import { environmentFaults } from "./scenarios/environment-fault.ts";
-import { failFast } from "./scenarios/fail-fast.ts";
 import { handlers } from "./scenarios/handlers.ts";
-import { handles } from "./scenarios/handles.ts";
-import { headerKinds } from "./scenarios/header-kinds.ts";
 import { idleClients } from "./scenarios/idle-clients.ts";
 import { ids } from "./scenarios/ids.ts";
+import { configValidation, failFast } from "./scenarios/invalid-config.ts";
 import { keyOrder } from "./scenarios/key-order.ts";
-import { limited } from "./scenarios/limits.ts";
+import { handles, handlesAfterDisconnect } from "./scenarios/leaks.ts";
+import { routeLimit } from "./scenarios/limits.ts";
 import { liveDrain } from "./scenarios/live-drain.ts";
 import { liveTraffic } from "./scenarios/live-traffic.ts";
-import { lostHandles } from "./scenarios/lost-handles.ts";
 import { metadata } from "./scenarios/metadata.ts";
 import { nacks } from "./scenarios/nacks.ts";
-import { networkFailures } from "./scenarios/network-failures.ts";
+import { deadPeer, networkFailures } from "./scenarios/network-failures.ts";
 import { manyMessages, payloads } from "./scenarios/payloads.ts";
 import { probing } from "./scenarios/probes.ts";
 import { publishing } from "./scenarios/publishing.ts";
-import { receiveLimit } from "./scenarios/receive-limit.ts";
 import { reconnecting } from "./scenarios/reconnecting.ts";
 import { replies } from "./scenarios/replies.ts";
-import { serverGone } from "./scenarios/server-gone.ts";
+import { serverRestart } from "./scenarios/server-restart.ts";
 import { sharing } from "./scenarios/sharing.ts";
 import { signals } from "./scenarios/signals.ts";
-import { silentPeer } from "./scenarios/silent-peer.ts";
-import { stalledSink } from "./scenarios/stalled-sink.ts";
-import { status } from "./scenarios/status.ts";
-import { statusNumbers } from "./scenarios/status-numbers.ts";
+import { status, statusReporting } from "./scenarios/status.ts";
+import { unusualMetadata } from "./scenarios/unusual-metadata.ts";
 import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
 
 export const connectorScenarios: readonly ConnectorScenario[] = [
   ...payloads,
   manyMessages,
   ...metadata,
-  ...headerKinds,
+  ...unusualMetadata,
   ...ids,
   ...batches,
   receiveLimit,
@@ -63,7 +54,7 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   ...draining,
   liveDrain,
   liveTraffic,
-  limited,
+  routeLimit,
   ...handlers,
   ...publishing,
   bufferReuse,
@@ -74,18 +65,18 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   ...idleClients,
   ...signals,
   ...status,
-  ...statusNumbers,
-  ...badConfig,
+  ...statusReporting,
+  ...configValidation,
   failFast,
   ...probing,
   ...handles,
-  lostHandles,
-  ...backPressure,
+  handlesAfterDisconnect,
+  ...backpressure,
   stalledSink,
   ...networkFailures,
-  silentPeer,
+  deadPeer,
   ...sharing,
-  ...serverGone,
+  ...serverRestart,
   ...reconnecting,
 ];
 
@@ -105,7 +96,7 @@ const smokeScenarios: readonly ConnectorScenario[] = [
 const sampleConfigMatches: ConnectorScenario = {
   name: "the sample configuration enables every scenario that applies to the fixture's targets",
   async run({ tested, subject, target }) {
-    const actual = declared(tested, {
+    const actual = declaredCapabilities(tested, {
       ...(subject.input && { input: target.input }),
       ...(subject.output && { output: target.output }),
     });
@@ -126,7 +117,7 @@ const sampleConfigMatches: ConnectorScenario = {
  * testConnector({ describe, it }, { plugin, endpoint: "queue", config: { input, output }, fixture });
  */
 export function testConnector<T extends TestTarget>(runner: Runner, tested: ConnectorUnderTest<T>): void {
-  const subject = declared(tested, tested.config);
+  const subject = declaredCapabilities(tested, tested.config);
   registerSuite(runner, {
     title: `connector ${tested.endpoint}`,
     subject,

@@ -17,7 +17,7 @@ import { type RecordingLogger, recordingLogger } from "../fakes/logger.ts";
 import { messages } from "../fakes/messages.ts";
 import { FakeScope } from "../fakes/scope.ts";
 import type { Scenario } from "../suite.ts";
-import { within } from "../wait/within.ts";
+import { within } from "../wait.ts";
 import { type OpenOptions, Reader, type ReaderOptions } from "./reader.ts";
 import { RouteLab } from "./route-lab.ts";
 import { secretsOf } from "./secrets.ts";
@@ -25,7 +25,7 @@ import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.t
 
 const WAIT_TIMEOUT_MS = 10_000;
 const SEED_BATCH = 500;
-const FIRST_MARK = 900_000;
+const FIRST_MARKER = 900_000;
 
 export type ConnectorScenario = Scenario<ConnectorSubject, ConnectorLab>;
 
@@ -41,7 +41,7 @@ export class ConnectorLab implements AsyncDisposable {
   private readonly opened: { close(): Promise<void> }[] = [];
   private readonly sessions: Record<Side, Map<string, unknown>> = { input: new Map(), output: new Map() };
   private readonly extraSessions: Map<string, unknown>[] = [];
-  private marks = FIRST_MARK;
+  private nextMarker = FIRST_MARKER;
 
   private constructor(tested: ConnectorUnderTest, subject: ConnectorSubject, target: TestTarget) {
     this.tested = tested;
@@ -56,7 +56,7 @@ export class ConnectorLab implements AsyncDisposable {
   }
 
   /** The same setup with another target. */
-  in(target: TestTarget): ConnectorLab {
+  withTarget(target: TestTarget): ConnectorLab {
     return new ConnectorLab(this.tested, this.subject, target);
   }
 
@@ -69,15 +69,15 @@ export class ConnectorLab implements AsyncDisposable {
   }
 
   /** The number of a message created by `message`. */
-  number(message: Message): number {
+  numberOf(message: Message): number {
     const { identify } = this.tested.fixture;
     return identify ? identify(message) : Number(/^message (\d+)/.exec(message.text())?.[1] ?? Number.NaN);
   }
 
   /** The numbers of the expected messages that were not received. */
   missing(expected: readonly Message[], received: readonly Message[]): number[] {
-    const found = new Set(received.map((message) => this.number(message)));
-    return expected.map((message) => this.number(message)).filter((n) => !found.has(n));
+    const found = new Set(received.map((message) => this.numberOf(message)));
+    return expected.map((message) => this.numberOf(message)).filter((n) => !found.has(n));
   }
 
   async consumer(options: OpenOptions = {}): Promise<Consumer> {
@@ -112,13 +112,13 @@ export class ConnectorLab implements AsyncDisposable {
       );
     }
     const publisher = await this.publisher();
-    for (let at = 0; at < sent.length; at += SEED_BATCH) {
-      const part = sent.slice(at, at + SEED_BATCH);
+    for (let offset = 0; offset < sent.length; offset += SEED_BATCH) {
+      const part = sent.slice(offset, offset + SEED_BATCH);
       const outcomes = await this.send(publisher, part);
       outcomes.forEach((outcome, i) => {
         if (outcome.type === "accepted" || outcome.type === "replied") return;
         const reason = outcome.type === "failed" ? describeError(outcome.error) : "it was filtered out";
-        throw new AssertionError({ message: `the sink did not accept message ${this.number(part[i]!)}: ${reason}` });
+        throw new AssertionError({ message: `the sink did not accept message ${this.numberOf(part[i]!)}: ${reason}` });
       });
     }
     await publisher.flush?.();
@@ -149,22 +149,22 @@ export class ConnectorLab implements AsyncDisposable {
   }
 
   /** The numbers of the messages left in the source, found by reading up to a new marker message. */
-  async rest(options: ReaderOptions = {}): Promise<number[]> {
-    const mark = this.marks++;
-    await this.seed([this.message(mark)]);
+  async remaining(options: ReaderOptions = {}): Promise<number[]> {
+    const marker = this.nextMarker++;
+    await this.seed([this.message(marker)]);
     const reader = this.reader({ ...options, reopens: true });
     const numbers: number[] = [];
     await reader.readUntil((message) => {
-      const n = this.number(message);
-      if (n !== mark && n < FIRST_MARK) numbers.push(n);
-      return n === mark;
+      const n = this.numberOf(message);
+      if (n !== marker && n < FIRST_MARKER) numbers.push(n);
+      return n === marker;
     });
     await reader.close();
     return numbers;
   }
 
   /** Reads at least `count` of the messages that the sink wrote. */
-  async arrived(count: number): Promise<readonly Message[]> {
+  async readWritten(count: number): Promise<readonly Message[]> {
     if (this.target.read)
       return this.withTimeout(this.target.read(this.context("input")), "reading the written messages");
     if (!this.subject.input) {
@@ -177,10 +177,10 @@ export class ConnectorLab implements AsyncDisposable {
     const numbers = new Set<number>();
     // Commits each delivery, because a prefetch window may be smaller than `count`.
     while (numbers.size < count) {
-      const taken = await reader.take(1);
-      await reader.commit(taken);
-      messages.push(...taken.messages);
-      for (const n of taken.numbers) numbers.add(n);
+      const received = await reader.take(1);
+      await reader.commit(received);
+      messages.push(...received.messages);
+      for (const n of received.numbers) numbers.add(n);
     }
     await reader.close();
     return messages;
@@ -188,8 +188,8 @@ export class ConnectorLab implements AsyncDisposable {
 
   /** The sorted numbers of all messages that the sink wrote, including duplicates. */
   async stored(atLeast: number): Promise<number[]> {
-    const messages = this.target.read && (await this.arrived(atLeast));
-    const numbers = messages?.map((message) => this.number(message)) ?? (await this.rest());
+    const messages = this.target.read && (await this.readWritten(atLeast));
+    const numbers = messages?.map((message) => this.numberOf(message)) ?? (await this.remaining());
     return numbers.sort((a, b) => a - b);
   }
 
@@ -217,7 +217,7 @@ export class ConnectorLab implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.routes.stop();
-    for (const end of this.opened) await this.withTimeout(end.close(), "closing after the test");
+    for (const endpoint of this.opened) await this.withTimeout(endpoint.close(), "closing after the test");
     for (const session of [...Object.values(this.sessions), ...this.extraSessions])
       await this.withTimeout(disposeSession(session), "disposing");
     await this.target.cleanup?.();

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-const SAMPLES_ALIKE = 4;
+const STABLE_SAMPLES = 4;
 const SAMPLE_EVERY_MS = 15;
 const KIBIBYTE = 1024;
 
@@ -14,11 +14,11 @@ export async function settledMemory(): Promise<number> {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;
   let last = -1;
-  for (let alike = 0; alike < SAMPLES_ALIKE; ) {
+  for (let stable = 0; stable < STABLE_SAMPLES; ) {
     await new Promise((resolve) => setTimeout(resolve, SAMPLE_EVERY_MS));
     collect();
     const { arrayBuffers } = process.memoryUsage();
-    alike = Math.abs(arrayBuffers - last) < LARGE_PAYLOAD ? alike + 1 : 0;
+    stable = Math.abs(arrayBuffers - last) < LARGE_PAYLOAD ? stable + 1 : 0;
     last = arrayBuffers;
   }
   return last;

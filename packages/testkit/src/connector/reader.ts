@@ -1,9 +1,9 @@
 import { AssertionError } from "node:assert";
 import { type Consumer, type Delivery, type Disposition, describeError, kindOf, type Message } from "@mqb/core/plugin";
-import { within } from "../wait/within.ts";
+import { within } from "../wait.ts";
 
 /** Delay before the next `receive` after an empty batch, as in a route. */
-const PAUSE_AFTER_EMPTY_MS = 10;
+const EMPTY_BATCH_DELAY_MS = 10;
 
 export interface OpenOptions {
   /** Overrides the target's configuration, for example to use a proxy. */
@@ -17,7 +17,7 @@ export interface OpenOptions {
 export interface ReaderLab {
   readonly waitTimeoutMs: number;
   consumer(options: OpenOptions): Promise<Consumer>;
-  number(message: Message): number;
+  numberOf(message: Message): number;
   withTimeout<T>(promise: PromiseLike<T>, what: string): Promise<T>;
 }
 
@@ -27,7 +27,7 @@ export interface ReaderOptions extends OpenOptions {
 }
 
 /** Messages that were received but not yet committed. */
-export interface Taken {
+export interface Received {
   /** Includes empty deliveries, which must be committed too. */
   readonly deliveries: readonly Delivery[];
   readonly messages: readonly Message[];
@@ -50,8 +50,8 @@ export class Reader {
       try {
         return (this.consumer ??= await this.lab.consumer(this.options));
       } catch (error) {
-        if (!this.mayReopen(error) || attempt >= 100) throw error;
-        await pause();
+        if (!this.canReopen(error) || attempt >= 100) throw error;
+        await backOff();
       }
     }
   }
@@ -66,20 +66,20 @@ export class Reader {
    * Receives at least `count` distinct messages in batches of at most `max`, without committing. The result may have up
    * to `max - 1` extra messages.
    */
-  async take(count: number, max = 1024): Promise<Taken> {
+  async take(count: number, max = 1024): Promise<Received> {
     const deliveries: Delivery[] = [];
     const messages: Message[] = [];
     const numbers: number[] = [];
-    const different = new Set<number>();
-    await this.receiving(`${count} messages`, async (receive) => {
-      while (different.size < count) {
+    const distinct = new Set<number>();
+    await this.withDeadline(`${count} messages`, async (receive) => {
+      while (distinct.size < count) {
         const delivery = await receive(max);
         deliveries.push(delivery);
         for (const message of delivery.batch) {
-          const n = this.lab.number(message);
+          const n = this.lab.numberOf(message);
           messages.push(message);
           numbers.push(n);
-          different.add(n);
+          distinct.add(n);
         }
       }
       return true;
@@ -89,12 +89,12 @@ export class Reader {
 
   /** Receives and acks until `isLast` matches a message. */
   async readUntil(isLast: (message: Message) => boolean): Promise<void> {
-    await this.receiving("the last message", async (receive) => {
+    await this.withDeadline("the last message", async (receive) => {
       for (;;) {
         const delivery = await receive(1024);
         let found = false;
         for (const message of delivery.batch) found = isLast(message) || found;
-        await this.settle(() => delivery.commit());
+        await this.tryCommit(() => delivery.commit());
         if (found) return;
       }
     });
@@ -110,67 +110,69 @@ export class Reader {
       });
       if (!delivery) return;
       messages.push(...delivery.batch);
-      await this.settle(() => delivery.commit());
-      if (delivery.batch.length === 0 && !signal.aborted) await pause();
+      await this.tryCommit(() => delivery.commit());
+      if (delivery.batch.length === 0 && !signal.aborted) await backOff();
     }
   }
 
   /** Commits in the order of receipt; a message without a disposition is acked. */
   async commit(
-    taken: Pick<Taken, "deliveries">,
+    received: Pick<Received, "deliveries">,
     decide?: (message: Message) => Disposition | undefined,
   ): Promise<void> {
-    for (const delivery of taken.deliveries) {
-      const given = decide && Array.from(delivery.batch, (message) => decide(message) ?? ({ type: "ack" } as const));
-      const committing = () => this.lab.withTimeout(delivery.commit(given), "a commit");
-      if (!(await this.settle(committing))) return;
+    for (const delivery of received.deliveries) {
+      const dispositions =
+        decide && Array.from(delivery.batch, (message) => decide(message) ?? ({ type: "ack" } as const));
+      const committing = () => this.lab.withTimeout(delivery.commit(dispositions), "a commit");
+      if (!(await this.tryCommit(committing))) return;
     }
   }
 
   /** Returns false if the connection was lost. The source is then closed and redelivers when it is reopened. */
-  private async settle(commit: () => Promise<void>): Promise<boolean> {
+  private async tryCommit(commit: () => Promise<void>): Promise<boolean> {
     try {
       await commit();
       return true;
     } catch (error) {
-      if (!this.mayReopen(error)) throw error;
+      if (!this.canReopen(error)) throw error;
       await this.close();
       return false;
     }
   }
 
-  private async receiving<T>(
+  private async withDeadline<T>(
     what: string,
     body: (receive: (max: number) => Promise<Delivery>) => Promise<T>,
   ): Promise<T> {
-    const late = new AbortController();
+    const deadline = new AbortController();
     const { waitTimeoutMs } = this.lab;
-    const timer = setTimeout(() => late.abort(), waitTimeoutMs);
-    const seen: number[] = [];
+    const timer = setTimeout(() => deadline.abort(), waitTimeoutMs);
+    const numbers: number[] = [];
     const receive = async (max: number): Promise<Delivery> => {
       for (;;) {
         const consumer = await this.open();
         let failure: unknown;
         try {
           // A source that ignores the signal must not hang the test.
-          const delivery = await within(consumer.receive(max, late.signal), "a receive", waitTimeoutMs + 1000);
-          if (!late.signal.aborted || delivery.batch.length > 0) {
-            for (const message of delivery.batch) seen.push(this.lab.number(message));
-            if (delivery.batch.length === 0) await pause();
+          const delivery = await within(consumer.receive(max, deadline.signal), "a receive", waitTimeoutMs + 1000);
+          if (!deadline.signal.aborted || delivery.batch.length > 0) {
+            for (const message of delivery.batch) numbers.push(this.lab.numberOf(message));
+            if (delivery.batch.length === 0) await backOff();
             return delivery;
           }
         } catch (error) {
           failure = error;
         }
-        if (late.signal.aborted) {
-          const why = failure === undefined || failure === late.signal.reason ? "" : `; ${describeError(failure)}`;
+        if (deadline.signal.aborted) {
+          const cause =
+            failure === undefined || failure === deadline.signal.reason ? "" : `; ${describeError(failure)}`;
           throw new AssertionError({
-            message: `${what} did not come within ${waitTimeoutMs} ms; these did: ${summary(seen)}${why}`,
+            message: `${what} did not arrive within ${waitTimeoutMs} ms; received: ${summary(numbers)}${cause}`,
           });
         }
-        if (!this.mayReopen(failure)) throw failure as Error;
+        if (!this.canReopen(failure)) throw failure as Error;
         await this.close();
-        await pause();
+        await backOff();
       }
     };
     try {
@@ -180,16 +182,16 @@ export class Reader {
     }
   }
 
-  private mayReopen(error: unknown): boolean {
+  private canReopen(error: unknown): boolean {
     return this.options.reopens === true && kindOf(error, "connection") === "connection";
   }
 }
 
-function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, PAUSE_AFTER_EMPTY_MS));
+function backOff(): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, EMPTY_BATCH_DELAY_MS));
 }
 
-function summary(seen: readonly number[]): string {
-  if (seen.length <= 20) return seen.join(", ") || "none";
-  return `${seen.slice(0, 10).join(", ")}, … ${seen.slice(-5).join(", ")} (${seen.length} messages)`;
+function summary(numbers: readonly number[]): string {
+  if (numbers.length <= 20) return numbers.join(", ") || "none";
+  return `${numbers.slice(0, 10).join(", ")}, … ${numbers.slice(-5).join(", ")} (${numbers.length} messages)`;
 }

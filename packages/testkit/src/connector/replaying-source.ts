@@ -4,16 +4,16 @@ import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput,
 export class ReplayingSource implements Consumer {
   /** The number of acked messages. */
   acked = 0;
-  private readonly waiting: Message[];
-  private readonly taken = new Set<Message>();
-  private opening = 0;
+  private readonly queue: Message[];
+  private readonly inFlight = new Set<Message>();
+  private generation = 0;
   private allowed = Number.POSITIVE_INFINITY;
 
   private readonly draining: boolean;
 
   constructor(messages: readonly Message[], { draining = false } = {}) {
     this.draining = draining;
-    this.waiting = [...messages];
+    this.queue = [...messages];
   }
 
   /** Limits the total number of distinct messages delivered. */
@@ -22,30 +22,30 @@ export class ReplayingSource implements Consumer {
   }
 
   async receive(max: number): Promise<Delivery> {
-    if (this.draining && this.waiting.length === 0) throw endOfInput();
-    const room = Math.max(0, this.allowed - this.acked - this.taken.size);
-    const messages = this.waiting.splice(0, Math.min(max, room));
-    const { opening } = this;
-    for (const message of messages) this.taken.add(message);
+    if (this.draining && this.queue.length === 0) throw endOfInput();
+    const capacity = Math.max(0, this.allowed - this.acked - this.inFlight.size);
+    const messages = this.queue.splice(0, Math.min(max, capacity));
+    const { generation } = this;
+    for (const message of messages) this.inFlight.add(message);
     return {
       batch: batchOf(messages),
       commit: async (dispositions) => {
-        if (opening !== this.opening) throw new Error("committed after close");
-        const back = messages.filter((_, i) => dispositions?.[i]?.type === "nack");
-        for (const message of messages) this.taken.delete(message);
-        this.acked += messages.length - back.length;
-        this.waiting.unshift(...back);
+        if (generation !== this.generation) throw new Error("committed after close");
+        const nacked = messages.filter((_, i) => dispositions?.[i]?.type === "nack");
+        for (const message of messages) this.inFlight.delete(message);
+        this.acked += messages.length - nacked.length;
+        this.queue.unshift(...nacked);
       },
     };
   }
 
   async close(): Promise<void> {
-    this.opening++;
-    this.waiting.unshift(...this.taken);
-    this.taken.clear();
+    this.generation++;
+    this.queue.unshift(...this.inFlight);
+    this.inFlight.clear();
   }
 
   status(): EndpointStatus {
-    return { healthy: true, target: "memory", pending: this.waiting.length };
+    return { healthy: true, target: "memory", pending: this.queue.length };
   }
 }

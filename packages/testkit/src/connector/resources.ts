@@ -1,15 +1,15 @@
 import { createHook } from "node:async_hooks";
 import { readdirSync, readlinkSync } from "node:fs";
 import { sep } from "node:path";
-import { eventually } from "../wait/eventually.ts";
+import { eventually } from "../wait.ts";
 
 /**
  * Tracks the handles opened by a test that keep the process alive: timers, sockets, servers, workers and child
  * processes.
  */
-export interface NewResources extends Disposable {
+export interface HandleTracker extends Disposable {
   /** Waits until all are closed. Returns those still open after the timeout. */
-  left(withinMs: number): Promise<string[]>;
+  leaked(timeoutMs: number): Promise<string[]>;
 }
 
 interface Referenced {
@@ -17,7 +17,7 @@ interface Referenced {
 }
 
 /** Starts tracking handles. Those already open are ignored. */
-export function newResources(): NewResources {
+export function trackHandles(): HandleTracker {
   const opened = new Map<number, { readonly type: string; readonly resource: Referenced }>();
   let watching = true;
   const hook = createHook({
@@ -31,11 +31,11 @@ export function newResources(): NewResources {
   const alive = (): string[] =>
     [...opened.values()].filter(({ resource }) => resource.hasRef()).map(({ type }) => type);
   return {
-    async left(withinMs) {
+    async leaked(timeoutMs) {
       watching = false;
       // Poll, because closing is asynchronous and the test runner has its own timers.
       let last: string[] = [];
-      await eventually(() => (last = alive()).length === 0, "everything to be closed", withinMs).catch(() => {});
+      await eventually(() => (last = alive()).length === 0, "everything to be closed", timeoutMs).catch(() => {});
       return last;
     },
     [Symbol.dispose]() {
@@ -45,17 +45,17 @@ export function newResources(): NewResources {
 }
 
 /** The files in a directory that this process has open. Always empty on platforms other than Linux. */
-export function openFiles(folder: string): string[] {
+export function openFiles(directory: string): string[] {
   let descriptors: string[];
   try {
     descriptors = readdirSync("/proc/self/fd");
   } catch {
     return [];
   }
-  return descriptors.map(target).filter((path) => path === folder || path.startsWith(folder + sep));
+  return descriptors.map(linkTarget).filter((path) => path === directory || path.startsWith(directory + sep));
 }
 
-function target(descriptor: string): string {
+function linkTarget(descriptor: string): string {
   try {
     return readlinkSync(`/proc/self/fd/${descriptor}`);
   } catch {

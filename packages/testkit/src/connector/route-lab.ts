@@ -29,7 +29,7 @@ export interface RouteFromInput extends Options {
 /** Runs the tested endpoint in a route whose other end is a fake. */
 export class RouteLab {
   /** The number of times routes opened the tested endpoint. */
-  openings = 0;
+  openCount = 0;
   private readonly tested: ConnectorUnderTest;
   private readonly target: TestTarget;
   private readonly scope: FakeScope;
@@ -52,14 +52,14 @@ export class RouteLab {
   }
 
   /** A route from the tested source into a fake sink. */
-  from(sink: Publisher, options: RouteFromInput = {}, more: Partial<PluginDefinition> = {}): Route {
+  from(sink: Publisher, options: RouteFromInput = {}, extra: Partial<PluginDefinition> = {}): Route {
     const { middlewares, config = this.target.input, handler, limit, ...rest } = options;
     const route = {
       ...rest,
       input: { [this.tested.endpoint]: config, ...(middlewares && { middlewares }) },
       output: { testkit_sink: {} },
     };
-    const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, more));
+    const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra));
     return bridge.route<unknown>("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
   }
 
@@ -96,10 +96,10 @@ export class RouteLab {
       const scoped: EndpointDefinition = {
         ...definition,
         ...(input && {
-          input: { ...input, open: (config, context) => input.open(config, this.opening(name, context)) },
+          input: { ...input, open: (config, context) => input.open(config, this.openContext(name, context)) },
         }),
         ...(output && {
-          output: { ...output, open: (config, context) => output.open(config, this.opening(name, context)) },
+          output: { ...output, open: (config, context) => output.open(config, this.openContext(name, context)) },
         }),
       };
       return [name, scoped] as const;
@@ -107,21 +107,21 @@ export class RouteLab {
     return Object.freeze({ ...plugin, endpoints: Object.fromEntries(endpoints), [PLUGIN_BRAND]: true as const });
   }
 
-  private opening(endpoint: string, context: OpenContext): OpenContext {
-    if (endpoint === this.tested.endpoint) this.openings++;
-    const own = context.path === context.side ? this.sessions[context.side] : context.session;
+  private openContext(endpoint: string, context: OpenContext): OpenContext {
+    if (endpoint === this.tested.endpoint) this.openCount++;
+    const session = context.path === context.side ? this.sessions[context.side] : context.session;
     const local: OpenContext["local"] = (key, create) => this.scope.local(key, create);
     const memory = this.tested.plugins?.find(({ stores }) => stores?.["memory"])?.stores?.["memory"];
     return {
       ...context,
-      session: own,
+      session,
       local,
       // Each route has its own bridge, but a checkpoint in memory must outlive it.
       openStore: async (url, options) =>
         memory && url.startsWith("memory:")
           ? memory.open(url, { ...context, local }, options)
           : context.openStore(url, options),
-      share: (key, make, dispose) => this.scope.share(key, make, dispose),
+      share: (key, create, dispose) => this.scope.share(key, create, dispose),
     };
   }
 }

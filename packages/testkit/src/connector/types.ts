@@ -8,7 +8,7 @@ import type {
   Plugin,
   Side,
 } from "@mqb/core/plugin";
-import type { Address } from "../proxy/fault-proxy.ts";
+import type { Address } from "../fault-proxy.ts";
 
 /** The argument of `testConnector`. `T` is the type of the targets that the fixture creates. */
 export interface ConnectorUnderTest<T extends TestTarget = TestTarget> {

@@ -1,6 +1,6 @@
 import { AssertionError } from "node:assert";
 import type { Clock } from "@mqb/core/plugin";
-import { turns } from "../wait/eventually.ts";
+import { turns } from "../wait.ts";
 
 interface Timer {
   readonly at: number;
@@ -8,7 +8,7 @@ interface Timer {
 }
 
 const START = Date.UTC(2026, 0, 1);
-const AN_HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 const WAIT_TIMEOUT_MS = 5_000;
 
 /** A clock that advances only when a test tells it to. `monotonic` starts at 0. */
@@ -86,7 +86,7 @@ export class FakeClock implements Clock {
    */
   async runUntil<T>(
     promise: PromiseLike<T>,
-    limitMs: number = AN_HOUR,
+    limitMs: number = HOUR_MS,
     waitTimeoutMs: number = WAIT_TIMEOUT_MS,
   ): Promise<T> {
     let settled = false;
@@ -95,17 +95,17 @@ export class FakeClock implements Clock {
     };
     promise.then(mark, mark);
     const until = this.time + limitMs;
-    let giveUp = performance.now() + waitTimeoutMs;
+    let deadline = performance.now() + waitTimeoutMs;
     for (;;) {
       await turns();
       if (settled) return promise;
       const next = this.timers[0];
       if (next && next.at <= until) {
         await this.advance(next.at - this.time);
-        giveUp = performance.now() + waitTimeoutMs;
-      } else if (performance.now() > giveUp) {
-        const left = next ? "the next timer is beyond the limit" : "no timer is armed";
-        throw new AssertionError({ message: `still waiting after ${this.monotonic()} ms of fake time, and ${left}` });
+        deadline = performance.now() + waitTimeoutMs;
+      } else if (performance.now() > deadline) {
+        const reason = next ? "the next timer is beyond the limit" : "no timer is armed";
+        throw new AssertionError({ message: `still waiting after ${this.monotonic()} ms of fake time, and ${reason}` });
       }
     }
   }

@@ -31,7 +31,7 @@ export class CollectingPublisher implements Publisher {
   /** The value returned by `status`. */
   health: EndpointStatus = { healthy: true, target: "collecting" };
   private failure: FailureRule | undefined;
-  private answer: ((message: Message) => Message) | undefined;
+  private createReply: ((message: Message) => Message) | undefined;
   private readonly rejections: unknown[] = [];
   private gate: Promise<void> | undefined;
   private openGate: (() => void) | undefined;
@@ -53,8 +53,8 @@ export class CollectingPublisher implements Publisher {
   }
 
   /** Replies to accepted messages; `undefined` disables replies. */
-  replyWith(answer: ((message: Message) => Message) | undefined): void {
-    this.answer = answer;
+  replyWith(createReply: ((message: Message) => Message) | undefined): void {
+    this.createReply = createReply;
   }
 
   /** Makes `send` wait until `release` is called or its signal aborts. */
@@ -116,7 +116,7 @@ export class CollectingPublisher implements Publisher {
       const error = this.failure?.(message, index, batch);
       if (error !== undefined) return failed(error);
       this.messages.push(message);
-      return this.answer ? replied(this.answer(message)) : ACCEPTED;
+      return this.createReply ? replied(this.createReply(message)) : ACCEPTED;
     });
     return outcomes.every((outcome) => outcome === ACCEPTED) ? undefined : outcomes;
   }
@@ -127,7 +127,7 @@ export class CollectingPublisher implements Publisher {
   }
 
   private wake(): void {
-    for (const waiter of this.waiters.filter((one) => one.reached())) {
+    for (const waiter of this.waiters.filter((entry) => entry.reached())) {
       this.waiters.splice(this.waiters.indexOf(waiter), 1);
       waiter.resolve();
     }

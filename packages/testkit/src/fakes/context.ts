@@ -60,7 +60,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
   const { scope = new FakeScope(), plugins = [], references = {}, signal, below, ...rest } = overrides;
   const clock = overrides.clock ?? (new FakeClock() as Clock as C);
   const log = overrides.log ?? (recordingLogger() as Logger as L);
-  const given = new AbortController();
+  const controller = new AbortController();
   const context: FakeContext<C, L> = {
     route: "test",
     path: "input",
@@ -75,11 +75,11 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     reachedEnd: () => false,
     standby: () => () => {},
     describeInput: async () => [],
-    local: (key, make) => scope.local(key, make),
-    share: (key, make, dispose) => scope.share(key, make, dispose),
+    local: (key, create) => scope.local(key, create),
+    share: (key, create, dispose) => scope.share(key, create, dispose),
     openConsumer: (endpoint, path, { draining = false } = {}) => {
-      const around = nestedContext(context, "input", path);
-      return openConsumer(plugins, endpoint, { ...around, draining: draining || around.draining });
+      const nested = nestedContext(context, "input", path);
+      return openConsumer(plugins, endpoint, { ...nested, draining: draining || nested.draining });
     },
     pin: (endpoint, path) => pin(plugins, endpoint, nestedContext(context, "input", path)),
     openPublisher: (endpoint, path) => openPublisher(plugins, endpoint, nestedContext(context, "output", path)),
@@ -97,8 +97,8 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     clock,
     log,
     scope,
-    signal: signal ? AbortSignal.any([signal, given.signal]) : given.signal,
-    abort: (reason) => given.abort(reason),
+    signal: signal ? AbortSignal.any([signal, controller.signal]) : controller.signal,
+    abort: (reason) => controller.abort(reason),
   };
   return context;
 }

@@ -17,14 +17,15 @@ export function dropping(drops: (message: Message) => boolean): MiddlewareDefini
       async receive(max, signal): Promise<Delivery> {
         const delivery = await inner.receive(max, signal);
         const { batch } = delivery;
-        const kept = Uint32Array.from(
+        const retained = Uint32Array.from(
           Array.from(batch, (message, i) => (drops(message) ? -1 : i)).filter((i) => i >= 0),
         );
-        if (kept.length === batch.length) return delivery;
-        accounting.settle("filtered", batch.length - kept.length);
+        if (retained.length === batch.length) return delivery;
+        accounting.settle("filtered", batch.length - retained.length);
         return {
-          batch: batch.select(kept),
-          commit: (given) => delivery.commit(given && scatter(batch.length, kept, given, ACK, ACK)),
+          batch: batch.select(retained),
+          commit: (dispositions) =>
+            delivery.commit(dispositions && scatter(batch.length, retained, dispositions, ACK, ACK)),
         };
       },
       close: () => inner.close(),

@@ -21,13 +21,13 @@ export interface RecordingLogger extends Logger {
 
 export function recordingLogger(): RecordingLogger {
   const entries: LogEntry[] = [];
-  const waiting = new Set<(entry: LogEntry) => void>();
+  const listeners = new Set<(entry: LogEntry) => void>();
   const record =
     (level: LogLevel) =>
     (message: string, fields: LogFields = {}): void => {
       const entry = { level, message, fields };
       entries.push(entry);
-      for (const look of waiting) look(entry);
+      for (const listener of listeners) listener(entry);
     };
   return {
     entries,
@@ -36,24 +36,24 @@ export function recordingLogger(): RecordingLogger {
     warn: record("warn"),
     error: record("error"),
     at: (level) => entries.filter((entry) => entry.level === level).map((entry) => entry.message),
-    text: () => entries.map((entry) => `${entry.level} ${entry.message} ${plain(entry.fields)}`).join("\n"),
+    text: () => entries.map((entry) => `${entry.level} ${entry.message} ${serialize(entry.fields)}`).join("\n"),
     logged(level, message) {
-      const fits = (entry: LogEntry): boolean => entry.level === level && message.test(entry.message);
-      const past = entries.find(fits);
+      const matches = (entry: LogEntry): boolean => entry.level === level && message.test(entry.message);
+      const past = entries.find(matches);
       if (past) return Promise.resolve(past);
       return new Promise((resolve) => {
-        const look = (entry: LogEntry): void => {
-          if (!fits(entry)) return;
-          waiting.delete(look);
+        const listener = (entry: LogEntry): void => {
+          if (!matches(entry)) return;
+          listeners.delete(listener);
           resolve(entry);
         };
-        waiting.add(look);
+        listeners.add(listener);
       });
     },
   };
 }
 
-function plain(fields: LogFields): string {
+function serialize(fields: LogFields): string {
   return JSON.stringify(fields, (_, value: unknown) => {
     if (value instanceof Error || isMqbError(value)) return `${describeError(value)} ${(value as Error).stack ?? ""}`;
     return typeof value === "bigint" ? String(value) : value;

@@ -1,4 +1,4 @@
-import { batchOf, Message, type MessageBatch, type MessageId } from "@mqb/core/plugin";
+import { batchOf, type Delivery, isEndOfInput, Message, type MessageBatch, type MessageId } from "@mqb/core/plugin";
 import { type Slab, slabBatch } from "@mqb/core/unstable";
 
 export interface MessagesOptions {
@@ -53,4 +53,14 @@ export function slabOf(list: readonly Message[]): MessageBatch {
 /** The payloads as strings. */
 export function texts(batch: Iterable<Message>): string[] {
   return Array.from(batch, (message) => message.text());
+}
+
+/**
+ * Converts the end of input into an empty delivery, for tests that read a draining source in a loop.
+ * @example
+ * const { batch } = await consumer.receive(100, signal).catch(emptyAtEnd);
+ */
+export function emptyAtEnd(error: unknown): Delivery {
+  if (!isEndOfInput(error)) throw error;
+  return { batch: batchOf([]), commit: async () => {} };
 }

@@ -14,7 +14,7 @@ import { errors } from "../errors.ts";
 import { checkConfig } from "./check-config.ts";
 
 /** An endpoint configuration resolved against the test's plugins. */
-interface Found {
+interface ResolvedEndpoint {
   readonly definition: EndpointDefinition;
   readonly config: unknown;
   /** In configuration order. */
@@ -37,9 +37,9 @@ export async function openConsumer(
   endpoint: unknown,
   context: MiddlewareContext<InputCapabilities>,
 ): Promise<Consumer> {
-  const found = find(plugins, endpoint, "input", context.path);
-  let consumer = await found.definition.input!.open(found.config, context);
-  for (const { definition, config } of [...found.middlewares].reverse()) {
+  const resolved = find(plugins, endpoint, "input", context.path);
+  let consumer = await resolved.definition.input!.open(resolved.config, context);
+  for (const { definition, config } of [...resolved.middlewares].reverse()) {
     consumer = await definition.input!(consumer, config, context);
   }
   return consumer;
@@ -51,27 +51,27 @@ export async function openPublisher(
   endpoint: unknown,
   context: MiddlewareContext<OutputCapabilities>,
 ): Promise<Publisher> {
-  const found = find(plugins, endpoint, "output", context.path);
-  let publisher = await found.definition.output!.open(found.config, context);
-  for (const { definition, config } of found.middlewares)
+  const resolved = find(plugins, endpoint, "output", context.path);
+  let publisher = await resolved.definition.output!.open(resolved.config, context);
+  for (const { definition, config } of resolved.middlewares)
     publisher = await definition.output!(publisher, config, context);
   return publisher;
 }
 
-function find(plugins: readonly Plugin[], endpoint: unknown, side: Side, path: string): Found {
-  const written: Record<string, unknown> = endpoint === null ? { null: {} } : Object(endpoint);
-  const keys = Object.keys(written).filter((key) => key !== "middlewares");
+function find(plugins: readonly Plugin[], endpoint: unknown, side: Side, path: string): ResolvedEndpoint {
+  const fields: Record<string, unknown> = endpoint === null ? { null: {} } : Object(endpoint);
+  const keys = Object.keys(fields).filter((key) => key !== "middlewares");
   const [key] = keys;
-  const definition = keys.length === 1 ? named(plugins, "endpoints", key!) : undefined;
+  const definition = keys.length === 1 ? findDefinition(plugins, "endpoints", key!) : undefined;
   if (!definition) {
     const known = plugins.flatMap((plugin) => Object.keys(plugin.endpoints ?? {}));
     throw errors.UNKNOWN_ENDPOINT({ path, keys: keys.join(", ") || "(none)", known: known.join(", ") || "nothing" });
   }
   if (!definition[side]) throw errors.WRONG_SIDE({ path, key: key!, side });
-  const list = (written["middlewares"] ?? []) as readonly unknown[];
+  const list = (fields["middlewares"] ?? []) as readonly unknown[];
   return {
     definition,
-    config: checkConfig(definition.schema, written[key!] ?? {}, `${path}.${key}`),
+    config: checkConfig(definition.schema, fields[key!] ?? {}, `${path}.${key}`),
     middlewares: list.map((entry, i) => middleware(plugins, entry, side, `${path}.middlewares[${i}]`)),
   };
 }
@@ -81,18 +81,22 @@ function middleware(
   entry: unknown,
   side: Side,
   path: string,
-): Found["middlewares"][number] {
+): ResolvedEndpoint["middlewares"][number] {
   const [key, raw] = typeof entry === "string" ? [entry, {}] : Object.entries(Object(entry))[0]!;
-  const definition = named(plugins, "middlewares", key);
+  const definition = findDefinition(plugins, "middlewares", key);
   if (!definition) throw errors.UNKNOWN_MIDDLEWARE({ path, key });
   if (!definition[side]) throw errors.WRONG_SIDE({ path, key, side });
   return { definition, config: checkConfig(definition.schema, raw ?? {}, `${path}.${key}`), path };
 }
 
 /** Finds a definition by name or alias. */
-function named(plugins: readonly Plugin[], table: "endpoints", name: string): EndpointDefinition | undefined;
-function named(plugins: readonly Plugin[], table: "middlewares", name: string): MiddlewareDefinition | undefined;
-function named(
+function findDefinition(plugins: readonly Plugin[], table: "endpoints", name: string): EndpointDefinition | undefined;
+function findDefinition(
+  plugins: readonly Plugin[],
+  table: "middlewares",
+  name: string,
+): MiddlewareDefinition | undefined;
+function findDefinition(
   plugins: readonly Plugin[],
   table: "endpoints" | "middlewares",
   name: string,

@@ -47,13 +47,13 @@ export const OUTPUT: OutputCapabilities = {
  */
 export function fakePlugin(
   endpoints: Readonly<Record<string, FakeEndpoint>>,
-  more: Partial<Omit<PluginDefinition, "endpoints">> = {},
+  extra: Partial<Omit<PluginDefinition, "endpoints">> = {},
 ): Plugin {
   const definitions = Object.entries(endpoints).map(([name, fake]) => [name, definition(fake)] as const);
   return definePlugin({
     name: "fake",
     apiVersion: API_VERSION,
-    ...more,
+    ...extra,
     endpoints: Object.fromEntries(definitions),
   });
 }

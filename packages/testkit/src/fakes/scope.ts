@@ -10,20 +10,20 @@ export class FakeScope {
   private readonly locals = new Map<string, unknown>();
   private readonly resources = new Map<string, Resource>();
 
-  local<T>(key: string, make: () => T): T {
-    if (!this.locals.has(key)) this.locals.set(key, make());
+  local<T>(key: string, create: () => T): T {
+    if (!this.locals.has(key)) this.locals.set(key, create());
     return this.locals.get(key) as T;
   }
 
-  async share<T>(key: string, make: () => Promise<T>, dispose: (value: T) => Promise<void>): Promise<Shared<T>> {
+  async share<T>(key: string, create: () => Promise<T>, dispose: (value: T) => Promise<void>): Promise<Shared<T>> {
     let resource = this.resources.get(key);
     if (!resource) {
-      resource = { holders: 0, value: make() };
+      resource = { holders: 0, value: create() };
       this.resources.set(key, resource);
     }
     const held = resource;
     held.holders++;
-    const forget = (): void => {
+    const evict = (): void => {
       if (this.resources.get(key) === held) this.resources.delete(key);
     };
     try {
@@ -31,12 +31,12 @@ export class FakeScope {
       let released: Promise<void> | undefined;
       const release = async (): Promise<void> => {
         if (--held.holders > 0) return;
-        forget();
+        evict();
         await dispose(value);
       };
       return { value, release: () => (released ??= release()) };
     } catch (error) {
-      forget();
+      evict();
       throw error;
     }
   }

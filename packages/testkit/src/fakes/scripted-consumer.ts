@@ -21,7 +21,7 @@ export interface ScriptedDelivery {
 
 type Step = { readonly batch: MessageBatch } | { readonly error: unknown };
 
-interface Waiting {
+interface PendingReceive {
   readonly max: number;
   readonly resolve: (delivery: Delivery) => void;
   readonly reject: (error: unknown) => void;
@@ -34,7 +34,7 @@ interface Waiting {
 export class ScriptedConsumer implements Consumer {
   readonly deliveries: readonly ScriptedDelivery[];
   /** Returns deliveries as class instances, which lose `commit` when they are spread. Default: false. */
-  ofClass = false;
+  classDeliveries = false;
   /** Deliveries in the order in which they were committed. */
   readonly commits: readonly ScriptedDelivery[];
   /** Contract violations by the caller, such as overlapping `receive` calls or a second `commit`. */
@@ -47,10 +47,10 @@ export class ScriptedConsumer implements Consumer {
   lastSignal: AbortSignal | undefined;
   /** The value returned by `status`. */
   health: EndpointStatus = { healthy: true, target: "scripted" };
-  private readonly given: Given[] = [];
-  private readonly settled: Given[] = [];
+  private readonly issued: DeliveryRecord[] = [];
+  private readonly settled: DeliveryRecord[] = [];
   private readonly steps: Step[] = [];
-  private waiting: Waiting | undefined;
+  private waiting: PendingReceive | undefined;
   private busy = false;
   private readonly receiveWaiters: { readonly count: number; readonly resolve: () => void }[] = [];
   private commitFailure: unknown;
@@ -58,7 +58,7 @@ export class ScriptedConsumer implements Consumer {
   private openGate: (() => void) | undefined;
 
   constructor() {
-    this.deliveries = this.given;
+    this.deliveries = this.issued;
     this.commits = this.settled;
   }
 
@@ -112,11 +112,11 @@ export class ScriptedConsumer implements Consumer {
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
     if (this.busy) this.violations.push("receive was called again before it had settled");
     if (this.closed) this.violations.push("receive was called after close");
-    if (!(Number.isSafeInteger(max) && max > 0)) this.violations.push(`receive was asked for ${max} messages`);
+    if (!(Number.isSafeInteger(max) && max > 0)) this.violations.push(`receive was called for ${max} messages`);
     this.busy = true;
     this.requested.push(max);
     this.lastSignal = signal;
-    for (const waiter of this.receiveWaiters.filter((one) => one.count <= this.requested.length)) {
+    for (const waiter of this.receiveWaiters.filter((entry) => entry.count <= this.requested.length)) {
       this.receiveWaiters.splice(this.receiveWaiters.indexOf(waiter), 1);
       waiter.resolve();
     }
@@ -182,12 +182,12 @@ export class ScriptedConsumer implements Consumer {
   }
 
   private deliver(batch: MessageBatch): Delivery {
-    const given = new Given(batch);
-    this.given.push(given);
+    const record = new DeliveryRecord(batch);
+    this.issued.push(record);
     const commit = async (dispositions?: readonly Disposition[]): Promise<void> => {
-      const wrong = given.settle(dispositions);
-      if (wrong) this.violations.push(wrong);
-      this.settled.push(given);
+      const violation = record.settle(dispositions);
+      if (violation) this.violations.push(violation);
+      this.settled.push(record);
       if (this.commitFailure !== undefined) {
         const error = this.commitFailure;
         this.commitFailure = undefined;
@@ -195,12 +195,12 @@ export class ScriptedConsumer implements Consumer {
       }
       await this.commitGate;
     };
-    return this.ofClass ? new Handle(batch, commit) : { batch, commit };
+    return this.classDeliveries ? new ClassDelivery(batch, commit) : { batch, commit };
   }
 }
 
 /** A class instance, as in many real sources. Detects callers that spread it or detach its method. */
-class Handle implements Delivery {
+class ClassDelivery implements Delivery {
   readonly batch: MessageBatch;
   readonly #commit: Delivery["commit"];
 
@@ -214,7 +214,7 @@ class Handle implements Delivery {
   }
 }
 
-class Given implements ScriptedDelivery {
+class DeliveryRecord implements ScriptedDelivery {
   readonly batch: MessageBatch;
   readonly committed: Promise<readonly Disposition[]>;
   dispositions: readonly Disposition[] | undefined;

@@ -11,7 +11,7 @@ export async function inputLab(subject: MiddlewareSubject): Promise<InputLab> {
   const { definition, tested } = subject;
   const lab = labFor(subject, "input");
   const source = new ScriptedConsumer();
-  source.ofClass = true;
+  source.classDeliveries = true;
   const config = configFor(definition, tested, "input");
   const consumer = await definition.input!(counting(source, lab.context), config, lab.context);
   return { ...lab, source, consumer, [Symbol.asyncDispose]: () => lab.settled(consumer.close()) };
@@ -40,8 +40,8 @@ export function configFor(definition: MiddlewareDefinition, tested: MiddlewareUn
 function labFor(subject: MiddlewareSubject, side: Side): Omit<MiddlewareLab, typeof Symbol.asyncDispose> {
   const { tested } = subject;
   const path = `${side}.middlewares[0].${tested.middleware}`;
-  const given = tested.context?.() ?? {};
-  const context = fakeContext({ ...given, plugins: [tested.plugin, ...(given.plugins ?? [])], side, path });
+  const overrides = tested.context?.() ?? {};
+  const context = fakeContext({ ...overrides, plugins: [tested.plugin, ...(overrides.plugins ?? [])], side, path });
   const message = (n: number) =>
     tested.message ? tested.message(n, side) : messages(1, { from: n, metadata: true })[0]!;
   return {

@@ -17,17 +17,17 @@ export class RequeuingSource implements Consumer {
   async receive(max: number): Promise<Delivery> {
     if (this.closed) this.violations.push("receive was called after close");
     if (this.queue.length === 0) throw endOfInput();
-    const given = this.queue.splice(0, max);
+    const messages = this.queue.splice(0, max);
     let committed = false;
     return {
-      batch: batchOf(given),
+      batch: batchOf(messages),
       commit: async (dispositions) => {
         if (committed) this.violations.push("a delivery was committed twice");
         if (this.closed) this.violations.push("a delivery was committed after close");
         committed = true;
-        if (dispositions && dispositions.length !== given.length)
-          this.violations.push(`${given.length} messages were committed with ${dispositions.length} dispositions`);
-        for (const [i, message] of given.entries()) {
+        if (dispositions && dispositions.length !== messages.length)
+          this.violations.push(`${messages.length} messages were committed with ${dispositions.length} dispositions`);
+        for (const [i, message] of messages.entries()) {
           if (dispositions?.[i]?.type === "nack") {
             this.nacked += 1;
             this.queue.push(message);
@@ -42,6 +42,6 @@ export class RequeuingSource implements Consumer {
   }
 
   status(): EndpointStatus {
-    return { healthy: true, target: "returning" };
+    return { healthy: true, target: "requeuing" };
   }
 }

@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import { integer, type Random } from "../random.ts";
 import { type ProcessOptions, runProcess } from "./run-process.ts";
 
@@ -15,7 +15,7 @@ export interface InterruptOptions extends ProcessOptions {
 
 const POLL_MS = 5;
 /** Maximum delay between progress and the interruption. */
-const WITHIN_MS = 60;
+const MAX_DELAY_MS = 60;
 
 /**
  * Runs a program repeatedly and interrupts it shortly after it makes progress. The last run must exit with 0. Returns
@@ -23,29 +23,29 @@ const WITHIN_MS = 60;
  */
 export async function runInterrupted(options: InterruptOptions): Promise<number> {
   const { times, random, progress, before, ...process } = options;
-  let broken = 0;
+  let interrupted = 0;
   for (let run = 0; ; run++) {
     await before?.(run);
     const start = await progress();
     await using running = runProcess(process);
-    let isOver = false;
-    const over = (): void => {
-      isOver = true;
+    let exited = false;
+    const onExit = (): void => {
+      exited = true;
     };
-    running.ended.then(over, over);
+    running.ended.then(onExit, onExit);
     if (run < times) {
       // Always yield to the event loop, or a synchronous `progress` would starve the exit event.
-      do await pause(POLL_MS);
-      while (!isOver && (await progress()) === start);
-      await pause(integer(random, 0, WITHIN_MS));
-      if (isOver) continue;
+      do await delay(POLL_MS);
+      while (!exited && (await progress()) === start);
+      await delay(integer(random, 0, MAX_DELAY_MS));
+      if (exited) continue;
       // After SIGTERM the program may exit with 0.
       await running.kill(random() < 0.5 ? "SIGKILL" : "SIGTERM");
-      broken++;
+      interrupted++;
       continue;
     }
     const { code, signal } = await running.ended;
-    if (code === 0) return broken;
-    throw new Error(`it ended with ${code ?? signal} by itself\n${running.stdout}${running.stderr}`);
+    if (code === 0) return interrupted;
+    throw new Error(`the last run exited with ${code ?? signal}\n${running.stdout}${running.stderr}`);
   }
 }

@@ -39,7 +39,7 @@ export class RunningProcess implements AsyncDisposable {
   readonly ended: Promise<ProcessEnd>;
   private readonly child: ChildProcessWithoutNullStreams;
   private readonly waiters = new Set<LineWaiter>();
-  private over = false;
+  private exited = false;
 
   constructor(child: ChildProcessWithoutNullStreams) {
     this.child = child;
@@ -53,8 +53,8 @@ export class RunningProcess implements AsyncDisposable {
       child.once("close", (code, signal) => resolve({ code, signal }));
     });
     const done = (): void => {
-      this.over = true;
-      for (const waiter of this.waiters) waiter.reject(this.noLine(waiter.pattern));
+      this.exited = true;
+      for (const waiter of this.waiters) waiter.reject(this.missingLineError(waiter.pattern));
       this.waiters.clear();
     };
     this.ended.then(done, done);
@@ -66,7 +66,7 @@ export class RunningProcess implements AsyncDisposable {
   line(pattern: RegExp): Promise<string> {
     const past = `${this.stdout}\n${this.stderr}`.split("\n").find((line) => pattern.test(line));
     if (past !== undefined) return Promise.resolve(past);
-    if (this.over) return Promise.reject(this.noLine(pattern));
+    if (this.exited) return Promise.reject(this.missingLineError(pattern));
     return new Promise((resolve, reject) => this.waiters.add({ pattern, resolve, reject }));
   }
 
@@ -100,7 +100,7 @@ export class RunningProcess implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.over) await this.kill().catch(() => {});
+    if (!this.exited) await this.kill().catch(() => {});
   }
 
   private listen(stream: "stdout" | "stderr"): void {
@@ -118,7 +118,7 @@ export class RunningProcess implements AsyncDisposable {
     });
   }
 
-  private noLine(pattern: RegExp): Error {
+  private missingLineError(pattern: RegExp): Error {
     return new Error(
       `the process ended without a line like ${pattern}\n--- stdout\n${this.stdout}\n--- stderr\n${this.stderr}`,
     );

@@ -3,21 +3,20 @@ import type { StoreDefinition } from "@mqb/core/plugin";
 import { FakeClock } from "../fakes/clock.ts";
 import { recordingLogger } from "../fakes/logger.ts";
 import { FakeScope } from "../fakes/scope.ts";
-import type { Runner } from "../runner.ts";
-import { registerSuite } from "../suite.ts";
-import { absentKeys } from "./scenarios/absent-keys.ts";
-import { closing } from "./scenarios/closing.ts";
+import { type Runner, registerSuite } from "../suite.ts";
 import { concurrentWriters } from "./scenarios/concurrent-writers.ts";
-import { emptyLists } from "./scenarios/empty-lists.ts";
 import { expectedVersions } from "./scenarios/expected-versions.ts";
 import { expiry } from "./scenarios/expiry.ts";
-import { manyKeys } from "./scenarios/many-keys.ts";
-import { oddKeys } from "./scenarios/odd-keys.ts";
-import { oneAtATime } from "./scenarios/one-at-a-time.ts";
-import { orderWithinCall } from "./scenarios/order-within-call.ts";
-import { putGetDelete } from "./scenarios/put-get-delete.ts";
-import { reopening } from "./scenarios/reopening.ts";
-import { values } from "./scenarios/values.ts";
+import { closing, exclusiveAccess, reopening } from "./scenarios/lifecycle.ts";
+import {
+  absentKeys,
+  arbitraryKeys,
+  emptyLists,
+  manyKeys,
+  orderWithinCall,
+  putGetDelete,
+  values,
+} from "./scenarios/read-write.ts";
 import type { StateStoreUnderTest, StoreLab, StoreScenario, StoreTarget } from "./types.ts";
 
 export const storeScenarios: readonly StoreScenario[] = [
@@ -28,11 +27,11 @@ export const storeScenarios: readonly StoreScenario[] = [
   ...expectedVersions,
   ...expiry,
   ...values,
-  oddKeys,
+  arbitraryKeys,
   manyKeys,
   ...concurrentWriters,
   ...reopening,
-  ...oneAtATime,
+  ...exclusiveAccess,
   ...closing,
 ];
 
@@ -51,7 +50,7 @@ export function testStateStore(runner: Runner, store: StateStoreUnderTest): void
 }
 
 async function openLab(definition: StoreDefinition, store: StateStoreUnderTest): Promise<StoreLab> {
-  const place: StoreTarget = await store.fresh();
+  const target: StoreTarget = await store.fresh();
   // Start at the real time, because a server may expire entries by its own clock.
   const clock = new FakeClock(Date.now());
   const opened: { close(): Promise<void> }[] = [];
@@ -60,7 +59,7 @@ async function openLab(definition: StoreDefinition, store: StateStoreUnderTest):
     clock,
     manyKeys: store.manyKeys ?? 10_000,
     async open() {
-      const handle = await definition.open(place.url, {
+      const handle = await definition.open(target.url, {
         log: recordingLogger(),
         clock,
         baseDir: tmpdir(),
@@ -71,7 +70,7 @@ async function openLab(definition: StoreDefinition, store: StateStoreUnderTest):
     },
     async [Symbol.asyncDispose]() {
       for (const handle of opened) await handle.close();
-      await place.cleanup?.();
+      await target.cleanup?.();
     },
   };
 }

@@ -1,16 +1,16 @@
 import { batchOf, type Delivery, type Message } from "@mqb/core/plugin";
-import { committing, type Faults, source } from "./broken.ts";
+import { type Faults, mapCommit, source } from "./helpers.ts";
 
 export const ackFaults: Faults = {
   "does not ack": {
     scenario: "acked messages are not redelivered after the source is reopened",
-    fault: { consumer: committing(async () => {}) },
+    fault: { consumer: mapCommit(async () => {}) },
   },
   "acks only without dispositions": {
     scenario: "acking each message is equivalent to a commit without dispositions",
-    fault: { consumer: committing(async (commit, dispositions) => (dispositions ? undefined : commit())) },
+    fault: { consumer: mapCommit(async (commit, dispositions) => (dispositions ? undefined : commit())) },
   },
-  "commits everything that it has handed out": {
+  "commits every outstanding delivery": {
     scenario: "only unacked messages are redelivered after several receives",
     fault: {
       consumer(inner) {
@@ -31,29 +31,29 @@ export const ackFaults: Faults = {
       },
     },
   },
-  "takes a nack for an ack": {
+  "treats a nack as an ack": {
     scenario: "a nacked message is delivered again",
-    fault: { consumer: committing((commit) => commit()) },
+    fault: { consumer: mapCommit((commit) => commit()) },
   },
-  "takes the nack of a failed handler for an ack": {
+  "treats the nack of a failed handler as an ack": {
     scenario: "a message is redelivered if its handler throws any value",
-    fault: { consumer: committing((commit) => commit()) },
+    fault: { consumer: mapCommit((commit) => commit()) },
   },
   "nacks a whole batch for one message": {
     scenario: "a nack does not redeliver earlier acked messages",
     fault: {
       consumer(inner) {
         const acked: Message[] = [];
-        const again: Message[] = [];
+        const requeued: Message[] = [];
         return {
           ...source(inner),
           async receive(max, signal) {
-            if (again.length > 0) return { batch: batchOf(again.splice(0)), commit: async () => {} };
+            if (requeued.length > 0) return { batch: batchOf(requeued.splice(0)), commit: async () => {} };
             const { batch, commit } = await inner.receive(max, signal);
             return {
               batch,
               async commit(dispositions) {
-                if (dispositions?.some((one) => one.type === "nack")) again.push(...acked);
+                if (dispositions?.some((one) => one.type === "nack")) requeued.push(...acked);
                 else acked.push(...batch);
                 await commit(dispositions);
               },
@@ -63,29 +63,29 @@ export const ackFaults: Faults = {
       },
     },
   },
-  "gives the first of a nacked batch back": {
+  "requeues only the first message of a nacked batch": {
     scenario: "a fully nacked batch is fully redelivered",
     fault: {
-      consumer: committing((commit, dispositions) =>
+      consumer: mapCommit((commit, dispositions) =>
         commit(dispositions?.map((one, i) => (i === 0 ? one : { type: "ack" as const }))),
       ),
     },
   },
-  "turns the order of nacked messages around": {
+  "redelivers nacked messages in reverse order": {
     scenario: "an ordered source redelivers nacked messages in order",
     fault: {
       input: { orderedCommit: true },
       consumer(inner) {
-        const again: Message[] = [];
+        const requeued: Message[] = [];
         return {
           ...source(inner),
           async receive(max, signal) {
-            if (again.length > 0) return { batch: batchOf(again.splice(0).reverse()), commit: async () => {} };
+            if (requeued.length > 0) return { batch: batchOf(requeued.splice(0).reverse()), commit: async () => {} };
             const { batch, commit } = await inner.receive(max, signal);
             return {
               batch,
               async commit(dispositions) {
-                again.push(...[...batch].filter((_, i) => dispositions?.[i]?.type === "nack"));
+                requeued.push(...[...batch].filter((_, i) => dispositions?.[i]?.type === "nack"));
                 await commit();
               },
             };
@@ -94,11 +94,11 @@ export const ackFaults: Faults = {
       },
     },
   },
-  "moves its position over a nack": {
+  "advances its offset past a nack": {
     scenario: "an ack of later messages does not skip a nacked one",
     in: "log",
     fault: {
-      consumer: committing((commit, dispositions) => (dispositions ? Promise.resolve() : commit())),
+      consumer: mapCommit((commit, dispositions) => (dispositions ? Promise.resolve() : commit())),
     },
   },
   "acks on receipt": {
@@ -114,23 +114,23 @@ export const ackFaults: Faults = {
       }),
     },
   },
-  "remembers in the session what it should remember at the source": {
+  "tracks uncommitted messages only in the session": {
     scenario: "uncommitted messages are redelivered to a new process",
     fault: {
       consumer: (inner, { session }) => ({
         ...source(inner),
         async receive(max, signal) {
-          const kept = (session.get("uncommitted") ?? []) as Message[];
-          if (kept.length > 0) return { batch: batchOf(kept.splice(0)), commit: async () => {} };
+          const retained = (session.get("uncommitted") ?? []) as Message[];
+          if (retained.length > 0) return { batch: batchOf(retained.splice(0)), commit: async () => {} };
           const { batch, commit } = await inner.receive(max, signal);
           await commit();
-          session.set("uncommitted", [...kept, ...batch]);
+          session.set("uncommitted", [...retained, ...batch]);
           return { batch, commit: async () => void session.delete("uncommitted") };
         },
       }),
     },
   },
-  "gives the same messages until they are committed": {
+  "repeats a delivery until it is committed": {
     scenario: "an uncommitted message is not delivered twice to the same consumer",
     fault: {
       consumer(inner) {

@@ -1,7 +1,7 @@
-import { Listening } from "../support/listening.ts";
-import { committing, type Faults, sink, source } from "./broken.ts";
+import { ListeningSource } from "../support/listening-source.ts";
+import { type Faults, mapCommit, sink, source } from "./helpers.ts";
 
-const patient = new Listening(true);
+const lingeringListener = new ListeningSource(true);
 
 export const closeFaults: Faults = {
   "cannot close its source twice": {
@@ -23,8 +23,8 @@ export const closeFaults: Faults = {
   },
   "waits for its clients at close": {
     scenario: "idle clients and partial requests do not delay closing a listening source",
-    fault: patient.fault,
-    fixture: { listenAddress: patient.address },
+    fault: lingeringListener.fault,
+    fixture: { listenAddress: lingeringListener.address },
   },
   "waits for commits at close": {
     scenario: "close requeues uncommitted deliveries without waiting for them",
@@ -32,7 +32,7 @@ export const closeFaults: Faults = {
       consumer(inner) {
         let open = 0;
         return {
-          ...committing((commit, dispositions) => {
+          ...mapCommit((commit, dispositions) => {
             open--;
             return commit(dispositions);
           })(inner),
@@ -49,13 +49,13 @@ export const closeFaults: Faults = {
       },
     },
   },
-  "does not heed the signal of a receive": {
+  "ignores the signal of a receive": {
     scenario: "an abort ends a pending receive without losing later messages",
     fault: {
       consumer: (inner) => ({ ...source(inner), receive: (max) => inner.receive(max, new AbortController().signal) }),
     },
   },
-  "loses what comes after an abort": {
+  "loses messages that arrive after an abort": {
     scenario: "an abort ends a pending receive without losing later messages",
     fault: {
       consumer(inner) {
@@ -76,7 +76,7 @@ export const closeFaults: Faults = {
       },
     },
   },
-  "takes messages away with an aborted signal": {
+  "consumes messages despite an aborted signal": {
     scenario: "a receive with an aborted signal consumes no message",
     fault: {
       consumer: (inner) => ({

@@ -1,5 +1,5 @@
 import { batchOf, type Consumer, type Delivery, endOfInput, Message, MqbError } from "@mqb/core/plugin";
-import { filterConsumer, keptOf, passConsumer } from "../support/middlewares.ts";
+import { filterConsumer, passConsumer, retainedIndices } from "../support/middlewares.ts";
 import type { MiddlewareFaults } from "./middleware-fault.ts";
 
 const none = undefined as never;
@@ -25,11 +25,11 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "asks the source for more than it may give": {
+  "requests more than the maximum from the source": {
     scenario: "returns and requests at most",
     input: (inner) => ({ ...passConsumer(inner, none), receive: (max, signal) => inner.receive(max * 2, signal) }),
   },
-  "reads over an empty batch": {
+  "skips an empty batch": {
     scenario: "an empty batch is passed on",
     input: (inner) => ({
       ...passConsumer(inner, none),
@@ -39,7 +39,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "keeps the commit of an empty batch to itself": {
+  "does not forward the commit of an empty batch": {
     scenario: "an empty batch is passed on",
     input: (inner) => ({
       ...passConsumer(inner, none),
@@ -66,7 +66,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "acks what was nacked": {
+  "acks nacked messages": {
     scenario: "dispositions reach the source",
     input: (inner) => ({
       ...passConsumer(inner, none),
@@ -86,7 +86,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "copies a delivery, and loses what belongs to its class": {
+  "spreads a delivery and loses its prototype methods": {
     scenario: "a commit without dispositions acks",
     input: (inner) => ({
       ...passConsumer(inner, undefined as never),
@@ -95,7 +95,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "commits what was received last, whatever is committed": {
+  "commits the wrong delivery": {
     scenario: "deliveries may be committed out of order",
     input(inner) {
       const open: Delivery[] = [];
@@ -109,7 +109,7 @@ export const inputFaults: MiddlewareFaults = {
       };
     },
   },
-  "calls a batch that it empties the end": {
+  "treats an emptied batch as the end of input": {
     scenario: "an emptied batch is committed in order and does not end the input",
     removes: true,
     input: (inner, context) => {
@@ -124,14 +124,14 @@ export const inputFaults: MiddlewareFaults = {
       };
     },
   },
-  "shifts dispositions when it takes messages out": {
+  "misaligns dispositions when it filters": {
     scenario: "filtered messages are acked and the others keep their dispositions",
     removes: true,
     input: (inner, { accounting }) => ({
       ...passConsumer(inner, none),
       async receive(max, signal) {
         const delivery = await inner.receive(max, signal);
-        const batch = delivery.batch.select(keptOf(delivery.batch));
+        const batch = delivery.batch.select(retainedIndices(delivery.batch));
         accounting.settle("filtered", delivery.batch.length - batch.length);
         return {
           batch,
@@ -140,7 +140,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "does not account for what it takes out": {
+  "does not count filtered messages": {
     scenario: "is accounted for",
     removes: true,
     input: (inner, context) => filterConsumer(inner, { ...context, accounting: { settle: () => {} } as never }),
@@ -170,7 +170,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "is dead after an error": {
+  "keeps failing after an error": {
     scenario: "receives again after an error",
     input(inner) {
       let failed: unknown;
@@ -186,7 +186,7 @@ export const inputFaults: MiddlewareFaults = {
       };
     },
   },
-  "keeps the signal of a receive to itself": {
+  "does not forward the signal of a receive": {
     scenario: "an abort of the signal ends a waiting receive",
     input: (inner) => ({
       ...passConsumer(inner, none),
@@ -197,7 +197,7 @@ export const inputFaults: MiddlewareFaults = {
         }),
     }),
   },
-  "loses what comes after an abort": {
+  "loses messages that arrive after an abort": {
     scenario: "loses nothing after an aborted receive",
     input: (inner) => ({
       ...passConsumer(inner, none),
@@ -207,7 +207,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "hides the state of the source": {
+  "hides the status of the source": {
     scenario: "forwards the status of the source",
     input: (inner) => ({ ...passConsumer(inner, none), status: () => ({ healthy: true, target: "queue-7" }) }),
   },
@@ -215,7 +215,7 @@ export const inputFaults: MiddlewareFaults = {
     scenario: "close reaches the source",
     input: (inner) => ({ ...passConsumer(inner, none), close: async () => {} }),
   },
-  "leaves a timer behind": {
+  "leaks a timer": {
     scenario: "on an input > leaves no timer",
     input(inner, { clock }) {
       clock.timer(1000, () => {});
@@ -251,7 +251,7 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "makes message objects on an input": {
+  "materializes messages on an input": {
     scenario: "on an input > does not materialize messages that it need not inspect",
     input: (inner) => ({
       ...passConsumer(inner, none),

@@ -1,12 +1,12 @@
 import { batchOf, type MessageBatch, MqbError, type Outcome, type Publisher } from "@mqb/core/plugin";
 import { ANY_CONFIG } from "../../src/index.ts";
-import { filterPublisher, keptOf, middlewarePlugin, passPublisher } from "../support/middlewares.ts";
+import { filterPublisher, middlewarePlugin, passPublisher, retainedIndices } from "../support/middlewares.ts";
 import type { MiddlewareFaults } from "./middleware-fault.ts";
 
 const none = undefined as never;
 
 export const outputFaults: MiddlewareFaults = {
-  "cuts batches up": {
+  "splits batches": {
     scenario: "on an output > passes a batch of 1024",
     output: (inner) => ({
       ...passPublisher(inner, none),
@@ -16,7 +16,7 @@ export const outputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "says nothing to an empty batch": {
+  "rejects an empty batch": {
     scenario: "an empty batch resolves immediately without outcomes",
     output: (inner) => ({
       ...passPublisher(inner, none),
@@ -61,25 +61,26 @@ export const outputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "shifts outcomes when it takes messages out": {
+  "misaligns outcomes when it filters": {
     scenario: "filtered messages keep their indices among the outcomes",
     removes: true,
     output: (inner) => ({
       ...passPublisher(inner, none),
       async send(batch, signal) {
-        const outcomes = await inner.send(batch.select(keptOf(batch)), signal);
+        const outcomes = await inner.send(batch.select(retainedIndices(batch)), signal);
         return Array.from(batch, (_, i) => outcomes?.[i] ?? { type: "filtered" as const });
       },
     }),
   },
-  "sends an emptied batch on as if nothing were": {
+  "forwards a batch whose messages are all filtered": {
     scenario: "an emptied batch succeeds without reaching the sink",
     removes: true,
     output: (inner, context) => {
       const filter = filterPublisher(inner, context);
       return {
         ...filter,
-        send: (batch, signal) => (keptOf(batch).length === 0 ? inner.send(batch, signal) : filter.send(batch, signal)),
+        send: (batch, signal) =>
+          retainedIndices(batch).length === 0 ? inner.send(batch, signal) : filter.send(batch, signal),
       };
     },
   },
@@ -98,14 +99,14 @@ export const outputFaults: MiddlewareFaults = {
       },
     ]),
   ),
-  "loses a message that comes alone": {
+  "loses single-message batches": {
     scenario: "on an output > passes a batch of 1,",
     output: (inner) => ({
       ...passPublisher(inner, none),
       send: async (batch, signal) => (batch.length > 1 ? inner.send(batch, signal) : undefined),
     }),
   },
-  "calls an error that stays a success": {
+  "reports a persistent error as success": {
     scenario: "a persistent retryable error is never reported as success",
     output: (inner) => ({
       ...passPublisher(inner, none),
@@ -133,7 +134,7 @@ export const outputFaults: MiddlewareFaults = {
       };
     },
   },
-  "keeps the signal of a send to itself": {
+  "does not forward the signal of a send": {
     scenario: "an abort ends a pending send and nothing counts as accepted",
     output: (inner) => ({
       ...passPublisher(inner, none),
@@ -144,7 +145,7 @@ export const outputFaults: MiddlewareFaults = {
         }),
     }),
   },
-  "hides the state of the sink": {
+  "hides the status of the sink": {
     scenario: "forwards the status of the sink",
     output: (inner) => {
       const { status: _, ...rest } = passPublisher(inner, none);
@@ -158,7 +159,7 @@ export const outputFaults: MiddlewareFaults = {
       return rest;
     },
   },
-  "mixes up batches of the same time": {
+  "mixes up the outcomes of concurrent batches": {
     scenario: "concurrent batches get their own outcomes",
     output(inner) {
       let last: readonly Outcome[] | undefined;
@@ -176,7 +177,7 @@ export const outputFaults: MiddlewareFaults = {
     scenario: "close reaches the sink",
     output: (inner) => ({ ...passPublisher(inner, none), close: async () => {} }),
   },
-  "leaves a timer of an output behind": {
+  "leaks a timer on an output": {
     scenario: "on an output > leaves no timer",
     output: (inner, { clock }) => ({
       ...passPublisher(inner, none),
@@ -198,7 +199,7 @@ export const outputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "makes message objects on an output": {
+  "materializes messages on an output": {
     scenario: "on an output > does not materialize messages that it need not inspect",
     output: (inner) => ({
       ...passPublisher(inner, none),
@@ -208,7 +209,7 @@ export const outputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "takes any key of its configuration": {
+  "accepts unknown configuration keys": {
     scenario: "an unknown key",
     plugin: middlewarePlugin({ output: passPublisher }, { schema: ANY_CONFIG as never }),
   },

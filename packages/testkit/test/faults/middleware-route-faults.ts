@@ -4,7 +4,7 @@ import type { MiddlewareFault, MiddlewareFaults } from "./middleware-fault.ts";
 
 const none = undefined as never;
 
-/** What a received batch becomes, and how it is committed. */
+/** An input middleware that transforms each delivery. */
 function receiving(change: (delivery: Delivery) => Delivery | Promise<Delivery>): InputWrap {
   return (inner) => ({
     ...passConsumer(inner, none),
@@ -12,10 +12,10 @@ function receiving(change: (delivery: Delivery) => Delivery | Promise<Delivery>)
   });
 }
 
-function committing(change: (dispositions: readonly Disposition[] | undefined, length: number) => Disposition[]) {
+function mapCommit(change: (dispositions: readonly Disposition[] | undefined, length: number) => Disposition[]) {
   return receiving((delivery) => ({
     ...delivery,
-    commit: (given) => delivery.commit(change(given, delivery.batch.length)),
+    commit: (dispositions) => delivery.commit(change(dispositions, delivery.batch.length)),
   }));
 }
 
@@ -35,7 +35,7 @@ const swallows: OutputWrap = (inner) => ({
   },
 });
 
-const answersEarly: OutputWrap = (inner) => ({
+const resolvesEarly: OutputWrap = (inner) => ({
   ...passPublisher(inner, none),
   async send(batch, signal) {
     inner.send(batch, signal).catch(() => {});
@@ -45,31 +45,31 @@ const answersEarly: OutputWrap = (inner) => ({
 
 const FAULTS: readonly [name: string, scenario: string, input: InputWrap, output: OutputWrap][] = [
   [
-    "loses messages without a word",
+    "loses messages silently",
     "every message arrives once and is acked",
     receiving((delivery) => ({ ...delivery, batch: delivery.batch.select(new Uint32Array(0)) })),
     losesFirst,
   ],
   [
-    "hides what the sink refuses, or never acks",
+    "hides rejections or never acks",
     "a permanently rejected message is dropped alone and counted",
-    committing((_, length) => new Array<Disposition>(length).fill(NACK)),
+    mapCommit((_, length) => new Array<Disposition>(length).fill(NACK)),
     swallows,
   ],
   [
-    "takes a failure for a success",
+    "treats a failure as a success",
     "temporarily failing messages are redelivered until they arrive",
-    committing((_, length) => new Array<Disposition>(length).fill(ACK)),
+    mapCommit((_, length) => new Array<Disposition>(length).fill(ACK)),
     swallows,
   ],
   [
-    "says too early that it is done",
+    "acknowledges too early",
     "stopping mid-stream acks only delivered messages",
     receiving(async (delivery) => {
       await delivery.commit();
       return { ...delivery, commit: async () => {} };
     }),
-    answersEarly,
+    resolvesEarly,
   ],
 ];
 

@@ -1,6 +1,6 @@
 import { batchOf, type Message, MqbError } from "@mqb/core/plugin";
 import type { WireFault } from "../support/wire-connector.ts";
-import { plain, type WireBroken } from "./wire-faults.ts";
+import { delegate, type FaultyWireConnector } from "./wire-faults.ts";
 
 const LATE_MS = 50;
 const LEAK_MS = 2000;
@@ -8,27 +8,27 @@ const LEAK_MS = 2000;
 const never = (): Promise<never> => new Promise(() => {});
 const late = (): Promise<"late"> => new Promise((resolve) => setTimeout(() => resolve("late"), LATE_MS));
 
-const acksWhatItReadAhead: WireFault = {
+const acksPrefetched: WireFault = {
   consumer(inner) {
-    const ahead: Message[] = [];
+    const prefetched: Message[] = [];
     return {
-      ...plain(inner),
+      ...delegate(inner),
       async receive(max, signal) {
         if (!inner.status!().healthy) throw new MqbError("MQB_WIRE", "connection", "gone");
-        if (ahead.length === 0) {
+        if (prefetched.length === 0) {
           const { batch, commit } = await inner.receive(200, signal);
           await commit();
-          ahead.push(...batch);
+          prefetched.push(...batch);
         }
-        return { batch: batchOf(ahead.splice(0, max)), commit: async () => {} };
+        return { batch: batchOf(prefetched.splice(0, max)), commit: async () => {} };
       },
     };
   },
 };
 
-const acceptsWhatItHasWritten: WireFault = {
+const acceptsUnconfirmed: WireFault = {
   publisher: (inner) => ({
-    ...plain(inner),
+    ...delegate(inner),
     async send(batch) {
       void inner.send(batch, new AbortController().signal).catch(() => {});
       return undefined;
@@ -37,26 +37,26 @@ const acceptsWhatItHasWritten: WireFault = {
 };
 
 /** Connectors that mishandle network and server failures, and the scenarios that must detect them. */
-export const networkFaults: Readonly<Record<string, WireBroken>> = {
-  "does not notice that the server has ended its source's connection": {
+export const networkFaults: Readonly<Record<string, FaultyWireConnector>> = {
+  "ignores that the server closed its source's connection": {
     scenario: "a route whose source's connection is closed by the server",
     fault: {
-      consumer: (inner) => ({ ...plain(inner), receive: (max, signal) => inner.receive(max, signal).catch(never) }),
+      consumer: (inner) => ({ ...delegate(inner), receive: (max, signal) => inner.receive(max, signal).catch(never) }),
     },
   },
-  "acks what it has read ahead of a refused connection": {
+  "acks prefetched messages before a connection is refused": {
     scenario: "a route whose source's connection is dropped and temporarily refused",
-    fault: acksWhatItReadAhead,
+    fault: acksPrefetched,
   },
-  "acks what it has read ahead of a reset connection": {
+  "acks prefetched messages before a connection is reset": {
     scenario: "a route whose source's connection is dropped and temporarily reset",
-    fault: acksWhatItReadAhead,
+    fault: acksPrefetched,
   },
-  "throws away what comes late": {
+  "discards late deliveries": {
     scenario: "a route whose source's connection stalls temporarily",
     fault: {
       consumer: (inner) => ({
-        ...plain(inner),
+        ...delegate(inner),
         async receive(max, signal) {
           const receiving = inner.receive(max, signal);
           const first = await Promise.race([receiving, late()]);
@@ -67,31 +67,31 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
       }),
     },
   },
-  "acks what it has read ahead of a slow connection": {
+  "acks prefetched messages before a connection stalls": {
     scenario: "a route whose source's connection stalls and is then dropped",
-    fault: acksWhatItReadAhead,
+    fault: acksPrefetched,
   },
-  "waits for ever for an answer over an ended connection": {
+  "waits indefinitely for a response on a closed connection": {
     scenario: "a route whose sink's connection is closed by the server",
     fault: {
-      publisher: (inner) => ({ ...plain(inner), send: (batch, signal) => inner.send(batch, signal).catch(never) }),
+      publisher: (inner) => ({ ...delegate(inner), send: (batch, signal) => inner.send(batch, signal).catch(never) }),
     },
   },
-  "accepts what it has written to a refused connection": {
+  "accepts unconfirmed writes when a connection is refused": {
     scenario: "a route whose sink's connection is dropped and temporarily refused",
-    fault: acceptsWhatItHasWritten,
+    fault: acceptsUnconfirmed,
   },
-  "accepts what it has written to a reset connection": {
+  "accepts unconfirmed writes when a connection is reset": {
     scenario: "a route whose sink's connection is dropped and temporarily reset",
-    fault: acceptsWhatItHasWritten,
+    fault: acceptsUnconfirmed,
   },
-  "throws away what a slow connection does not take": {
+  "discards batches while a connection is slow": {
     scenario: "a route whose sink's connection stalls temporarily",
     fault: {
       publisher(inner) {
         let busy = false;
         return {
-          ...plain(inner),
+          ...delegate(inner),
           async send(batch, signal) {
             if (busy) return undefined;
             busy = true;
@@ -103,27 +103,27 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
       },
     },
   },
-  "accepts what it has written to a slow connection": {
+  "accepts unconfirmed writes when a connection stalls": {
     scenario: "a route whose sink's connection stalls and is then dropped",
-    fault: acceptsWhatItHasWritten,
+    fault: acceptsUnconfirmed,
   },
-  "acks what it has read ahead of a server that restarts": {
+  "acks prefetched messages before a server restart": {
     scenario: "a route from a server that is restarted",
-    fault: acksWhatItReadAhead,
+    fault: acksPrefetched,
   },
-  "acks what it has read ahead of a server that is killed": {
+  "acks prefetched messages before a server crash": {
     scenario: "a route from a server that is killed",
-    fault: acksWhatItReadAhead,
+    fault: acksPrefetched,
   },
-  "accepts what it has written to a server that restarts": {
+  "accepts unconfirmed writes during a server restart": {
     scenario: "a route into a server that is restarted",
-    fault: acceptsWhatItHasWritten,
+    fault: acceptsUnconfirmed,
   },
-  "accepts what it has written to a server that is killed": {
+  "accepts unconfirmed writes during a server crash": {
     scenario: "a route into a server that is killed",
-    fault: acceptsWhatItHasWritten,
+    fault: acceptsUnconfirmed,
   },
-  "never looks after its peer": {
+  "sends no heartbeats": {
     scenario: "a source detects a dead peer and resumes after it is reopened",
     fault: {},
     fixture: { detectsDeadPeer: true },
@@ -134,7 +134,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
       consumer(inner) {
         let receiving: Promise<unknown> = Promise.resolve();
         return {
-          ...plain(inner),
+          ...delegate(inner),
           receive(max, signal) {
             const delivery = inner.receive(max, signal);
             receiving = delivery;
@@ -154,7 +154,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
       publisher(inner) {
         let sending: Promise<unknown> = Promise.resolve();
         return {
-          ...plain(inner),
+          ...delegate(inner),
           send(batch, signal) {
             const outcomes = inner.send(batch, signal);
             sending = outcomes;
@@ -168,11 +168,11 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
       },
     },
   },
-  "goes on trying by itself after it is closed": {
+  "keeps retrying after it is closed": {
     scenario: "leaks no socket, timer or shared client after its connection was dropped and refused",
     fault: {
       consumer: (inner) => ({
-        ...plain(inner),
+        ...delegate(inner),
         receive: (max, signal) =>
           inner.receive(max, signal).finally(() => {
             setTimeout(() => {}, LEAK_MS);
@@ -189,8 +189,8 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     fault: {},
     fixture: { sharesConnection: ["input"] },
   },
-  "is healthy whatever happens": {
+  "always reports a healthy status": {
     scenario: "the status of a sink reports a lost connection",
-    fault: { publisher: (inner) => ({ ...plain(inner), status: () => ({ healthy: true, target: "t" }) }) },
+    fault: { publisher: (inner) => ({ ...delegate(inner), status: () => ({ healthy: true, target: "t" }) }) },
   },
 };

@@ -1,8 +1,8 @@
 import { batchOf, type Delivery, isEndOfInput } from "@mqb/core/plugin";
-import { committing, type Faults, later, source } from "./broken.ts";
+import { type Faults, mapCommit, nextTick, source } from "./helpers.ts";
 
 export const orderFaults: Faults = {
-  "hands out in no order": {
+  "delivers out of order": {
     scenario: "a source with ordered commits delivers messages in send order",
     in: "log",
     fault: {
@@ -15,7 +15,7 @@ export const orderFaults: Faults = {
       }),
     },
   },
-  "commits up to where it has read": {
+  "commits its read offset": {
     scenario: "an ordered commit does not cover later deliveries",
     in: "log",
     fault: {
@@ -32,20 +32,20 @@ export const orderFaults: Faults = {
       },
     },
   },
-  "commits a position although it claims any order": {
+  "commits offsets but declares unordered commits": {
     scenario: "deliveries can be committed independently in any order",
     in: "log",
     fault: { input: { orderedCommit: false } },
   },
-  "mixes commits of the same time up": {
+  "drops concurrent commits": {
     scenario: "deliveries can be committed concurrently",
     fault: {
       consumer(inner) {
         let busy = false;
-        return committing(async (commit, dispositions) => {
+        return mapCommit(async (commit, dispositions) => {
           if (busy) return;
           busy = true;
-          await later();
+          await nextTick();
           await commit(dispositions);
           busy = false;
         })(inner);
@@ -93,18 +93,18 @@ export const drainFaults: Faults = {
       },
     },
   },
-  "forgets the last commit of a drain": {
+  "skips a commit during a drain": {
     scenario: "a drain commits every delivered message",
     fault: {
       consumer(inner, { draining }) {
         let commits = 0;
-        return committing(async (commit, dispositions) =>
+        return mapCommit(async (commit, dispositions) =>
           draining && ++commits === 3 ? undefined : commit(dispositions),
         )(inner);
       },
     },
   },
-  "does not know its end": {
+  "never reports the end of input": {
     scenario: "a drain of an empty source ends",
     fault: {
       consumer: (inner) => ({
@@ -117,16 +117,16 @@ export const drainFaults: Faults = {
       }),
     },
   },
-  "does not ack what a middleware has dropped": {
+  "does not ack filtered messages": {
     scenario: "batches that a middleware empties",
     fault: {
       consumer: (inner, { draining }) =>
-        committing(async (commit, dispositions) => (dispositions || !draining ? commit(dispositions) : undefined))(
+        mapCommit(async (commit, dispositions) => (dispositions || !draining ? commit(dispositions) : undefined))(
           inner,
         ),
     },
   },
-  "commits what it has only read ahead": {
+  "commits prefetched messages": {
     scenario: "a route with a limit delivers that many messages and leaves the rest in the source",
     fault: {
       consumer: (inner) => ({

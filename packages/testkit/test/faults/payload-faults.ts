@@ -1,5 +1,5 @@
 import { batchOf, Message } from "@mqb/core/plugin";
-import { changing, committing, type Faults, refusing, sink, source } from "./broken.ts";
+import { type Faults, mapCommit, mapMessages, rejecting, sink, source } from "./helpers.ts";
 
 export const payloadFaults: Faults = {
   "drops empty payloads": {
@@ -14,41 +14,45 @@ export const payloadFaults: Faults = {
       }),
     },
   },
-  "takes payloads for text": {
+  "decodes payloads as UTF-8": {
     scenario: "every byte value",
-    fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text()) })) },
+    fault: { consumer: mapMessages((message) => message.with({ payload: Buffer.from(message.text()) })) },
   },
   "repairs UTF-8": {
     scenario: "ill-formed UTF-8",
-    fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text()) })) },
+    fault: { consumer: mapMessages((message) => message.with({ payload: Buffer.from(message.text()) })) },
   },
   "splits at line breaks": {
     scenario: "line breaks, quotes",
-    fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text().split("\n")[0]!) })) },
+    fault: {
+      consumer: mapMessages((message) => message.with({ payload: Buffer.from(message.text().split("\n")[0]!) })),
+    },
   },
-  "ends at NUL": {
+  "truncates at NUL": {
     scenario: "NUL and control characters",
-    fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text().split("\0")[0]!) })) },
+    fault: {
+      consumer: mapMessages((message) => message.with({ payload: Buffer.from(message.text().split("\0")[0]!) })),
+    },
   },
   "removes a byte order mark": {
     scenario: "non-ASCII text",
     fault: {
-      consumer: changing((message) =>
+      consumer: mapMessages((message) =>
         message.with({ payload: Buffer.from(new TextDecoder().decode(message.payload)) }),
       ),
     },
   },
   "trims payloads": {
     scenario: "spaces at both ends",
-    fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text().trim()) })) },
+    fault: { consumer: mapMessages((message) => message.with({ payload: Buffer.from(message.text().trim()) })) },
   },
-  "cuts large payloads off": {
+  "truncates large payloads": {
     scenario: "a mebibyte",
-    fault: { consumer: changing((message) => message.with({ payload: message.payload.subarray(0, 65536) })) },
+    fault: { consumer: mapMessages((message) => message.with({ payload: message.payload.subarray(0, 65536) })) },
   },
-  "calls a payload that it cannot hold a passing fault": {
+  "reports an oversized payload as retryable": {
     scenario: "a mebibyte",
-    fault: refusing("retryable", (message) => message.payload.length > 65536),
+    fault: rejecting("retryable", (message) => message.payload.length > 65536),
   },
   "loses one of ten thousand": {
     scenario: "ten thousand small messages",
@@ -66,41 +70,41 @@ export const payloadFaults: Faults = {
   "changes one of ten thousand": {
     scenario: "ten thousand small messages",
     fault: {
-      consumer: changing((message) =>
+      consumer: mapMessages((message) =>
         message.text() === "message 7777" ? message.with({ payload: Buffer.from("message 7777 ") }) : message,
       ),
     },
   },
   "loses metadata": {
     scenario: "metadata arrives with its message",
-    fault: { consumer: changing((message) => new Message(message.payload, undefined, message.id)) },
+    fault: { consumer: mapMessages((message) => new Message(message.payload, undefined, message.id)) },
   },
-  "gives all messages the metadata of one": {
+  "copies one message's metadata to all messages": {
     scenario: "metadata arrives with its message",
-    fault: { consumer: changing((message) => message.with({ metadata: [["region", "north"]] })) },
+    fault: { consumer: mapMessages((message) => message.with({ metadata: [["region", "north"]] })) },
   },
   "cannot encode metadata": {
     scenario: "a non-ASCII value",
     fault: {
-      consumer: changing((message) =>
+      consumer: mapMessages((message) =>
         message.with({
           metadata: Array.from(message.metadata, ([key, value]) => [key, Buffer.from(value).toString("latin1")]),
         }),
       ),
     },
   },
-  "takes an empty value for none": {
+  "drops empty metadata values": {
     scenario: "an empty value",
     fault: {
-      consumer: changing((message) =>
+      consumer: mapMessages((message) =>
         message.with({ metadata: Array.from(message.metadata, ([key, value]) => [key, value || undefined]) }),
       ),
     },
   },
-  "cuts long values off": {
+  "truncates long metadata values": {
     scenario: "a value of 2000 characters",
     fault: {
-      consumer: changing((message) =>
+      consumer: mapMessages((message) =>
         message.with({ metadata: Array.from(message.metadata, ([key, value]) => [key, value.slice(0, 255)]) }),
       ),
     },
@@ -108,7 +112,7 @@ export const payloadFaults: Faults = {
   "drops metadata whose key it cannot write": {
     scenario: "a non-ASCII key",
     fault: {
-      consumer: changing((message) => {
+      consumer: mapMessages((message) => {
         const pairs = [...message.metadata].filter(([key]) => /^[ -~]*$/.test(key));
         return new Message(message.payload, new Map(pairs), message.id);
       }),
@@ -117,7 +121,7 @@ export const payloadFaults: Faults = {
   "lets metadata inject lines": {
     scenario: "a value with line breaks",
     fault: {
-      consumer: changing((message) =>
+      consumer: mapMessages((message) =>
         message.with({ metadata: Array.from(message.metadata, ([key, value]) => [key, value.split("\r\n")[0]!]) }),
       ),
     },
@@ -125,20 +129,20 @@ export const payloadFaults: Faults = {
   "keeps metadata in a plain object": {
     scenario: "the key __proto__",
     fault: {
-      consumer: changing((message) => {
+      consumer: mapMessages((message) => {
         const pairs: Record<string, string> = {};
         for (const [key, value] of message.metadata) pairs[key] = value;
         return new Message(message.payload, new Map(Object.entries(pairs)), message.id);
       }),
     },
   },
-  "makes new ids": {
+  "generates new ids": {
     scenario: "keeps the id that it was sent with",
-    fault: { consumer: changing((message) => new Message(message.payload, message.metadata)) },
+    fault: { consumer: mapMessages((message) => new Message(message.payload, message.metadata)) },
   },
-  "makes new ids at every delivery": {
+  "generates new ids on every delivery": {
     scenario: "the same id when it is delivered again",
-    fault: { consumer: changing((message) => new Message(message.payload, message.metadata)) },
+    fault: { consumer: mapMessages((message) => new Message(message.payload, message.metadata)) },
   },
 };
 
@@ -163,7 +167,7 @@ export const batchFaults: Faults = {
       },
     },
   },
-  "makes messages anew at every look": {
+  "creates a new message on every access": {
     scenario: "a delivery can be read repeatedly with the same result",
     fault: {
       consumer: (inner) => ({
@@ -182,11 +186,11 @@ export const batchFaults: Faults = {
       }),
     },
   },
-  "gives more than it is asked for": {
+  "returns more messages than requested": {
     scenario: "receive returns at most the requested number of messages and keeps the rest",
     fault: { consumer: (inner) => ({ ...source(inner), receive: (_, signal) => inner.receive(10, signal) }) },
   },
-  "loses what it was not asked for": {
+  "loses messages beyond the requested number": {
     scenario: "receive returns at most the requested number of messages and keeps the rest",
     fault: {
       consumer: (inner) => ({
@@ -202,7 +206,7 @@ export const batchFaults: Faults = {
   "fails at the commit of an empty batch": {
     scenario: "an abort ends a pending receive without losing later messages",
     fault: {
-      consumer: committing((commit, dispositions, length) =>
+      consumer: mapCommit((commit, dispositions, length) =>
         length === 0 ? Promise.reject(new Error("nothing to commit")) : commit(dispositions),
       ),
     },

@@ -1,8 +1,8 @@
 import { batchOf, failed, MqbError } from "@mqb/core/plugin";
-import { committing, type Faults, later, sink } from "./broken.ts";
+import { type Faults, mapCommit, nextTick, sink } from "./helpers.ts";
 
 export const publishFaults: Faults = {
-  "stores in no order": {
+  "stores out of order": {
     scenario: "sequential batches are stored in order",
     in: "log",
     fault: {
@@ -12,7 +12,7 @@ export const publishFaults: Faults = {
       }),
     },
   },
-  "claims to take sends at the same time": {
+  "wrongly declares support for concurrent sends": {
     scenario: "concurrent batches arrive complete and without duplicates",
     in: "log",
     fault: { output: { ordered: false } },
@@ -29,7 +29,7 @@ export const publishFaults: Faults = {
         return {
           ...sink(inner),
           async send(batch, signal) {
-            void later().then(() => (closed ? undefined : inner.send(batch, signal)));
+            void nextTick().then(() => (closed ? undefined : inner.send(batch, signal)));
             return undefined;
           },
           async close() {
@@ -45,14 +45,14 @@ export const publishFaults: Faults = {
       publisher: (inner) => ({
         ...sink(inner),
         async send(batch, signal) {
-          const bad = [...batch].some((message) => message.text() === "refuse me");
+          const bad = [...batch].some((message) => message.text() === "reject me");
           if (!bad) return inner.send(batch, signal);
           return Array.from(batch, () => failed(new MqbError("MQB_TEST", "permanent", "a bad message")));
         },
       }),
     },
   },
-  "says of the wrong message that it failed": {
+  "reports a failure at the wrong index": {
     scenario: "a rejected message is reported in the outcomes and the rest of its batch arrives",
     fault: {
       publisher: (inner) => ({
@@ -64,7 +64,7 @@ export const publishFaults: Faults = {
       }),
     },
   },
-  "swallows a refused message": {
+  "hides a rejected message": {
     scenario: "a rejected message is reported in the outcomes and the rest of its batch arrives",
     fault: {
       publisher: (inner) => ({
@@ -76,7 +76,7 @@ export const publishFaults: Faults = {
       }),
     },
   },
-  "gives replies that it does not declare": {
+  "returns undeclared replies": {
     scenario: "a sink without reply support never returns a reply",
     fault: {
       publisher: (inner) => ({
@@ -106,17 +106,17 @@ export const replyFaults: Faults = {
   "loses replies": {
     scenario: "a reply reaches the requester",
     config: { replies: true },
-    fault: { consumer: committing((commit) => commit()) },
+    fault: { consumer: mapCommit((commit) => commit()) },
   },
   "mixes replies up": {
     scenario: "a reply reaches the requester",
     config: { replies: true },
-    fault: { consumer: committing((commit, dispositions) => commit(dispositions?.toReversed())) },
+    fault: { consumer: mapCommit((commit, dispositions) => commit(dispositions?.toReversed())) },
   },
   "fails at a reply that it cannot send": {
     scenario: "a reply counts as an ack",
     fault: {
-      consumer: committing((commit, dispositions) =>
+      consumer: mapCommit((commit, dispositions) =>
         commit(dispositions?.map((one) => (one.type === "reply" ? { type: "nack" as const } : one))),
       ),
     },

@@ -1,15 +1,15 @@
 import { ACCEPTED, MqbError } from "@mqb/core/plugin";
 import { ANY_CONFIG, messages } from "../../src/index.ts";
 import { topicOf } from "../support/queue-connector.ts";
-import { type Faults, sink, source } from "./broken.ts";
+import { type Faults, sink, source } from "./helpers.ts";
 
-/** `leaks` gets the timers that faults leave running. */
+/** Leaked timers are added to `leaks` so that the test can clear them. */
 export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
   "reports an empty target for its source": {
     scenario: "the status of an open source is healthy, names its target and contains no secret",
     fault: { consumer: (inner) => ({ ...source(inner), status: () => ({ healthy: true, target: "" }) }) },
   },
-  "says for ever that it is not healthy": {
+  "never reports a healthy status": {
     scenario: "the status of an open sink is healthy, names its target and contains no secret",
     fault: { publisher: (inner) => ({ ...sink(inner), status: () => ({ healthy: false, target: "t" }) }) },
   },
@@ -31,7 +31,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
       },
     },
   },
-  "takes a message to probe its source": {
+  "consumes a message to probe its source": {
     scenario: "probing a working source reports no problem and consumes nothing",
     fault: {
       probe(topic) {
@@ -40,7 +40,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
       },
     },
   },
-  "shows a password in what its probe finds": {
+  "shows a password in a probe result": {
     scenario: "probing a working source reports no problem and consumes nothing",
     fault: {
       probe: (_, { password }) => [{ check: "credentials", ok: true, detail: `${password} is right` }],
@@ -64,24 +64,24 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
       },
     },
   },
-  "probes nothing of its sink": {
+  "returns no probe results for its sink": {
     scenario: "probing a working sink reports no problem and writes nothing",
     fault: { probe: () => [] },
   },
-  "takes unknown keys of a source": {
+  "accepts unknown keys on a source": {
     scenario: "a source rejects an unknown key and names it",
     fault: { schema: ANY_CONFIG as never },
   },
-  "takes unknown keys of a sink": {
+  "accepts unknown keys on a sink": {
     scenario: "a sink rejects an unknown key and names it",
     fault: { schema: ANY_CONFIG as never },
   },
   "opens with a bad configuration": {
     scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {},
-    fixture: { invalidConfigs: [{ name: "fine in truth", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "actually valid", side: "input", config: { topic: "a" } }] },
   },
-  "leaves a timer behind when it refuses": {
+  "leaks a timer when it rejects a configuration": {
     scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {
       consumer() {
@@ -89,18 +89,18 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
         throw new MqbError("MQB_TEST", "config", "too late");
       },
     },
-    fixture: { invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "rejected on open", side: "input", config: { topic: "a" } }] },
   },
-  "refuses a bad configuration as if the connection were bad": {
+  "reports an invalid configuration as a connection error": {
     scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {
       consumer() {
         throw new MqbError("MQB_TEST", "connection", "no such topic");
       },
     },
-    fixture: { invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "rejected on open", side: "input", config: { topic: "a" } }] },
   },
-  "tells a password when it refuses": {
+  "shows a password in a configuration error": {
     scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {
       consumer(_, __, config) {
@@ -108,7 +108,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
       },
     },
     fixture: {
-      invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a", password: "geheim-8" } }],
+      invalidConfigs: [{ name: "rejected on open", side: "input", config: { topic: "a", password: "s3cret-8" } }],
     },
   },
   "leaves a timer open": {
@@ -120,7 +120,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
       },
     },
   },
-  "does not release what it shares": {
+  "does not release a shared resource": {
     scenario: "leaves no socket, file, timer",
     fault: {
       publisher(inner, context) {
@@ -151,12 +151,12 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
 });
 
 export const pressureFaults: Faults = {
-  "reads everything ahead": {
+  "prefetches without limit": {
     scenario: "an idle source applies backpressure: memory does not grow with the backlog",
     fault: {
       consumer(inner, context, config) {
-        const ahead = topicOf(config, context).waiting.map(({ message }) => Buffer.from(message.payload));
-        return { ...source(inner), status: () => ({ healthy: true, target: "t", pending: ahead.length }) };
+        const prefetched = topicOf(config, context).waiting.map(({ message }) => Buffer.from(message.payload));
+        return { ...source(inner), status: () => ({ healthy: true, target: "t", pending: prefetched.length }) };
       },
     },
   },
@@ -175,7 +175,7 @@ export const pressureFaults: Faults = {
 };
 
 export const suiteFaults: Faults = {
-  "claims less for the suite than for its tests": {
+  "declares fewer capabilities for the sample configuration": {
     scenario: "the sample configuration enables",
     fault: {},
     config: { replies: true },

@@ -7,31 +7,31 @@ interface StoreFault {
   readonly exclusive?: true;
 }
 
-/** A store with one fault, and the scenario that has to find it. */
+/** A store with one bug, and the scenario that must detect it. */
 export const storeFaults: Readonly<Record<string, StoreFault>> = {
-  "answers only for keys that exist": {
+  "omits absent keys from the result": {
     scenario: "absent keys read as undefined",
     fault: (store) => ({ ...store, getMany: async (keys) => (await store.getMany(keys)).filter((entry) => entry) }),
   },
-  "answers in the order of the keys' names": {
+  "returns entries sorted by key": {
     scenario: "entries can be written, read and deleted, and every write changes the version",
     fault: (store) => ({ ...store, getMany: (keys) => store.getMany([...keys].sort()) }),
   },
-  "refuses empty lists": {
+  "rejects empty lists": {
     scenario: "empty requests return empty results",
     fault: (store) => ({
       ...store,
       getMany: (keys) => (keys.length === 0 ? Promise.reject(new Error("no keys")) : store.getMany(keys)),
     }),
   },
-  "applies the writes of a call at the same time": {
+  "applies the writes of a call in reverse order": {
     scenario: "applied in order",
     fault: (store) => ({
       ...store,
       putMany: async (writes) => (await store.putMany([...writes].reverse())).toReversed(),
     }),
   },
-  "gives the version by value": {
+  "derives the version from the value": {
     scenario: "entries can be written, read and deleted, and every write changes the version",
     fault: (store) => ({
       ...store,
@@ -43,7 +43,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
         (await store.getMany(keys)).map((e) => e && { ...e, version: Buffer.from(e.value).toString() }),
     }),
   },
-  "takes null for no expectation": {
+  "ignores an expectedVersion of null": {
     scenario: "expectedVersion null writes only an absent key",
     fault: (store) => ({
       ...store,
@@ -55,14 +55,14 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
         ),
     }),
   },
-  "does not look at versions": {
+  "ignores expectedVersion": {
     scenario: "expectedVersion writes only over that version",
     fault: (store) => ({
       ...store,
       putMany: (writes) => store.putMany(writes.map(({ expectedVersion: _, ...write }) => write)),
     }),
   },
-  "writes over a version of an absent key": {
+  "ignores expectedVersion for an absent key": {
     scenario: "expectedVersion on a deleted key is a conflict without an entry",
     fault: (store) => ({
       ...store,
@@ -76,7 +76,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       },
     }),
   },
-  "does not say what is there": {
+  "omits the current entry from a conflict": {
     scenario: "expectedVersion writes only over that version",
     fault: (store) => ({
       ...store,
@@ -102,7 +102,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       putMany: (writes) => store.putMany(writes.map(({ expiresAt: _, ...write }) => write)),
     }),
   },
-  "reads by the system's clock": {
+  "expires entries by the wrong clock": {
     scenario: "an expired entry is absent for expectedVersion too",
     fault: (store) => ({
       ...store,
@@ -127,7 +127,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       };
     },
   },
-  "takes values for text": {
+  "decodes values as UTF-8": {
     scenario: "preserves empty, binary and 1 MiB values",
     fault: (store) => ({
       ...store,
@@ -135,7 +135,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
         store.putMany(writes.map((write) => ({ ...write, value: Buffer.from(Buffer.from(write.value).toString()) }))),
     }),
   },
-  "takes an empty value for an absent one": {
+  "treats an empty value as absent": {
     scenario: "preserves empty, binary and 1 MiB values",
     fault: (store) => ({
       ...store,
@@ -145,19 +145,19 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
   "keeps the caller's buffer": {
     scenario: "does not change with the buffer",
     fault(store) {
-      const kept = new Map<string, Uint8Array>();
+      const retained = new Map<string, Uint8Array>();
       return {
         ...store,
         putMany(writes) {
-          for (const { key, value } of writes) kept.set(key, value);
+          for (const { key, value } of writes) retained.set(key, value);
           return store.putMany(writes);
         },
         getMany: async (keys) =>
-          (await store.getMany(keys)).map((entry) => entry && { ...entry, value: kept.get(entry.key)! }),
+          (await store.getMany(keys)).map((entry) => entry && { ...entry, value: retained.get(entry.key)! }),
       };
     },
   },
-  "folds keys": {
+  "normalizes keys": {
     scenario: "keys of up to 255 characters",
     fault: (store) => ({
       ...store,
@@ -165,11 +165,11 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       getMany: (keys) => store.getMany(keys.map((key) => key.normalize("NFC"))),
     }),
   },
-  "cuts long lists off": {
+  "truncates long lists": {
     scenario: "thousands of keys",
     fault: (store) => ({ ...store, putMany: (writes) => store.putMany(writes.slice(0, 999)) }),
   },
-  "loses updates between a look and a write": {
+  "checks versions and writes non-atomically": {
     scenario: "concurrent writers that expect a version",
     fault: (store) => ({
       ...store,
@@ -184,7 +184,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       },
     }),
   },
-  "looks at versions in its own memory only": {
+  "checks versions only against its cache": {
     scenario: "writers with separate handles lose no update",
     fault(store) {
       const seen = new Map<string, string>();
@@ -208,7 +208,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       };
     },
   },
-  "answers a call with the result of another": {
+  "returns the result of another call": {
     scenario: "concurrent calls for different keys",
     fault(store) {
       let last: ReturnType<StateStore["getMany"]> | undefined;
@@ -227,7 +227,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     exclusive: true,
     fault: (store) => store,
   },
-  "forgets at close": {
+  "loses entries on close": {
     scenario: "a reopened store retains its entries, versions and expiries",
     fault: (store) => ({
       ...store,
@@ -237,7 +237,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       },
     }),
   },
-  "resolves a write before it is there": {
+  "resolves a write before it is stored": {
     scenario: "a write in flight during close is complete or absent",
     fault: (store) => ({
       ...store,
@@ -254,7 +254,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       };
     },
   },
-  "swallows what comes after close": {
+  "ignores writes after close": {
     scenario: "rejects calls after close",
     fault: (store) => ({ ...store, putMany: (writes) => store.putMany(writes).catch(() => []) }),
   },

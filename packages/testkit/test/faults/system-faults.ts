@@ -1,17 +1,17 @@
 import { batchOf, Message, MqbError } from "@mqb/core/plugin";
 import { topicOf } from "../support/queue-connector.ts";
-import { changing, type Faults, sink, source } from "./broken.ts";
+import { type Faults, mapMessages, sink, source } from "./helpers.ts";
 
-/** Faults that show when a source and a sink work together, in routes or one after the other. */
+/** Bugs that appear only when a source and a sink are used together. */
 export const systemFaults: Faults = {
   "writes metadata names in lower case": {
     scenario: "unusual metadata names are preserved, omitted or rejected, but never altered",
-    fault: { consumer: changing(mapMetadata((name, value) => [name.toLowerCase(), value])) },
+    fault: { consumer: mapMessages(mapMetadata((name, value) => [name.toLowerCase(), value])) },
   },
-  "lets a line break in a metadata name begin another one": {
+  "splits metadata names at line breaks": {
     scenario: "unusual metadata names are preserved, omitted or rejected, but never altered",
     fault: {
-      consumer: changing((message) => {
+      consumer: mapMessages((message) => {
         const split = [...message.metadata].flatMap(([name, value]) =>
           name.split("\r\n").map((part) => [part, value] as const),
         );
@@ -19,19 +19,19 @@ export const systemFaults: Faults = {
       }),
     },
   },
-  "drops the metadata of a message for one that it cannot hold": {
+  "drops all metadata because of one unsupported entry": {
     scenario: "unusual metadata names are preserved, omitted or rejected, but never altered",
     fault: {
-      consumer: changing((message) =>
+      consumer: mapMessages((message) =>
         message.metadata.has("") ? new Message(message.payload, new Map(), message.id) : message,
       ),
     },
   },
   "trims metadata values": {
     scenario: "unusual metadata values are preserved, omitted or rejected, but never altered",
-    fault: { consumer: changing(mapMetadata((name, value) => [name, value.trim()])) },
+    fault: { consumer: mapMessages(mapMetadata((name, value) => [name, value.trim()])) },
   },
-  "does not keep what it has sent apart when it is opened anew": {
+  "stops deduplicating when it is reopened": {
     scenario: "a message that is resent after the sink is reopened is stored once",
     in: "log",
     fault: {
@@ -41,15 +41,15 @@ export const systemFaults: Faults = {
       },
     },
   },
-  "mixes the messages of a key up": {
+  "reorders the messages of a key": {
     scenario: "messages with the same key arrive in order",
     fault: { consumer: reversing() },
   },
-  "mixes the messages of a key up after a reconnect": {
+  "reorders the messages of a key after a reconnect": {
     scenario: "messages with the same key are redelivered in order after a reconnect",
     fault: { consumer: reversing() },
   },
-  "loses what comes while it drains": {
+  "loses messages that arrive during a drain": {
     scenario: "a drain with a concurrent producer delivers the initial backlog and loses no new message",
     fault: {
       consumer(inner, context, { topic }) {
@@ -72,25 +72,25 @@ export const systemFaults: Faults = {
       }),
     },
   },
-  "tries a bad configuration again and again": {
+  "retries an invalid configuration": {
     scenario: "a route with an invalid configuration fails immediately with a coded error and does not retry",
     fault: {
       consumer() {
         throw new MqbError("MQB_TEST", "connection", "wrong password");
       },
     },
-    fixture: { invalidConfigs: [{ name: "refused as if unreachable", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "reported as unreachable", side: "input", config: { topic: "a" } }] },
   },
-  "reads everything into memory while the sink stands still": {
+  "prefetches without limit while the sink is stalled": {
     scenario: "a stalled sink applies backpressure to the source, and every message arrives when it resumes",
     fault: {
       consumer(inner, context, config) {
-        const ahead = topicOf(config, context).waiting.map(({ message }) => Buffer.from(message.payload));
-        return { ...source(inner), status: () => ({ healthy: true, target: "t", pending: ahead.length }) };
+        const prefetched = topicOf(config, context).waiting.map(({ message }) => Buffer.from(message.payload));
+        return { ...source(inner), status: () => ({ healthy: true, target: "t", pending: prefetched.length }) };
       },
     },
   },
-  "counts once what waits": {
+  "never updates its backlog": {
     scenario: "the status of a source reports the backlog, and zero after the last commit",
     fault: {
       consumer(inner, context, config) {

@@ -1,7 +1,7 @@
 import { batchOf, Message } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { topicOf } from "../support/queue-connector.ts";
-import { type Faults, sink, source } from "./broken.ts";
+import { type Faults, sink, source } from "./helpers.ts";
 
 export const trafficFaults: Faults = {
   "returns empty batches instead of the end of input": {

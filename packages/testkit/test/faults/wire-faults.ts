@@ -2,27 +2,27 @@ import { batchOf, type Message, MqbError } from "@mqb/core/plugin";
 import type { ConnectorFixture } from "../../src/index.ts";
 import type { WireFault } from "../support/wire-connector.ts";
 
-/** A connector that is broken when its connection is, and the scenario that has to find it. */
-export interface WireBroken {
+/** A connector that mishandles connection failures, and the scenario that must detect it. */
+export interface FaultyWireConnector {
   readonly scenario: string;
   readonly fault: WireFault;
   readonly fixture?: Partial<ConnectorFixture>;
 }
 
-export const wireFaults: Readonly<Record<string, WireBroken>> = {
-  "takes an unreachable source for a bad message": {
+export const wireFaults: Readonly<Record<string, FaultyWireConnector>> = {
+  "reports an unreachable source as a permanent error": {
     scenario: "an unreachable source fails with a coded connection error",
-    fault: { broken: (reason) => new MqbError("MQB_WIRE", "permanent", reason) },
+    fault: { connectionError: (reason) => new MqbError("MQB_WIRE", "permanent", reason) },
   },
   "reports an unreachable sink without a code": {
     scenario: "an unreachable sink fails with a coded connection error",
-    fault: { broken: (reason) => new Error(reason) },
+    fault: { connectionError: (reason) => new Error(reason) },
   },
-  "finds a source well that refuses its probe": {
+  "passes the probe of an unreachable source": {
     scenario: "probing an unreachable source reports the problem without throwing",
     fault: { probe: async () => [{ check: "reachable", ok: true, detail: "surely" }] },
   },
-  "fails when its sink refuses the probe": {
+  "throws when probing an unreachable sink": {
     scenario: "probing an unreachable sink reports the problem without throwing",
     fault: {
       probe: async () => {
@@ -30,40 +30,40 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
       },
     },
   },
-  "does not notice that its connection is gone": {
+  "ignores a lost connection": {
     scenario: "a waiting source detects a dropped connection and resumes after it is reopened",
     fault: {
       consumer: (inner) => ({
-        ...plain(inner),
+        ...delegate(inner),
         receive: (max, signal) => inner.receive(max, signal).catch(() => new Promise(() => {})),
       }),
     },
   },
-  "acks what it has read ahead": {
+  "acks prefetched messages": {
     scenario: "a route delivers every message when its source is disconnected repeatedly",
     fault: {
       consumer(inner) {
-        const ahead: Message[] = [];
+        const prefetched: Message[] = [];
         return {
-          ...plain(inner),
+          ...delegate(inner),
           async receive(max, signal) {
             if (!inner.status!().healthy) throw new MqbError("MQB_WIRE", "connection", "gone");
-            if (ahead.length === 0) {
+            if (prefetched.length === 0) {
               const { batch, commit } = await inner.receive(100, signal);
               await commit();
-              ahead.push(...batch);
+              prefetched.push(...batch);
             }
-            return { batch: batchOf(ahead.splice(0, max)), commit: async () => {} };
+            return { batch: batchOf(prefetched.splice(0, max)), commit: async () => {} };
           },
         };
       },
     },
   },
-  "takes what was written into a socket for accepted": {
+  "treats a socket write as an ack": {
     scenario: "a route delivers every message when its sink is disconnected repeatedly",
     fault: {
       publisher: (inner) => ({
-        ...plain(inner),
+        ...delegate(inner),
         async send(batch) {
           void inner.send(batch, new AbortController().signal).catch(() => {});
           return undefined;
@@ -71,11 +71,11 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
       }),
     },
   },
-  "accepts what nobody has answered for": {
+  "accepts messages without a response": {
     scenario: "a send on a stalled connection is not accepted and ends when its signal aborts",
     fault: {
       publisher: (inner) => ({
-        ...plain(inner),
+        ...delegate(inner),
         async send(batch) {
           void inner.send(batch, new AbortController().signal).catch(() => {});
           return undefined;
@@ -86,14 +86,14 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
   "waits for the server at an abort": {
     scenario: "a source on a stalled connection can be aborted and closed",
     fault: {
-      consumer: (inner) => ({ ...plain(inner), receive: (max) => inner.receive(max, new AbortController().signal) }),
+      consumer: (inner) => ({ ...delegate(inner), receive: (max) => inner.receive(max, new AbortController().signal) }),
     },
   },
-  "forgets what was open when the server restarts": {
+  "loses uncommitted messages when the server restarts": {
     scenario: "uncommitted messages survive a server restart",
     fault: {
       consumer: (inner) => ({
-        ...plain(inner),
+        ...delegate(inner),
         async receive(max, signal) {
           const { batch, commit } = await inner.receive(max, signal);
           await commit();
@@ -105,7 +105,7 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
 };
 
 /** Copies an endpoint's methods so that some can be overridden. */
-export function plain<T extends object>(inner: T): T {
+export function delegate<T extends object>(inner: T): T {
   const methods = Object.getOwnPropertyNames(Object.getPrototypeOf(inner)).filter((name) => name !== "constructor");
   const bound = methods.map((name) => [name, (Reflect.get(inner, name) as () => unknown).bind(inner)]);
   return Object.fromEntries(bound) as T;

@@ -15,12 +15,12 @@ export class CapturedRunner implements Runner {
     this.tests.set([...this.titles, name].join(" > "), body);
   };
 
-  /** Names of the tests whose name holds the text. */
+  /** The test names that contain a substring. */
   named(text: string): string[] {
     return [...this.tests.keys()].filter((name) => name.includes(text));
   }
 
-  /** What the test fails with, or undefined when it passes. */
+  /** Runs a test and returns its error, or undefined if it passes. */
   async failure(name: string): Promise<unknown> {
     try {
       await this.tests.get(name)!();

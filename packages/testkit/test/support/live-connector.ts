@@ -21,7 +21,7 @@ import { Topic } from "./topic.ts";
 
 interface Call {
   readonly message: Message;
-  readonly answer: (disposition: Disposition) => void;
+  readonly settle: (disposition: Disposition) => void;
 }
 
 /**
@@ -36,7 +36,7 @@ interface Hub {
 
 export function livePlugin(): Plugin {
   const live = defineEndpoint<QueueConfig>({
-    description: "A server of a test.",
+    description: "An ephemeral server for tests.",
     schema: QUEUE_SCHEMA,
     input: {
       capabilities: () => ({
@@ -64,7 +64,7 @@ function hubOf(topic: string, context: OpenContext): Hub {
 class LiveConsumer implements Consumer {
   private readonly hub: Hub;
   private readonly closing = new AbortController();
-  private readonly taken = new Set<Message>();
+  private readonly inFlight = new Set<Message>();
 
   constructor(hub: Hub) {
     this.hub = hub;
@@ -75,11 +75,11 @@ class LiveConsumer implements Consumer {
     const stop = AbortSignal.any([signal, this.closing.signal]);
     while (this.hub.topic.waiting.length === 0 && !stop.aborted) await this.hub.topic.changed(stop);
     const messages = stop.aborted ? [] : this.hub.topic.take(max).map((entry) => entry.message);
-    for (const message of messages) this.taken.add(message);
+    for (const message of messages) this.inFlight.add(message);
     return {
       batch: batchOf(messages),
       commit: async (dispositions) => {
-        for (const [i, message] of messages.entries()) this.answer(message, dispositions?.[i] ?? { type: "ack" });
+        for (const [i, message] of messages.entries()) this.settle(message, dispositions?.[i] ?? { type: "ack" });
       },
     };
   }
@@ -88,15 +88,15 @@ class LiveConsumer implements Consumer {
     if (this.closing.signal.aborted) return;
     this.closing.abort();
     this.hub.readers--;
-    for (const message of this.taken) this.answer(message, { type: "nack" });
+    for (const message of this.inFlight) this.settle(message, { type: "nack" });
   }
 
   status() {
     return { healthy: !this.closing.signal.aborted, target: "live" };
   }
 
-  private answer(message: Message, disposition: Disposition): void {
-    if (this.taken.delete(message)) this.hub.calls.get(message)?.answer(disposition);
+  private settle(message: Message, disposition: Disposition): void {
+    if (this.inFlight.delete(message)) this.hub.calls.get(message)?.settle(disposition);
   }
 }
 
@@ -119,16 +119,16 @@ class LivePublisher implements Publisher {
 
   private call(message: Message): Promise<Outcome> {
     if (this.hub.readers === 0) {
-      return Promise.resolve(failed(new MqbError("MQB_LIVE_NOBODY", "connection", "nobody reads")));
+      return Promise.resolve(failed(new MqbError("MQB_LIVE_NO_CONSUMER", "connection", "no consumer is connected")));
     }
     return new Promise((resolve) => {
-      const answer = (disposition: Disposition): void => {
+      const settle = (disposition: Disposition): void => {
         this.hub.calls.delete(message);
         if (disposition.type === "reply") resolve(replied(disposition.message));
         else if (disposition.type === "ack") resolve(ACCEPTED);
-        else resolve(failed(new MqbError("MQB_LIVE_NACKED", "retryable", "the reader refused it")));
+        else resolve(failed(new MqbError("MQB_LIVE_NACKED", "retryable", "the consumer nacked the message")));
       };
-      this.hub.calls.set(message, { message, answer });
+      this.hub.calls.set(message, { message, settle });
       this.hub.topic.put({ message });
     });
   }

@@ -25,7 +25,7 @@ interface Log {
 /** A correct in-process log connector with positions, ordered commits, a single writer and deduplication. */
 export function logPlugin(fault: Fault = {}): Plugin {
   const log = defineEndpoint<QueueConfig>({
-    description: "A log of a test.",
+    description: "An in-memory log for tests.",
     schema: QUEUE_SCHEMA,
     input: {
       capabilities: () => ({
@@ -93,7 +93,7 @@ class LogConsumer implements Consumer {
       await this.change(signal);
     }
     // As with an offset-based broker, nacked messages are redelivered after reopening.
-    if (this.nacked) throw new MqbError("MQB_LOG_NACKED", "connection", "a message was nacked: read again from there");
+    if (this.nacked) throw new MqbError("MQB_LOG_NACKED", "connection", "a message was nacked; reopen to redeliver it");
     if (this.draining && this.position >= this.log.messages.length) throw endOfInput();
     const from = this.position;
     const messages = signal.aborted || this.closed ? [] : this.log.messages.slice(from, from + max);
@@ -103,9 +103,9 @@ class LogConsumer implements Consumer {
       commit: async (dispositions) => {
         if (this.nacked || this.closed)
           throw new MqbError("MQB_LOG_NACKED", "connection", "an older message was nacked");
-        const bad = dispositions?.findIndex((one) => one.type === "nack") ?? -1;
-        this.log.committed = from + (bad < 0 ? messages.length : bad);
-        this.nacked = bad >= 0;
+        const firstNack = dispositions?.findIndex((one) => one.type === "nack") ?? -1;
+        this.log.committed = from + (firstNack < 0 ? messages.length : firstNack);
+        this.nacked = firstNack >= 0;
       },
     };
   }

@@ -42,7 +42,7 @@ export function middlewarePlugin(
 ): Plugin {
   const { input, output } = sides;
   const mw = defineMiddleware({
-    description: "A middleware of a test.",
+    description: "A middleware for tests.",
     schema: NO_OPTIONS,
     ...(input && { input: (inner: Consumer, _: unknown, context: OpenContext) => input(inner, context) }),
     ...(output && { output: (inner: Publisher, _: unknown, context: OpenContext) => output(inner, context) }),
@@ -71,12 +71,12 @@ export const filterConsumer: InputWrap = (inner, { accounting }) => ({
   ...passConsumer(inner, undefined as never),
   async receive(max, signal): Promise<Delivery> {
     const delivery = await inner.receive(max, signal);
-    const kept = keptOf(delivery.batch);
-    if (kept.length === delivery.batch.length) return delivery;
-    accounting.settle("filtered", delivery.batch.length - kept.length);
-    const batch = delivery.batch.select(kept);
+    const retained = retainedIndices(delivery.batch);
+    if (retained.length === delivery.batch.length) return delivery;
+    accounting.settle("filtered", delivery.batch.length - retained.length);
+    const batch = delivery.batch.select(retained);
     const commit = (dispositions?: readonly Disposition[]): Promise<void> =>
-      delivery.commit(dispositions && scatter(delivery.batch.length, kept, dispositions, ACK, ACK));
+      delivery.commit(dispositions && scatter(delivery.batch.length, retained, dispositions, ACK, ACK));
     return { batch, commit };
   },
 });
@@ -85,13 +85,13 @@ export const filterConsumer: InputWrap = (inner, { accounting }) => ({
 export const filterPublisher: OutputWrap = (inner) => ({
   ...passPublisher(inner, undefined as never),
   async send(batch, signal): Promise<readonly Outcome[] | undefined> {
-    const kept = keptOf(batch);
-    if (kept.length === batch.length) return inner.send(batch, signal);
-    const outcomes = kept.length === 0 ? undefined : await inner.send(batch.select(kept), signal);
-    return scatter<Outcome>(batch.length, kept, outcomes, ACCEPTED, FILTERED);
+    const retained = retainedIndices(batch);
+    if (retained.length === batch.length) return inner.send(batch, signal);
+    const outcomes = retained.length === 0 ? undefined : await inner.send(batch.select(retained), signal);
+    return scatter<Outcome>(batch.length, retained, outcomes, ACCEPTED, FILTERED);
   },
 });
 
-export function keptOf(batch: MessageBatch): Uint32Array {
+export function retainedIndices(batch: MessageBatch): Uint32Array {
   return Uint32Array.from(Array.from(batch, (message, i) => (unwanted(message) ? -1 : i)).filter((i) => i >= 0));
 }

@@ -39,7 +39,7 @@ export interface Fault {
   readonly input?: Partial<InputCapabilities>;
   readonly output?: Partial<OutputCapabilities>;
   readonly schema?: ConfigSchema<QueueConfig>;
-  /** Called when it is probed; the context of these tests is that of an opening. */
+  /** Replaces the result of the probe. */
   readonly probe?: (topic: Topic, config: QueueConfig) => readonly ProbeResult[];
 }
 
@@ -58,19 +58,19 @@ export const QUEUE_SCHEMA: ConfigSchema<QueueConfig> = {
     validate(value) {
       const issues = Object.entries(value as object)
         .filter(([key, member]) => KEYS[key] !== typeof member)
-        .map(([key]) => ({ message: `"${key}" is not known or of the wrong type`, path: [key] }));
+        .map(([key]) => ({ message: `"${key}" is unknown or has the wrong type`, path: [key] }));
       return issues.length > 0 ? { issues } : { value: value as QueueConfig };
     },
     jsonSchema: { input: () => ({ properties: { password: { type: "string", secret: true } } }) },
   },
 };
 
-const REFUSED = failed(new MqbError("MQB_QUEUE_REFUSED", "permanent", "the queue refuses this message"));
+const REJECTED = failed(new MqbError("MQB_QUEUE_REJECTED", "permanent", "the queue rejects this message"));
 
 /** A correct in-process queue connector with acks, nacks, unordered commits and replies. */
 export function queuePlugin(fault: Fault = {}): Plugin {
   const queue = defineEndpoint<QueueConfig>({
-    description: "A queue of a test.",
+    description: "An in-memory queue for tests.",
     schema: fault.schema ?? QUEUE_SCHEMA,
     input: {
       capabilities: (config) => ({
@@ -118,7 +118,7 @@ class QueueConsumer implements Consumer {
   private readonly config: QueueConfig;
   private readonly draining: boolean;
   private readonly closing = new AbortController();
-  private readonly taken = new Set<Entry>();
+  private readonly inFlight = new Set<Entry>();
 
   constructor(topic: Topic, config: QueueConfig, context: OpenContext) {
     this.topic = topic;
@@ -131,26 +131,26 @@ class QueueConsumer implements Consumer {
     while (this.topic.waiting.length === 0 && !stop.aborted && !this.draining) await this.topic.changed(stop);
     if (this.draining && this.topic.waiting.length === 0) throw endOfInput();
     const entries = stop.aborted ? [] : this.topic.take(max);
-    for (const entry of entries) this.taken.add(entry);
+    for (const entry of entries) this.inFlight.add(entry);
     return {
       batch: batchOf(entries.map((entry) => entry.message)),
       commit: async (dispositions) => {
-        const back: Entry[] = [];
+        const nacked: Entry[] = [];
         entries.forEach((entry, i) => {
-          if (!this.taken.delete(entry)) return;
+          if (!this.inFlight.delete(entry)) return;
           const disposition = dispositions?.[i];
-          if (disposition?.type === "nack") back.push(entry);
+          if (disposition?.type === "nack") nacked.push(entry);
           else if (disposition?.type === "reply") entry.reply?.(disposition.message);
         });
-        if (back.length > 0) this.topic.back(back);
+        if (nacked.length > 0) this.topic.requeue(nacked);
       },
     };
   }
 
   async close(): Promise<void> {
     this.closing.abort();
-    this.topic.back([...this.taken]);
-    this.taken.clear();
+    this.topic.requeue([...this.inFlight]);
+    this.inFlight.clear();
   }
 
   status() {
@@ -170,11 +170,11 @@ class QueuePublisher implements Publisher {
   async send(batch: Iterable<Message>, signal: AbortSignal): Promise<readonly Outcome[]> {
     const outcomes: Promise<Outcome>[] = [];
     for (const message of batch) {
-      if (message.text() === "refuse me") {
-        outcomes.push(Promise.resolve(REFUSED));
+      if (message.text() === "reject me") {
+        outcomes.push(Promise.resolve(REJECTED));
         continue;
       }
-      while (!this.topic.hasRoom && !signal.aborted) await this.topic.changed(signal);
+      while (!this.topic.hasCapacity && !signal.aborted) await this.topic.changed(signal);
       if (signal.aborted) outcomes.push(Promise.resolve(failed(signal.reason)));
       else outcomes.push(this.config.replies ? this.request(message) : this.put(message));
     }
@@ -195,6 +195,6 @@ class QueuePublisher implements Publisher {
   }
 
   private request(message: Message): Promise<Outcome> {
-    return new Promise((resolve) => this.topic.put({ message, reply: (answer) => resolve(replied(answer)) }));
+    return new Promise((resolve) => this.topic.put({ message, reply: (response) => resolve(replied(response)) }));
   }
 }

@@ -3,7 +3,7 @@ import type { Message } from "@mqb/core/plugin";
 /** A message in a topic. */
 export interface Entry {
   readonly message: Message;
-  reply?: (answer: Message) => void;
+  reply?: (response: Message) => void;
 }
 
 /** The storage of the reference connectors: a queue with requeuing. */
@@ -16,7 +16,7 @@ export class Topic {
     this.capacity = capacity;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.waiting.length < this.capacity;
   }
 
@@ -31,7 +31,7 @@ export class Topic {
     return taken;
   }
 
-  back(entries: readonly Entry[]): void {
+  requeue(entries: readonly Entry[]): void {
     this.waiting.unshift(...entries);
     this.wake();
   }

@@ -12,7 +12,7 @@ testMiddleware(
   { plugin: middlewarePlugin({ input: passConsumer, output: passPublisher }), middleware: "mw" },
 );
 
-// Enough to see that the runner fits; every scenario is run under vitest.
+// A sample is enough, because Vitest runs every scenario.
 const some: Runner = {
   describe,
   it(name, options, body) {
@@ -28,8 +28,8 @@ testConnector(some, {
     environmentFaults: { none: "covered by environment-fault.test.ts" },
     waitTimeoutMs: process.env["BROKEN"] ? 1000 : 10_000,
     async fresh() {
-      const place = { topic: `topic ${n++}` };
-      return { input: place, output: place };
+      const endpoint = { topic: `topic ${n++}` };
+      return { input: endpoint, output: endpoint };
     },
   },
 });

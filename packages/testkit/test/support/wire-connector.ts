@@ -29,8 +29,8 @@ export interface WireConfig {
 export interface WireFault {
   readonly consumer?: (inner: Consumer, config: WireConfig, context: OpenContext) => Consumer;
   readonly publisher?: (inner: Publisher, config: WireConfig, context: OpenContext) => Publisher;
-  /** What a broken connection is reported as. */
-  readonly broken?: (reason: string) => Error;
+  /** Creates the error for a lost connection. */
+  readonly connectionError?: (reason: string) => Error;
   /** Every sink has a connection of its own. */
   readonly sharesNothing?: boolean;
   /** A fixed probe result. */
@@ -41,22 +41,23 @@ type Body<R = Request> = R extends Request ? Omit<R, "n" | "topic"> : never;
 
 /** A correct connector to a `WireServer`. */
 export function wirePlugin(fault: WireFault = {}): Plugin {
-  const broken =
-    fault.broken ?? ((reason) => new MqbError("MQB_WIRE_GONE", "connection", `the server is gone: ${reason}`));
+  const connectionError =
+    fault.connectionError ??
+    ((reason) => new MqbError("MQB_WIRE_CONNECTION_LOST", "connection", `connection lost: ${reason}`));
   const sinkConnection = async (config: WireConfig, context: OpenContext): Promise<Shared<Connection>> => {
     if (fault.sharesNothing) {
-      const own = await Connection.open(config, broken);
+      const own = await Connection.open(config, connectionError);
       return { value: own, release: async () => own.close() };
     }
     const key = `wire ${config.host}:${config.port} ${config.topic}`;
     return context.share(
       key,
-      () => Connection.open(config, broken),
+      () => Connection.open(config, connectionError),
       async (one) => one.close(),
     );
   };
   const wire = defineEndpoint<WireConfig>({
-    description: "A broker of a test, over TCP.",
+    description: "A TCP broker for tests.",
     schema: ANY_CONFIG as never,
     input: {
       capabilities: () => ({
@@ -68,7 +69,7 @@ export function wirePlugin(fault: WireFault = {}): Plugin {
         bounded: false,
       }),
       async open(config, context) {
-        const consumer = new WireConsumer(await Connection.open(config, broken), config);
+        const consumer = new WireConsumer(await Connection.open(config, connectionError), config);
         return fault.consumer?.(consumer, config, context) ?? consumer;
       },
     },
@@ -82,9 +83,9 @@ export function wirePlugin(fault: WireFault = {}): Plugin {
     async probe(config) {
       if (fault.probe) return fault.probe(config);
       try {
-        const connection = await Connection.open(config, broken);
+        const connection = await Connection.open(config, connectionError);
         connection.close();
-        return [{ check: "reachable", ok: true, detail: "the server answers" }];
+        return [{ check: "reachable", ok: true, detail: "the server responds" }];
       } catch (error) {
         return [{ check: "reachable", ok: false, detail: (error as Error).message }];
       }
@@ -96,17 +97,17 @@ export function wirePlugin(fault: WireFault = {}): Plugin {
 class Connection {
   private readonly socket: Socket;
   private readonly topic: string;
-  private readonly broken: (reason: string) => Error;
+  private readonly connectionError: (reason: string) => Error;
   private readonly pending = new Map<number, { resolve(response: Response): void; reject(error: Error): void }>();
-  private numbers = 0;
-  private gone: Error | undefined;
-  private heart: NodeJS.Timeout | undefined;
+  private lastRequestId = 0;
+  private failure: Error | undefined;
+  private heartbeat: NodeJS.Timeout | undefined;
 
-  private constructor(socket: Socket, { topic, heartbeatMs }: WireConfig, broken: (reason: string) => Error) {
+  private constructor(socket: Socket, { topic, heartbeatMs }: WireConfig, connectionError: (reason: string) => Error) {
     this.socket = socket;
     this.topic = topic;
-    if (heartbeatMs !== undefined) this.beat(heartbeatMs);
-    this.broken = broken;
+    if (heartbeatMs !== undefined) this.startHeartbeat(heartbeatMs);
+    this.connectionError = connectionError;
     socket.on("error", (error) => this.fail(error.message));
     socket.on("close", () => this.fail("closed"));
     const lines = createInterface({ input: socket });
@@ -119,21 +120,21 @@ class Connection {
     });
   }
 
-  static open(config: WireConfig, broken: (reason: string) => Error): Promise<Connection> {
+  static open(config: WireConfig, connectionError: (reason: string) => Error): Promise<Connection> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: config.host, port: config.port });
-      socket.once("error", (error) => reject(broken(error.message)));
-      socket.once("connect", () => resolve(new Connection(socket, config, broken)));
+      socket.once("error", (error) => reject(connectionError(error.message)));
+      socket.once("connect", () => resolve(new Connection(socket, config, connectionError)));
     });
   }
 
   get isOpen(): boolean {
-    return this.gone === undefined;
+    return this.failure === undefined;
   }
 
   request(body: Body): Promise<Response> {
-    if (this.gone) return Promise.reject(this.gone);
-    const n = ++this.numbers;
+    if (this.failure) return Promise.reject(this.failure);
+    const n = ++this.lastRequestId;
     return new Promise((resolve, reject) => {
       this.pending.set(n, { resolve, reject });
       this.socket.write(`${JSON.stringify({ ...body, n, topic: this.topic })}\n`);
@@ -145,26 +146,26 @@ class Connection {
     this.socket.destroy();
   }
 
-  private beat(everyMs: number): void {
-    let heard = true;
-    this.heart = setInterval(() => {
-      if (!heard) {
-        this.fail("it is silent");
+  private startHeartbeat(intervalMs: number): void {
+    let responded = true;
+    this.heartbeat = setInterval(() => {
+      if (!responded) {
+        this.fail("heartbeat timeout");
         this.socket.destroy();
         return;
       }
-      heard = false;
+      responded = false;
       this.request({ op: "put", messages: [] }).then(
-        () => (heard = true),
+        () => (responded = true),
         () => {},
       );
-    }, everyMs);
+    }, intervalMs);
   }
 
   private fail(reason: string): void {
-    clearInterval(this.heart);
-    this.gone ??= this.broken(reason);
-    for (const { reject } of this.pending.values()) reject(this.gone);
+    clearInterval(this.heartbeat);
+    this.failure ??= this.connectionError(reason);
+    for (const { reject } of this.pending.values()) reject(this.failure);
     this.pending.clear();
   }
 }
@@ -173,7 +174,7 @@ class WireConsumer implements Consumer {
   private readonly connection: Connection;
   private readonly config: WireConfig;
   /** Messages that arrived after their `receive` was aborted. */
-  private readonly ahead: (readonly [number, Message])[] = [];
+  private readonly prefetched: (readonly [number, Message])[] = [];
   private taking: Promise<void> | undefined;
 
   constructor(connection: Connection, config: WireConfig) {
@@ -182,11 +183,11 @@ class WireConsumer implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.ahead.length === 0 && !signal.aborted) {
+    if (this.prefetched.length === 0 && !signal.aborted) {
       this.taking ??= this.take(max);
       await orAborted(this.taking, signal);
     }
-    const tagged = signal.aborted ? [] : this.ahead.splice(0, max);
+    const tagged = signal.aborted ? [] : this.prefetched.splice(0, max);
     return {
       batch: batchOf(tagged.map(([, message]) => message)),
       commit: async (dispositions) => {
@@ -209,7 +210,7 @@ class WireConsumer implements Consumer {
   private async take(max: number): Promise<void> {
     try {
       const { taken } = await this.connection.request({ op: "take", max });
-      this.ahead.push(...taken!.map(([tag, message]) => [tag, fromWire(message)] as const));
+      this.prefetched.push(...taken!.map(([tag, message]) => [tag, fromWire(message)] as const));
     } finally {
       this.taking = undefined;
     }

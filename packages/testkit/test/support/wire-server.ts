@@ -19,7 +19,7 @@ export type Request = { readonly n: number; readonly topic: string } & (
 
 export interface Response {
   readonly n: number;
-  /** Of `take`: each with the tag by which it is settled. */
+  /** The result of `take`: messages with their delivery tags. */
   readonly taken?: readonly (readonly [tag: number, message: WireMessage])[];
 }
 
@@ -65,26 +65,26 @@ export class WireServer {
   private serve(socket: Socket): void {
     this.sockets.add(socket);
     const taken = new Map<number, { readonly topic: Topic; readonly entry: Entry }>();
-    const gone = new AbortController();
+    const closed = new AbortController();
     socket.on("error", () => {});
     socket.on("close", () => {
       this.sockets.delete(socket);
-      gone.abort();
-      for (const { topic, entry } of [...taken.values()].reverse()) topic.back([entry]);
+      closed.abort();
+      for (const { topic, entry } of [...taken.values()].reverse()) topic.requeue([entry]);
     });
     const lines = createInterface({ input: socket });
     lines.on("error", () => {});
     lines.on("line", (line) => {
-      void this.answer(JSON.parse(line) as Request, taken, gone.signal).then((response) => {
-        if (!gone.signal.aborted) socket.write(`${JSON.stringify(response)}\n`);
+      void this.handle(JSON.parse(line) as Request, taken, closed.signal).then((response) => {
+        if (!closed.signal.aborted) socket.write(`${JSON.stringify(response)}\n`);
       });
     });
   }
 
-  private async answer(
+  private async handle(
     request: Request,
     taken: Map<number, { readonly topic: Topic; readonly entry: Entry }>,
-    gone: AbortSignal,
+    closed: AbortSignal,
   ): Promise<Response> {
     const { n } = request;
     const topic = this.topic(request.topic);
@@ -93,17 +93,17 @@ export class WireServer {
       return { n };
     }
     if (request.op === "take") {
-      while (topic.waiting.length === 0 && !gone.aborted) await topic.changed(gone);
-      const entries = gone.aborted ? [] : topic.take(request.max);
+      while (topic.waiting.length === 0 && !closed.aborted) await topic.changed(closed);
+      const entries = closed.aborted ? [] : topic.take(request.max);
       const tagged = entries.map((entry) => {
         taken.set(++this.tags, { topic, entry });
         return [this.tags, toWire(entry.message)] as const;
       });
       return { n, taken: tagged };
     }
-    const back = request.nacked.flatMap((tag) => taken.get(tag)?.entry ?? []);
+    const nacked = request.nacked.flatMap((tag) => taken.get(tag)?.entry ?? []);
     for (const tag of [...request.acked, ...request.nacked]) taken.delete(tag);
-    if (back.length > 0) topic.back(back);
+    if (nacked.length > 0) topic.requeue(nacked);
     return { n };
   }
 }

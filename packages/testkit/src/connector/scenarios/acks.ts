@@ -1,34 +1,34 @@
 import { deepEqual } from "node:assert/strict";
 import { ACK } from "@mqb/core/plugin";
 import type { ConnectorScenario } from "../lab.ts";
-import { acknowledges, stored, unless } from "../skip-reasons.ts";
+import { acknowledges, requires, stored } from "../requirements.ts";
 
 export const acks: readonly ConnectorScenario[] = [
   {
     name: "acked messages are not redelivered after the source is reopened",
-    skipReason: unless(acknowledges, stored),
+    skipReason: requires(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(5));
       const reader = lab.reader();
       await reader.commit(await reader.take(5));
       await reader.close();
-      deepEqual(await lab.rest(), []);
+      deepEqual(await lab.remaining(), []);
     },
   },
   {
     name: "acking each message is equivalent to a commit without dispositions",
-    skipReason: unless(acknowledges, stored),
+    skipReason: requires(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(5));
       const reader = lab.reader();
       await reader.commit(await reader.take(5), () => ACK);
       await reader.close();
-      deepEqual(await lab.rest(), []);
+      deepEqual(await lab.remaining(), []);
     },
   },
   {
     name: "only unacked messages are redelivered after several receives",
-    skipReason: unless(acknowledges, stored),
+    skipReason: requires(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(6));
       const reader = lab.reader();
@@ -39,7 +39,7 @@ export const acks: readonly ConnectorScenario[] = [
       await reader.commit(second);
       const { numbers } = await reader.take(6 - first.numbers.length - second.numbers.length);
       await reader.close();
-      deepEqual(sorted(await lab.rest()), sorted(numbers));
+      deepEqual(sorted(await lab.remaining()), sorted(numbers));
     },
   },
 ];

@@ -1,16 +1,16 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { isEndOfInput } from "@mqb/core/plugin";
 import type { ConnectorScenario } from "../lab.ts";
-import { bounded, input, output, stored, unless } from "../skip-reasons.ts";
+import { bounded, input, output, requires, stored } from "../requirements.ts";
 
 export const batches: readonly ConnectorScenario[] = [
   {
     name: "a delivery can be read repeatedly with the same result",
-    skipReason: unless(input),
+    skipReason: requires(input),
     async run(lab) {
       const { reader, sent } = await lab.begin(lab.messages(3));
-      const taken = await reader.take(3);
-      for (const { batch } of taken.deliveries) {
+      const received = await reader.take(3);
+      for (const { batch } of received.deliveries) {
         for (let i = 0; i < batch.length; i++) {
           equal(batch.at(i), batch.at(i), "the same object");
           equal(batch.id(i), batch.at(i).id);
@@ -22,13 +22,13 @@ export const batches: readonly ConnectorScenario[] = [
           Array.from(batch, (message) => message.payload.length).reduce((sum, length) => sum + length, 0),
         );
       }
-      await reader.commit(taken);
+      await reader.commit(received);
       await sent;
     },
   },
   {
     name: "payloads remain intact while later batches are received",
-    skipReason: unless(input, stored),
+    skipReason: requires(input, stored),
     async run(lab) {
       await lab.seed(lab.messages(40));
       const reader = lab.reader();
@@ -42,7 +42,7 @@ export const batches: readonly ConnectorScenario[] = [
   },
   {
     name: "a drained source reports the end of input, repeatedly",
-    skipReason: unless(input, bounded, stored),
+    skipReason: requires(input, bounded, stored),
     async run(lab) {
       await lab.seed(lab.messages(2));
       const reader = lab.reader({ draining: true });
@@ -56,7 +56,7 @@ export const batches: readonly ConnectorScenario[] = [
   },
   {
     name: "a sink accepts an empty batch and writes nothing",
-    skipReason: unless(output),
+    skipReason: requires(output),
     async run(lab) {
       const publisher = await lab.publisher();
       deepEqual(await lab.send(publisher, []), []);
@@ -64,3 +64,26 @@ export const batches: readonly ConnectorScenario[] = [
     },
   },
 ];
+
+export const receiveLimit: ConnectorScenario = {
+  name: "receive returns at most the requested number of messages and keeps the rest",
+  skipReason: requires(input),
+  async run(lab) {
+    const { reader, sent } = await lab.begin(lab.messages(20));
+    const consumer = await reader.open();
+    const seen = new Set<number>();
+    for (const max of [1, 7, 1, 3]) {
+      const delivery = await lab.withTimeout(consumer.receive(max, new AbortController().signal), "a receive");
+      const { batch } = delivery;
+      ok(batch.length <= max, `requested ${max}, got ${batch.length}`);
+      for (const message of batch) seen.add(lab.numberOf(message));
+      await lab.withTimeout(delivery.commit(), "a commit");
+    }
+    await reader.readUntil((message) => {
+      seen.add(lab.numberOf(message));
+      return seen.size === 20;
+    });
+    await sent;
+    equal(seen.size, 20);
+  },
+};

@@ -4,19 +4,19 @@ import { describeError } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { dropping } from "../../fakes/dropping.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { acknowledges, input, stored, unless } from "../skip-reasons.ts";
+import { acknowledges, input, requires, stored } from "../requirements.ts";
 
 const DRAIN = { exit_on_empty: true, concurrency: 4, batch_size: 64 };
 
 export const draining: readonly ConnectorScenario[] = [
   {
     name: "a route drains the source to the last message",
-    skipReason: unless(input, stored),
+    skipReason: requires(input, stored),
     async run(lab) {
       await lab.seed(lab.messages(1000));
       const sink = new CollectingPublisher();
       const result = await drain(lab, sink);
-      const numbers = new Set(sink.messages.map((message) => lab.number(message)));
+      const numbers = new Set(sink.messages.map((message) => lab.numberOf(message)));
       const missing = Array.from({ length: 1000 }, (_, n) => n).filter((n) => !numbers.has(n));
       deepEqual(missing, [], "these messages did not arrive");
       equal(result.accounting.inFlight, 0);
@@ -25,16 +25,16 @@ export const draining: readonly ConnectorScenario[] = [
   },
   {
     name: "a drain commits every delivered message",
-    skipReason: unless(acknowledges, stored),
+    skipReason: requires(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(300));
       await drain(lab, new CollectingPublisher());
-      deepEqual(await lab.rest(), []);
+      deepEqual(await lab.remaining(), []);
     },
   },
   {
     name: "a drain of an empty source ends",
-    skipReason: unless(acknowledges, stored),
+    skipReason: requires(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
       await drain(lab, new CollectingPublisher());
@@ -45,18 +45,18 @@ export const draining: readonly ConnectorScenario[] = [
   },
   {
     name: "batches that a middleware empties are committed and do not end a drain",
-    skipReason: unless(acknowledges, stored),
+    skipReason: requires(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(100));
       const sink = new CollectingPublisher();
-      const kept = new Set([50, 99]);
+      const retained = new Set([50, 99]);
       const result = await lab.withTimeout(
-        runDropping(lab, sink, (n) => !kept.has(n)),
+        runDropping(lab, sink, (n) => !retained.has(n)),
         "the drain",
       );
       equal(result.outcome, "completed", describeError(result.error));
-      deepEqual([...new Set(sink.messages.map((message) => lab.number(message)))].sort(), [50, 99]);
-      deepEqual(await lab.rest(), [], "dropped messages must be acked");
+      deepEqual([...new Set(sink.messages.map((message) => lab.numberOf(message)))].sort(), [50, 99]);
+      deepEqual(await lab.remaining(), [], "dropped messages must be acked");
     },
   },
 ];
@@ -75,7 +75,7 @@ async function runDropping(
   sink: CollectingPublisher,
   drops: (n: number) => boolean,
 ): Promise<RouteResult> {
-  const middlewares = { testkit_drop: dropping((message) => drops(lab.number(message))) };
+  const middlewares = { testkit_drop: dropping((message) => drops(lab.numberOf(message))) };
   const route = lab.routes.from(
     sink,
     { ...DRAIN, batch_size: 8, middlewares: [{ testkit_drop: {} }] },

@@ -1,13 +1,13 @@
 import { deepEqual } from "node:assert/strict";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { idempotent, stored, unless } from "../skip-reasons.ts";
+import { idempotent, requires, stored } from "../requirements.ts";
 
 const COUNT = 10;
 
 /** After a reconnect, a route resends through a new publisher. */
 export const duplicates: ConnectorScenario = {
   name: "a message that is resent after the sink is reopened is stored once",
-  skipReason: unless(idempotent, stored),
+  skipReason: requires(idempotent, stored),
   async run(lab) {
     const sent = lab.messages(COUNT);
     await sendOnce(lab, sent);

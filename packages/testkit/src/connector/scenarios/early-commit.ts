@@ -1,7 +1,7 @@
 import { ok } from "node:assert/strict";
 import type { Message, MessageBatch, Publisher } from "@mqb/core/plugin";
 import type { ConnectorScenario } from "../lab.ts";
-import { acknowledges, stored, unless } from "../skip-reasons.ts";
+import { acknowledges, requires, stored } from "../requirements.ts";
 
 const COUNT = 64;
 const STUCK = 5;
@@ -9,18 +9,18 @@ const OTHERS = 3;
 
 export const earlyCommit: ConnectorScenario = {
   name: "a concurrent route does not commit an unaccepted message along with later ones",
-  skipReason: unless(acknowledges, stored),
+  skipReason: requires(acknowledges, stored),
   async run(lab) {
     await lab.seed(lab.messages(COUNT));
-    const sink = new StuckSink((message) => lab.number(message) === STUCK);
+    const sink = new StuckSink((message) => lab.numberOf(message) === STUCK);
     const route = lab.routes.from(sink, { concurrency: 8, batch_size: 4 });
     await lab.withTimeout(route.start(), "the start of the route");
     await lab.withTimeout(sink.reached, "the stuck batch and concurrent batches");
     await route.stop({ graceMs: 0 });
 
-    const rest = await lab.rest();
+    const rest = await lab.remaining();
     for (const message of sink.held) {
-      const n = lab.number(message);
+      const n = lab.numberOf(message);
       ok(rest.includes(n), `message ${n} was never accepted and is gone from the source`);
     }
   },

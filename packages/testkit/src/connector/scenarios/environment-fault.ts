@@ -2,7 +2,7 @@ import { equal, ok } from "node:assert/strict";
 import type { Route } from "@mqb/core";
 import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
-import { eventually } from "../../wait/eventually.ts";
+import { eventually } from "../../wait.ts";
 import { receiveDuring } from "../exchange.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { ReplayingSource } from "../replaying-source.ts";
@@ -78,11 +78,11 @@ async function atInput(lab: ConnectorLab, fault: EnvironmentFault): Promise<void
 
 /** Waits for two reopenings: the second proves that the route survived opening the broken target. */
 async function expectOutage(lab: ConnectorLab, route: Route, invariant?: () => void): Promise<void> {
-  const openings = lab.routes.openings + 2;
+  const openCount = lab.routes.openCount + 2;
   const reported = (): boolean => {
     invariant?.();
     const { healthy, error } = route.status();
-    return lab.routes.openings >= openings && !healthy && error !== undefined;
+    return lab.routes.openCount >= openCount && !healthy && error !== undefined;
   };
   await until(lab, route, reported, "an unhealthy route that reconnects (the error must be of kind `connection`)");
 }

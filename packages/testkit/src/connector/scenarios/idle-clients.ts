@@ -1,29 +1,29 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { input, listens, unless } from "../skip-reasons.ts";
+import { input, listens, requires } from "../requirements.ts";
 
 export const idleClients: readonly ConnectorScenario[] = [
   {
     name: "idle clients and partial requests do not delay closing a listening source",
-    skipReason: unless(input, listens),
+    skipReason: requires(input, listens),
     async run(lab) {
       const consumer = await lab.consumer();
-      const clients = [await client(lab), await client(lab)];
+      const clients = [await connectClient(lab), await connectClient(lab)];
       try {
         clients[1]!.write("GET / HTT");
         await lab.withTimeout(consumer.close(), "closing with open connections");
-        for (const one of clients) {
-          if (!one.closed) await lab.withTimeout(once(one, "close"), "the end of the clients' connections");
+        for (const socket of clients) {
+          if (!socket.closed) await lab.withTimeout(once(socket, "close"), "the end of the clients' connections");
         }
       } finally {
-        for (const one of clients) one.destroy();
+        for (const socket of clients) socket.destroy();
       }
     },
   },
 ];
 
-async function client(lab: ConnectorLab): Promise<Socket> {
+async function connectClient(lab: ConnectorLab): Promise<Socket> {
   const socket = connect(await lab.tested.fixture.listenAddress!(lab.target));
   socket.on("error", () => {});
   socket.resume();

@@ -1,23 +1,23 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { describeError } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
-import { eventually } from "../../wait/eventually.ts";
+import { eventually } from "../../wait.ts";
 import type { ConnectorScenario } from "../lab.ts";
-import { acknowledges, stored, unless } from "../skip-reasons.ts";
+import { acknowledges, requires, stored } from "../requirements.ts";
 
-const BEFORE = 200;
-const AT_ONCE = 10;
-const AT_MOST = 600;
+const INITIAL_COUNT = 200;
+const WRITE_SIZE = 10;
+const MAX_COUNT = 600;
 
 export const liveDrain: ConnectorScenario = {
   name: "a drain with a concurrent producer delivers the initial backlog and loses no new message",
-  skipReason: unless(acknowledges, stored),
+  skipReason: requires(acknowledges, stored),
   async run(lab) {
-    await lab.seed(lab.messages(BEFORE));
-    let sent = BEFORE;
+    await lab.seed(lab.messages(INITIAL_COUNT));
+    let sent = INITIAL_COUNT;
     const produce = async (): Promise<void> => {
-      await lab.seed(lab.messages(AT_ONCE, sent));
-      sent += AT_ONCE;
+      await lab.seed(lab.messages(WRITE_SIZE, sent));
+      sent += WRITE_SIZE;
     };
     const sink = new CollectingPublisher();
     // Stall the sink until the producer has written, so that the writes overlap with the drain.
@@ -29,13 +29,13 @@ export const liveDrain: ConnectorScenario = {
     sink.release();
     let ended = false;
     const ending = route.done.finally(() => (ended = true));
-    while (!ended && sent < AT_MOST) await produce();
+    while (!ended && sent < MAX_COUNT) await produce();
     const result = await lab.withTimeout(ending, "the end of the drain");
     equal(result.outcome, "completed", describeError(result.error));
 
-    const found = new Set(sink.messages.map((message) => lab.number(message)));
-    deepEqual(missing(BEFORE, found), [], "these were there before the drain began");
-    for (const n of await lab.rest()) found.add(n);
+    const found = new Set(sink.messages.map((message) => lab.numberOf(message)));
+    deepEqual(missing(INITIAL_COUNT, found), [], "messages of the initial backlog are missing");
+    for (const n of await lab.remaining()) found.add(n);
     deepEqual(missing(sent, found), [], "these were neither drained nor left in the source");
   },
 };

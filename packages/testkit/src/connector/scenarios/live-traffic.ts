@@ -2,9 +2,9 @@ import { ok } from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
-import { eventually } from "../../wait/eventually.ts";
+import { eventually } from "../../wait.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { input } from "../skip-reasons.ts";
+import { input } from "../requirements.ts";
 
 const BATCHES = 24;
 const MESSAGES_PER_BATCH = 6;

@@ -2,7 +2,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { describeError, kindOf } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { holds, output, unless } from "../skip-reasons.ts";
+import { output, preserves, requires } from "../requirements.ts";
 
 const PLAIN: readonly (readonly [string, string])[] = [
   ["region", "north"],
@@ -11,7 +11,7 @@ const PLAIN: readonly (readonly [string, string])[] = [
   ["note", "two words, and a = sign; 100%"],
 ];
 
-const ODD: readonly { readonly name: string; readonly pair: readonly [string, string] }[] = [
+const EDGE_CASES: readonly { readonly name: string; readonly pair: readonly [string, string] }[] = [
   { name: "an empty value", pair: ["empty", ""] },
   { name: "a non-ASCII value", pair: ["city", "Zürich 東京 🚀"] },
   { name: "a value with line breaks", pair: ["lines", "a\r\nset-cookie: b\nc"] },
@@ -23,37 +23,37 @@ const ODD: readonly { readonly name: string; readonly pair: readonly [string, st
 export const metadata: readonly ConnectorScenario[] = [
   {
     name: "metadata arrives with its message",
-    skipReason: unless(output, holds("metadata")),
+    skipReason: requires(output, preserves("metadata")),
     async run(lab) {
       const sent = [lab.message(0), lab.message(1).with({ metadata: PLAIN }), lab.message(2)];
       const { received } = await exchange(lab, sent);
       for (const message of received) {
         const found = PLAIN.map(([key]) => [key, message.metadata.get(key)]);
-        const expected = lab.number(message) === 1 ? PLAIN : PLAIN.map(([key]) => [key, undefined]);
-        deepEqual(found, expected, `the metadata of message ${lab.number(message)}`);
+        const expected = lab.numberOf(message) === 1 ? PLAIN : PLAIN.map(([key]) => [key, undefined]);
+        deepEqual(found, expected, `the metadata of message ${lab.numberOf(message)}`);
       }
     },
   },
-  ...ODD.map(
+  ...EDGE_CASES.map(
     ({ name, pair }): ConnectorScenario => ({
       name: `metadata with ${name} arrives unchanged or is rejected`,
-      skipReason: unless(output, holds("metadata"), holds("nonAsciiMetadata")),
-      run: (lab) => unchangedOrRefused(lab, pair),
+      skipReason: requires(output, preserves("metadata"), preserves("nonAsciiMetadata")),
+      run: (lab) => assertUnchangedOrRejected(lab, pair),
     }),
   ),
 ];
 
-async function unchangedOrRefused(lab: ConnectorLab, [key, value]: readonly [string, string]): Promise<void> {
+async function assertUnchangedOrRejected(lab: ConnectorLab, [key, value]: readonly [string, string]): Promise<void> {
   const { outcomes, received } = await exchange(lab, [
     lab.message(0),
     lab.message(1).with({ metadata: [[key, value]] }),
   ]);
   const [, outcome] = outcomes;
   if (outcome!.type === "failed") {
-    equal(kindOf(outcome!.error, "retryable"), "permanent", `refused with ${describeError(outcome!.error)}`);
+    equal(kindOf(outcome!.error, "retryable"), "permanent", `rejected with ${describeError(outcome!.error)}`);
     return;
   }
-  const message = received.find((one) => lab.number(one) === 1);
+  const message = received.find((one) => lab.numberOf(one) === 1);
   ok(message, "the message did not arrive");
   equal(message.metadata.get(key), value);
 }

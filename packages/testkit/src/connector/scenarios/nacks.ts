@@ -1,26 +1,26 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { NACK, nack } from "@mqb/core/plugin";
 import type { ConnectorScenario } from "../lab.ts";
-import { acknowledges, commitsInOrder, redelivers, stored, unless } from "../skip-reasons.ts";
+import { acknowledges, commitsInOrder, redelivers, requires, stored } from "../requirements.ts";
 
-const again = nack(new Error("not now"));
+const REQUEUE = nack(new Error("temporary failure"));
 
 export const nacks: readonly ConnectorScenario[] = [
   {
     name: "a nacked message is delivered again",
-    skipReason: unless(redelivers, stored),
+    skipReason: requires(redelivers, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
       const reader = lab.reader({ reopens: true });
-      await reader.commit(await reader.take(3), (message) => (lab.number(message) === 1 ? again : undefined));
-      await reader.readUntil((message) => lab.number(message) === 1);
+      await reader.commit(await reader.take(3), (message) => (lab.numberOf(message) === 1 ? REQUEUE : undefined));
+      await reader.readUntil((message) => lab.numberOf(message) === 1);
       await reader.close();
-      deepEqual(await lab.rest(), [], "acked at last");
+      deepEqual(await lab.remaining(), [], "the redelivered message must be acked");
     },
   },
   {
     name: "a nack does not redeliver earlier acked messages",
-    skipReason: unless(redelivers, stored),
+    skipReason: requires(redelivers, stored),
     async run(lab) {
       await lab.seed(lab.messages(4));
       const reader = lab.reader({ reopens: true });
@@ -30,7 +30,7 @@ export const nacks: readonly ConnectorScenario[] = [
       await reader.commit(second, () => NACK);
       const seen: number[] = [];
       await reader.readUntil((message) => {
-        seen.push(lab.number(message));
+        seen.push(lab.numberOf(message));
         return second.numbers.every((n) => seen.includes(n));
       });
       deepEqual(
@@ -41,11 +41,11 @@ export const nacks: readonly ConnectorScenario[] = [
   },
   {
     name: "a fully nacked batch is fully redelivered",
-    skipReason: unless(redelivers, stored),
+    skipReason: requires(redelivers, stored),
     async run(lab) {
       await lab.seed(lab.messages(20));
       const reader = lab.reader({ reopens: true });
-      await reader.commit(await reader.take(20), () => again);
+      await reader.commit(await reader.take(20), () => REQUEUE);
       const second = await reader.take(20);
       deepEqual(
         [...new Set(second.numbers)].sort((a, b) => a - b),
@@ -55,35 +55,37 @@ export const nacks: readonly ConnectorScenario[] = [
   },
   {
     name: "an ordered source redelivers nacked messages in order",
-    skipReason: unless(redelivers, stored, commitsInOrder),
+    skipReason: requires(redelivers, stored, commitsInOrder),
     async run(lab) {
       await lab.seed(lab.messages(10));
       const reader = lab.reader({ reopens: true });
-      const bad = [3, 5, 8];
-      await reader.commit(await reader.take(10), (message) => (bad.includes(lab.number(message)) ? again : undefined));
+      const nacked = [3, 5, 8];
+      await reader.commit(await reader.take(10), (message) =>
+        nacked.includes(lab.numberOf(message)) ? REQUEUE : undefined,
+      );
       const seen: number[] = [];
       await reader.readUntil((message) => {
-        const n = lab.number(message);
-        if (bad.includes(n) && !seen.includes(n)) seen.push(n);
-        return seen.length === bad.length;
+        const n = lab.numberOf(message);
+        if (nacked.includes(n) && !seen.includes(n)) seen.push(n);
+        return seen.length === nacked.length;
       });
-      deepEqual(seen, bad);
+      deepEqual(seen, nacked);
     },
   },
   {
     name: "an ack of later messages does not skip a nacked one",
-    skipReason: unless(acknowledges, stored),
+    skipReason: requires(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(4));
       const reader = lab.reader({ reopens: true });
       const first = await reader.take(1, 2);
       const second = await reader.take(1, 2);
       const seen: number[] = [];
-      await reader.commit({ deliveries: first.deliveries }, () => again);
+      await reader.commit({ deliveries: first.deliveries }, () => REQUEUE);
       await reader.commit({ deliveries: second.deliveries });
       await reader.close();
-      for (const n of await lab.rest()) seen.push(n);
-      for (const n of first.numbers) ok(seen.includes(n), `message ${n} was nacked and never came back`);
+      for (const n of await lab.remaining()) seen.push(n);
+      for (const n of first.numbers) ok(seen.includes(n), `message ${n} was nacked and never redelivered`);
     },
   },
 ];

@@ -1,36 +1,46 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { batchOf, codeOf, describeError, kindOf } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
-import { eventually, isPending, turns } from "../../wait/eventually.ts";
+import { eventually, isPending, turns } from "../../wait.ts";
 import type { ConnectorScenario } from "../lab.ts";
-import { proxyOf, via } from "../proxied.ts";
+import { startProxy, via } from "../proxy.ts";
 import { ReplayingSource } from "../replaying-source.ts";
-import { acknowledges, input, output, restart, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
+import {
+  acknowledges,
+  detectsDeadPeer,
+  input,
+  output,
+  requires,
+  restart,
+  server,
+  sinkAcknowledges,
+  stored,
+} from "../requirements.ts";
 
-const TURNS_TO_NOTICE = 50;
-const SOON = { reconnect_interval_ms: 20 };
+const PROPAGATION_TICKS = 50;
+const FAST_RECONNECT = { reconnect_interval_ms: 20 };
 
 /** Scenarios for lost connections and unavailable servers. */
 export const networkFailures: readonly ConnectorScenario[] = [
   {
     name: "an unreachable source fails with a coded connection error",
-    skipReason: unless(input, server),
+    skipReason: requires(input, server),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       const { input: config } = via(lab, proxy);
       await proxy.refuse();
       const error = await rejection(async () => {
         const consumer = await lab.consumer({ config });
         await lab.withTimeout(consumer.receive(1, new AbortController().signal), "a receive");
       });
-      unreachable(error);
+      assertConnectionError(error);
     },
   },
   {
     name: "an unreachable sink fails with a coded connection error",
-    skipReason: unless(output, server),
+    skipReason: requires(output, server),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       const { output: config } = via(lab, proxy);
       await proxy.refuse();
       const error = await rejection(async () => {
@@ -38,14 +48,14 @@ export const networkFailures: readonly ConnectorScenario[] = [
         const [outcome] = await lab.send(publisher, lab.messages(1));
         if (outcome!.type === "failed") throw outcome!.error as Error;
       });
-      unreachable(error);
+      assertConnectionError(error);
     },
   },
   {
     name: "a waiting source detects a dropped connection and resumes after it is reopened",
-    skipReason: unless(input, server, stored),
+    skipReason: requires(input, server, stored),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       await lab.seed(lab.messages(1));
       const reader = lab.reader({ config: via(lab, proxy).input, reopens: true });
       await reader.commit(await reader.take(1));
@@ -61,12 +71,12 @@ export const networkFailures: readonly ConnectorScenario[] = [
   },
   {
     name: "a route delivers every message when its source is disconnected repeatedly",
-    skipReason: unless(acknowledges, server, stored),
+    skipReason: requires(acknowledges, server, stored),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       await lab.seed(lab.messages(300));
       const sink = new CollectingPublisher();
-      const options = { ...SOON, config: via(lab, proxy).input, concurrency: 4, batch_size: 10 };
+      const options = { ...FAST_RECONNECT, config: via(lab, proxy).input, concurrency: 4, batch_size: 10 };
       const route = lab.routes.from(sink, options);
       await lab.withTimeout(route.start(), "the start of the route");
       for (const count of [20, 100, 200]) {
@@ -75,21 +85,21 @@ export const networkFailures: readonly ConnectorScenario[] = [
         sink.stall();
         await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
         proxy.disconnect();
-        await turns(TURNS_TO_NOTICE);
+        await turns(PROPAGATION_TICKS);
         sink.release();
       }
-      const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
+      const seen = () => new Set(sink.messages.map((message) => lab.numberOf(message)));
       await eventually(() => seen().size === 300, "every message at the sink", lab.waitTimeoutMs);
       await route.stop();
     },
   },
   {
     name: "a route delivers every message when its sink is disconnected repeatedly",
-    skipReason: unless(sinkAcknowledges, server, stored),
+    skipReason: requires(sinkAcknowledges, server, stored),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       const source = new ReplayingSource(lab.messages(300), { draining: true });
-      const options = { ...SOON, config: via(lab, proxy).output, batch_size: 10, exit_on_empty: true };
+      const options = { ...FAST_RECONNECT, config: via(lab, proxy).output, batch_size: 10, exit_on_empty: true };
       const route = lab.routes.into(source, options);
       await lab.withTimeout(route.start(), "the start of the route");
       for (const count of [20, 100, 200]) {
@@ -106,9 +116,9 @@ export const networkFailures: readonly ConnectorScenario[] = [
   },
   {
     name: "a send on a stalled connection is not accepted and ends when its signal aborts",
-    skipReason: unless(sinkAcknowledges, server),
+    skipReason: requires(sinkAcknowledges, server),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       const publisher = await lab.publisher({ config: via(lab, proxy).output });
       proxy.stall();
       const stop = new AbortController();
@@ -123,9 +133,9 @@ export const networkFailures: readonly ConnectorScenario[] = [
   },
   {
     name: "a source on a stalled connection can be aborted and closed",
-    skipReason: unless(input, server, stored),
+    skipReason: requires(input, server, stored),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       await lab.seed(lab.messages(1));
       const reader = lab.reader({ config: via(lab, proxy).input });
       const consumer = await reader.open();
@@ -140,7 +150,7 @@ export const networkFailures: readonly ConnectorScenario[] = [
   },
   {
     name: "uncommitted messages survive a server restart",
-    skipReason: unless(acknowledges, restart, stored),
+    skipReason: requires(acknowledges, restart, stored),
     async run(lab) {
       await lab.seed(lab.messages(10));
       const reader = lab.reader({ reopens: true });
@@ -168,8 +178,26 @@ async function rejection(body: () => Promise<void>): Promise<unknown> {
   return undefined;
 }
 
-function unreachable(error: unknown): void {
+function assertConnectionError(error: unknown): void {
   ok(error !== undefined, "nothing failed");
   equal(kindOf(error, "retryable"), "connection", describeError(error));
   ok(codeOf(error), `${describeError(error)} has no code`);
 }
+
+export const deadPeer: ConnectorScenario = {
+  name: "a source detects a dead peer and resumes after it is reopened",
+  skipReason: requires(input, server, stored, detectsDeadPeer),
+  async run(lab) {
+    await using proxy = await startProxy(lab);
+    await lab.seed(lab.messages(1));
+    const reader = lab.reader({ config: via(lab, proxy).input, reopens: true });
+    await reader.commit(await reader.take(1));
+    const waiting = reader.take(1);
+    waiting.catch(() => {});
+    await isPending(waiting);
+    proxy.abandon();
+    await lab.seed(lab.messages(1, 1));
+    deepEqual([...new Set((await waiting).numbers)], [1]);
+    await reader.close();
+  },
+};

@@ -2,7 +2,7 @@ import { equal, ok } from "node:assert/strict";
 import { codeOf, describeError, kindOf, type Message } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { holds, input, output, ownPayloads, unless } from "../skip-reasons.ts";
+import { arbitraryPayloads, input, output, preserves, requires } from "../requirements.ts";
 import type { Preserves } from "../types.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -29,20 +29,20 @@ const CASES: readonly { readonly name: string; readonly needs?: keyof Preserves;
 /** A sink must preserve each payload byte for byte or reject it. */
 export const payloads: readonly ConnectorScenario[] = CASES.map(({ name, needs, payload }) => ({
   name: `${name} arrives unchanged or is rejected`,
-  skipReason: unless(output, ownPayloads, ...(needs ? [holds(needs)] : [])),
-  run: (lab) => arrivesOrIsRefused(lab, payload),
+  skipReason: requires(output, arbitraryPayloads, ...(needs ? [preserves(needs)] : [])),
+  run: (lab) => assertUnchangedOrRejected(lab, payload),
 }));
 
 export const manyMessages: ConnectorScenario = {
   name: "ten thousand small messages arrive, each at least once and unchanged",
-  skipReason: unless(input),
+  skipReason: requires(input),
   async run(lab) {
     const count = 10_000;
     const sent = lab.messages(count);
     const { reader, sent: sending } = await lab.begin(sent);
     const seen = new Map<number, Message>();
     await reader.readUntil((message) => {
-      seen.set(lab.number(message), message);
+      seen.set(lab.numberOf(message), message);
       return seen.size === count;
     });
     await sending;
@@ -54,7 +54,7 @@ export const manyMessages: ConnectorScenario = {
   },
 };
 
-async function arrivesOrIsRefused(lab: ConnectorLab, payload: Uint8Array): Promise<void> {
+async function assertUnchangedOrRejected(lab: ConnectorLab, payload: Uint8Array): Promise<void> {
   const { outcomes, received } = await exchange(lab, [
     lab.message(0),
     lab.message(1).with({ payload }),
@@ -63,14 +63,14 @@ async function arrivesOrIsRefused(lab: ConnectorLab, payload: Uint8Array): Promi
   equal(outcomes[0]!.type !== "failed" && outcomes[2]!.type !== "failed", true, "the other messages are accepted");
   const [, outcome] = outcomes;
   if (outcome!.type === "failed") {
-    equal(kindOf(outcome!.error, "retryable"), "permanent", `refused with ${describeError(outcome!.error)}`);
+    equal(kindOf(outcome!.error, "retryable"), "permanent", `rejected with ${describeError(outcome!.error)}`);
     ok(codeOf(outcome!.error), "a rejection has a code");
     return;
   }
   const expected = Buffer.from(payload);
   ok(
     received.some((message) => expected.equals(message.payload)),
-    `no message arrived with the payload; these did: ${received.map((message) => shorten(message.text())).join(", ")}`,
+    `no message arrived with the payload; received: ${received.map((message) => shorten(message.text())).join(", ")}`,
   );
 }
 

@@ -6,34 +6,34 @@ import {
   commitsInOrder,
   idempotent,
   output,
-  refusal,
+  rejectedMessage,
+  requires,
   sinkAcknowledges,
   sinkWithoutReplies,
   stored,
-  unless,
   unordered,
-} from "../skip-reasons.ts";
+} from "../requirements.ts";
 
 export const publishing: readonly ConnectorScenario[] = [
   {
     name: "sequential batches are stored in order",
-    skipReason: unless(output, stored, (s) => (s.input ? commitsInOrder(s) : undefined)),
+    skipReason: requires(output, stored, (s) => (s.input ? commitsInOrder(s) : undefined)),
     async run(lab) {
       const publisher = await lab.publisher();
       for (let from = 0; from < 100; from += 5) await lab.send(publisher, lab.messages(5, from));
       await finish(lab, publisher);
-      deepEqual(numbers(lab, await lab.arrived(100)), range(100));
+      deepEqual(numbers(lab, await lab.readWritten(100)), range(100));
     },
   },
   {
     name: "concurrent batches arrive complete and without duplicates",
-    skipReason: unless(output, stored, unordered),
+    skipReason: requires(output, stored, unordered),
     async run(lab) {
       const publisher = await lab.publisher();
       const sending = Array.from({ length: 8 }, (_, n) => lab.send(publisher, lab.messages(25, n * 25)));
       for (const outcomes of await Promise.all(sending)) ok(outcomes.every((outcome) => outcome.type !== "failed"));
       await finish(lab, publisher);
-      const arrived = numbers(lab, await lab.arrived(200));
+      const arrived = numbers(lab, await lab.readWritten(200));
       deepEqual(
         arrived.sort((a, b) => a - b),
         range(200),
@@ -42,7 +42,7 @@ export const publishing: readonly ConnectorScenario[] = [
   },
   {
     name: "a message that is sent twice is stored once",
-    skipReason: unless(idempotent, stored),
+    skipReason: requires(idempotent, stored),
     async run(lab) {
       const sent = lab.messages(10);
       const publisher = await lab.publisher();
@@ -55,22 +55,22 @@ export const publishing: readonly ConnectorScenario[] = [
   },
   {
     name: "accepted messages are stored once send resolves and the sink is closed",
-    skipReason: unless(sinkAcknowledges, stored),
+    skipReason: requires(sinkAcknowledges, stored),
     async run(lab) {
       const publisher = await lab.publisher();
       await lab.send(publisher, lab.messages(7));
       await lab.withTimeout(publisher.close(), "closing the sink");
-      const arrived = new Set(numbers(lab, await lab.arrived(7)));
+      const arrived = new Set(numbers(lab, await lab.readWritten(7)));
       equal(arrived.size, 7);
     },
   },
   {
     name: "a rejected message is reported in the outcomes and the rest of its batch arrives",
-    skipReason: unless(output, stored, refusal),
+    skipReason: requires(output, stored, rejectedMessage),
     async run(lab) {
       const publisher = await lab.publisher();
-      const refused = lab.tested.fixture.rejectedMessage!();
-      const outcomes = await lab.send(publisher, [lab.message(0), refused, lab.message(1), lab.message(2)]);
+      const rejected = lab.tested.fixture.rejectedMessage!();
+      const outcomes = await lab.send(publisher, [lab.message(0), rejected, lab.message(1), lab.message(2)]);
       deepEqual(
         outcomes.map((outcome) => (outcome.type === "replied" ? "accepted" : outcome.type)),
         ["accepted", "failed", "accepted", "accepted"],
@@ -83,7 +83,7 @@ export const publishing: readonly ConnectorScenario[] = [
   },
   {
     name: "a sink without reply support never returns a reply",
-    skipReason: unless(sinkWithoutReplies, stored),
+    skipReason: requires(sinkWithoutReplies, stored),
     async run(lab) {
       const publisher = await lab.publisher();
       for (const outcome of await lab.send(publisher, lab.messages(3))) ok(outcome.type !== "replied");
@@ -91,7 +91,7 @@ export const publishing: readonly ConnectorScenario[] = [
   },
   {
     name: "a route writes every message from its source to the sink",
-    skipReason: unless(output, stored),
+    skipReason: requires(output, stored),
     async run(lab) {
       const source = new ScriptedConsumer();
       for (let from = 0; from < 100; from += 10) source.push(lab.messages(10, from));
@@ -110,7 +110,7 @@ async function finish(lab: ConnectorLab, publisher: Publisher): Promise<void> {
 }
 
 function numbers(lab: ConnectorLab, messages: readonly Message[]): number[] {
-  return messages.map((message) => lab.number(message));
+  return messages.map((message) => lab.numberOf(message));
 }
 
 function range(count: number): number[] {

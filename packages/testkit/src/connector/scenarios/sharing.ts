@@ -1,16 +1,16 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { eventually } from "../../wait/eventually.ts";
+import { eventually } from "../../wait.ts";
 import type { ConnectorScenario } from "../lab.ts";
-import { proxyOf, via } from "../proxied.ts";
-import { input, output, server, shares, stored, unless } from "../skip-reasons.ts";
+import { startProxy, via } from "../proxy.ts";
+import { input, output, requires, server, shares, stored } from "../requirements.ts";
 
 /** Routes with the same connection settings share one client until the last of them closes. */
 export const sharing: readonly ConnectorScenario[] = [
   {
     name: "two sinks with the same settings share one connection, which lasts until both are closed",
-    skipReason: unless(output, server, shares("output"), stored),
+    skipReason: requires(output, server, shares("output"), stored),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       const { output: config } = via(lab, proxy);
       const first = await lab.publisher({ config });
       await lab.send(first, lab.messages(1));
@@ -28,9 +28,9 @@ export const sharing: readonly ConnectorScenario[] = [
   },
   {
     name: "two sources with the same settings share one connection, which lasts until both are closed",
-    skipReason: unless(input, server, shares("input"), stored),
+    skipReason: requires(input, server, shares("input"), stored),
     async run(lab) {
-      await using proxy = await proxyOf(lab);
+      await using proxy = await startProxy(lab);
       const { input: config } = via(lab, proxy);
       await lab.seed(lab.messages(1));
       const first = lab.reader({ config });

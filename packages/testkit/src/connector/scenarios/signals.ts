@@ -1,12 +1,12 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { batchOf, type Consumer } from "@mqb/core/plugin";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { input, output, stored, unless } from "../skip-reasons.ts";
+import { input, output, requires, stored } from "../requirements.ts";
 
 export const signals: readonly ConnectorScenario[] = [
   {
     name: "an abort ends a pending receive without losing later messages",
-    skipReason: unless(input, stored),
+    skipReason: requires(input, stored),
     async run(lab) {
       await lab.seed(lab.messages(1));
       const reader = lab.reader();
@@ -15,7 +15,7 @@ export const signals: readonly ConnectorScenario[] = [
       await lab.seed(lab.messages(2, 1));
       const seen: number[] = [];
       await reader.readUntil((message) => {
-        seen.push(lab.number(message));
+        seen.push(lab.numberOf(message));
         return new Set(seen).size === 2;
       });
       deepEqual(
@@ -26,7 +26,7 @@ export const signals: readonly ConnectorScenario[] = [
   },
   {
     name: "a receive with an aborted signal consumes no message",
-    skipReason: unless(input, stored),
+    skipReason: requires(input, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
       const reader = lab.reader();
@@ -35,12 +35,12 @@ export const signals: readonly ConnectorScenario[] = [
       const seen = new Set<number>();
       const [result] = await lab.withTimeout(Promise.allSettled([consumer.receive(10, aborted)]), "an aborted receive");
       if (result.status === "fulfilled") {
-        for (const message of result.value.batch) seen.add(lab.number(message));
+        for (const message of result.value.batch) seen.add(lab.numberOf(message));
         await lab.withTimeout(result.value.commit(), "a commit");
       }
       if (seen.size < 3) {
         await reader.readUntil((message) => {
-          seen.add(lab.number(message));
+          seen.add(lab.numberOf(message));
           return seen.size === 3;
         });
       }
@@ -49,7 +49,7 @@ export const signals: readonly ConnectorScenario[] = [
   },
   {
     name: "a send with an aborted signal settles",
-    skipReason: unless(output, stored),
+    skipReason: requires(output, stored),
     async run(lab) {
       const publisher = await lab.publisher();
       const aborted = AbortSignal.abort(new Error("the grace period is over"));

@@ -1,31 +1,41 @@
 import { equal, ok } from "node:assert/strict";
 import type { EndpointStatus } from "@mqb/core/plugin";
-import { eventually } from "../../wait/eventually.ts";
+import { eventually } from "../../wait.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
+import { startProxy, via } from "../proxy.ts";
+import {
+  acknowledges,
+  input,
+  output,
+  reportsBacklog,
+  requires,
+  server,
+  sinkAcknowledges,
+  stored,
+} from "../requirements.ts";
 import { secretsOf } from "../secrets.ts";
-import { input, output, unless } from "../skip-reasons.ts";
 
 export const status: readonly ConnectorScenario[] = [
   {
     name: "the status of an open source is healthy, names its target and contains no secret",
-    skipReason: unless(input),
+    skipReason: requires(input),
     async run(lab) {
       if (!lab.tested.fixture.ephemeral) await lab.seed(lab.messages(1));
       const consumer = await lab.consumer();
-      await showsState(lab, () => consumer.status?.(), lab.target.input);
+      await assertHealthyStatus(lab, () => consumer.status?.(), lab.target.input);
     },
   },
   {
     name: "the status of an open sink is healthy, names its target and contains no secret",
-    skipReason: unless(output),
+    skipReason: requires(output),
     async run(lab) {
       const publisher = await lab.publisher();
-      await showsState(lab, () => publisher.status?.(), lab.target.output);
+      await assertHealthyStatus(lab, () => publisher.status?.(), lab.target.output);
     },
   },
 ];
 
-async function showsState(
+async function assertHealthyStatus(
   lab: ConnectorLab,
   readStatus: () => EndpointStatus | undefined,
   config: unknown,
@@ -45,3 +55,35 @@ async function showsState(
     ok(!text.includes(secret), `the status contains a secret: ${text}`);
   }
 }
+
+const BACKLOG = 20;
+
+export const statusReporting: readonly ConnectorScenario[] = [
+  {
+    name: "the status of a source reports the backlog, and zero after the last commit",
+    skipReason: requires(acknowledges, reportsBacklog, stored),
+    async run(lab) {
+      await lab.seed(lab.messages(BACKLOG));
+      const reader = lab.reader();
+      const consumer = await reader.open();
+      const pending = (count: number) => () => consumer.status?.().pending === count;
+      await eventually(pending(BACKLOG), `a backlog of ${BACKLOG} in the status`, lab.waitTimeoutMs);
+      await reader.commit(await reader.take(BACKLOG));
+      await eventually(pending(0), "an empty backlog in the status", lab.waitTimeoutMs);
+    },
+  },
+  {
+    name: "the status of a sink reports a lost connection",
+    skipReason: requires(sinkAcknowledges, server),
+    async run(lab) {
+      await using proxy = await startProxy(lab);
+      const publisher = await lab.publisher({ config: via(lab, proxy).output });
+      await lab.send(publisher, lab.messages(1));
+      await proxy.refuse();
+      proxy.disconnect();
+      // A sink without a persistent connection detects the failure on its next request.
+      await lab.withTimeout(Promise.allSettled([lab.send(publisher, lab.messages(1, 1))]), "the end of a send");
+      await eventually(() => publisher.status?.().healthy !== true, "an unhealthy status", lab.waitTimeoutMs);
+    },
+  },
+];

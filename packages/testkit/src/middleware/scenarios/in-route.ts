@@ -3,51 +3,51 @@ import { setImmediate } from "node:timers/promises";
 import type { RouteResult } from "@mqb/core";
 import { MqbError, type Side } from "@mqb/core/plugin";
 import type { Scenario } from "../../suite.ts";
-import { sameMessages } from "../compare.ts";
+import { assertSameMessages } from "../helpers.ts";
 import { RouteLab } from "../route-lab.ts";
 import type { MiddlewareSubject } from "../types.ts";
 
 export type RouteScenario = Scenario<MiddlewareSubject, AsyncDisposable & { readonly subject: MiddlewareSubject }>;
 
-const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink rejects this message");
+const REJECTED = new MqbError("MQB_TEST_REJECTED", "permanent", "the sink rejects this message");
 const BUSY = new MqbError("MQB_TEST_BUSY", "retryable", "the sink is busy");
 
 export const inRoute: readonly RouteScenario[] = [
-  ...on("every message arrives once and is acked", async (lab) => {
+  ...forEachSide("every message arrives once and is acked", async (lab) => {
     const { accounting } = await lab.drained();
-    balances(accounting, lab);
+    assertBalanced(accounting, lab);
     deepEqual([accounting.delivered, lab.source.acked, lab.source.nacked], [lab.sent.length, lab.sent.length, 0]);
     const { transforms } = lab.subject.tested;
-    if (!transforms && lab.concurrency === 1) sameMessages(lab.sink.messages, lab.sent);
+    if (!transforms && lab.concurrency === 1) assertSameMessages(lab.sink.messages, lab.sent);
     else if (!transforms) deepEqual(sortedTexts(lab.sink.messages), sortedTexts(lab.sent));
   }),
-  ...on("a permanently rejected message is dropped alone and counted", async (lab) => {
-    let asked = 0;
-    let refused = 0;
+  ...forEachSide("a permanently rejected message is dropped alone and counted", async (lab) => {
+    let attempts = 0;
+    let rejected = 0;
     lab.sink.failWhen(() => {
-      if (++asked % 4 !== 0) return undefined;
-      refused += 1;
-      return REFUSED;
+      if (++attempts % 4 !== 0) return undefined;
+      rejected += 1;
+      return REJECTED;
     });
     const { accounting } = await lab.drained();
-    balances(accounting, lab);
+    assertBalanced(accounting, lab);
     const lost = accounting.dropped + accounting.deadLettered;
     equal(accounting.delivered + lost, lab.sent.length);
-    ok(refused > 0 && lost >= refused, `${lost} messages are counted as lost, the sink refused ${refused}`);
-    if (isOneToOne(lab)) equal(lost, refused);
+    ok(rejected > 0 && lost >= rejected, `${lost} messages are counted as lost, the sink rejected ${rejected}`);
+    if (isOneToOne(lab)) equal(lost, rejected);
     equal(lab.source.acked, lab.sent.length, "dropped messages must be acked too");
   }),
-  ...on("temporarily failing messages are redelivered until they arrive", async (lab) => {
-    let asked = 0;
+  ...forEachSide("temporarily failing messages are redelivered until they arrive", async (lab) => {
+    let attempts = 0;
     let failures = 0;
-    lab.sink.failWhen(() => (++asked % 3 === 0 && ++failures <= 10 ? BUSY : undefined));
+    lab.sink.failWhen(() => (++attempts % 3 === 0 && ++failures <= 10 ? BUSY : undefined));
     const { accounting } = await lab.drained();
-    balances(accounting, lab);
+    assertBalanced(accounting, lab);
     ok(failures > 0);
     deepEqual([accounting.delivered, lab.source.acked], [lab.sent.length, lab.sent.length]);
     if (isOneToOne(lab)) equal(lab.sink.messages.length, lab.sent.length);
   }),
-  ...on("stopping mid-stream acks only delivered messages", async (lab) => {
+  ...forEachSide("stopping mid-stream acks only delivered messages", async (lab) => {
     lab.sink.failWhen(() => {
       if (lab.sink.messages.length >= 3) lab.sink.stall();
       return undefined;
@@ -55,9 +55,9 @@ export const inRoute: readonly RouteScenario[] = [
     await lab.start();
     await lab.settled(lab.sink.collected(3));
     // Let the route read the batch that will stall. It may yield to the event loop first.
-    for (let turn = 0; turn < 5; turn++) await setImmediate();
+    for (let tick = 0; tick < 5; tick++) await setImmediate();
     const { accounting } = await lab.stopped();
-    balances(accounting, lab);
+    assertBalanced(accounting, lab);
     ok(lab.source.acked <= accounting.delivered, `${lab.source.acked} are acked, ${accounting.delivered} delivered`);
     if (isOneToOne(lab)) {
       const arrived = lab.sink.messages.length;
@@ -68,7 +68,7 @@ export const inRoute: readonly RouteScenario[] = [
 ];
 
 /** Creates the scenario for each side, with and without concurrency. */
-function on(name: string, run: (lab: RouteLab) => Promise<void>): RouteScenario[] {
+function forEachSide(name: string, run: (lab: RouteLab) => Promise<void>): RouteScenario[] {
   const sides: readonly Side[] = ["input", "output"];
   return sides.flatMap((side) =>
     [1, 8].map((concurrency) => ({
@@ -91,10 +91,10 @@ function isOneToOne({ subject: { tested } }: RouteLab): boolean {
   return !(tested.transforms && tested.rebatches);
 }
 
-function balances(accounting: RouteResult["accounting"], { source, sink }: RouteLab): void {
-  const { received, inFlight, ...endings } = accounting;
-  const ended = Object.values(endings).reduce((sum, count) => sum + count, 0);
-  deepEqual({ inFlight, ended }, { inFlight: 0, ended: received }, "every message must be settled once");
+function assertBalanced(accounting: RouteResult["accounting"], { source, sink }: RouteLab): void {
+  const { received, inFlight, ...outcomes } = accounting;
+  const settled = Object.values(outcomes).reduce((sum, count) => sum + count, 0);
+  deepEqual({ inFlight, settled }, { inFlight: 0, settled: received }, "every message must be settled once");
   deepEqual([source.violations, sink.violations], [[], []]);
 }
 

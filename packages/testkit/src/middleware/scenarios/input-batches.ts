@@ -2,8 +2,7 @@ import { equal, ok, rejects } from "node:assert/strict";
 import { isEndOfInput } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { slabOf } from "../../fakes/messages.ts";
-import { sameMessages } from "../compare.ts";
-import { receive, receiveAll } from "../receive.ts";
+import { assertSameMessages, receive, receiveAll } from "../helpers.ts";
 import type { InputScenario } from "../types.ts";
 
 export const inputBatches: readonly InputScenario[] = [
@@ -15,9 +14,9 @@ export const inputBatches: readonly InputScenario[] = [
         lab.source.push(sent);
         const { messages, deliveries } = await receiveAll(lab, size);
         equal(messages.length, size);
-        if (!lab.subject.tested.transforms) sameMessages(messages, sent);
+        if (!lab.subject.tested.transforms) assertSameMessages(messages, sent);
         for (const delivery of deliveries) await lab.settled(delivery.commit());
-        ok(lab.source.deliveries.every((given) => given.commits === 1));
+        ok(lab.source.deliveries.every((delivery) => delivery.commits === 1));
       },
     }),
   ),
@@ -25,14 +24,14 @@ export const inputBatches: readonly InputScenario[] = [
     name: "returns and requests at most the given number of messages",
     async run(lab) {
       lab.source.push(lab.messages(20));
-      for (let left = 20; left > 0; ) {
+      for (let remaining = 20; remaining > 0; ) {
         const delivery = await receive(lab, 8);
-        ok(delivery.batch.length <= 8, `asked for 8, got ${delivery.batch.length}`);
-        left -= delivery.batch.length;
+        ok(delivery.batch.length <= 8, `requested 8, got ${delivery.batch.length}`);
+        remaining -= delivery.batch.length;
         await lab.settled(delivery.commit());
       }
       if (!lab.subject.tested.rebatches)
-        ok(Math.max(...lab.source.requested) <= 8, `asked the source for ${lab.source.requested}`);
+        ok(Math.max(...lab.source.requested) <= 8, `the source received requests for ${lab.source.requested}`);
     },
   },
   {
@@ -64,7 +63,7 @@ export const inputBatches: readonly InputScenario[] = [
       for (let i = 0; i < delivery.batch.length; i++) {
         equal(delivery.batch.payload(i).buffer, lines.payload(i).buffer, "the payload was copied");
       }
-      if (!lab.subject.tested.inspectsMessages) ok(delivery.batch.unsafeSlab, "the slab is gone");
+      if (!lab.subject.tested.inspectsMessages) ok(delivery.batch.unsafeSlab, "the slab was not preserved");
       await lab.settled(delivery.commit());
     },
   },

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { ACK, type Disposition, nack, reply } from "@mqb/core/plugin";
-import { receiveAll } from "../receive.ts";
+import { receiveAll } from "../helpers.ts";
 import type { InputLab, InputScenario } from "../types.ts";
 
 export const inputDispositions: readonly InputScenario[] = [
@@ -18,18 +18,18 @@ export const inputDispositions: readonly InputScenario[] = [
     name: "dispositions reach the source at the positions of their messages",
     async run(lab) {
       const error = new Error("not this one");
-      const answer = lab.message(99);
-      const given: Disposition[] = [ACK, nack(error), reply(answer), ACK, nack(error)];
+      const response = lab.message(99);
+      const dispositions: Disposition[] = [ACK, nack(error), reply(response), ACK, nack(error)];
       lab.source.push(lab.messages(5));
       const { deliveries } = await receiveAll(lab, 5);
-      let at = 0;
+      let offset = 0;
       for (const delivery of deliveries) {
-        await lab.settled(delivery.commit(given.slice(at, (at += delivery.batch.length))));
+        await lab.settled(delivery.commit(dispositions.slice(offset, (offset += delivery.batch.length))));
       }
       deepEqual(await atSource(lab), ["ack", "nack", "reply", "ack", "nack"]);
       const all = (await committed(lab)).flat();
       equal((all[1] as { error?: unknown }).error, error, "the reason of a nack is kept");
-      if (!lab.subject.tested.transforms) equal((all[2] as { message: unknown }).message, answer);
+      if (!lab.subject.tested.transforms) equal((all[2] as { message: unknown }).message, response);
       deepEqual(lab.source.violations, []);
     },
   },
@@ -54,5 +54,5 @@ async function atSource(lab: InputLab): Promise<string[]> {
 }
 
 function committed(lab: InputLab): Promise<(readonly Disposition[])[]> {
-  return lab.settled(Promise.all(lab.source.deliveries.map((given) => given.committed)));
+  return lab.settled(Promise.all(lab.source.deliveries.map((delivery) => delivery.committed)));
 }

@@ -1,6 +1,6 @@
 import { equal, fail } from "node:assert/strict";
 import { type ErrorKind, kindOf, MqbError } from "@mqb/core/plugin";
-import { receive, receiveAll } from "../receive.ts";
+import { receive, receiveAll } from "../helpers.ts";
 import type { InputScenario } from "../types.ts";
 
 const KINDS: readonly ErrorKind[] = ["connection", "permanent", "config", "end"];
@@ -20,7 +20,7 @@ export const inputErrors: readonly InputScenario[] = [
     async run(lab) {
       lab.source.push(lab.messages(1));
       const { deliveries } = await receiveAll(lab, 1);
-      lab.source.failNextCommit(new MqbError("MQB_TEST_COMMIT", "connection", "the source is gone"));
+      lab.source.failNextCommit(new MqbError("MQB_TEST_COMMIT", "connection", "connection lost"));
       const commits = deliveries.map((delivery) => lab.settled(delivery.commit()));
       equal(kindOf(await failure(Promise.all(commits)), "retryable"), "connection");
     },
@@ -28,7 +28,9 @@ export const inputErrors: readonly InputScenario[] = [
   {
     name: "receives again after an error of the source",
     async run(lab) {
-      lab.source.pushError(new MqbError("MQB_TEST_SOURCE", "connection", "gone for a moment")).push(lab.messages(1));
+      lab.source
+        .pushError(new MqbError("MQB_TEST_SOURCE", "connection", "temporarily unavailable"))
+        .push(lab.messages(1));
       await failure(receive(lab));
       const { messages } = await receiveAll(lab, 1);
       equal(messages.length, 1);
@@ -42,5 +44,5 @@ async function failure(promise: Promise<unknown>): Promise<unknown> {
   } catch (error) {
     return error;
   }
-  fail("it was swallowed");
+  fail("the error was swallowed");
 }

@@ -2,8 +2,7 @@ import { equal, ok } from "node:assert/strict";
 import { batchOf } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { slabOf } from "../../fakes/messages.ts";
-import { sameMessages } from "../compare.ts";
-import { send } from "../send.ts";
+import { assertSameMessages, send } from "../helpers.ts";
 import type { OutputScenario } from "../types.ts";
 
 export const outputBatches: readonly OutputScenario[] = [
@@ -15,7 +14,7 @@ export const outputBatches: readonly OutputScenario[] = [
         const outcomes = await send(lab, batchOf(sent));
         ok(outcomes.every((outcome) => outcome.type === "accepted"));
         if (lab.subject.tested.transforms) return;
-        sameMessages(lab.sink.messages, sent);
+        assertSameMessages(lab.sink.messages, sent);
         if (!lab.subject.tested.rebatches) equal(lab.sink.sends.length, 1, "the batch was split");
       },
     }),
@@ -38,7 +37,7 @@ export const outputBatches: readonly OutputScenario[] = [
           equal(batch.payload(i).buffer, lines.payload(i).buffer, "the payload was copied");
         }
         if (!lab.subject.tested.inspectsMessages && !lab.subject.tested.rebatches)
-          ok(batch.unsafeSlab, "the slab is gone");
+          ok(batch.unsafeSlab, "the slab was not preserved");
       }
     },
   },

@@ -1,6 +1,6 @@
 import { deepEqual, equal, fail, ok } from "node:assert/strict";
 import { batchOf, type ErrorKind, kindOf, MqbError } from "@mqb/core/plugin";
-import { outcomesOf, send } from "../send.ts";
+import { outcomesOf, send } from "../helpers.ts";
 import type { OutputLab, OutputScenario } from "../types.ts";
 
 export const outputErrors: readonly OutputScenario[] = [
@@ -28,7 +28,7 @@ export const outputErrors: readonly OutputScenario[] = [
   {
     name: "sends again after an error",
     async run(lab) {
-      lab.sink.rejectNext(new MqbError("MQB_TEST_SINK", "connection", "gone for a moment"));
+      lab.sink.rejectNext(new MqbError("MQB_TEST_SINK", "connection", "temporarily unavailable"));
       await lab.settled(
         Promise.allSettled([lab.publisher.send(batchOf(lab.messages(1)), new AbortController().signal)]),
       );
@@ -44,7 +44,7 @@ async function kindsOfFailure(lab: OutputLab): Promise<Set<ErrorKind>> {
   const [result] = await lab.settled(Promise.allSettled([lab.publisher.send(batch, new AbortController().signal)]));
   if (result.status === "rejected") return new Set([kindOf(result.reason, "retryable")]);
   const kinds = outcomesOf(batch, result.value).map((outcome) => {
-    if (outcome.type !== "failed") fail(`a message is ${outcome.type} although the sink took none`);
+    if (outcome.type !== "failed") fail(`a message is ${outcome.type} although the sink accepted none`);
     return kindOf(outcome.error, "retryable");
   });
   return new Set(kinds);

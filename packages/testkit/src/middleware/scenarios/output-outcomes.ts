@@ -1,15 +1,15 @@
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
 import { batchOf, kindOf, Message, MqbError } from "@mqb/core/plugin";
-import { send } from "../send.ts";
+import { send } from "../helpers.ts";
 import type { OutputScenario } from "../types.ts";
 
-const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink rejects this message");
+const REJECTED = new MqbError("MQB_TEST_REJECTED", "permanent", "the sink rejects this message");
 
 export const outputOutcomes: readonly OutputScenario[] = [
   {
     name: "only the message that the sink rejects fails, at its own index",
     async run(lab) {
-      lab.sink.failAt([1, 3], REFUSED);
+      lab.sink.failAt([1, 3], REJECTED);
       const outcomes = await send(lab, batchOf(lab.messages(5)));
       deepEqual(
         outcomes.map((outcome) => outcome.type === "accepted"),
@@ -24,14 +24,14 @@ export const outputOutcomes: readonly OutputScenario[] = [
   {
     name: "replies are returned at the indices of their messages",
     async run(lab) {
-      const answers = new Map<Message, Message>();
+      const responses = new Map<Message, Message>();
       lab.sink.replyWith((message) => {
-        const answer = new Message(`re: ${message.text()}`);
-        answers.set(message, answer);
-        return answer;
+        const response = new Message(`re: ${message.text()}`);
+        responses.set(message, response);
+        return response;
       });
       const outcomes = await send(lab, batchOf(lab.messages(3)));
-      const expected = [...lab.sink.messages].map((message) => answers.get(message)!.text());
+      const expected = [...lab.sink.messages].map((message) => responses.get(message)!.text());
       equal(outcomes.length, 3);
       outcomes.forEach((outcome, i) => {
         ok(outcome.type === "replied", `outcome ${i} is ${outcome.type}`);
@@ -41,16 +41,16 @@ export const outputOutcomes: readonly OutputScenario[] = [
   },
   {
     name: "filtered messages keep their indices among the outcomes",
-    skipReason: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
+    skipReason: ({ tested }) => (tested.filteredMessage ? undefined : "the test does not set filteredMessage"),
     async run(lab) {
       const removed = (n: number) => lab.subject.tested.filteredMessage!(n, "output");
       const [a, b, c] = lab.messages(3) as [Message, Message, Message];
-      lab.sink.failWhen((message) => (message.id === b.id || message.text() === b.text() ? REFUSED : undefined));
+      lab.sink.failWhen((message) => (message.id === b.id || message.text() === b.text() ? REJECTED : undefined));
       const outcomes = await send(lab, batchOf([removed(0), a, removed(1), b, c, removed(2)]));
       equal(lab.sink.messages.length, 2);
       const types = outcomes.map((outcome) => outcome.type);
       deepEqual([types[1], types[4]], ["accepted", "accepted"]);
-      notEqual(types[3], "accepted", "the failure has lost its position");
+      notEqual(types[3], "accepted", "the failure is reported at the wrong index");
       for (const position of [0, 2, 5]) {
         ok(
           types[position] === "filtered" || types[position] === "dead_lettered",
@@ -61,7 +61,7 @@ export const outputOutcomes: readonly OutputScenario[] = [
   },
   {
     name: "an emptied batch succeeds without reaching the sink",
-    skipReason: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
+    skipReason: ({ tested }) => (tested.filteredMessage ? undefined : "the test does not set filteredMessage"),
     async run(lab) {
       const batch = batchOf([0, 1, 2].map((n) => lab.subject.tested.filteredMessage!(n, "output")));
       const outcomes = await send(lab, batch);

@@ -7,9 +7,9 @@ import { ScriptedConsumer } from "../../fakes/scripted-consumer.ts";
 import type { MiddlewareSubject } from "../types.ts";
 import type { RouteScenario } from "./in-route.ts";
 
-export const wrongSide: readonly RouteScenario[] = [refused("input"), refused("output"), unknownKey()];
+export const wrongSide: readonly RouteScenario[] = [rejectedOn("input"), rejectedOn("output"), unknownKey()];
 
-function refused(side: Side): RouteScenario {
+function rejectedOn(side: Side): RouteScenario {
   return {
     name: `is rejected on an ${side} before anything is opened`,
     skipReason: ({ definition }) => (definition[side] ? `it works on an ${side}` : undefined),
@@ -18,7 +18,7 @@ function refused(side: Side): RouteScenario {
       const problems = check(subject, side, raw(subject, other));
       ok(
         problems.some((problem) => problem.code === "MQB_CONFIG_WRONG_SIDE"),
-        `no complaint about the side: ${JSON.stringify(problems)}`,
+        `the side is not reported: ${JSON.stringify(problems)}`,
       );
     },
   };
@@ -31,13 +31,13 @@ function unknownKey(): RouteScenario {
       for (const side of ["input", "output"] as const) {
         if (!subject.definition[side]) continue;
         const config = raw(subject, side);
-        const good = check(subject, side, config).filter((problem) => problem.level === "error");
-        ok(good.length === 0, `the suite's own configuration is invalid: ${JSON.stringify(good)}`);
+        const errors = check(subject, side, config).filter((problem) => problem.level === "error");
+        ok(errors.length === 0, `the suite's own configuration is invalid: ${JSON.stringify(errors)}`);
         if (typeof config !== "object" || config === null || Array.isArray(config)) continue;
         const problems = check(subject, side, { ...config, no_such_option: 1 });
         ok(
           problems.some((problem) => problem.level === "error" && JSON.stringify(problem).includes("no_such_option")),
-          `"no_such_option" was taken: ${JSON.stringify(problems)}`,
+          `"no_such_option" was accepted: ${JSON.stringify(problems)}`,
         );
       }
     },
@@ -49,9 +49,9 @@ function check({ tested }: MiddlewareSubject, side: Side, config: unknown): read
     testkit_source: { consumer: () => new ScriptedConsumer() },
     testkit_sink: { publisher: () => new CollectingPublisher() },
   });
-  const given = tested.context?.() ?? {};
-  const plugins = [...new Set([tested.plugin, ...(given.plugins ?? [])])];
-  const bridge = createBridge({ registry: createRegistry([...plugins, fakes]), endpoints: given.references ?? {} });
+  const overrides = tested.context?.() ?? {};
+  const plugins = [...new Set([tested.plugin, ...(overrides.plugins ?? [])])];
+  const bridge = createBridge({ registry: createRegistry([...plugins, fakes]), endpoints: overrides.references ?? {} });
   const middlewares = [{ [tested.middleware]: config }];
   return bridge.check("test", {
     input: { testkit_source: {}, ...(side === "input" && { middlewares }) },

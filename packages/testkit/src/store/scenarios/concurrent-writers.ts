@@ -10,8 +10,8 @@ export const concurrentWriters: readonly StoreScenario[] = [
     name: "concurrent writers that expect a version lose no update",
     async run(lab) {
       const store = await lab.open();
-      await Promise.all(Array.from({ length: WRITERS }, () => count(store)));
-      equal(await counted(store), WRITERS * ADDITIONS);
+      await Promise.all(Array.from({ length: WRITERS }, () => increment(store)));
+      equal(await readCounter(store), WRITERS * ADDITIONS);
     },
   },
   {
@@ -24,8 +24,8 @@ export const concurrentWriters: readonly StoreScenario[] = [
           : "the store is not durable, so that handles need not share entries",
     async run(lab) {
       const handles = await Promise.all([lab.open(), lab.open(), lab.open()]);
-      await Promise.all(handles.map(count));
-      for (const handle of handles) equal(await counted(handle), handles.length * ADDITIONS);
+      await Promise.all(handles.map(increment));
+      for (const handle of handles) equal(await readCounter(handle), handles.length * ADDITIONS);
     },
   },
   {
@@ -48,7 +48,7 @@ export const concurrentWriters: readonly StoreScenario[] = [
 ];
 
 /** Increments a key repeatedly with compare-and-set. */
-async function count(store: StateStore): Promise<void> {
+async function increment(store: StateStore): Promise<void> {
   for (let added = 0; added < ADDITIONS; ) {
     const [entry] = await store.getMany(["counter"]);
     const value = Buffer.from(String(Number(entry ? Buffer.from(entry.value).toString() : 0) + 1));
@@ -57,7 +57,7 @@ async function count(store: StateStore): Promise<void> {
   }
 }
 
-async function counted(store: StateStore): Promise<number> {
+async function readCounter(store: StateStore): Promise<number> {
   const [entry] = await store.getMany(["counter"]);
   return Number(Buffer.from(entry!.value).toString());
 }

@@ -8,9 +8,9 @@ export const expectedVersions: readonly StoreScenario[] = [
     async run(lab) {
       const store = await lab.open();
       equal((await put(store, "a", "1", null)).type, "written");
-      const refused = await put(store, "a", "2", null);
-      ok(refused.type === "conflict");
-      equal(text(refused.current?.value), "1", "the conflict returns the current entry");
+      const rejected = await put(store, "a", "2", null);
+      ok(rejected.type === "conflict");
+      equal(text(rejected.current?.value), "1", "the conflict returns the current entry");
       equal(await value(store, "a"), "1");
 
       await store.deleteMany(["a"]);
@@ -26,10 +26,10 @@ export const expectedVersions: readonly StoreScenario[] = [
       const second = await put(store, "a", "2", first.version);
       ok(second.type === "written");
 
-      const refused = await put(store, "a", "3", first.version);
-      ok(refused.type === "conflict");
-      equal(refused.current?.version, second.version);
-      equal(text(refused.current?.value), "2");
+      const rejected = await put(store, "a", "3", first.version);
+      ok(rejected.type === "conflict");
+      equal(rejected.current?.version, second.version);
+      equal(text(rejected.current?.value), "2");
       equal(await value(store, "a"), "2");
     },
   },
@@ -40,9 +40,9 @@ export const expectedVersions: readonly StoreScenario[] = [
       const first = await put(store, "a", "1");
       ok(first.type === "written");
       await store.deleteMany(["a"]);
-      const refused = await put(store, "a", "2", first.version);
-      ok(refused.type === "conflict");
-      equal(refused.current, undefined);
+      const rejected = await put(store, "a", "2", first.version);
+      ok(rejected.type === "conflict");
+      equal(rejected.current, undefined);
       equal(await value(store, "a"), undefined);
 
       equal((await put(store, "a", "3", null)).type, "written");

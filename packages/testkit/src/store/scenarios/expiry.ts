@@ -11,19 +11,19 @@ export const expiry: readonly StoreScenario[] = [
       const expiresAt = lab.clock.now() + 10 * MINUTE;
       await store.putMany([
         { key: "short", value: Buffer.from("1"), expiresAt },
-        { key: "for ever", value: Buffer.from("2") },
+        { key: "permanent", value: Buffer.from("2") },
       ]);
       await lab.clock.advance(9 * MINUTE);
-      const before = await store.getMany(["short", "for ever"]);
+      const before = await store.getMany(["short", "permanent"]);
       deepEqual(
         before.map((entry) => entry?.expiresAt),
         [expiresAt, undefined],
       );
       await lab.clock.advance(2 * MINUTE);
-      const after = await store.getMany(["short", "for ever"]);
+      const after = await store.getMany(["short", "permanent"]);
       deepEqual(
         after.map((entry) => entry?.key),
-        [undefined, "for ever"],
+        [undefined, "permanent"],
       );
     },
   },

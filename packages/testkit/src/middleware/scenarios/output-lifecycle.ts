@@ -1,5 +1,6 @@
 import { equal, ok } from "node:assert/strict";
 import { batchOf } from "@mqb/core/plugin";
+import { send } from "../helpers.ts";
 import type { OutputScenario } from "../types.ts";
 
 export const outputSignals: readonly OutputScenario[] = [
@@ -21,7 +22,7 @@ export const outputSignals: readonly OutputScenario[] = [
     async run(lab) {
       lab.sink.health = { healthy: false, target: "table-7", error: "unreachable" };
       const status = lab.publisher.status?.();
-      ok(status, "the state of the sink is hidden");
+      ok(status, "the status of the sink is not forwarded");
       equal(status.healthy, false);
       equal(status.target, "table-7");
     },
@@ -31,6 +32,25 @@ export const outputSignals: readonly OutputScenario[] = [
     async run(lab) {
       await lab.settled(Promise.resolve(lab.publisher.flush?.()));
       equal(lab.sink.flushes, 1);
+    },
+  },
+];
+
+export const outputClose: readonly OutputScenario[] = [
+  {
+    name: "close reaches the sink and is idempotent",
+    async run(lab) {
+      await lab.settled(lab.publisher.close());
+      ok(lab.sink.closed, "the sink is still open");
+      await lab.settled(Promise.all([lab.publisher.close(), lab.publisher.close()]));
+    },
+  },
+  {
+    name: "leaves no timer armed after close",
+    async run(lab) {
+      await send(lab, batchOf(lab.messages(4)));
+      await lab.settled(lab.publisher.close());
+      equal(lab.context.clock.pending, 0);
     },
   },
 ];

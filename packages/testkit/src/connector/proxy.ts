@@ -1,9 +1,9 @@
-import { FaultProxy } from "../proxy/fault-proxy.ts";
+import { FaultProxy } from "../fault-proxy.ts";
 import type { ConnectorLab } from "./lab.ts";
 import type { SideConfigs } from "./types.ts";
 
 /** Starts a proxy in front of the fixture's server. */
-export function proxyOf(lab: ConnectorLab): Promise<FaultProxy> {
+export function startProxy(lab: ConnectorLab): Promise<FaultProxy> {
   return FaultProxy.to(lab.tested.fixture.server!);
 }
 

@@ -12,9 +12,9 @@ import {
 import type { ConnectorFixture } from "../../src/index.ts";
 import type { Fault, QueueConfig } from "../support/queue-connector.ts";
 
-/** A connector with one fault, and the scenario that has to find it. */
-export interface Broken {
-  /** The scenario that has to find the fault; a part of its name. */
+/** A connector with one bug, and the scenario that must detect it. */
+export interface FaultyConnector {
+  /** A substring of the name of the scenario that must fail. */
   readonly scenario: string;
   /** The connector that has the bug. Default: queue. */
   readonly in?: "queue" | "log";
@@ -26,10 +26,10 @@ export interface Broken {
 }
 
 /** Keyed by a description of the bug. */
-export type Faults = Readonly<Record<string, Broken>>;
+export type Faults = Readonly<Record<string, FaultyConnector>>;
 
 /** Changes every message that is received. */
-export const changing =
+export const mapMessages =
   (change: (message: Message) => Message) =>
   (inner: Consumer): Consumer => ({
     ...source(inner),
@@ -39,8 +39,8 @@ export const changing =
     },
   });
 
-/** Changes what a commit does. */
-export const committing =
+/** Intercepts commits. */
+export const mapCommit =
   (
     change: (
       commit: Delivery["commit"],
@@ -56,7 +56,7 @@ export const committing =
     },
   });
 
-export const later = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+export const nextTick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Copies an endpoint's methods so that some can be overridden. */
 export function source(
@@ -79,7 +79,7 @@ export function sink(inner: Publisher): Publisher {
 }
 
 /** A sink that rejects certain messages with an error of this kind. */
-export function refusing(kind: "retryable" | "permanent", bad: (message: Message) => boolean): Fault {
+export function rejecting(kind: "retryable" | "permanent", bad: (message: Message) => boolean): Fault {
   return {
     publisher: (inner) => ({
       ...sink(inner),

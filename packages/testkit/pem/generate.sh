@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes the certificates of this folder anew, valid for a hundred years.
+# Regenerates the certificates in this directory, valid for 100 years.
 set -eu
 cd "$(dirname "$0")"
 rm -f ./*.pem ./*.key
@@ -16,7 +16,7 @@ signed() { # name, subject, alternative names, usage, more
   openssl x509 -req -in "$work/$1.csr" -CA ca.pem -CAkey "$work/ca.key" -set_serial "0x$(openssl rand -hex 8)" \
     -extfile "$work/$1.ext" -out "$1.pem" -days 36500
 }
-expired() { # name, subject, alternative names: only `openssl ca` takes a time in the past
+expired() { # name, subject, alternative names: only `openssl ca` accepts dates in the past
   openssl req $ec -subj "/CN=$2" -keyout "$1.key" -out "$work/$1.csr"
   : > "$work/index"
   cat > "$work/ca.conf" <<CONF

@@ -9,7 +9,7 @@ import type { ConnectorSubject, ConnectorUnderTest, SideConfigs } from "./types.
  * The capabilities that the endpoint declares for the configurations.
  * @throws TypeError if they are invalid.
  */
-export function declared(tested: ConnectorUnderTest, configs: SideConfigs): ConnectorSubject {
+export function declaredCapabilities(tested: ConnectorUnderTest, configs: SideConfigs): ConnectorSubject {
   const definition = tested.plugin.endpoints?.[tested.endpoint];
   if (!definition) throw new TypeError(`${tested.plugin.name} has no endpoint "${tested.endpoint}"`);
   const input = configs.input === undefined ? undefined : capabilities(tested, configs.input, "input");
@@ -21,11 +21,11 @@ export function declared(tested: ConnectorUnderTest, configs: SideConfigs): Conn
 function capabilities(tested: ConnectorUnderTest, config: unknown, side: "input"): InputCapabilities;
 function capabilities(tested: ConnectorUnderTest, config: unknown, side: "output"): OutputCapabilities;
 function capabilities(tested: ConnectorUnderTest, config: unknown, side: Side): InputCapabilities | OutputCapabilities {
-  const other = fakePlugin({
+  const fakes = fakePlugin({
     testkit_source: { consumer: () => new ScriptedConsumer(), input: { positions: "transient" } },
     testkit_sink: { publisher: () => new CollectingPublisher() },
   });
-  const bridge = createBridge({ registry: createRegistry([tested.plugin, ...(tested.plugins ?? []), other]) });
+  const bridge = createBridge({ registry: createRegistry([tested.plugin, ...(tested.plugins ?? []), fakes]) });
   const { plan, problems } = bridge.check("test", {
     input: { testkit_source: {} },
     output: { testkit_sink: {} },
@@ -35,6 +35,6 @@ function capabilities(tested: ConnectorUnderTest, config: unknown, side: Side): 
   if (found) return found;
   const reasons = problems.map((problem) => `${problem.path.join(".")}: ${problem.message}`);
   throw new TypeError(
-    `the ${side} configuration of the test of "${tested.endpoint}" is refused: ${reasons.join("; ")}`,
+    `the ${side} configuration of the test of "${tested.endpoint}" is invalid: ${reasons.join("; ")}`,
   );
 }

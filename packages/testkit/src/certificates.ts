@@ -41,5 +41,5 @@ function identity(name: string): Identity {
 }
 
 function file(name: string): string {
-  return fileURLToPath(new URL(`../../pem/${name}`, import.meta.url));
+  return fileURLToPath(new URL(`../pem/${name}`, import.meta.url));
 }

@@ -4,10 +4,11 @@ import type { ConnectorSubject, Preserves } from "./types.ts";
 /** Returns the reason why a scenario does not apply, or undefined. */
 type Reason = (subject: ConnectorSubject) => string | undefined;
 
-export function unless(...needs: readonly Reason[]): Reason {
+/** Combines requirements. The first one that is not met provides the skip reason. */
+export function requires(...requirements: readonly Reason[]): Reason {
   return (subject) => {
-    for (const need of needs) {
-      const reason = need(subject);
+    for (const requirement of requirements) {
+      const reason = requirement(subject);
       if (reason !== undefined) return reason;
     }
     return undefined;
@@ -43,12 +44,12 @@ export const idempotent: Reason = (s) => output(s) ?? (s.output!.idempotent ? un
 
 export const stored: Reason = (s) => (s.fixture.ephemeral ? "the system stores nothing without a consumer" : undefined);
 
-export const holds =
-  (what: keyof Preserves): Reason =>
+export const preserves =
+  (feature: keyof Preserves): Reason =>
   (s) =>
-    s.fixture.preserves?.[what] === false ? `the system does not preserve ${WORDS[what]}` : undefined;
+    s.fixture.preserves?.[feature] === false ? `the system does not preserve ${LABELS[feature]}` : undefined;
 
-const WORDS: Record<keyof Preserves, string> = {
+const LABELS: Record<keyof Preserves, string> = {
   empty: "empty payloads",
   bytes: "arbitrary bytes",
   specialCharacters: "every character",
@@ -66,19 +67,19 @@ export const kill: Reason = (s) => (s.fixture.kill ? undefined : "the fixture ca
 export const detectsDeadPeer: Reason = (s) =>
   s.fixture.detectsDeadPeer ? undefined : "the fixture does not set detectsDeadPeer";
 export const keyed: Reason = (s) => (s.fixture.withKey ? undefined : "the fixture does not set withKey");
-export const counts: Reason = (s) => (s.fixture.reportsBacklog ? undefined : "the fixture does not set reportsBacklog");
+export const reportsBacklog: Reason = (s) =>
+  s.fixture.reportsBacklog ? undefined : "the fixture does not set reportsBacklog";
 export const shares =
   (side: Side): Reason =>
   (s) =>
-    s.fixture.sharesConnection?.includes(side)
-      ? undefined
-      : `the fixture does not say that an ${side} shares its connection`;
+    s.fixture.sharesConnection?.includes(side) ? undefined : `the fixture does not list ${side} in sharesConnection`;
 /** Some scenarios need payloads that the suite chooses. */
-export const ownPayloads: Reason = (s) => (s.fixture.message ? "the fixture provides its own payloads" : undefined);
-export const narrow: Reason = (s) =>
+export const arbitraryPayloads: Reason = (s) =>
+  s.fixture.message ? "the fixture provides its own payloads" : undefined;
+export const limitedCapacity: Reason = (s) =>
   output(s) ?? input(s) ?? (s.fixture.limitedCapacity ? undefined : "the fixture does not set limitedCapacity");
 export const listens: Reason = (s) => (s.fixture.listenAddress ? undefined : "the fixture does not set listenAddress");
-export const refusal: Reason = (s) =>
+export const rejectedMessage: Reason = (s) =>
   output(s) ?? (s.fixture.rejectedMessage ? undefined : "the fixture does not set rejectedMessage");
-export const badConfigs: Reason = (s) =>
+export const invalidConfigs: Reason = (s) =>
   s.fixture.invalidConfigs?.length ? undefined : "the fixture does not set invalidConfigs";

@@ -4,14 +4,14 @@ import type { Consumer } from "@mqb/core/plugin";
 import type { Address } from "../../src/index.ts";
 import type { Fault } from "./queue-connector.ts";
 
-/** Lets the queue's source listen at a port, as an HTTP server does. */
-export class Listening {
-  /** Whether its close waits until the clients have gone. */
-  private readonly patient: boolean;
+/** Makes the queue's source listen on a port, as an HTTP server does. */
+export class ListeningSource {
+  /** Whether `close` waits for clients to disconnect. */
+  private readonly waitsForClients: boolean;
   private listener: Server | undefined;
 
-  constructor(patient: boolean) {
-    this.patient = patient;
+  constructor(waitsForClients: boolean) {
+    this.waitsForClients = waitsForClients;
   }
 
   readonly address = async (): Promise<Address> => {
@@ -34,7 +34,7 @@ export class Listening {
         status: () => inner.status!(),
         close: async () => {
           listener.close();
-          if (!this.patient) for (const client of clients) client.destroy();
+          if (!this.waitsForClients) for (const client of clients) client.destroy();
           await closed;
           await inner.close();
         },
