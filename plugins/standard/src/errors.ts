@@ -3,21 +3,18 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 type None = Record<string, never>;
 
 export const errors = defineErrors("MQB_STANDARD", {
-  MEMORY_TOPIC_MODE: errorRow<{ topic: string; is: string; wanted: string }>({
+  MEMORY_TOPIC_MODE: errorRow<{ topic: string; current: string; requested: string }>({
     kind: "config",
-    message: (p) => `the memory topic "${p.topic}" is a ${p.is} in this bridge and cannot also be a ${p.wanted}`,
+    message: (p) =>
+      `the memory topic "${p.topic}" is a ${p.current} in this bridge and cannot also be a ${p.requested}`,
     hint: "use the same `subscribe_mode` on every input of the topic, or another topic",
-  }),
-  MEMORY_CLOSED: errorRow<{ topic: string }>({
-    kind: "connection",
-    message: (p) => `the memory topic "${p.topic}" was closed on this side`,
   }),
   MEMORY_FULL: errorRow<{ topic: string; capacity: number }>({
     kind: "retryable",
     message: (p) => `stopped waiting for capacity in the memory topic "${p.topic}": its ${p.capacity} slots are full`,
-    hint: "is a route that reads the topic running?",
+    hint: "check that a route that reads the topic is running",
   }),
-  MEMORY_RETURNED: errorRow<{ topic: string }>({
+  MEMORY_STALE_COMMIT: errorRow<{ topic: string }>({
     kind: "connection",
     message: (p) => `a batch of the memory topic "${p.topic}" was committed after it was requeued`,
   }),
@@ -26,16 +23,16 @@ export const errors = defineErrors("MQB_STANDARD", {
     message: (p) => `no consumer is available at ${p.target}: ${p.reason}`,
     hint: "start the route that reads it first: the input listens, the output connects",
   }),
-  IPC_FOREIGN: errorRow<{ url: string; path: string; reason: string }>({
+  IPC_UNTRUSTED: errorRow<{ url: string; path: string; reason: string }>({
     kind: "config",
     message: (p) => `the socket ${p.path} of ${p.url} is not trusted: ${p.reason}`,
     hint: "use the absolute path (ipc:///path/to.sock) to connect to it anyway",
   }),
-  IPC_FOLDER: errorRow<{ url: string; folder: string }>({
+  IPC_DIRECTORY: errorRow<{ url: string; directory: string }>({
     kind: "config",
-    message: (p) => `cannot create a socket for ${p.url}: the directory ${p.folder} is not usable`,
+    message: (p) => `cannot create a socket for ${p.url}: the directory ${p.directory} is not usable`,
   }),
-  IPC_NO_FOLDER: errorRow<{ url: string; tried: readonly string[] }>({
+  IPC_NO_DIRECTORY: errorRow<{ url: string; tried: readonly string[] }>({
     kind: "config",
     message: (p) => `no usable directory for the socket of ${p.url}: ${p.tried.join(", ")}`,
     hint: "use an absolute path instead of a name: ipc:///path/to.sock",
@@ -46,7 +43,7 @@ export const errors = defineErrors("MQB_STANDARD", {
       `the socket of ${p.url} would be ${p.path}, which has ${p.bytes} bytes; the path of a socket has at most ${p.limit}`,
     hint: "choose a shorter name or path",
   }),
-  IPC_NO_SOCKET: errorRow<{ path: string }>({
+  IPC_NOT_A_SOCKET: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `${p.path} exists and is not a socket; it was not replaced`,
   }),
@@ -67,18 +64,6 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "permanent",
     message: (p) => `a publisher at ${p.path} sent an invalid frame: ${p.reason}; its connection is closed`,
   }),
-  IPC_CUT: errorRow<{ url: string }>({
-    kind: "connection",
-    message: (p) => `the connection to ${p.url} has ended`,
-  }),
-  IPC_GIVEN_UP: errorRow<{ url: string }>({
-    kind: "retryable",
-    message: (p) => `stopped waiting for the consumer of ${p.url} to read`,
-  }),
-  IPC_TOO_LARGE: errorRow<{ url: string; limit: number }>({
-    kind: "permanent",
-    message: (p) => `the message is too large for ${p.url}: a frame has at most ${p.limit} bytes`,
-  }),
   REQUEST_DUPLICATE: errorRow<{ topic: string; correlationId: string }>({
     kind: "permanent",
     message: (p) =>
@@ -94,26 +79,17 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "retryable",
     message: (p) => `the request "${p.correlationId}" failed at the reader of the memory topic "${p.topic}"`,
   }),
-  REQUEST_GIVEN_UP: errorRow<{ topic: string; correlationId: string }>({
-    kind: "retryable",
-    message: (p) =>
-      `stopped waiting for the reply to the request "${p.correlationId}" from the memory topic "${p.topic}"`,
-  }),
   REF_UNKNOWN: errorRow<{ name: string; known: readonly string[] }>({
     kind: "config",
     message: (p) =>
       `no endpoint is registered under the name "${p.name}"; registered names: ${p.known.join(", ") || "none"}`,
-  }),
-  SEQUENCE_CLOSED: errorRow<{ path: string }>({
-    kind: "connection",
-    message: (p) => `${p.path} was closed while its next phase was opened`,
   }),
   SEQUENCE_MARKER: errorRow<{ id: string; text: string }>({
     kind: "config",
     message: (p) => `the checkpoint "sequence:${p.id}" is not a phase of this sequence: ${JSON.stringify(p.text)}`,
     hint: "clear it with `mqb checkpoint reset`, or use a new cursor_id",
   }),
-  SEQUENCE_OTHER: errorRow<{ id: string; stored: string; configured: string }>({
+  SEQUENCE_MISMATCH: errorRow<{ id: string; stored: string; configured: string }>({
     kind: "config",
     message: (p) =>
       `the phase under cursor_id "${p.id}" was stored for the endpoints ${p.stored}; the sequence now has ${p.configured}`,
@@ -127,19 +103,15 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "retryable",
     message: (p) => `Retries exhausted after ${p.attempts} attempts`,
   }),
-  ASKED_TO_WAIT: errorRow<{ ms: number; most: number }>({
+  RETRY_DELAY_TOO_LONG: errorRow<{ ms: number; maxMs: number }>({
     kind: "retryable",
-    message: (p) => `the other side asks to wait ${p.ms} ms, and a retry waits at most ${p.most} ms`,
-    hint: "`max_asked_wait_ms` of the retry says how long it may ask to wait",
+    message: (p) => `the server requested a retry delay of ${p.ms} ms, which exceeds the limit of ${p.maxMs} ms`,
+    hint: "raise `max_asked_wait_ms` of the retry middleware",
   }),
   SEND_TIMEOUT: errorRow<{ ms: number }>({
     kind: "retryable",
     message: (p) => `the send did not finish within ${p.ms} ms`,
     hint: "the sink may have accepted part of the batch; increase `timeout.timeout_ms` if the sink is slow",
-  }),
-  PAUSE_CUT: errorRow<{ middleware: string }>({
-    kind: "retryable",
-    message: (p) => `the route stopped while the ${p.middleware} held messages back; they were not sent`,
   }),
   BUFFER_CLOSED: errorRow<None>({
     kind: "retryable",
@@ -155,7 +127,7 @@ export const errors = defineErrors("MQB_STANDARD", {
     message: (p) => p.text,
     hint: "this fault was injected by `random_panic`",
   }),
-  FAULT_FOR_GOOD: errorRow<{ text: string }>({
+  FAULT_PERMANENT: errorRow<{ text: string }>({
     kind: "permanent",
     message: (p) => p.text,
     hint: "this fault was injected by `random_panic`",
@@ -163,7 +135,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   DLQ_BUDGET: errorRow<{ limit: number; last: string }>({
     kind: "config",
     message: (p) => `more than ${p.limit} messages failed permanently; the last one with: ${p.last}`,
-    hint: "look into the dead letters, or raise `stop_after` of the dlq",
+    hint: "inspect the dead letters, or raise `stop_after` of the dlq",
   }),
   DLQ_FAILED: errorRow<{ original: string; dlq: string }>({
     kind: "retryable",
@@ -171,13 +143,13 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   DLQ_UNREACHABLE: errorRow<{ original: string }>({
     kind: "connection",
-    message: (p) => `the dead-letter endpoint is out of reach for a message that had failed with: ${p.original}`,
+    message: (p) => `the dead-letter endpoint is unreachable for a message that had failed with: ${p.original}`,
   }),
   DLQ_THRESHOLD: errorRow<{ threshold: number; window: number; last: string }>({
     kind: "config",
     message: (p) =>
       `more than ${p.threshold} of the last ${p.window} messages failed permanently; the last one with: ${p.last}`,
-    hint: "look into the dead letters, or raise `stop_threshold` of the dlq",
+    hint: "inspect the dead letters, or raise `stop_threshold` of the dlq",
   }),
   PACK_METADATA: errorRow<{ key: string }>({
     kind: "permanent",
@@ -218,10 +190,6 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "permanent",
     message: () => "weak_join keeps only the last message of a branch, and this group had several",
   }),
-  PART_GIVEN_UP: errorRow<{ path: string }>({
-    kind: "retryable",
-    message: (p) => `stopped waiting for ${p.path}, which did not confirm the messages in time`,
-  }),
   PART_OUTCOMES: errorRow<{ path: string; sent: number; got: number }>({
     kind: "connection",
     message: (p) => `${p.path} gave ${p.got} outcomes for ${p.sent} messages`,
@@ -240,11 +208,7 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "retryable",
     message: (p) => `${p.path} had no message to reply with`,
   }),
-  READER_CUT: errorRow<{ path: string }>({
-    kind: "connection",
-    message: (p) => `${p.path} could not be read`,
-  }),
-  READER_BROKEN: errorRow<{ path: string }>({
+  READER_FAILED: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `${p.path} cannot be read any further`,
   }),
@@ -253,7 +217,7 @@ export const errors = defineErrors("MQB_STANDARD", {
     message: (p) =>
       `unrecognised query param '${p.param}' of a ${p.scheme}: URI; it takes: ${p.known.join(", ") || "none"}`,
   }),
-  SCHEME_FORM: errorRow<{ scheme: string; reason: string }>({
+  SCHEME_INVALID: errorRow<{ scheme: string; reason: string }>({
     kind: "config",
     message: (p) => `the ${p.scheme}: URI is invalid: ${p.reason}`,
   }),

@@ -15,8 +15,8 @@ export function withShorthand<C>(schema: ConfigSchema<C>, key: string, descripti
         jsonSchema: {
           input: (options) => {
             const { $schema, ...object } = jsonSchema.input(options);
-            const text = { ...marksOf((object as JsonSchema).properties?.[key]), type: "string", description };
-            return { ...($schema === undefined ? {} : { $schema }), ...marksOf(object), anyOf: [text, object] };
+            const text = { ...annotationsOf((object as JsonSchema).properties?.[key]), type: "string", description };
+            return { ...($schema === undefined ? {} : { $schema }), ...annotationsOf(object), anyOf: [text, object] };
           },
         },
       }),
@@ -25,6 +25,6 @@ export function withShorthand<C>(schema: ConfigSchema<C>, key: string, descripti
 }
 
 /** The shorthand inherits the annotations of the field and of the object. */
-function marksOf(schema: unknown): Record<string, unknown> {
+function annotationsOf(schema: unknown): Record<string, unknown> {
   return Object.fromEntries(Object.entries(schema ?? {}).filter(([name]) => name.startsWith("x-mqb-")));
 }

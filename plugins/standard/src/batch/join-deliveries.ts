@@ -2,14 +2,14 @@ import { batchOf, type Delivery } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { joinBatches } from "./join.ts";
 
-const NOTHING = batchOf([]);
+const EMPTY_BATCH = batchOf([]);
 
 /** Merges deliveries of one source. They are committed sequentially, in receive order. */
 export function joinDeliveries(parts: readonly Delivery[]): Delivery {
   if (parts.length === 1) return parts[0]!;
-  const filled = parts.map((part) => part.batch).filter((batch) => batch.length > 0);
+  const nonEmpty = parts.map((part) => part.batch).filter((batch) => batch.length > 0);
   return {
-    batch: filled.length > 0 ? joinBatches(filled) : NOTHING,
+    batch: nonEmpty.length > 0 ? joinBatches(nonEmpty) : EMPTY_BATCH,
     async commit(dispositions) {
       let from = 0;
       for (const part of parts) {

@@ -73,9 +73,9 @@ class JoinedBatch implements MessageBatch {
   }
 
   select(indices: Uint32Array): MessageBatch {
-    const some = new Array<Message>(indices.length);
-    for (let i = 0; i < indices.length; i++) some[i] = this.at(indices[i]!);
-    return batchOf(some);
+    const selected = new Array<Message>(indices.length);
+    for (let i = 0; i < indices.length; i++) selected[i] = this.at(indices[i]!);
+    return batchOf(selected);
   }
 
   *[Symbol.iterator](): Iterator<Message> {

@@ -8,99 +8,99 @@ import type { Clock, Consumer, Delivery, InputCapabilities } from "@mqb/core/plu
 export class ReadAhead {
   private readonly inner: Consumer;
   private readonly clock: Clock;
-  private readonly keepsReads: boolean;
+  private readonly keepsPendingRead: boolean;
   /** The pending read. */
-  private open: { readonly result: Promise<Delivery>; readonly reading: AbortController } | undefined;
+  private pending: { readonly result: Promise<Delivery>; readonly controller: AbortController } | undefined;
 
   constructor(inner: Consumer, clock: Clock, below: Pick<InputCapabilities, "redelivery">) {
     this.inner = inner;
     this.clock = clock;
-    this.keepsReads = below.redelivery === "durable";
+    this.keepsPendingRead = below.redelivery === "durable";
   }
 
   /** Returns the result of the pending read, which may exceed `max`, or starts a new read. */
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    const { open } = this;
-    if (!open) return this.inner.receive(max, signal);
-    const stop = (): void => open.reading.abort(signal.reason);
-    signal.addEventListener("abort", stop, { once: true });
-    if (signal.aborted) stop();
+    const { pending } = this;
+    if (!pending) return this.inner.receive(max, signal);
+    const onAbort = (): void => pending.controller.abort(signal.reason);
+    signal.addEventListener("abort", onAbort, { once: true });
+    if (signal.aborted) onAbort();
     try {
-      return await open.result;
+      return await pending.result;
     } finally {
-      signal.removeEventListener("abort", stop);
-      this.open = undefined;
+      signal.removeEventListener("abort", onAbort);
+      this.pending = undefined;
     }
   }
 
   /** Waits up to `ms` for a delivery. Returns undefined on timeout or abort. */
-  async within(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
-    const delivery = await this.inTime(ms, max, signal);
-    if (delivery || this.keepsReads) return delivery;
-    return await this.endRead();
+  async receiveWithin(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
+    const delivery = await this.waitForRead(ms, max, signal);
+    if (delivery || this.keepsPendingRead) return delivery;
+    return await this.abortRead();
   }
 
   /** The next `receive` rejects with this error. */
   failNext(error: unknown): void {
     const result = Promise.reject<Delivery>(error);
     result.catch(() => {});
-    this.open = { result, reading: new AbortController() };
+    this.pending = { result, controller: new AbortController() };
   }
 
   close(): void {
-    this.open?.reading.abort();
+    this.pending?.controller.abort();
   }
 
   /** Resolves to undefined if the read is still pending. */
-  private inTime(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
+  private waitForRead(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     if (signal.aborted) return Promise.resolve(undefined);
-    const { result } = (this.open ??= this.start(max));
+    const { result } = (this.pending ??= this.start(max));
     return new Promise((resolve, reject) => {
       let settled = false;
       const settle = (): boolean => {
         if (settled) return false;
         settled = true;
         cancel();
-        signal.removeEventListener("abort", late);
+        signal.removeEventListener("abort", onTimeout);
         return true;
       };
-      const late = (): void => {
+      const onTimeout = (): void => {
         if (settle()) resolve(undefined);
       };
-      const cancel = this.clock.timer(ms, late);
-      signal.addEventListener("abort", late, { once: true });
-      const came = (then: () => void): void => {
+      const cancel = this.clock.timer(ms, onTimeout);
+      signal.addEventListener("abort", onTimeout, { once: true });
+      const complete = (finish: () => void): void => {
         if (!settle()) return;
-        this.open = undefined;
-        then();
+        this.pending = undefined;
+        finish();
       };
       result.then(
-        (delivery) => came(() => resolve(delivery)),
-        (error: unknown) => came(() => reject(error as Error)),
+        (delivery) => complete(() => resolve(delivery)),
+        (error: unknown) => complete(() => reject(error as Error)),
       );
     });
   }
 
   /** Aborts the pending read and returns its result. */
-  private async endRead(): Promise<Delivery | undefined> {
-    const { open } = this;
-    if (!open) return undefined;
-    open.reading.abort();
+  private async abortRead(): Promise<Delivery | undefined> {
+    const { pending } = this;
+    if (!pending) return undefined;
+    pending.controller.abort();
     try {
-      return await open.result;
+      return await pending.result;
     } catch (error) {
       if ((error as { name?: unknown } | null | undefined)?.name !== "AbortError") this.failNext(error);
       return undefined;
     } finally {
-      if (this.open === open) this.open = undefined;
+      if (this.pending === pending) this.pending = undefined;
     }
   }
 
-  private start(max: number): { readonly result: Promise<Delivery>; readonly reading: AbortController } {
-    const reading = new AbortController();
-    const result = this.inner.receive(max, reading.signal);
+  private start(max: number): { readonly result: Promise<Delivery>; readonly controller: AbortController } {
+    const controller = new AbortController();
+    const result = this.inner.receive(max, controller.signal);
     // Avoids an unhandled rejection; the next caller receives the error.
     result.catch(() => {});
-    return { result, reading };
+    return { result, controller };
   }
 }

@@ -6,12 +6,12 @@ import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
  * lazily, once per message.
  */
 export function withMetadata(batch: MessageBatch, change: (index: number) => Metadata | undefined): MessageBatch {
-  if (!batch.unsafeSlab) return batchOf(Array.from(batch, (message, index) => changed(message, change(index))));
-  const known = new Array<Metadata | undefined>(batch.length);
-  const metadata = (index: number): Metadata => (known[index] ??= change(index) ?? batch.metadata(index));
+  if (!batch.unsafeSlab) return batchOf(Array.from(batch, (message, index) => replaceMetadata(message, change(index))));
+  const cache = new Array<Metadata | undefined>(batch.length);
+  const metadata = (index: number): Metadata => (cache[index] ??= change(index) ?? batch.metadata(index));
   return slabBatch(batch.unsafeSlab, { ...fieldsFrom(batch), metadata });
 }
 
-function changed(message: Message, metadata: Metadata | undefined): Message {
+function replaceMetadata(message: Message, metadata: Metadata | undefined): Message {
   return metadata ? new Message(message.payload, metadata, message.id) : message;
 }

@@ -9,24 +9,24 @@ export const cookieJar = defineMiddleware({
   description: "Stores cookies and other session values and adds them to later messages",
   schema: cookieJarSchema,
   input(inner, settings, context) {
-    const session = new Session(settings, jarOf(settings, context));
+    const session = new Session(settings, getJar(settings, context));
     return wrapConsumer(inner, {
       async receive(max, signal) {
         const delivery = await inner.receive(max, signal);
-        const batch = session.pass(delivery.batch);
-        return batch === delivery.batch ? delivery : { batch, commit: (given) => delivery.commit(given) };
+        const batch = session.apply(delivery.batch);
+        return batch === delivery.batch ? delivery : { batch, commit: (dispositions) => delivery.commit(dispositions) };
       },
     });
   },
   output(inner, settings, context) {
-    const session = new Session(settings, jarOf(settings, context));
+    const session = new Session(settings, getJar(settings, context));
     return wrapPublisher(inner, {
       // The inner publisher receives a different batch.
       unsafePrepareSend() {},
       async send(batch, signal) {
-        const outcomes = await inner.send(session.pass(batch), signal);
+        const outcomes = await inner.send(session.apply(batch), signal);
         return outcomes?.map((outcome) =>
-          outcome.type === "replied" ? replied(session.answer(outcome.message)) : outcome,
+          outcome.type === "replied" ? replied(session.applyToReply(outcome.message)) : outcome,
         );
       },
     });
@@ -34,10 +34,10 @@ export const cookieJar = defineMiddleware({
 });
 
 /** A jar outlives a reconnect. */
-function jarOf({ shared_scope: scope }: CookieJarSettings, { local, session, clock }: OpenContext): Jar {
+function getJar({ shared_scope: scope }: CookieJarSettings, { local, session, clock }: OpenContext): Jar {
   if (scope != null) return local(`cookie_jar ${scope}`, () => new Jar(clock));
-  const before = session.get("cookie_jar") as Jar | undefined;
-  if (before) return before;
+  const existing = session.get("cookie_jar") as Jar | undefined;
+  if (existing) return existing;
   const jar = new Jar(clock);
   session.set("cookie_jar", jar);
   return jar;

@@ -22,24 +22,24 @@ export class Jar {
   }
 
   /** Stores `set-cookie` lines. A `Max-Age` of 0 or less deletes the cookie; `Expires` is ignored. */
-  setCookies(lines: string, most: number): void {
+  setCookies(lines: string, maxEntries: number): void {
     for (const line of lines.split("\n")) {
       const [pair = "", ...attributes] = line.split(";");
       const cookie = parsePair(pair);
-      if (cookie) this.set(COOKIE + cookie.name, cookie.value, maxAge(attributes), most);
+      if (cookie) this.set(COOKIE + cookie.name, cookie.value, maxAge(attributes), maxEntries);
     }
   }
 
   /** Stores the cookies of a `cookie` header. */
-  storeCookies(header: string, most: number): void {
+  storeCookies(header: string, maxEntries: number): void {
     for (const pair of header.split(";")) {
       const cookie = parsePair(pair);
-      if (cookie) this.set(COOKIE + cookie.name, cookie.value, undefined, most);
+      if (cookie) this.set(COOKIE + cookie.name, cookie.value, undefined, maxEntries);
     }
   }
 
-  keep(key: string, value: string, most: number): void {
-    this.set(VALUE + key, value, undefined, most);
+  setValue(key: string, value: string, maxEntries: number): void {
+    this.set(VALUE + key, value, undefined, maxEntries);
   }
 
   /** `a=1; b=2`; undefined when there is no cookie. */
@@ -69,13 +69,13 @@ export class Jar {
     }
   }
 
-  private set(name: string, value: string, seconds: number | undefined, most: number): void {
+  private set(name: string, value: string, seconds: number | undefined, maxEntries: number): void {
     this.entries.delete(name);
     if (seconds !== undefined && seconds <= 0) return;
     const expiresAt = seconds === undefined ? Number.POSITIVE_INFINITY : this.clock.now() + seconds * 1000;
     this.entries.set(name, { value, expiresAt });
     for (const oldest of this.entries.keys()) {
-      if (this.entries.size <= most) break;
+      if (this.entries.size <= maxEntries) break;
       this.entries.delete(oldest);
     }
   }
@@ -93,8 +93,8 @@ function parsePair(text: string): { readonly name: string; readonly value: strin
 function maxAge(attributes: readonly string[]): number | undefined {
   let seconds: number | undefined;
   for (const attribute of attributes) {
-    const given = /^\s*max-age\s*=\s*(-?\d+)\s*$/i.exec(attribute);
-    if (given) seconds = Number(given[1]);
+    const match = /^\s*max-age\s*=\s*(-?\d+)\s*$/i.exec(attribute);
+    if (match) seconds = Number(match[1]);
   }
   return seconds;
 }

@@ -14,12 +14,12 @@ export class Session {
   }
 
   /** Processes messages in order: stores their cookies and values, then adds the jar's current entries. */
-  pass(batch: MessageBatch): MessageBatch {
+  apply(batch: MessageBatch): MessageBatch {
     let isChanged = false;
     const changed = new Array<Metadata | undefined>(batch.length);
     for (let i = 0; i < batch.length; i++) {
       const metadata = batch.metadata(i);
-      this.take(metadata);
+      this.capture(metadata);
       changed[i] = this.enrich(metadata);
       isChanged ||= changed[i] !== undefined;
     }
@@ -27,22 +27,27 @@ export class Session {
   }
 
   /** Stores the cookies of a reply and applies `export_metadata_prefix`. */
-  answer(message: Message): Message {
-    this.take(message.metadata);
+  applyToReply(message: Message): Message {
+    this.capture(message.metadata);
     const exported = this.exported();
     return exported.length > 0 ? message.with({ metadata: exported }) : message;
   }
 
-  private take(metadata: Metadata): void {
+  private capture(metadata: Metadata): void {
     if (metadata.size === 0) return;
-    const { cookie_metadata_key, set_cookie_metadata_key, capture_metadata_keys, max_cookies: most } = this.settings;
+    const {
+      cookie_metadata_key,
+      set_cookie_metadata_key,
+      capture_metadata_keys,
+      max_cookies: maxEntries,
+    } = this.settings;
     const sent = metadata.get(cookie_metadata_key);
-    if (sent !== undefined) this.jar.storeCookies(sent, most);
+    if (sent !== undefined) this.jar.storeCookies(sent, maxEntries);
     const set = metadata.get(set_cookie_metadata_key);
-    if (set !== undefined) this.jar.setCookies(set, most);
+    if (set !== undefined) this.jar.setCookies(set, maxEntries);
     for (const key of capture_metadata_keys) {
       const value = metadata.get(key);
-      if (value !== undefined) this.jar.keep(key, value, most);
+      if (value !== undefined) this.jar.setValue(key, value, maxEntries);
     }
   }
 

@@ -1,8 +1,7 @@
 import { defineMiddleware } from "@mqb/core/plugin";
-import { milliseconds, wrapConsumer, wrapPublisher } from "@mqb/sdk";
+import { errors, milliseconds, wrapConsumer, wrapPublisher } from "@mqb/sdk";
 import * as z from "zod";
-import { errors } from "../errors.ts";
-import { Pauses } from "../pause.ts";
+import { Sleeper } from "../sleeper.ts";
 
 export const delaySchema = z.strictObject({
   delay_ms: milliseconds().meta({
@@ -19,30 +18,31 @@ export const delay = defineMiddleware({
   schema: delaySchema,
   preservesPayload: true,
   input(inner, { delay_ms }, { clock, draining }) {
-    const pauses = new Pauses(clock);
+    const sleeper = new Sleeper(clock);
     return wrapConsumer(inner, {
       async receive(max, signal) {
-        if (delay_ms > 0 && !draining) await pauses.wait(delay_ms, signal);
+        if (delay_ms > 0 && !draining) await sleeper.sleep(delay_ms, signal);
         const delivery = await inner.receive(max, signal);
         // A drain pauses after the read, so that reporting the end of input is not delayed.
-        if (delay_ms > 0 && draining && delivery.batch.length > 0) await pauses.wait(delay_ms, signal);
+        if (delay_ms > 0 && draining && delivery.batch.length > 0) await sleeper.sleep(delay_ms, signal);
         return delivery;
       },
       close() {
-        pauses.end();
+        sleeper.close();
         return inner.close();
       },
     });
   },
   output(inner, { delay_ms }, { clock }) {
-    const pauses = new Pauses(clock);
+    const sleeper = new Sleeper(clock);
     return wrapPublisher(inner, {
       async send(batch, signal) {
-        if (delay_ms > 0 && !(await pauses.wait(delay_ms, signal))) throw errors.PAUSE_CUT({ middleware: "delay" });
+        if (delay_ms > 0 && !(await sleeper.sleep(delay_ms, signal)))
+          throw errors.ABORTED({ target: "the delay middleware", reason: "the messages were not sent" });
         return inner.send(batch, signal);
       },
       close() {
-        pauses.end();
+        sleeper.close();
         return inner.close();
       },
     });

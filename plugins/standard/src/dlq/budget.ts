@@ -10,8 +10,8 @@ export interface BudgetLimits {
 /** Counts delivered and dead-lettered messages against the limits. */
 export class Budget {
   private readonly limits: BudgetLimits;
-  private letters = 0;
-  private seen = 0;
+  private deadLetters = 0;
+  private total = 0;
   /** Sequence numbers of the dead-lettered messages within the window. */
   private recent: number[] = [];
 
@@ -22,28 +22,28 @@ export class Budget {
   /** Returns a copy for counting letters that have not been written yet. */
   copy(): Budget {
     const copy = new Budget(this.limits);
-    copy.letters = this.letters;
-    copy.seen = this.seen;
+    copy.deadLetters = this.deadLetters;
+    copy.total = this.total;
     copy.recent = this.recent.slice();
     return copy;
   }
 
   delivered(count: number): void {
-    this.seen += count;
+    this.total += count;
   }
 
   deadLettered(): void {
     const { window } = this.limits;
-    this.letters += 1;
+    this.deadLetters += 1;
     if (window === undefined) return;
-    this.recent.push(++this.seen);
-    while (this.recent[0]! <= this.seen - window) this.recent.shift();
+    this.recent.push(++this.total);
+    while (this.recent[0]! <= this.total - window) this.recent.shift();
   }
 
   /** The limit that has been exceeded, if any. */
   exceeded(): "threshold" | "after" | undefined {
     const { threshold, after } = this.limits;
     if (threshold !== undefined && this.recent.length > threshold) return "threshold";
-    return this.letters > after ? "after" : undefined;
+    return this.deadLetters > after ? "after" : undefined;
   }
 }

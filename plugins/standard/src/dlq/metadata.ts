@@ -2,7 +2,7 @@ import { DEAD_LETTER, describeError, isMqbError, kindOf, type Metadata } from "@
 
 const SOURCE_PREFIX = "mqb.src.";
 /** Source metadata that is not a position: request credentials and the subject. */
-const NOT_A_POSITION = /^mqb\.src\.(?:http_|nats_subject$)/;
+const NON_POSITION_KEYS = /^mqb\.src\.(?:http_|nats_subject$)/;
 
 export interface Failure {
   readonly error: unknown;
@@ -28,7 +28,7 @@ export function deadLetterMetadata(original: Metadata, failure: Failure): Record
 
 /** The metadata that identifies a message's position in its source. */
 export function positionOf(metadata: Metadata): [string, string][] {
-  return [...metadata].filter(([name]) => name.startsWith(SOURCE_PREFIX) && !NOT_A_POSITION.test(name));
+  return [...metadata].filter(([name]) => name.startsWith(SOURCE_PREFIX) && !NON_POSITION_KEYS.test(name));
 }
 
 /** The innermost code, because a wrapper such as "retries exhausted" does not distinguish causes. */

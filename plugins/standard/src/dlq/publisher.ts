@@ -15,7 +15,7 @@ import {
 import type {} from "@mqb/core/unstable";
 import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
-import { Summed } from "../summed.ts";
+import { ThrottledLog } from "../throttled-log.ts";
 import type { Budget, BudgetLimits } from "./budget.ts";
 import { deadLetterMetadata } from "./metadata.ts";
 import { type RecentLetters, redeliveryKey } from "./recent-letters.ts";
@@ -43,14 +43,14 @@ export interface DlqSetup {
 /** Sends messages that failed permanently to the dead-letter endpoint. Other failures pass through. */
 export class DlqPublisher implements Publisher {
   private readonly setup: DlqSetup;
-  private readonly warnings: Summed<unknown>;
+  private readonly warnings: ThrottledLog<unknown>;
   private count = 0;
   /** Serializes dead-letter writes, because the endpoint may not support concurrent sends. */
   private lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(setup: DlqSetup) {
     this.setup = setup;
-    this.warnings = new Summed(setup.clock, (count, first) => {
+    this.warnings = new ThrottledLog(setup.clock, (count, first) => {
       const text = `${count} message(s) failed permanently; the first one with: ${describeError(first)}`;
       setup.log.warn(text, { route: setup.route });
     });
@@ -66,7 +66,7 @@ export class DlqPublisher implements Publisher {
       if (!isFinal(error)) throw error;
       outcomes = new Array<Outcome>(batch.length).fill(failed(error));
     }
-    if (outcomes?.some(needsLetter)) return this.capture(batch, outcomes, signal);
+    if (outcomes?.some(needsDeadLetter)) return this.capture(batch, outcomes, signal);
     state.budget.delivered(outcomes ? outcomes.filter(({ type }) => type !== "failed").length : batch.length);
     return outcomes;
   }
@@ -119,14 +119,14 @@ export class DlqPublisher implements Publisher {
     const sent: Letter[] = [];
     let rejection: Failed | undefined;
     for (let from = 0; from < outcomes.length; ) {
-      const { letters, to } = this.choose(batch, result, from, rejection);
+      const { letters, to } = this.selectLetters(batch, result, from, rejection);
       const failures = await this.sendLetters(batch, letters, signal);
       letters.forEach((letter, i) => {
         const failure = failures[i];
         result[letter.index] = failure ? notWritten(letter.error, failure.error) : DEAD_LETTERED;
         if (!failure) this.setup.state.recent.add(letter.key);
       });
-      this.charge(outcomes, result, letters, from, to);
+      this.updateBudget(outcomes, result, letters, from, to);
       // If the endpoint rejected the whole round, the remaining letters are not attempted.
       if (letters.length > 0 && failures.every((failure) => failure !== undefined)) rejection = failures[0];
       sent.push(...letters);
@@ -137,7 +137,7 @@ export class DlqPublisher implements Publisher {
   }
 
   /** Selects letters from index `from` until one exceeds the budget, and settles failures that need no write. */
-  private choose(
+  private selectLetters(
     batch: MessageBatch,
     result: Outcome[],
     from: number,
@@ -150,7 +150,7 @@ export class DlqPublisher implements Publisher {
     for (; to < result.length && (state.stopped || !budget.exceeded()); to++) {
       const outcome = result[to]!;
       if (outcome.type !== "failed") budget.delivered(1);
-      if (!needsLetter(outcome)) continue;
+      if (!needsDeadLetter(outcome)) continue;
       const key = redeliveryKey(batch, to);
       if (state.recent.has(key)) result[to] = DEAD_LETTERED;
       else if (state.stopped) result[to] = failed(state.stopped);
@@ -171,13 +171,13 @@ export class DlqPublisher implements Publisher {
   ): Promise<readonly (Failed | undefined)[]> {
     if (letters.length === 0) return [];
     const { clock, route, path } = this.setup;
-    const stamped = letters.map(({ index, error, attempts }) =>
+    const annotated = letters.map(({ index, error, attempts }) =>
       batch.at(index).with({
         metadata: deadLetterMetadata(batch.metadata(index), { error, attempts, route, path, time: clock.now() }),
       }),
     );
     try {
-      const outcomes = await this.setup.letters.send(batchOf(stamped), signal);
+      const outcomes = await this.setup.letters.send(batchOf(annotated), signal);
       return letters.map((_, i) => {
         const outcome = outcomes?.[i];
         return outcome?.type === "failed" ? outcome : undefined;
@@ -188,7 +188,7 @@ export class DlqPublisher implements Publisher {
   }
 
   /** Counts delivered messages and accepted letters in message order. */
-  private charge(
+  private updateBudget(
     outcomes: readonly Outcome[],
     result: readonly Outcome[],
     letters: readonly Letter[],
@@ -226,7 +226,7 @@ interface Letter {
   readonly attempts: number;
 }
 
-function needsLetter(outcome: Outcome): outcome is Failed {
+function needsDeadLetter(outcome: Outcome): outcome is Failed {
   return outcome.type === "failed" && isFinal(outcome.error);
 }
 

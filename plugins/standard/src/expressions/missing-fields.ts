@@ -6,9 +6,9 @@ const SAMPLE_SIZE = 100;
 /** Detects fields that a predicate reads but no message has. A misspelled field is null, which is not an error. */
 export class MissingFields {
   private readonly predicate: Predicate;
-  private seen = 0;
+  private total = 0;
   private sampled = 0;
-  private wasTrue = false;
+  private hasMatched = false;
   /** The fields that all inspected messages lack; undefined before the first. */
   private missing: readonly string[] | undefined;
 
@@ -22,9 +22,9 @@ export class MissingFields {
   }
 
   /** Records a tested batch and its number of matches. */
-  note(batch: MessageBatch, matched: number): void {
-    this.wasTrue ||= matched > 0;
-    this.seen += batch.length;
+  record(batch: MessageBatch, matched: number): void {
+    this.hasMatched ||= matched > 0;
+    this.total += batch.length;
     const count = Math.min(batch.length, Math.max(1, SAMPLE_SIZE - this.sampled));
     for (let index = 0; index < count && this.missing?.length !== 0; index++) {
       const absent = this.predicate.absent?.(batch, index) ?? [];
@@ -35,9 +35,9 @@ export class MissingFields {
 
   /** Completes a sentence about the expression, or returns `undefined` if no field is missing. */
   explain(): string | undefined {
-    const { missing, sampled, seen, wasTrue } = this;
+    const { missing, sampled, total, hasMatched } = this;
     if (!missing || missing.length === 0) return undefined;
-    const result = wasTrue ? "" : `matched none of ${seen} message(s) and `;
+    const result = hasMatched ? "" : `matched none of ${total} message(s) and `;
     return `${result}reads ${missing.join(", ")}, which none of ${sampled} sampled message(s) has; check the spelling`;
   }
 }

@@ -10,7 +10,7 @@ export type Legs = readonly (Outcome | undefined)[];
 interface Entry {
   readonly legs: Legs;
   readonly bytes: number;
-  readonly until: number;
+  readonly expiresAt: number;
 }
 
 /**
@@ -29,29 +29,29 @@ export class AcceptedCache {
     return this.entries.get(key)?.legs;
   }
 
-  forget(key: string): void {
+  delete(key: string): void {
     this.bytes -= this.entries.get(key)?.bytes ?? 0;
     this.entries.delete(key);
   }
 
   /** For identical messages, only the legs that accepted both are recorded. */
-  remember(key: string, legs: Legs, now: number): void {
-    const twin = this.entries.get(key)?.legs;
-    this.forget(key);
-    const known = twin ? legs.map((outcome, index) => twin[index] && outcome) : legs;
-    const bytes = known.reduce((sum, one) => sum + (one?.type === "replied" ? one.message.payload.length : 0), 0);
-    this.entries.set(key, { legs: known, bytes: bytes + BYTES_PER_ENTRY, until: now + LIMITS.ms });
+  set(key: string, legs: Legs, now: number): void {
+    const duplicate = this.entries.get(key)?.legs;
+    this.delete(key);
+    const cached = duplicate ? legs.map((outcome, index) => duplicate[index] && outcome) : legs;
+    const bytes = cached.reduce((sum, one) => sum + (one?.type === "replied" ? one.message.payload.length : 0), 0);
+    this.entries.set(key, { legs: cached, bytes: bytes + BYTES_PER_ENTRY, expiresAt: now + LIMITS.ms });
     this.bytes += bytes + BYTES_PER_ENTRY;
     this.evict(now);
   }
 
   /** Removes expired entries. Evicts in bulk when full, because each single eviction would rescan deleted map slots. */
   evict(now: number): void {
-    const share = this.entries.size > LIMITS.entries || this.bytes > LIMITS.bytes ? 7 / 8 : 1;
-    for (const [key, { until }] of this.entries) {
-      const fits = this.entries.size <= LIMITS.entries * share && this.bytes <= LIMITS.bytes * share;
-      if (until > now && fits) return;
-      this.forget(key);
+    const fillRatio = this.entries.size > LIMITS.entries || this.bytes > LIMITS.bytes ? 7 / 8 : 1;
+    for (const [key, { expiresAt }] of this.entries) {
+      const fits = this.entries.size <= LIMITS.entries * fillRatio && this.bytes <= LIMITS.bytes * fillRatio;
+      if (expiresAt > now && fits) return;
+      this.delete(key);
     }
   }
 }

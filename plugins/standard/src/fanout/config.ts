@@ -1,6 +1,6 @@
 import type { EndpointConfig } from "@mqb/core/plugin";
 import * as z from "zod";
-import { outputField } from "../structural/field.ts";
+import { outputField } from "../structural/definition.ts";
 
 export const fanoutSchema = z
   .array(

@@ -1,7 +1,6 @@
 import { defineEndpoint, type OpenContext } from "@mqb/core/plugin";
-import { combined } from "../structural/capabilities.ts";
+import { combineCapabilities, probeComposite } from "../structural/definition.ts";
 import { openAll } from "../structural/lifecycle.ts";
-import { probeNothing } from "../structural/probe.ts";
 import { AcceptedCache } from "./accepted-cache.ts";
 import { fanoutSchema } from "./config.ts";
 import { FanoutPublisher } from "./publisher.ts";
@@ -12,22 +11,22 @@ export const fanout = defineEndpoint({
   structural: true,
   preservesPayload: true,
   output: {
-    capabilities: (_, { children }) => combined(children),
+    capabilities: (_, { children }) => combineCapabilities(children),
     async open(legs, context) {
       const { route, clock, log } = context;
       const opened = await openAll(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
       return new FanoutPublisher({ legs: opened, accepted: acceptedCache(context), route, clock, log });
     },
   },
-  probe: probeNothing,
+  probe: probeComposite,
   children: (legs) => legs.map((endpoint, index) => ({ path: `[${index}]`, side: "output", endpoint })),
 });
 
-const TAKEN = "fanout taken";
+const CACHE_KEY = "fanout accepted";
 
 /** Survives reconnects, which cause redeliveries. */
 function acceptedCache({ session }: OpenContext): AcceptedCache {
-  const accepted = (session.get(TAKEN) as AcceptedCache | undefined) ?? new AcceptedCache();
-  session.set(TAKEN, accepted);
+  const accepted = (session.get(CACHE_KEY) as AcceptedCache | undefined) ?? new AcceptedCache();
+  session.set(CACHE_KEY, accepted);
   return accepted;
 }

@@ -2,6 +2,8 @@ import {
   ACCEPTED,
   type Clock,
   type EndpointStatus,
+  isExhausted,
+  kindOf,
   type Logger,
   type MessageBatch,
   type Outcome,
@@ -11,7 +13,6 @@ import { redeliveryKey } from "../dlq/recent-letters.ts";
 import { closeAll, flushAll, statusOf } from "../structural/lifecycle.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
 import type { AcceptedCache, Legs } from "./accepted-cache.ts";
-import { combine, mayBeRedelivered } from "./combine.ts";
 
 export interface FanoutSetup {
   readonly legs: readonly Publisher[];
@@ -32,19 +33,19 @@ export class FanoutPublisher implements Publisher {
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { legs, clock } = this.setup;
-    const known = this.recall(batch);
-    const wanted = legs.map((_, leg) => (known ? notAccepted(known, leg) : undefined));
+    const cached = this.takeCached(batch);
+    const pendingByLeg = legs.map((_, leg) => (cached ? notAccepted(cached, leg) : undefined));
     const parts = legs.flatMap((publisher, leg): Part[] => {
-      const positions = wanted[leg];
+      const positions = pendingByLeg[leg];
       if (positions?.length === 0) return [];
       return [{ publisher, path: `[${leg}]`, batch: positions ? batch.select(positions) : batch }];
     });
     const results = await sendParts(parts, signal, clock);
-    if (!known && results.every((one) => one === undefined)) return undefined;
+    if (!cached && results.every((one) => one === undefined)) return undefined;
     let next = 0;
-    const byLeg = wanted.map((positions, leg) => {
+    const byLeg = pendingByLeg.map((positions, leg) => {
       if (!positions) return results[next++];
-      const outcomes = known!.map((one) => one?.[leg] ?? ACCEPTED);
+      const outcomes = cached!.map((one) => one?.[leg] ?? ACCEPTED);
       if (positions.length === 0) return outcomes;
       const part = results[next++];
       positions.forEach((at, i) => {
@@ -52,7 +53,7 @@ export class FanoutPublisher implements Publisher {
       });
       return outcomes;
     });
-    return this.conclude(batch, byLeg);
+    return this.combineOutcomes(batch, byLeg);
   }
 
   flush(): Promise<void> {
@@ -68,38 +69,38 @@ export class FanoutPublisher implements Publisher {
   }
 
   /** Returns the earlier outcomes per message, or undefined if there are none. */
-  private recall(batch: MessageBatch): (Legs | undefined)[] | undefined {
+  private takeCached(batch: MessageBatch): (Legs | undefined)[] | undefined {
     const { accepted, clock } = this.setup;
     if (accepted.size === 0) return undefined;
     accepted.evict(clock.monotonic());
     const keys = Array.from({ length: batch.length }, (_, index) => redeliveryKey(batch, index));
-    const known = keys.map((key) => accepted.get(key));
-    if (known.every((one) => one === undefined)) return undefined;
+    const cached = keys.map((key) => accepted.get(key));
+    if (cached.every((one) => one === undefined)) return undefined;
     // Evict after all lookups, because a batch may contain identical messages.
-    known.forEach((one, index) => {
-      if (one) accepted.forget(keys[index]!);
+    cached.forEach((one, index) => {
+      if (one) accepted.delete(keys[index]!);
     });
-    return known;
+    return cached;
   }
 
-  private conclude(batch: MessageBatch, byLeg: readonly (readonly Outcome[] | undefined)[]): readonly Outcome[] {
+  private combineOutcomes(batch: MessageBatch, byLeg: readonly (readonly Outcome[] | undefined)[]): readonly Outcome[] {
     const { accepted, clock } = this.setup;
     let ignored = 0;
     const outcomes = Array.from({ length: batch.length }, (_, index) => {
       const legs = byLeg.map((one) => one?.[index] ?? ACCEPTED);
       const outcome = combine(legs);
       if (mayBeRedelivered(outcome)) {
-        const had = legs.map((one) => (one.type === "failed" ? undefined : one));
-        if (had.some((one) => one !== undefined))
-          accepted.remember(redeliveryKey(batch, index), had, clock.monotonic());
+        const succeeded = legs.map((one) => (one.type === "failed" ? undefined : one));
+        if (succeeded.some((one) => one !== undefined))
+          accepted.set(redeliveryKey(batch, index), succeeded, clock.monotonic());
       } else if (legs.filter((one) => one.type === "replied").length > 1) ignored++;
       return outcome;
     });
-    if (ignored > 0) this.sayIgnored(ignored);
+    if (ignored > 0) this.logIgnoredReplies(ignored);
     return outcomes;
   }
 
-  private sayIgnored(count: number): void {
+  private logIgnoredReplies(count: number): void {
     const { log, route } = this.setup;
     const level = this.multipleReplies === 0 ? "warn" : "debug";
     this.multipleReplies += count;
@@ -108,10 +109,39 @@ export class FanoutPublisher implements Publisher {
 }
 
 /** Returns the indices that this leg has not accepted, or undefined if it has accepted none. */
-function notAccepted(known: readonly (Legs | undefined)[], leg: number): Uint32Array | undefined {
+function notAccepted(cached: readonly (Legs | undefined)[], leg: number): Uint32Array | undefined {
   const positions: number[] = [];
-  known.forEach((one, index) => {
+  cached.forEach((one, index) => {
     if (one?.[leg] === undefined) positions.push(index);
   });
-  return positions.length === known.length ? undefined : Uint32Array.from(positions);
+  return positions.length === cached.length ? undefined : Uint32Array.from(positions);
+}
+
+/** The most severe error determines the outcome of a message. */
+const SEVERITY = { permanent: 0, retryable: 1, connection: 2, end: 3, config: 4 };
+
+/** Combines the outcomes of one message across legs: it fails if any leg failed; otherwise the first reply wins. */
+function combine(outcomes: readonly Outcome[]): Outcome {
+  let failure: Outcome | undefined;
+  let worst = -1;
+  for (const outcome of outcomes) {
+    if (outcome.type !== "failed") continue;
+    const severity = SEVERITY[kindOf(outcome.error, "retryable")];
+    if (severity > worst) [failure, worst] = [outcome, severity];
+  }
+  return failure ?? success(outcomes);
+}
+
+/** Whether a message with this outcome may be redelivered. */
+function mayBeRedelivered(outcome: Outcome): boolean {
+  return (
+    outcome.type === "failed" && (kindOf(outcome.error, "retryable") !== "permanent" || isExhausted(outcome.error))
+  );
+}
+
+function success(outcomes: readonly Outcome[]): Outcome {
+  const reply = outcomes.find((one) => one.type === "replied");
+  if (reply) return reply;
+  if (outcomes.some((one) => one.type === "accepted")) return ACCEPTED;
+  return outcomes.find((one) => one.type === "dead_lettered") ?? outcomes[0]!;
 }

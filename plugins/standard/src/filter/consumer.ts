@@ -18,7 +18,7 @@ import type { MessageFilter } from "./message-filter.ts";
 export type FilterContext = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below" | "draining">;
 
 /** Refilling stops at this ratio, because the remainder would take many small reads. */
-const FULL_ENOUGH = 3 / 4;
+const MIN_FILL_RATIO = 3 / 4;
 /** Maximum payload bytes read to refill one batch. */
 const REFILL_BYTES = 8 * 1024 * 1024;
 /** Maximum wait for a refill. */
@@ -30,11 +30,11 @@ const REFILL_WAIT_MS = 10;
  */
 export function filterConsumer(inner: Consumer, matcher: MessageFilter, context: FilterContext): Consumer {
   const { accounting, clock, below } = context;
-  const ahead = new ReadAhead(inner, clock, below);
+  const readAhead = new ReadAhead(inner, clock, below);
 
   const applyFilter = (delivery: Delivery): Part => {
     const { batch } = delivery;
-    const { kept, rejected = [] } = batch.length > 0 ? matcher.keep(batch) : {};
+    const { kept, rejected = [] } = batch.length > 0 ? matcher.apply(batch) : {};
     if (!kept) return { delivery, batch, kept };
     const [first] = rejected;
     if (first) accounting.reject(rejected.length, batch.id(first.index), first.error, { log: false, tolerated: true });
@@ -44,40 +44,40 @@ export function filterConsumer(inner: Consumer, matcher: MessageFilter, context:
 
   const refill = async (first: Part, max: number, signal: AbortSignal): Promise<readonly Part[]> => {
     const parts = [first];
-    let room = max - first.batch.length;
+    let remaining = max - first.batch.length;
     let bytes = first.delivery.batch.byteLength;
-    while (room > max * (1 - FULL_ENOUGH) && bytes < REFILL_BYTES) {
-      const asked = room;
+    while (remaining > max * (1 - MIN_FILL_RATIO) && bytes < REFILL_BYTES) {
+      const requested = remaining;
       let next: Delivery | undefined;
       let part: Part;
       try {
-        next = await ahead.within(REFILL_WAIT_MS, asked, signal);
+        next = await readAhead.receiveWithin(REFILL_WAIT_MS, requested, signal);
         if (!next) break;
         part = applyFilter(next);
       } catch (error) {
         // Deliver the collected messages first; the next read reports the error.
-        ahead.failNext(error);
+        readAhead.failNext(error);
         break;
       }
       parts.push(part);
-      room -= part.batch.length;
+      remaining -= part.batch.length;
       bytes += next.batch.byteLength;
-      if (next.batch.length < asked) break;
+      if (next.batch.length < requested) break;
     }
     return parts;
   };
 
   return wrapConsumer(inner, {
     async receive(max, signal) {
-      const part = applyFilter(await ahead.receive(max, signal));
+      const part = applyFilter(await readAhead.receive(max, signal));
       if (!part.kept) return part.delivery;
-      if (part.batch.length === 0) return emptied(part.delivery);
+      if (part.batch.length === 0) return emptyDelivery(part.delivery);
       // Reading ahead is safe only if the source redelivers after a stop.
       const refills = below.redelivery === "durable" && part.delivery.batch.length === max;
-      return joined(refills ? await refill(part, max, signal) : [part]);
+      return joinParts(refills ? await refill(part, max, signal) : [part]);
     },
     close() {
-      ahead.close();
+      readAhead.close();
       if (context.draining) matcher.end();
       return inner.close();
     },
@@ -92,23 +92,23 @@ interface Part {
   readonly kept: Uint32Array | undefined;
 }
 
-const NOTHING = batchOf([]);
+const EMPTY_BATCH = batchOf([]);
 
-function emptied(delivery: Delivery): Delivery {
-  return { batch: NOTHING, commit: () => delivery.commit(), unsafeRecycle: () => delivery.unsafeRecycle?.() };
+function emptyDelivery(delivery: Delivery): Delivery {
+  return { batch: EMPTY_BATCH, commit: () => delivery.commit(), unsafeRecycle: () => delivery.unsafeRecycle?.() };
 }
 
-function joined(parts: readonly Part[]): Delivery {
+function joinParts(parts: readonly Part[]): Delivery {
   return joinDeliveries(
     parts.map((part) => ({
       batch: part.batch,
-      commit: (own) => commitPart(part, own),
+      commit: (dispositions) => commitPart(part, dispositions),
       unsafeRecycle: () => part.delivery.unsafeRecycle?.(),
     })),
   );
 }
 
-function commitPart({ delivery, kept }: Part, own: readonly Disposition[] | undefined): Promise<void> {
-  if (!own || own.length === 0) return delivery.commit();
-  return delivery.commit(kept ? scatter(delivery.batch.length, kept, own, ACK, ACK) : own);
+function commitPart({ delivery, kept }: Part, dispositions: readonly Disposition[] | undefined): Promise<void> {
+  if (!dispositions || dispositions.length === 0) return delivery.commit();
+  return delivery.commit(kept ? scatter(delivery.batch.length, kept, dispositions, ACK, ACK) : dispositions);
 }

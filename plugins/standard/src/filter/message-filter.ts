@@ -37,9 +37,9 @@ export class MessageFilter {
   }
 
   /** @throws FILTER_FAILED, which fails the route, with `on_error: fail`. */
-  keep(batch: MessageBatch): FilterResult {
+  apply(batch: MessageBatch): FilterResult {
     const { matched, failed } = this.predicate.test(batch);
-    this.missing.note(batch, matched.length);
+    this.missing.record(batch, matched.length);
     if (!this.draining && this.missing.hasFullSample) this.end();
     if (failed && failed.length > 0) {
       const [first] = failed;
@@ -59,10 +59,10 @@ export class MessageFilter {
 
   /** Warns once about fields that no sampled message has: at the end of a drain, or else when the sample is full. */
   end(): void {
-    const why = this.ended ? undefined : this.missing.explain();
+    const reason = this.ended ? undefined : this.missing.explain();
     this.ended = true;
-    if (why === undefined) return;
+    if (reason === undefined) return;
     const { route, settings } = this;
-    this.log.warn(`the filter ${why}`, { route, expression: settings.expression });
+    this.log.warn(`the filter ${reason}`, { route, expression: settings.expression });
   }
 }

@@ -9,17 +9,17 @@ type Prepared = Partial<FilterResult> & { readonly failure?: { readonly error: u
 /** Sends matching messages and settles the others as filtered. With `draining`, closing marks the end of input. */
 export function filterPublisher(inner: Publisher, matcher: MessageFilter, draining: boolean): Publisher {
   /** Results for prepared batches that are not sent yet. */
-  const ahead = new WeakMap<MessageBatch, Prepared>();
+  const prepared = new WeakMap<MessageBatch, Prepared>();
   return wrapPublisher(inner, {
     unsafePrepareSend(batch) {
       const filterResult = applyFilter(matcher, batch);
-      ahead.set(batch, filterResult);
+      prepared.set(batch, filterResult);
       if (!filterResult.kept && !filterResult.failure) inner.unsafePrepareSend?.(batch);
     },
     async send(batch, signal) {
-      const { kept, rejected = [], failure } = ahead.get(batch) ?? applyFilter(matcher, batch);
+      const { kept, rejected = [], failure } = prepared.get(batch) ?? applyFilter(matcher, batch);
       // A retry evaluates the filter again.
-      ahead.delete(batch);
+      prepared.delete(batch);
       if (failure) throw failure.error;
       if (!kept) return inner.send(batch, signal);
       const outcomes = kept.length > 0 ? await inner.send(batch.select(kept), signal) : undefined;
@@ -36,7 +36,7 @@ export function filterPublisher(inner: Publisher, matcher: MessageFilter, draini
 
 function applyFilter(matcher: MessageFilter, batch: MessageBatch): Prepared {
   try {
-    return matcher.keep(batch);
+    return matcher.apply(batch);
   } catch (error) {
     return { failure: { error } };
   }

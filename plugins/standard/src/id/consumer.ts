@@ -17,12 +17,12 @@ export function idConsumer(inner: Consumer, template: Template, context: Context
       const { batch } = delivery;
       const idOf = batch.length > 0 ? idsOf(batch, template, context) : undefined;
       if (!idOf) return delivery;
-      const named = withMetadata(batch, (index) => {
+      const withIds = withMetadata(batch, (index) => {
         const id = idOf(index);
         return id === undefined ? undefined : new Map(batch.metadata(index)).set(KEY, id);
       });
       return {
-        batch: named,
+        batch: withIds,
         commit: (dispositions) => delivery.commit(dispositions),
         unsafeRecycle: () => delivery.unsafeRecycle?.(),
       };
@@ -36,15 +36,15 @@ function idsOf(
   template: Template,
   context: Context,
 ): ((index: number) => string | undefined) | undefined {
-  const later = template.repeatable;
-  const ids = later ? undefined : new Array<string | undefined>(batch.length);
-  let without = 0;
+  const lazy = template.repeatable;
+  const ids = lazy ? undefined : new Array<string | undefined>(batch.length);
+  let missing = 0;
   for (let i = 0; i < batch.length; i++) {
     if (ids) ids[i] = template.resolve(batch, i);
-    if (ids ? ids[i] === undefined : !template.resolves(batch, i)) without += 1;
+    if (ids ? ids[i] === undefined : !template.resolves(batch, i)) missing += 1;
   }
-  if (without > 0) warnMissing(without, context);
-  if (without === batch.length) return undefined;
+  if (missing > 0) warnMissing(missing, context);
+  if (missing === batch.length) return undefined;
   return (index) => (ids ? ids[index] : template.resolve(batch, index));
 }
 

@@ -36,7 +36,7 @@ function check(text: string, _: CheckContext): Diagnostic[] {
     {
       level: "warning",
       path: [],
-      code: "MQB_STANDARD_ID_NEW_EACH_TIME",
+      code: "MQB_STANDARD_ID_UNSTABLE",
       message: `the template "${text}" produces a different id each time a message is read`,
       hint: "use only `payload`, `metadata` and `message` tokens",
     },

@@ -6,8 +6,8 @@ import {
   type MiddlewareContext,
 } from "@mqb/core/plugin";
 import { wrapConsumer } from "@mqb/sdk";
-import { Pauses } from "../pause.ts";
-import { type Pace, rest } from "./pace.ts";
+import { Sleeper } from "../sleeper.ts";
+import { type RateLimiter, sleepFor } from "./rate-limiter.ts";
 
 type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;
 
@@ -15,42 +15,47 @@ type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" |
  * Receives small batches at the configured rate. A drain reads first and waits afterwards, so that reporting the end of
  * input is not delayed.
  */
-export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, below }: Context): Consumer {
-  const pauses = new Pauses(clock);
+export function limitedConsumer(
+  inner: Consumer,
+  rateLimiter: RateLimiter,
+  { clock, draining, below }: Context,
+): Consumer {
+  const sleeper = new Sleeper(clock);
   const redelivers = below.redelivery !== "none";
   /** A delivery whose wait was interrupted. */
-  let held: { readonly delivery: Delivery; readonly at: number } | undefined;
+  let pending: { readonly delivery: Delivery; readonly dueAt: number } | undefined;
 
-  const paced = async (max: number, signal: AbortSignal): Promise<Delivery> => {
-    if (!(await rest(pauses, pace.wait, signal))) return NOTHING;
+  const waitThenReceive = async (max: number, signal: AbortSignal): Promise<Delivery> => {
+    if (!(await sleepFor(sleeper, rateLimiter.delayMs, signal))) return EMPTY_DELIVERY;
     const delivery = await inner.receive(max, signal);
-    if (delivery.batch.length > 0) pace.take(delivery.batch.length);
+    if (delivery.batch.length > 0) rateLimiter.reserve(delivery.batch.length);
     return delivery;
   };
 
-  const drained = async (max: number, signal: AbortSignal): Promise<Delivery> => {
-    if (!held) {
+  const receiveThenWait = async (max: number, signal: AbortSignal): Promise<Delivery> => {
+    if (!pending) {
       const delivery = await inner.receive(max, signal);
       const { length } = delivery.batch;
-      const ms = length > 0 ? pace.take(length) : 0;
+      const ms = length > 0 ? rateLimiter.reserve(length) : 0;
       if (ms < 1) return delivery;
-      held = { delivery, at: clock.monotonic() + ms };
+      pending = { delivery, dueAt: clock.monotonic() + ms };
     }
-    const { delivery, at } = held;
-    const waited = await rest(pauses, at - clock.monotonic(), signal);
+    const { delivery, dueAt } = pending;
+    const waited = await sleepFor(sleeper, dueAt - clock.monotonic(), signal);
     // The delivery is held for the next call, or returned to the source on close.
-    if (!waited && redelivers) return NOTHING;
-    held = undefined;
+    if (!waited && redelivers) return EMPTY_DELIVERY;
+    pending = undefined;
     return delivery;
   };
 
   return wrapConsumer(inner, {
-    receive: (max, signal) => (draining ? drained : paced)(Math.min(max, pace.group), signal),
+    receive: (max, signal) =>
+      (draining ? receiveThenWait : waitThenReceive)(Math.min(max, rateLimiter.maxBatchSize), signal),
     close() {
-      pauses.end();
+      sleeper.close();
       return inner.close();
     },
   });
 }
 
-const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };

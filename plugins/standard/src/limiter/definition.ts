@@ -1,8 +1,8 @@
 import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import * as z from "zod";
 import { limitedConsumer } from "./consumer.ts";
-import { Pace } from "./pace.ts";
 import { limitedPublisher } from "./publisher.ts";
+import { RateLimiter } from "./rate-limiter.ts";
 
 export const limiterSchema = z.strictObject({
   messages_per_second: z
@@ -20,15 +20,17 @@ export const limiter = defineMiddleware({
   description: "Limits the message rate",
   schema: limiterSchema,
   preservesPayload: true,
-  input: (inner, settings, context) => limitedConsumer(inner, paceOf(settings.messages_per_second, context), context),
-  output: (inner, settings, context) => limitedPublisher(inner, paceOf(settings.messages_per_second, context), context),
+  input: (inner, settings, context) =>
+    limitedConsumer(inner, getRateLimiter(settings.messages_per_second, context), context),
+  output: (inner, settings, context) =>
+    limitedPublisher(inner, getRateLimiter(settings.messages_per_second, context), context),
 });
 
 /** Survives reconnects, which would otherwise allow a burst. */
-function paceOf(perSecond: number, { session, clock }: OpenContext): Pace {
-  const before = session.get("pace") as Pace | undefined;
-  if (before) return before;
-  const pace = new Pace(perSecond, clock);
-  session.set("pace", pace);
-  return pace;
+function getRateLimiter(perSecond: number, { session, clock }: OpenContext): RateLimiter {
+  const existing = session.get("rate limiter") as RateLimiter | undefined;
+  if (existing) return existing;
+  const rateLimiter = new RateLimiter(perSecond, clock);
+  session.set("rate limiter", rateLimiter);
+  return rateLimiter;
 }

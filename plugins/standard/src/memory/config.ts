@@ -1,7 +1,9 @@
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 import { parseAddress } from "./address.ts";
-import { DEFAULT_CAPACITY } from "./capacity.ts";
+
+/** Default topic capacity, in batches. */
+export const DEFAULT_CAPACITY = 100;
 
 const name = z.string().nullish();
 
@@ -39,10 +41,10 @@ export const memorySchema = z
     };
     const at = topic == null && url != null ? "url" : "topic";
     if (topic != null && url != null) return reportIssue("url", "`url` is an alias of `topic`: set only one of them");
-    const written = topic ?? url;
-    if (written == null) return reportIssue("topic", "a memory endpoint needs a `topic`");
-    const address = parseAddress(written);
-    if ("refused" in address) return reportIssue(at, address.refused);
+    const configured = topic ?? url;
+    if (configured == null) return reportIssue("topic", "a memory endpoint needs a `topic`");
+    const address = parseAddress(configured);
+    if ("error" in address) return reportIssue(at, address.error);
     return {
       ...rest,
       topic: address.topic,

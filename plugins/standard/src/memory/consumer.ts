@@ -1,12 +1,13 @@
 import type { Consumer, Delivery, Disposition, EndpointStatus, Logger, MessageBatch } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
-import { DONE, MemoryDelivery, NOTHING } from "./delivery.ts";
-import type { Lane, Slot, Waiter } from "./lane.ts";
+import type { BatchSource, Slot, Waiter } from "./batch-source.ts";
+import { DONE, EMPTY_DELIVERY, MemoryDelivery } from "./delivery.ts";
 import { CORRELATION_ID } from "./replies.ts";
 import type { Topic } from "./topic.ts";
 
 /** After this many consecutive nacks, a message is requeued at the back so that it cannot block the others. */
-const RETURNS_TO_FRONT = 3;
+const MAX_FRONT_REQUEUES = 3;
 
 export interface MemoryConsumerSettings {
   readonly enableNack: boolean;
@@ -22,7 +23,7 @@ export type ReadTopic = Pick<Topic, "name" | "capacity" | "replies" | "readers">
 /** Reads a topic. Batches are delivered as sent, and split only if they exceed the requested size. */
 export class MemoryConsumer implements Consumer, Waiter {
   private readonly topic: ReadTopic;
-  private readonly lane: Lane;
+  private readonly source: BatchSource;
   private readonly settings: MemoryConsumerSettings;
   /** Unsettled deliveries in order; tracked only if they can be requeued. */
   private readonly outstanding: Set<MemoryDelivery> | undefined;
@@ -32,32 +33,32 @@ export class MemoryConsumer implements Consumer, Waiter {
   private closed = false;
   private lost = 0;
 
-  constructor(topic: ReadTopic, lane: Lane, settings: MemoryConsumerSettings) {
+  constructor(topic: ReadTopic, source: BatchSource, settings: MemoryConsumerSettings) {
     this.topic = topic;
-    this.lane = lane;
+    this.source = source;
     this.settings = settings;
     this.outstanding = settings.enableNack ? new Set() : undefined;
     topic.readers += 1;
   }
 
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.closed) return Promise.reject(errors.MEMORY_CLOSED({ topic: this.topic.name }));
-    const slot = this.lane.take(max);
+    if (this.closed) return Promise.reject(commonErrors.CLOSED({ target: `the memory topic "${this.topic.name}"` }));
+    const slot = this.source.take(max);
     if (slot) return Promise.resolve(this.deliver(slot));
-    if (signal.aborted) return Promise.resolve(NOTHING);
+    if (signal.aborted) return Promise.resolve(EMPTY_DELIVERY);
     this.watch(signal);
     return new Promise((resolve) => {
       this.max = max;
       this.waiting = resolve;
-      this.lane.await(this);
+      this.source.addWaiter(this);
     });
   }
 
   wake(): void {
     if (!this.waiting) return;
-    const slot = this.lane.take(this.max);
-    if (slot) this.answer(this.deliver(slot));
-    else this.lane.await(this);
+    const slot = this.source.take(this.max);
+    if (slot) this.resolveReceive(this.deliver(slot));
+    else this.source.addWaiter(this);
   }
 
   async close(): Promise<void> {
@@ -66,16 +67,16 @@ export class MemoryConsumer implements Consumer, Waiter {
     this.topic.readers -= 1;
     this.watch(undefined);
     this.stopWaiting();
-    if (this.outstanding) this.lane.restore(Array.from(this.outstanding, (delivery) => delivery.slot));
+    if (this.outstanding) this.source.restore(Array.from(this.outstanding, (delivery) => delivery.slot));
     this.outstanding?.clear();
-    this.lane.leave();
+    this.source.detach();
   }
 
   status(): EndpointStatus {
     return {
       healthy: !this.closed,
       target: this.topic.name,
-      pending: this.lane.pending,
+      pending: this.source.pending,
       capacity: this.topic.capacity,
       details: { mode: this.topic.mode, ...(this.lost > 0 ? { lost: this.lost } : {}) },
     };
@@ -84,7 +85,7 @@ export class MemoryConsumer implements Consumer, Waiter {
   /** Called once by each delivery. */
   settle(delivery: MemoryDelivery, dispositions: readonly Disposition[] | undefined): Promise<void> {
     if (this.outstanding && !this.outstanding.delete(delivery)) {
-      return Promise.reject(errors.MEMORY_RETURNED({ topic: this.topic.name }));
+      return Promise.reject(errors.MEMORY_STALE_COMMIT({ topic: this.topic.name }));
     }
     const { batch } = delivery;
     if (dispositions) {
@@ -92,7 +93,7 @@ export class MemoryConsumer implements Consumer, Waiter {
         return Promise.reject(new TypeError(`${dispositions.length} dispositions for a batch of ${batch.length}`));
       }
       this.settleEach(delivery, dispositions);
-    } else if (this.topic.replies.size > 0 && this.lane.exclusive) {
+    } else if (this.topic.replies.size > 0 && this.source.exclusive) {
       for (let i = 0; i < batch.length; i++) this.topic.replies.settle(batch.metadata(i))?.acknowledged();
     }
     return DONE;
@@ -105,11 +106,11 @@ export class MemoryConsumer implements Consumer, Waiter {
       const disposition = dispositions[i]!;
       if (disposition.type === "nack") nacked.push(i);
       else if (disposition.type === "reply") this.reply(batch, i, disposition);
-      else if (replies.size > 0 && this.lane.exclusive) replies.settle(batch.metadata(i))?.acknowledged();
+      else if (replies.size > 0 && this.source.exclusive) replies.settle(batch.metadata(i))?.acknowledged();
     }
     if (nacked.length === 0) return;
-    if (this.outstanding) this.giveBack(batch, slot.returns + 1, nacked);
-    else this.lose(batch, nacked);
+    if (this.outstanding) this.requeue(batch, slot.nackCount + 1, nacked);
+    else this.discard(batch, nacked);
   }
 
   private reply(batch: MessageBatch, index: number, { message }: Extract<Disposition, { type: "reply" }>): void {
@@ -126,15 +127,15 @@ export class MemoryConsumer implements Consumer, Waiter {
     waiting.replied(message.with({ metadata, id: batch.id(index) }));
   }
 
-  private giveBack(batch: MessageBatch, returns: number, nacked: readonly number[]): void {
+  private requeue(batch: MessageBatch, nackCount: number, nacked: readonly number[]): void {
     const part = nacked.length === batch.length ? batch : batch.select(Uint32Array.from(nacked));
-    const slot: Slot = { batch: part, from: 0, returns };
+    const slot: Slot = { batch: part, from: 0, nackCount };
     // Also correct after `close`: the topic's next consumer receives them.
-    if (returns < RETURNS_TO_FRONT) this.lane.restore([slot]);
-    else this.lane.append(slot);
+    if (nackCount < MAX_FRONT_REQUEUES) this.source.restore([slot]);
+    else this.source.append(slot);
   }
 
-  private lose(batch: MessageBatch, nacked: readonly number[]): void {
+  private discard(batch: MessageBatch, nacked: readonly number[]): void {
     const { log, route } = this.settings;
     this.lost += nacked.length;
     log.warn(
@@ -142,7 +143,7 @@ export class MemoryConsumer implements Consumer, Waiter {
       { route, lost: this.lost },
     );
     if (this.topic.replies.size === 0) return;
-    for (const index of nacked) this.topic.replies.settle(batch.metadata(index))?.refused();
+    for (const index of nacked) this.topic.replies.settle(batch.metadata(index))?.nacked();
   }
 
   private deliver(slot: Slot): MemoryDelivery {
@@ -151,15 +152,15 @@ export class MemoryConsumer implements Consumer, Waiter {
     return delivery;
   }
 
-  private answer(delivery: Delivery): void {
+  private resolveReceive(delivery: Delivery): void {
     const resolve = this.waiting;
     this.waiting = undefined;
     resolve?.(delivery);
   }
 
   private stopWaiting(): void {
-    this.lane.cancel(this);
-    this.answer(NOTHING);
+    this.source.cancel(this);
+    this.resolveReceive(EMPTY_DELIVERY);
   }
 
   /** A route reuses its signal, so the listener is registered once instead of per call. */

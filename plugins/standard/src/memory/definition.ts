@@ -40,9 +40,9 @@ export const memory = defineEndpoint({
       const enableNack = redelivers(config);
       if (ipc) return IpcConsumer.open(ipc, { capacity, enableNack }, context);
       const topic = topicOf(config, context);
-      const lane = config.subscribe_mode ? subscribe(topic, context) : topic.asQueue();
+      const source = config.subscribe_mode ? subscribe(topic, context) : topic.asQueue();
       const { route, log } = context;
-      return new MemoryConsumer(topic, lane, { enableNack, route, log });
+      return new MemoryConsumer(topic, source, { enableNack, route, log });
     },
   },
   output: {
@@ -92,8 +92,8 @@ function topicOf(config: MemorySettings, context: OpenContext): Topic {
 /** Returns this endpoint's subscription, which survives reconnects. */
 function subscribe(topic: Topic, context: OpenContext): Subscriber {
   const key = `memory subscriber ${topic.name}`;
-  const before = context.session.get(key) as Subscriber | undefined;
-  const subscriber = before ?? topic.subscriber();
+  const existing = context.session.get(key) as Subscriber | undefined;
+  const subscriber = existing ?? topic.subscriber();
   context.session.set(key, subscriber);
   const missed = subscriber.join();
   if (missed > 0) {
@@ -114,9 +114,9 @@ function redelivers({ ipc, enable_nack: nack }: MemorySettings): boolean {
 
 function check(config: MemorySettings, { side }: CheckContext): Diagnostic[] {
   const { ipc, topic } = config;
-  const impossible = ipc ? (["subscribe_mode", "request_reply"] as const).filter((name) => config[name]) : [];
-  if (impossible.length > 0) {
-    return impossible.map((name) => ({
+  const unsupported = ipc ? (["subscribe_mode", "request_reply"] as const).filter((name) => config[name]) : [];
+  if (unsupported.length > 0) {
+    return unsupported.map((name) => ({
       level: "error",
       path: [name],
       code: "MQB_STANDARD_MEMORY_ONE_WAY",
@@ -125,18 +125,18 @@ function check(config: MemorySettings, { side }: CheckContext): Diagnostic[] {
     }));
   }
   const other = side === "input" ? "output" : "input";
-  const idle = (name: string, level: "warning" | "note"): Diagnostic => ({
+  const ignoredOption = (name: string, level: "warning" | "note"): Diagnostic => ({
     level,
     path: [name],
-    code: "MQB_STANDARD_MEMORY_OTHER_SIDE",
+    code: "MQB_STANDARD_MEMORY_WRONG_SIDE",
     message: `"${name}" of a memory endpoint does nothing on an ${side}${ipc ? " between processes" : ""}`,
     hint: `it belongs to the ${other} of the topic`,
   });
-  const found = checkDestination(topic, "topic", side);
-  if (side === "input" && config.request_reply) found.push(idle("request_reply", "warning"));
-  if (side === "output" && config.enable_nack) found.push(idle("enable_nack", "warning"));
-  if (side === "output" && ipc && config.capacity !== undefined) found.push(idle("capacity", "note"));
-  return found;
+  const diagnostics = checkDestination(topic, "topic", side);
+  if (side === "input" && config.request_reply) diagnostics.push(ignoredOption("request_reply", "warning"));
+  if (side === "output" && config.enable_nack) diagnostics.push(ignoredOption("enable_nack", "warning"));
+  if (side === "output" && ipc && config.capacity !== undefined) diagnostics.push(ignoredOption("capacity", "note"));
+  return diagnostics;
 }
 
 function redeliveryOf(config: MemorySettings): InputCapabilities["redelivery"] {

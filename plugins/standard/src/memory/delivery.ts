@@ -1,10 +1,10 @@
 import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/core/plugin";
-import type { Slot } from "./lane.ts";
+import type { Slot } from "./batch-source.ts";
 
 /** Shared result of commits and sends that complete synchronously. */
 export const DONE: Promise<undefined> = Promise.resolve(undefined);
 
-export const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
+export const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: () => DONE };
 
 interface Settler {
   settle(delivery: MemoryDelivery, dispositions: readonly Disposition[] | undefined): Promise<void>;

@@ -1,10 +1,10 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { Deque } from "../batch/deque.ts";
-import type { Lane, Slot, Waiter } from "./lane.ts";
-import { takeFrom } from "./take.ts";
+import type { BatchSource, Slot, Waiter } from "./batch-source.ts";
+import { takeFrom } from "./queue.ts";
 
 /** Number of batches that a subscriber takes at once, so that small ones can be merged. */
-const AHEAD = 16;
+const PREFETCH_BATCHES = 16;
 
 /**
  * The log of a topic in subscribe mode. A batch is retained until the slowest connected subscriber has read it. Without
@@ -15,12 +15,12 @@ export class EventLog {
   /** The offset of the first entry. */
   private base = 0;
   private readonly subscribers = new Set<Subscriber>();
-  private readonly freed: () => void;
+  private readonly onFreed: () => void;
 
-  /** `freed` is called whenever entries may have been dropped. */
-  constructor(batches: readonly MessageBatch[], freed: () => void) {
+  /** `onFreed` is called whenever entries may have been dropped. */
+  constructor(batches: readonly MessageBatch[], onFreed: () => void) {
     for (const batch of batches) this.entries.push(batch);
-    this.freed = freed;
+    this.onFreed = onFreed;
   }
 
   /** Number of batches that at least one subscriber has not read. */
@@ -45,8 +45,8 @@ export class EventLog {
     for (const subscriber of this.subscribers) subscriber.wake();
   }
 
-  at(number: number): MessageBatch | undefined {
-    return this.entries.at(number - this.base);
+  at(offset: number): MessageBatch | undefined {
+    return this.entries.at(offset - this.base);
   }
 
   join(subscriber: Subscriber): void {
@@ -54,7 +54,7 @@ export class EventLog {
     this.trim();
   }
 
-  leave(subscriber: Subscriber): void {
+  detach(subscriber: Subscriber): void {
     if (this.subscribers.delete(subscriber)) this.trim();
   }
 
@@ -68,18 +68,18 @@ export class EventLog {
       this.entries.shift();
       this.base++;
     }
-    this.freed();
+    this.onFreed();
   }
 }
 
 /** A subscriber's cursor in a log. It outlives the consumer, so that a reconnect resumes at the same offset. */
-export class Subscriber implements Lane {
+export class Subscriber implements BatchSource {
   readonly exclusive = false;
   /** The offset of the next entry. */
   position: number;
   private readonly log: EventLog;
   /** Remainders of split batches, and requeued messages. */
-  private readonly own = new Deque<Slot>();
+  private readonly buffered = new Deque<Slot>();
   private waiter: Waiter | undefined;
 
   constructor(log: EventLog) {
@@ -88,7 +88,7 @@ export class Subscriber implements Lane {
   }
 
   get pending(): number {
-    return this.own.length + this.log.next - this.position;
+    return this.buffered.length + this.log.next - this.position;
   }
 
   /** Attaches to the log. Returns the number of batches missed while detached. */
@@ -99,26 +99,26 @@ export class Subscriber implements Lane {
     return missed;
   }
 
-  leave(): void {
-    this.log.leave(this);
+  detach(): void {
+    this.log.detach(this);
   }
 
   take(max: number): Slot | undefined {
-    if (this.own.length === 0) this.fetch();
-    return takeFrom(this.own, max);
+    if (this.buffered.length === 0) this.fetch();
+    return takeFrom(this.buffered, max);
   }
 
   restore(slots: readonly Slot[]): void {
-    for (let i = slots.length - 1; i >= 0; i--) this.own.unshift(slots[i]!);
+    for (let i = slots.length - 1; i >= 0; i--) this.buffered.unshift(slots[i]!);
     this.wake();
   }
 
   append(slot: Slot): void {
-    this.own.push(slot);
+    this.buffered.push(slot);
     this.wake();
   }
 
-  await(waiter: Waiter): void {
+  addWaiter(waiter: Waiter): void {
     this.waiter = waiter;
   }
 
@@ -133,10 +133,10 @@ export class Subscriber implements Lane {
   }
 
   private fetch(): void {
-    while (this.own.length < AHEAD) {
+    while (this.buffered.length < PREFETCH_BATCHES) {
       const batch = this.log.at(this.position);
       if (!batch) break;
-      this.own.push({ batch, from: 0, returns: 0 });
+      this.buffered.push({ batch, from: 0, nackCount: 0 });
       this.position++;
     }
     this.log.trim();

@@ -1,4 +1,5 @@
 import type { EndpointStatus, MessageBatch, OpenContext, Outcome, Publisher } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { DONE } from "./delivery.ts";
 import type { BlockedSend, Topic } from "./topic.ts";
@@ -16,7 +17,7 @@ export class MemoryPublisher implements Publisher {
   private readonly signals = new Set<AbortSignal>();
   private readonly context: Pick<OpenContext, "clock" | "log" | "route">;
   private cancelStallWarning: (() => void) | undefined;
-  private said = false;
+  private warned = false;
   private closed = false;
 
   constructor(topic: Topic, context: Pick<OpenContext, "clock" | "log" | "route">) {
@@ -25,10 +26,10 @@ export class MemoryPublisher implements Publisher {
   }
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closed) return Promise.reject(errors.MEMORY_CLOSED({ topic: this.topic.name }));
+    if (this.closed) return Promise.reject(commonErrors.CLOSED({ target: `the memory topic "${this.topic.name}"` }));
     if (batch.length === 0 || this.topic.offer(batch)) return DONE;
-    if (signal.aborted) return Promise.reject(this.full());
-    this.listen(signal);
+    if (signal.aborted) return Promise.reject(this.fullError());
+    this.watch(signal);
     return new Promise((resolve, reject) => {
       const send = new WaitingSend(batch, signal, this.waiting, resolve, reject);
       this.waiting.add(send);
@@ -41,8 +42,9 @@ export class MemoryPublisher implements Publisher {
     if (this.closed) return;
     this.closed = true;
     this.cancelStallWarning?.();
-    for (const signal of this.signals) this.ignore(signal);
-    for (const send of this.waiting) this.abortSend(send, errors.MEMORY_CLOSED({ topic: this.topic.name }));
+    for (const signal of this.signals) this.unwatch(signal);
+    for (const send of this.waiting)
+      this.abortSend(send, commonErrors.CLOSED({ target: `the memory topic "${this.topic.name}"` }));
   }
 
   status(): EndpointStatus {
@@ -51,17 +53,17 @@ export class MemoryPublisher implements Publisher {
   }
 
   private readonly aborted = (): void => {
-    for (const send of this.waiting) if (send.signal.aborted) this.abortSend(send, this.full());
+    for (const send of this.waiting) if (send.signal.aborted) this.abortSend(send, this.fullError());
   };
 
   /** Schedules a warning, because a full topic without a consumer blocks the route without an error. */
   private scheduleStallWarning(): void {
-    if (this.said || this.cancelStallWarning) return;
+    if (this.warned || this.cancelStallWarning) return;
     this.cancelStallWarning = this.context.clock.timer(STALL_WARNING_MS, () => {
       this.cancelStallWarning = undefined;
       if (this.waiting.size === 0) return;
       if (this.topic.readers > 0) return this.scheduleStallWarning();
-      this.said = true;
+      this.warned = true;
       const { name, capacity } = this.topic;
       this.context.log.warn(
         `the memory topic ${name} is full (${capacity} batches), and no route of this process reads it: waiting`,
@@ -77,22 +79,22 @@ export class MemoryPublisher implements Publisher {
     send.reject(error);
   }
 
-  private listen(signal: AbortSignal): void {
+  private watch(signal: AbortSignal): void {
     if (this.signals.has(signal)) return;
     if (this.signals.size >= MAX_SIGNALS) {
       const used = new Set(Array.from(this.waiting, (send) => send.signal));
-      for (const old of this.signals) if (!used.has(old)) this.ignore(old);
+      for (const old of this.signals) if (!used.has(old)) this.unwatch(old);
     }
     this.signals.add(signal);
     signal.addEventListener("abort", this.aborted, { once: true });
   }
 
-  private ignore(signal: AbortSignal): void {
+  private unwatch(signal: AbortSignal): void {
     this.signals.delete(signal);
     signal.removeEventListener("abort", this.aborted);
   }
 
-  private full(): Error {
+  private fullError(): Error {
     return errors.MEMORY_FULL({ topic: this.topic.name, capacity: this.topic.capacity });
   }
 }

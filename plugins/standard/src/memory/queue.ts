@@ -1,17 +1,60 @@
 import { Deque } from "../batch/deque.ts";
-import type { Lane, Slot, Waiter } from "./lane.ts";
-import { takeFrom } from "./take.ts";
+import { joinBatches } from "../batch/join.ts";
+import { range } from "../batch/range.ts";
+import type { BatchSource, Slot, Waiter } from "./batch-source.ts";
+
+/** Queued batches up to this size are merged. */
+const MAX_MERGE_LENGTH = 64;
+
+/**
+ * Takes up to `max` messages from the front of the queue, splitting a large batch or merging small ones. Requeued
+ * messages are not merged, which preserves their nack count.
+ */
+export function takeFrom(slots: Deque<Slot>, max: number): Slot | undefined {
+  const first = slots.shift();
+  if (first === undefined) return undefined;
+  const length = first.batch.length - first.from;
+  if (length > max) {
+    slots.unshift({ batch: first.batch, from: first.from + max, nackCount: first.nackCount });
+    return sliceSlot(first, max);
+  }
+  if (length > MAX_MERGE_LENGTH || first.nackCount > 0 || !fits(slots.at(0), max - length))
+    return sliceSlot(first, length);
+  const parts = [sliceSlot(first, length).batch];
+  let remaining = max - length;
+  for (let next = slots.at(0); fits(next, remaining); next = slots.at(0)) {
+    slots.shift();
+    parts.push(next.batch);
+    remaining -= next.batch.length;
+  }
+  return { batch: joinBatches(parts), from: 0, nackCount: 0 };
+}
+
+/** Returns `length` messages of a slot as a new slot, reusing the batch if it is complete. */
+export function sliceSlot(slot: Slot, length: number): Slot {
+  if (slot.from === 0 && length === slot.batch.length) return slot;
+  return { batch: slot.batch.select(range(slot.from, slot.from + length)), from: 0, nackCount: slot.nackCount };
+}
+
+function fits(slot: Slot | undefined, remaining: number): slot is Slot {
+  return (
+    slot !== undefined &&
+    slot.nackCount === 0 &&
+    slot.from === 0 &&
+    slot.batch.length <= Math.min(remaining, MAX_MERGE_LENGTH)
+  );
+}
 
 /** A topic's shared queue. Each batch goes to one consumer. */
-export class Queue implements Lane {
+export class Queue implements BatchSource {
   readonly exclusive = true;
   private readonly slots = new Deque<Slot>();
   private readonly waiting: Waiter[] = [];
-  private readonly freed: () => void;
+  private readonly onFreed: () => void;
 
-  /** `freed` is called whenever slots may have become free. */
-  constructor(freed: () => void) {
-    this.freed = freed;
+  /** `onFreed` is called whenever slots may have become free. */
+  constructor(onFreed: () => void) {
+    this.onFreed = onFreed;
   }
 
   get pending(): number {
@@ -25,7 +68,7 @@ export class Queue implements Lane {
 
   take(max: number): Slot | undefined {
     const slot = takeFrom(this.slots, max);
-    if (slot) this.freed();
+    if (slot) this.onFreed();
     return slot;
   }
 
@@ -34,7 +77,7 @@ export class Queue implements Lane {
     this.wake();
   }
 
-  await(waiter: Waiter): void {
+  addWaiter(waiter: Waiter): void {
     this.waiting.push(waiter);
   }
 
@@ -43,7 +86,7 @@ export class Queue implements Lane {
     if (at >= 0) this.waiting.splice(at, 1);
   }
 
-  leave(): void {}
+  detach(): void {}
 
   /** Removes and returns all slots in order. */
   drain(): Slot[] {

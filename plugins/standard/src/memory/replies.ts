@@ -8,7 +8,7 @@ export interface PendingReply {
   /** The request was acked without a reply. */
   acknowledged(): void;
   /** The request failed and will not be redelivered. */
-  refused(): void;
+  nacked(): void;
 }
 
 /** The pending requests of a topic, by `correlation_id`. */
@@ -27,7 +27,7 @@ export class Replies {
   }
 
   /** Removes a request without notifying it. */
-  forget(correlationId: string): void {
+  delete(correlationId: string): void {
     this.pending.delete(correlationId);
   }
 

@@ -11,6 +11,7 @@ import {
   type Publisher,
   replied,
 } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { MemoryPublisher } from "./publisher.ts";
 import { CORRELATION_ID } from "./replies.ts";
@@ -33,12 +34,12 @@ export class RequestPublisher implements Publisher {
     if (batch.length === 0) return undefined;
     const requests = new Requests(batch, this.inner.topic);
     const abortSend = new AbortController();
-    const stop = (): void => requests.abortSend();
-    const late = (): void => requests.timeOut(this.timeoutMs);
+    const onAbort = (): void => requests.abortSend();
+    const onTimeout = (): void => requests.timeOut(this.timeoutMs);
     // The timeout also covers waiting for topic capacity.
-    const cancel = this.clock.timer(this.timeoutMs, late);
-    signal.addEventListener("abort", stop, { once: true });
-    if (signal.aborted) stop();
+    const cancel = this.clock.timer(this.timeoutMs, onTimeout);
+    signal.addEventListener("abort", onAbort, { once: true });
+    if (signal.aborted) onAbort();
     this.open.add(requests);
     void requests.done.then(() => abortSend.abort());
     try {
@@ -46,7 +47,7 @@ export class RequestPublisher implements Publisher {
       return await requests.done;
     } finally {
       cancel();
-      signal.removeEventListener("abort", stop);
+      signal.removeEventListener("abort", onAbort);
       this.open.delete(requests);
     }
   }
@@ -80,20 +81,20 @@ class Requests {
     });
     const sent: Message[] = [];
     for (let i = 0; i < batch.length; i++) {
-      const given = batch.metadata(i).get(CORRELATION_ID);
-      const id = given ?? randomUUID();
-      const free = topic.replies.wait(id, {
+      const existingId = batch.metadata(i).get(CORRELATION_ID);
+      const id = existingId ?? randomUUID();
+      const registered = topic.replies.wait(id, {
         replied: (message) => this.settle(i, replied(message)),
         acknowledged: () => this.settle(i, ACCEPTED),
-        refused: () => this.settle(i, failed(errors.REQUEST_NACKED({ topic: topic.name, correlationId: id }))),
+        nacked: () => this.settle(i, failed(errors.REQUEST_NACKED({ topic: topic.name, correlationId: id }))),
       });
-      if (!free) {
+      if (!registered) {
         this.outcomes[i] = failed(errors.REQUEST_DUPLICATE({ topic: topic.name, correlationId: id }));
         continue;
       }
       this.waiting.set(i, id);
       const message = batch.at(i);
-      sent.push(given === undefined ? message.with({ metadata: { [CORRELATION_ID]: id } }) : message);
+      sent.push(existingId === undefined ? message.with({ metadata: { [CORRELATION_ID]: id } }) : message);
     }
     this.batch = batchOf(sent);
     if (sent.length === 0) this.end();
@@ -104,7 +105,12 @@ class Requests {
   }
 
   abortSend(): void {
-    this.failEach((correlationId) => errors.REQUEST_GIVEN_UP({ topic: this.topic.name, correlationId }));
+    this.failEach((correlationId) =>
+      commonErrors.ABORTED({
+        target: `the memory topic "${this.topic.name}"`,
+        reason: `the request "${correlationId}" has no reply yet`,
+      }),
+    );
   }
 
   fail(error: unknown): void {
@@ -113,7 +119,7 @@ class Requests {
 
   private failEach(error: (correlationId: string) => unknown): void {
     for (const [index, id] of this.waiting) {
-      this.topic.replies.forget(id);
+      this.topic.replies.delete(id);
       this.outcomes[index] = failed(error(id));
     }
     this.waiting.clear();

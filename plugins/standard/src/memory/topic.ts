@@ -1,10 +1,9 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import { DEFAULT_CAPACITY } from "./capacity.ts";
+import { DEFAULT_CAPACITY } from "./config.ts";
 import { EventLog, Subscriber } from "./log.ts";
-import { Queue } from "./queue.ts";
+import { Queue, sliceSlot } from "./queue.ts";
 import { Replies } from "./replies.ts";
-import { sliceSlot } from "./take.ts";
 
 /** A send that waits for a slot. */
 export interface BlockedSend {
@@ -22,8 +21,8 @@ export class Topic {
   /** Number of open consumers. */
   readers = 0;
   readonly replies = new Replies();
-  private given: number | undefined;
-  private decided = false;
+  private configuredCapacity: number | undefined;
+  private isQueue = false;
   private readonly queue = new Queue(() => this.admit());
   private log: EventLog | undefined;
   private readonly blocked = new Set<BlockedSend>();
@@ -33,7 +32,7 @@ export class Topic {
   }
 
   get capacity(): number {
-    return this.given ?? DEFAULT_CAPACITY;
+    return this.configuredCapacity ?? DEFAULT_CAPACITY;
   }
 
   /** Batches that are queued, or that a subscriber has not taken yet. */
@@ -48,24 +47,32 @@ export class Topic {
   /** Raises the capacity; the largest configured value applies. */
   grow(capacity: number | undefined): void {
     if (capacity === undefined) return;
-    this.given = Math.max(this.given ?? 0, capacity);
+    this.configuredCapacity = Math.max(this.configuredCapacity ?? 0, capacity);
     this.admit();
   }
 
   /** Throws a `config` error when the topic has subscribers. */
   asQueue(): Queue {
     if (this.log) {
-      throw errors.MEMORY_TOPIC_MODE({ topic: this.name, is: "topic with subscribers", wanted: "shared queue" });
+      throw errors.MEMORY_TOPIC_MODE({
+        topic: this.name,
+        current: "topic with subscribers",
+        requested: "shared queue",
+      });
     }
-    this.decided = true;
+    this.isQueue = true;
     return this.queue;
   }
 
   /** Throws a `config` error when the topic is a queue. */
   asLog(): EventLog {
     if (this.log) return this.log;
-    if (this.decided) {
-      throw errors.MEMORY_TOPIC_MODE({ topic: this.name, is: "shared queue", wanted: "topic with subscribers" });
+    if (this.isQueue) {
+      throw errors.MEMORY_TOPIC_MODE({
+        topic: this.name,
+        current: "shared queue",
+        requested: "topic with subscribers",
+      });
     }
     const batches = this.queue.drain().map((slot) => sliceSlot(slot, slot.batch.length - slot.from).batch);
     this.log = new EventLog(batches, () => this.admit());
@@ -95,7 +102,7 @@ export class Topic {
 
   private put(batch: MessageBatch): void {
     if (this.log) this.log.append(batch);
-    else this.queue.append({ batch, from: 0, returns: 0 });
+    else this.queue.append({ batch, from: 0, nackCount: 0 });
   }
 
   private admit(): void {

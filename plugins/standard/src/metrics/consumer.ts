@@ -20,7 +20,7 @@ export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Cloc
       if (batch.length === 0) return delivery;
       const received = clock.monotonic();
       side.count(batch.length, batch.length, batch.byteLength, received - start);
-      return followed(delivery, side, clock, received);
+      return measuredDelivery(delivery, side, clock, received);
     },
     close() {
       side.giveUp();
@@ -29,7 +29,7 @@ export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Cloc
   });
 }
 
-function followed(delivery: Delivery, side: SideMetrics, clock: Clock, received: number): Delivery {
+function measuredDelivery(delivery: Delivery, side: SideMetrics, clock: Clock, received: number): Delivery {
   const end = side.begin(delivery.batch.length, received);
   return {
     ...delivery,

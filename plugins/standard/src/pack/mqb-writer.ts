@@ -1,10 +1,64 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import type { Frame, FrameWriter } from "./frame-writer.ts";
-import { IdWriter } from "./id-writer.ts";
 import { HAS_IDS, HAS_METADATA, HEADER_BYTES, ID_BYTES, MAGIC, VERSION } from "./layout.ts";
-import { lebBytes, writeLeb } from "./leb128.ts";
 import { PayloadReader } from "./payload-reader.ts";
+
+const TEXT_LENGTH = 36;
+const HYPHEN = 45;
+
+/** Writes message ids as little-endian integers, avoiding string conversion for binary ids. */
+class IdWriter {
+  private readonly batch: MessageBatch;
+  private readonly idBytes: Uint8Array | undefined;
+  private readonly text = Buffer.alloc(TEXT_LENGTH);
+
+  constructor(batch: MessageBatch) {
+    this.batch = batch;
+    this.idBytes = batch.idBytes?.();
+  }
+
+  /** Returns the end offset. */
+  write(index: number, into: Uint8Array, at: number): number {
+    const { batch, idBytes, text } = this;
+    let to = at + ID_BYTES;
+    if (idBytes) {
+      for (let from = ID_BYTES * index; to > at; ) into[--to] = idBytes[from++]!;
+      return at + ID_BYTES;
+    }
+    if (batch.writeId) batch.writeId(index, text, 0);
+    else text.write(batch.id(index), "latin1");
+    for (let from = 0; to > at; from += 2) {
+      if (text[from] === HYPHEN) from++;
+      into[--to] = (digit(text[from]!) << 4) | digit(text[from + 1]!);
+    }
+    return at + ID_BYTES;
+  }
+}
+
+/** The value of a hexadecimal digit. */
+function digit(character: number): number {
+  return (character & 15) + 9 * (character >> 6);
+}
+
+/** Returns the LEB128 size of a number below 2^32. */
+function lebBytes(value: number): number {
+  let count = 1;
+  for (let rest = value >>> 7; rest > 0; rest >>>= 7) count++;
+  return count;
+}
+
+/** Writes a number below 2^32 and returns the end offset. */
+function writeLeb(value: number, into: Uint8Array, start: number): number {
+  let at = start;
+  let rest = value;
+  while (rest > 127) {
+    into[at++] = (rest & 127) | 128;
+    rest >>>= 7;
+  }
+  into[at++] = rest;
+  return at;
+}
 
 /** Writes the `mqb` format of `layout.ts`. Frames without any metadata omit the metadata fields. */
 export class MqbWriter implements FrameWriter {
@@ -66,10 +120,10 @@ function metadataBlocks(batch: MessageBatch) {
   for (let index = 0; index < batch.length; index++) {
     const metadata = batch.metadata(index);
     if (metadata !== last) {
-      const broken = illFormedKey(metadata);
-      if (broken !== undefined) {
+      const invalidKey = illFormedKey(metadata);
+      if (invalidKey !== undefined) {
         rejections ??= new Map();
-        rejections.set(index, errors.PACK_METADATA({ key: broken }));
+        rejections.set(index, errors.PACK_METADATA({ key: invalidKey }));
         continue;
       }
       last = metadata;
@@ -90,20 +144,20 @@ function illFormedKey(metadata: Metadata): string | undefined {
 }
 
 function encodePairs(metadata: Metadata): Buffer | undefined {
-  const texts: Buffer[] = [];
+  const strings: Buffer[] = [];
   let size = 0;
   for (const [key, value] of metadata) {
     if (key.startsWith(SOURCE_PREFIX)) continue;
     for (const text of [Buffer.from(key), Buffer.from(value)]) {
-      texts.push(text);
+      strings.push(text);
       size += lebBytes(text.length) + text.length;
     }
   }
-  if (texts.length === 0) return undefined;
-  const pairs = texts.length / 2;
+  if (strings.length === 0) return undefined;
+  const pairs = strings.length / 2;
   const block = Buffer.allocUnsafe(lebBytes(pairs) + size);
   let at = writeLeb(pairs, block, 0);
-  for (const text of texts) {
+  for (const text of strings) {
     at = writeLeb(text.length, block, at);
     at += text.copy(block, at);
   }

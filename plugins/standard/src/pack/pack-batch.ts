@@ -19,7 +19,7 @@ export const REJECTED = -1;
 /** Packs a batch in order, without per-message allocations. */
 export function packBatch(batch: MessageBatch, settings: PackSettings): Packed {
   const writer = writerFor(batch, settings);
-  const { frames, frameOf } = divide(batch.length, writer, settings);
+  const { frames, frameOf } = splitIntoFrames(batch.length, writer, settings);
   let size = 0;
   for (const frame of frames) size += writer.sizeOf(frame);
   const bytes = Buffer.allocUnsafe(size);
@@ -34,7 +34,7 @@ export function packBatch(batch: MessageBatch, settings: PackSettings): Packed {
   return { packed: countedBatch({ bytes, starts, ends }, frames), frameOf, rejections: writer.rejections };
 }
 
-function divide(length: number, writer: FrameWriter, { max_messages, max_bytes }: PackSettings) {
+function splitIntoFrames(length: number, writer: FrameWriter, { max_messages, max_bytes }: PackSettings) {
   const frames: Frame[] = [];
   const frameOf = new Int32Array(length).fill(REJECTED);
   let frame: Frame | undefined;
@@ -60,11 +60,12 @@ function divide(length: number, writer: FrameWriter, { max_messages, max_bytes }
 
 function countedBatch(slab: Parameters<typeof slabBatch>[0], frames: readonly Frame[]): MessageBatch {
   const [first] = frames;
-  if (first && frames.every((frame) => frame.count === first.count)) return slabBatch(slab, undefined, counted(first));
-  return slabBatch(slab, { metadata: (index) => counted(frames[index]!) });
+  if (first && frames.every((frame) => frame.count === first.count))
+    return slabBatch(slab, undefined, countMetadata(first));
+  return slabBatch(slab, { metadata: (index) => countMetadata(frames[index]!) });
 }
 
-function counted({ count }: Frame): Metadata {
+function countMetadata({ count }: Frame): Metadata {
   return new Map([[COUNT, String(count)]]);
 }
 

@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 
-const SHORT = 48;
+const MAX_INLINE_COPY_BYTES = 48;
 
 /** Reads payloads in place, without creating views of a slab. */
 export class PayloadReader {
@@ -28,7 +28,7 @@ export class PayloadReader {
     }
     const start = slab.starts[index]!;
     const end = slab.ends[index]!;
-    if (end - start > SHORT) return at + slab.bytes.copy(into, at, start, end);
+    if (end - start > MAX_INLINE_COPY_BYTES) return at + slab.bytes.copy(into, at, start, end);
     for (let from = start; from < end; ) into[at++] = slab.bytes[from++]!;
     return at;
   }

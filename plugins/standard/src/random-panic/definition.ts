@@ -1,10 +1,7 @@
 import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
-import { faultyConsumer } from "./consumer.ts";
-import { FAULTS } from "./faults.ts";
-import { faultyPublisher } from "./publisher.ts";
-import { Trigger } from "./trigger.ts";
+import { FAULTS, faultyConsumer, faultyPublisher, Trigger } from "./faults.ts";
 
 export const randomPanicSchema = z.strictObject({
   mode: field(z.enum(FAULTS), "panic", {
@@ -26,13 +23,13 @@ export const randomPanic = defineMiddleware({
   schema: randomPanicSchema,
   preservesPayload: true,
   input: (inner, settings, context) =>
-    isOn(settings, context) ? faultyConsumer(inner, settings.mode, triggerOf(settings, context), context) : inner,
+    isEnabled(settings, context) ? faultyConsumer(inner, settings.mode, triggerOf(settings, context), context) : inner,
   output: (inner, settings, context) =>
-    isOn(settings, context) ? faultyPublisher(inner, settings.mode, triggerOf(settings, context)) : inner,
+    isEnabled(settings, context) ? faultyPublisher(inner, settings.mode, triggerOf(settings, context)) : inner,
   check,
 });
 
-function isOn({ enabled }: RandomPanicSettings, { allowFaultInjection, log, route, path }: OpenContext): boolean {
+function isEnabled({ enabled }: RandomPanicSettings, { allowFaultInjection, log, route, path }: OpenContext): boolean {
   if (enabled && !allowFaultInjection)
     log.info("random_panic is disabled: the route does not set allow_fault_injection", { route, path });
   return enabled && allowFaultInjection;
@@ -40,15 +37,15 @@ function isOn({ enabled }: RandomPanicSettings, { allowFaultInjection, log, rout
 
 /** The count survives reconnects, so that a one-time fault occurs once. */
 function triggerOf({ trigger_on_message: number }: RandomPanicSettings, { session }: OpenContext): Trigger {
-  const before = session.get("random_panic") as Trigger | undefined;
-  if (before) return before;
+  const existing = session.get("random_panic") as Trigger | undefined;
+  if (existing) return existing;
   const trigger = new Trigger(number ?? undefined);
   session.set("random_panic", trigger);
   return trigger;
 }
 
 function check(settings: RandomPanicSettings, context: CheckContext): Diagnostic[] {
-  const found = (
+  const diagnostic = (
     level: Diagnostic["level"],
     path: string[],
     code: string,
@@ -57,19 +54,19 @@ function check(settings: RandomPanicSettings, context: CheckContext): Diagnostic
   ): Diagnostic[] => [{ level, path, code, message, hint }];
   if (!settings.enabled) return [];
   if (!context.allowFaultInjection) {
-    return found(
+    return diagnostic(
       "note",
       [],
-      "MQB_STANDARD_FAULTS_OFF",
+      "MQB_STANDARD_FAULTS_DISABLED",
       `random_panic does nothing: route "${context.route}" does not allow faults to be injected`,
       "set `allow_fault_injection: true` in the route, in tests only",
     );
   }
   if (context.side === "input" && context.draining && settings.trigger_on_message == null) {
-    return found(
+    return diagnostic(
       "warning",
       ["trigger_on_message"],
-      "MQB_STANDARD_FAULTS_NO_END",
+      "MQB_STANDARD_FAULTS_BLOCK_DRAIN",
       "every receive fails, so this route never reaches the end of its source",
       "set `trigger_on_message`",
     );

@@ -1,6 +1,6 @@
 import { defineEndpoint, type EndpointConfig, type OutputCapabilities } from "@mqb/core/plugin";
 import * as z from "zod";
-import { probeNothing } from "../structural/probe.ts";
+import { probeComposite } from "../structural/definition.ts";
 import { ReaderPublisher } from "./publisher.ts";
 
 const readerSchema = z
@@ -37,6 +37,6 @@ export const reader = defineEndpoint({
       });
     },
   },
-  probe: probeNothing,
+  probe: probeComposite,
   children: (endpoint) => [{ path: "", side: "input", endpoint }],
 });

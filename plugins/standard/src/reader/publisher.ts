@@ -13,13 +13,14 @@ import {
   type Publisher,
   replied,
 } from "@mqb/core/plugin";
+import { Backoff, errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
-import { Pauses } from "../pause.ts";
+import { Sleeper } from "../sleeper.ts";
 
 /** Reply metadata key for the id of the message that was read. */
 const READ_ID = "mqb.reader.message_id";
 /** Backoff between reads of an idle source. */
-const PAUSE_MS = { first: 10, longest: 500 };
+const BACKOFF_MS = { initial: 10, max: 500 };
 
 export interface ReaderSetup {
   readonly source: Consumer;
@@ -32,28 +33,28 @@ export interface ReaderSetup {
 /** Replies to each message with the next message of a source, ignoring the request's content. */
 export class ReaderPublisher implements Publisher {
   private readonly setup: ReaderSetup;
-  private readonly pauses: Pauses;
+  private readonly sleeper: Sleeper;
   /** Serializes reads of the source. */
   private mutex: Promise<unknown> = Promise.resolve();
   /** Messages that were read but not returned yet: a surplus, or the result of an aborted send. */
-  private held: { readonly delivery: Delivery; next: number } | undefined;
+  private buffered: { readonly delivery: Delivery; next: number } | undefined;
   private closed = false;
 
   constructor(setup: ReaderSetup) {
     this.setup = setup;
-    this.pauses = new Pauses(setup.clock);
+    this.sleeper = new Sleeper(setup.clock);
   }
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (batch.length === 0) return Promise.resolve(undefined);
-    const answered = this.mutex.then(() => this.answer(batch, signal));
-    this.mutex = answered.catch(() => {});
-    return answered;
+    const result = this.mutex.then(() => this.replyAll(batch, signal));
+    this.mutex = result.catch(() => {});
+    return result;
   }
 
   async close(): Promise<void> {
     this.closed = true;
-    this.pauses.end();
+    this.sleeper.close();
     await this.setup.source.close();
   }
 
@@ -61,19 +62,19 @@ export class ReaderPublisher implements Publisher {
     return this.setup.source.status?.() ?? { healthy: true, target: "reader" };
   }
 
-  private async answer(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[]> {
-    this.held ??= await this.read(batch.length, signal);
+  private async replyAll(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[]> {
+    this.buffered ??= await this.read(batch.length, signal);
     const outcomes = new Array<Outcome>(batch.length).fill(failed(errors.READER_EMPTY({ path: this.setup.path })));
-    if (!this.held || signal.aborted) return outcomes;
-    const { delivery, next } = this.held;
+    if (!this.buffered || signal.aborted) return outcomes;
+    const { delivery, next } = this.buffered;
     const count = Math.min(delivery.batch.length - next, batch.length);
     for (let index = 0; index < count; index++) {
       outcomes[index] = replied(replyTo(batch.at(index), delivery.batch.at(next + index)));
     }
-    this.held.next += count;
+    this.buffered.next += count;
     // The commit precedes the reply, so a crash in between loses the message.
-    if (this.held.next === delivery.batch.length) {
-      this.held = undefined;
+    if (this.buffered.next === delivery.batch.length) {
+      this.buffered = undefined;
       await delivery.commit();
     }
     return outcomes;
@@ -82,7 +83,7 @@ export class ReaderPublisher implements Publisher {
   /** Reads the next delivery. Returns undefined if the signal aborts first. */
   private async read(max: number, signal: AbortSignal): Promise<{ delivery: Delivery; next: number } | undefined> {
     const { source, path } = this.setup;
-    let pause = PAUSE_MS.first;
+    const backoff = new Backoff(BACKOFF_MS.initial, BACKOFF_MS.max);
     while (!signal.aborted && !this.closed) {
       const reads = this.setup.reads();
       const delivery = await source.receive(max, signal).catch((error: unknown) => {
@@ -93,8 +94,7 @@ export class ReaderPublisher implements Publisher {
       if (delivery.batch.length > 0) return { delivery, next: 0 };
       await delivery.commit();
       if (this.setup.reads() !== reads) continue;
-      if (!(await this.pauses.wait(pause, signal))) return undefined;
-      pause = Math.min(pause * 2, PAUSE_MS.longest);
+      if (!(await this.sleeper.sleep(backoff.next(), signal))) return undefined;
     }
     return undefined;
   }
@@ -108,6 +108,8 @@ function replyTo(request: Message, read: Message): Message {
 /** Converts a source error, so that it stops or reconnects the route instead of dropping the request. */
 function toSinkError(error: unknown, path: string): unknown {
   const kind = kindOf(error, "connection");
-  if (kind === "permanent") return errors.READER_BROKEN({ path }, { cause: error });
-  return isMqbError(error) && kind !== "retryable" ? error : errors.READER_CUT({ path }, { cause: error });
+  if (kind === "permanent") return errors.READER_FAILED({ path }, { cause: error });
+  return isMqbError(error) && kind !== "retryable"
+    ? error
+    : commonErrors.UNAVAILABLE({ target: path }, { cause: error });
 }

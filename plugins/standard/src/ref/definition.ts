@@ -1,7 +1,7 @@
 import { type CheckContext, defineEndpoint, type OpenContext } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errors } from "../errors.ts";
-import { probeNothing } from "../structural/probe.ts";
+import { probeComposite } from "../structural/definition.ts";
 
 export const refSchema = z
   .string({ error: "expected the name of a registered endpoint" })
@@ -20,16 +20,16 @@ export const ref = defineEndpoint({
   structural: true,
   preservesPayload: true,
   input: {
-    capabilities: (_, context) => only(context)?.input ?? {},
-    hints: (_, context) => only(context)?.hints ?? {},
-    open: (name, context) => context.openConsumer(lookUp(name, context), name),
+    capabilities: (_, context) => target(context)?.input ?? {},
+    hints: (_, context) => target(context)?.hints ?? {},
+    open: (name, context) => context.openConsumer(resolveReference(name, context), name),
   },
   output: {
-    capabilities: (_, context) => only(context)?.output ?? {},
-    hints: (_, context) => only(context)?.hints ?? {},
-    open: (name, context) => context.openPublisher(lookUp(name, context), name),
+    capabilities: (_, context) => target(context)?.output ?? {},
+    hints: (_, context) => target(context)?.hints ?? {},
+    open: (name, context) => context.openPublisher(resolveReference(name, context), name),
   },
-  probe: probeNothing,
+  probe: probeComposite,
   children(name, side, references) {
     const endpoint = references.get(name);
     if (endpoint === undefined) throw errors.REF_UNKNOWN({ name, known: references.names() });
@@ -37,11 +37,11 @@ export const ref = defineEndpoint({
   },
 });
 
-function only({ children }: CheckContext) {
+function target({ children }: CheckContext) {
   return children[0];
 }
 
-function lookUp(name: string, context: OpenContext): unknown {
+function resolveReference(name: string, context: OpenContext): unknown {
   const endpoint = context.reference(name);
   if (endpoint === undefined) throw errors.REF_UNKNOWN({ name, known: [] });
   return endpoint;

@@ -9,8 +9,7 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 import { ReconnectingPublisher } from "@mqb/sdk";
-import { combined } from "../structural/capabilities.ts";
-import { probeNothing } from "../structural/probe.ts";
+import { combineCapabilities, probeComposite } from "../structural/definition.ts";
 import { type RequestSettings, requestSchema } from "./config.ts";
 import { RequestPublisher } from "./publisher.ts";
 
@@ -19,7 +18,7 @@ export const request = defineEndpoint({
   schema: requestSchema,
   structural: true,
   output: { capabilities, open },
-  probe: probeNothing,
+  probe: probeComposite,
   children: ({ to, forward_to: next }) => [
     { path: "to", side: "output", endpoint: to },
     { path: "forward_to", side: "output", endpoint: next },
@@ -29,9 +28,9 @@ export const request = defineEndpoint({
 
 /** Uses the capabilities of `forward_to`, which determines the outcome even if the request failed. */
 function capabilities(_: RequestSettings, { children }: CheckContext): OutputCapabilities {
-  const both = combined(children);
-  const { confirms, replies } = combined(children.filter((child) => child.path === "forward_to"));
-  return { ...both, confirms, replies };
+  const overall = combineCapabilities(children);
+  const { confirms, replies } = combineCapabilities(children.filter((child) => child.path === "forward_to"));
+  return { ...overall, confirms, replies };
 }
 
 async function open({ to, forward_to: next }: RequestSettings, context: OpenContext): Promise<Publisher> {
@@ -43,19 +42,22 @@ async function open({ to, forward_to: next }: RequestSettings, context: OpenCont
     if (discards && kindOf(error, "connection") === "connection") return undefined;
     throw error;
   });
-  const asked = new ReconnectingPublisher({ open: openTo, path: `${path}.request.to`, route, clock, log }, first);
+  const reconnecting = new ReconnectingPublisher(
+    { open: openTo, path: `${path}.request.to`, route, clock, log },
+    first,
+  );
   try {
     const forward = await context.openPublisher(next, "forward_to");
     return new RequestPublisher({
-      to: asked,
+      to: reconnecting,
       forward,
       discards,
-      answers: context.declared?.replies ?? false,
+      repliesToSender: context.declared?.replies ?? false,
       route,
       log,
     });
   } catch (error) {
-    await asked.close();
+    await reconnecting.close();
     throw error;
   }
 }

@@ -19,7 +19,7 @@ export interface RequestSetup {
   /** Whether the replies and failures of `to` are discarded. */
   readonly discards: boolean;
   /** Whether `forward` replies to the sender. */
-  readonly answers: boolean;
+  readonly repliesToSender: boolean;
   readonly route: string;
   readonly log: Logger;
 }
@@ -34,7 +34,7 @@ export class RequestPublisher implements Publisher {
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    const requested = await this.ask(batch, signal);
+    const requested = await this.sendRequests(batch, signal);
     if (this.setup.discards) return undefined;
     // There are no replies to forward.
     if (!requested) return undefined;
@@ -54,7 +54,7 @@ export class RequestPublisher implements Publisher {
     );
     const outcomes = requested.slice();
     positions.forEach((at, i) => {
-      outcomes[at] = settled(requested[at]!, forwarded?.[i] ?? ACCEPTED);
+      outcomes[at] = finalOutcome(requested[at]!, forwarded?.[i] ?? ACCEPTED);
     });
     return outcomes;
   }
@@ -80,7 +80,7 @@ export class RequestPublisher implements Publisher {
     };
   }
 
-  private async ask(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+  private async sendRequests(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const outcomes = await sendPart({ publisher: this.setup.to, path: "to", batch }, signal);
     this.warnOnFailure(outcomes);
     return outcomes;
@@ -90,14 +90,14 @@ export class RequestPublisher implements Publisher {
    * Whether the original message is forwarded instead of a reply. Requests aborted by a stop are redelivered instead.
    */
   private forwardsOriginal(error: unknown, signal: AbortSignal): boolean {
-    return !this.setup.answers && !signal.aborted && kindOf(error, "retryable") !== "config";
+    return !this.setup.repliesToSender && !signal.aborted && kindOf(error, "retryable") !== "config";
   }
 
   /** Warns when requests start to fail, not for every batch. */
   private warnOnFailure(outcomes: readonly Outcome[] | undefined): void {
-    const { log, route, discards, answers } = this.setup;
+    const { log, route, discards, repliesToSender } = this.setup;
     const first = outcomes?.find((one) => one.type === "failed");
-    if (!first || answers) {
+    if (!first || repliesToSender) {
       this.failing = false;
       return;
     }
@@ -112,6 +112,6 @@ export class RequestPublisher implements Publisher {
 }
 
 /** A message that was forwarded after a failed request must not be returned as a reply. */
-function settled(requested: Outcome, forwarded: Outcome): Outcome {
+function finalOutcome(requested: Outcome, forwarded: Outcome): Outcome {
   return requested.type === "failed" && forwarded.type === "replied" ? requested : forwarded;
 }

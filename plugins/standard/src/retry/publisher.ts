@@ -4,16 +4,16 @@ import {
   type Clock,
   failed,
   isExhausted,
+  isMqbError,
   kindOf,
   type MessageBatch,
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
-import { wrapPublisher } from "@mqb/sdk";
+import { MAX_TIMER_MS, wrapPublisher } from "@mqb/sdk";
 import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
-import { Pauses } from "../pause.ts";
-import { backoffBefore, requestedDelay } from "./backoff.ts";
+import { Sleeper } from "../sleeper.ts";
 import type { RetrySettings } from "./config.ts";
 
 const ATTEMPT = "mq_bridge.retry.attempt";
@@ -28,7 +28,7 @@ export function retryPublisher(
   clock: Clock,
   retried: (count: number) => void = () => {},
 ): Publisher {
-  const pauses = new Pauses(clock);
+  const sleeper = new Sleeper(clock);
   return wrapPublisher(inner, {
     async send(batch, signal) {
       let outcomes: readonly Outcome[] | undefined;
@@ -39,10 +39,10 @@ export function retryPublisher(
         outcomes = allFailed(batch, error);
       }
       if (!outcomes?.some((outcome) => outcome.type === "failed")) return outcomes;
-      return new Attempts(batch, outcomes, inner, settings, pauses, retried).finish(signal);
+      return new Attempts(batch, outcomes, inner, settings, sleeper, retried).finish(signal);
     },
     close() {
-      pauses.end();
+      sleeper.close();
       return inner.close();
     },
   });
@@ -54,7 +54,7 @@ class Attempts {
   private readonly outcomes: Outcome[];
   private readonly inner: Publisher;
   private readonly settings: RetrySettings;
-  private readonly pauses: Pauses;
+  private readonly sleeper: Sleeper;
   private readonly retried: (count: number) => void;
   /** The indices of the messages to retry. */
   private pending: number[] = [];
@@ -67,14 +67,14 @@ class Attempts {
     outcomes: readonly Outcome[],
     inner: Publisher,
     settings: RetrySettings,
-    pauses: Pauses,
+    sleeper: Sleeper,
     retried: (count: number) => void,
   ) {
     this.batch = batch;
     this.outcomes = outcomes.slice();
     this.inner = inner;
     this.settings = settings;
-    this.pauses = pauses;
+    this.sleeper = sleeper;
     this.retried = retried;
     this.selectRetries(outcomes.map((_, i) => i));
   }
@@ -84,7 +84,7 @@ class Attempts {
     for (let attempt = 2; attempt <= max_attempts && !this.interrupted; attempt++) {
       const requestedMs = this.exhaustLongDelays();
       if (this.pending.length === 0) return this.outcomes;
-      if (!(await this.pauses.wait(backoffBefore(attempt, this.settings, requestedMs), signal))) return this.outcomes;
+      if (!(await this.sleeper.sleep(backoffBefore(attempt, this.settings, requestedMs), signal))) return this.outcomes;
       await this.send(attempt, signal);
     }
     if (this.interrupted) return this.outcomes;
@@ -97,14 +97,14 @@ class Attempts {
 
   /** Exhausts the messages whose requested delay exceeds the limit. Returns the longest delay of the others. */
   private exhaustLongDelays(): number {
-    const most = this.settings.max_asked_wait_ms;
+    const maxMs = this.settings.max_asked_wait_ms;
     let longest = 0;
     this.pending = this.pending.filter((index) => {
       const cause = this.errorAt(index);
       const ms = requestedDelay(cause);
-      if (ms <= most) longest = Math.max(longest, ms);
-      else this.fail(index, errors.ASKED_TO_WAIT({ ms, most }, { cause, exhausted: true }));
-      return ms <= most;
+      if (ms <= maxMs) longest = Math.max(longest, ms);
+      else this.fail(index, errors.RETRY_DELAY_TOO_LONG({ ms, maxMs }, { cause, exhausted: true }));
+      return ms <= maxMs;
     });
     return longest;
   }
@@ -158,4 +158,24 @@ function isRetryable(error: unknown): boolean {
 
 function allFailed(batch: MessageBatch, error: unknown): Outcome[] {
   return new Array<Outcome>(batch.length).fill(failed(error));
+}
+
+/** The delay before `attempt`, where 2 is the first retry. It is at least the delay that the server requested. */
+function backoffBefore(attempt: number, settings: RetrySettings, requestedMs: number): number {
+  const { initial_interval_ms: first, max_interval_ms: max, multiplier, jitter } = settings;
+  const full = Math.min(max, first * multiplier ** (attempt - 2));
+  const delay = jitter > 0 ? full * (1 - jitter * Math.random()) : full;
+  return Math.min(MAX_TIMER_MS, Math.max(delay, requestedMs));
+}
+
+/** The longest `retryAfterMs` of an error and its causes, or 0. */
+function requestedDelay(error: unknown): number {
+  let max = 0;
+  const seen = new Set<unknown>();
+  for (let link = error; typeof link === "object" && link !== null && !seen.has(link); ) {
+    seen.add(link);
+    if (isMqbError(link) && link.retryAfterMs !== undefined) max = Math.max(max, link.retryAfterMs);
+    link = (link as { cause?: unknown }).cause;
+  }
+  return max;
 }

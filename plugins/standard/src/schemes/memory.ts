@@ -9,7 +9,7 @@ export const memoryScheme: SchemeDefinition = {
   config(uri) {
     const topic = uri.body.replace(/^\/\//, "");
     if (topic === "")
-      throw errors.SCHEME_FORM({ scheme: uri.scheme, reason: "it names no topic: write memory://topic" });
+      throw errors.SCHEME_INVALID({ scheme: uri.scheme, reason: "it names no topic: write memory://topic" });
     const params = paramsOf(uri, ["capacity", "subscribe_mode"]);
     const capacity = params.get("capacity");
     const subscribe = params.get("subscribe_mode");

@@ -21,5 +21,5 @@ export function asInteger(text: string): number | string {
 export function rejectBody({ scheme, body }: EndpointUri): void {
   // The text is omitted from the error, because it may contain a password.
   if (body !== "" && body !== "//")
-    throw errors.SCHEME_FORM({ scheme, reason: `it takes nothing between "${scheme}:" and the "?"` });
+    throw errors.SCHEME_INVALID({ scheme, reason: `it takes nothing between "${scheme}:" and the "?"` });
 }

@@ -14,7 +14,7 @@ export const staticScheme: SchemeDefinition = {
     rejectBody(uri);
     const { body, body_file: file, raw, ...metadata } = Object.fromEntries(uri.params);
     const invalidUri = (reason: string, cause?: unknown) =>
-      errors.SCHEME_FORM({ scheme: uri.scheme, reason }, { cause });
+      errors.SCHEME_INVALID({ scheme: uri.scheme, reason }, { cause });
     if (body === undefined && file === undefined) throw invalidUri("it needs ?body= or ?body_file=");
     if (body !== undefined && file !== undefined) throw invalidUri("it takes ?body= or ?body_file=, not both");
     return {

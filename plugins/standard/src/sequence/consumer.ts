@@ -10,13 +10,13 @@ import {
   type Logger,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { errors } from "../errors.ts";
-import { Pauses } from "../pause.ts";
+import { errors } from "@mqb/sdk";
+import { Sleeper } from "../sleeper.ts";
 
 /** Delay before warning that unsettled batches block the next phase. */
-const HANDOVER_MS = 30_000;
+const HANDOVER_WARNING_MS = 30_000;
 /** Timeout for closing a phase. */
-const CLOSE_MS = 2_000;
+const CLOSE_TIMEOUT_MS = 2_000;
 
 export interface SequenceSetup {
   readonly phases: number;
@@ -25,7 +25,7 @@ export interface SequenceSetup {
   /** Stores that a phase was reached, after all earlier phases were acknowledged. */
   readonly reached: (phase: number) => Promise<void>;
   /** Counts batches with nacked messages, including nacks from a phase's middlewares. */
-  readonly returns: () => number;
+  readonly nackedBatches: () => number;
   readonly route: string;
   readonly path: string;
   readonly clock: Clock;
@@ -38,14 +38,14 @@ export interface SequenceSetup {
  */
 export class SequenceConsumer implements Consumer {
   private readonly setup: SequenceSetup;
-  private readonly pauses: Pauses;
+  private readonly sleeper: Sleeper;
   private phase: number;
   private current: Consumer | undefined;
   /** Deliveries of the current phase that are not settled yet. */
   private unsettled = 0;
   /** Whether a message was nacked since the current phase last reported its end. */
   private isIncomplete = false;
-  private returnsBefore: number;
+  private lastNackedBatches: number;
   private wake: (() => void) | undefined;
   private closed = false;
 
@@ -53,23 +53,23 @@ export class SequenceConsumer implements Consumer {
     this.setup = setup;
     this.phase = phase;
     this.current = first;
-    this.returnsBefore = setup.returns();
-    this.pauses = new Pauses(setup.clock);
+    this.lastNackedBatches = setup.nackedBatches();
+    this.sleeper = new Sleeper(setup.clock);
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
       const delivery = await this.read(max, signal);
       if (delivery) return this.tracked(delivery);
-      if (signal.aborted || !(await this.allSettled(signal))) return NOTHING;
+      if (signal.aborted || !(await this.allSettled(signal))) return EMPTY_DELIVERY;
       if (!this.takeIncomplete()) await this.advance();
-      if (signal.aborted) return NOTHING;
+      if (signal.aborted) return EMPTY_DELIVERY;
     }
   }
 
   async close(): Promise<void> {
     this.closed = true;
-    this.pauses.end();
+    this.sleeper.close();
     this.wake?.();
     await this.current?.close();
   }
@@ -100,7 +100,7 @@ export class SequenceConsumer implements Consumer {
     const opened = await this.setup.open(this.phase);
     if (!this.closed) return opened;
     await opened.close();
-    throw errors.SEQUENCE_CLOSED({ path: this.setup.path });
+    throw errors.CLOSED({ target: this.setup.path });
   }
 
   private async advance(): Promise<void> {
@@ -110,21 +110,21 @@ export class SequenceConsumer implements Consumer {
     this.current = undefined;
     this.phase += 1;
     // The phase is fully acknowledged, so a close that hangs must not block the next one.
-    const over = new AbortController();
+    const closeFinished = new AbortController();
     const failed = (error: unknown): void => log.warn(`${path}: ${describeError(error)}`, { route });
     void done
       ?.close()
       .catch(failed)
-      .finally(() => over.abort());
-    if (done) await this.pauses.wait(CLOSE_MS, over.signal);
+      .finally(() => closeFinished.abort());
+    if (done) await this.sleeper.sleep(CLOSE_TIMEOUT_MS, closeFinished.signal);
     log.info(`${path}: phase ${this.phase} of ${phases} is read, phase ${this.phase + 1} begins`, { route });
   }
 
   private takeIncomplete(): boolean {
-    const returns = this.setup.returns();
-    const isIncomplete = this.isIncomplete || returns !== this.returnsBefore;
+    const nackedBatches = this.setup.nackedBatches();
+    const isIncomplete = this.isIncomplete || nackedBatches !== this.lastNackedBatches;
     this.isIncomplete = false;
-    this.returnsBefore = returns;
+    this.lastNackedBatches = nackedBatches;
     return isIncomplete;
   }
 
@@ -155,17 +155,18 @@ export class SequenceConsumer implements Consumer {
     while (this.unsettled > 0) {
       const settled = new AbortController();
       this.wake = () => settled.abort();
-      const isOver = await this.pauses.wait(HANDOVER_MS, AbortSignal.any([signal, settled.signal]));
+      const timedOut = await this.sleeper.sleep(HANDOVER_WARNING_MS, AbortSignal.any([signal, settled.signal]));
       this.wake = undefined;
       if (signal.aborted || this.closed) return false;
-      const waits = `phase ${this.phase + 2} waits for ${this.unsettled} batches of the one before it`;
-      if (isOver) log.warn(`${path}: ${waits}, which are not acknowledged after ${HANDOVER_MS / 1000} s`, { route });
+      const text = `phase ${this.phase + 2} waits for ${this.unsettled} batches of the one before it`;
+      if (timedOut)
+        log.warn(`${path}: ${text}, which are not acknowledged after ${HANDOVER_WARNING_MS / 1000} s`, { route });
     }
     return true;
   }
 }
 
-const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 function isNack({ type }: Disposition): boolean {
   return type === "nack";

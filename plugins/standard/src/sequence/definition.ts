@@ -10,7 +10,7 @@ import {
   type ResolvedChild,
 } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import { probeNothing } from "../structural/probe.ts";
+import { probeComposite } from "../structural/definition.ts";
 import { kindsOf, type SequenceSettings, sequenceSchema } from "./config.ts";
 import { SequenceConsumer } from "./consumer.ts";
 import { Marker } from "./marker.ts";
@@ -24,7 +24,7 @@ export const sequence = defineEndpoint({
     open,
   },
   checkpoint,
-  probe: probeNothing,
+  probe: probeComposite,
   children: ({ endpoints }) =>
     endpoints.map((endpoint, index) => ({ path: `endpoints[${index}]`, side: "input", endpoint })),
   check,
@@ -66,9 +66,9 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
   for (let later = phase + 1; later < endpoints.length; later++) {
     await context.pin(endpoints[later], `endpoints[${later}]`);
   }
-  const returns = (): number => accounting.source.rereads;
+  const nackedBatches = (): number => accounting.source.rereads;
   const phases = endpoints.length;
-  const setup = { phases, open: openPhase, reached, returns, route, path: `${path}.sequence`, clock, log };
+  const setup = { phases, open: openPhase, reached, nackedBatches, route, path: `${path}.sequence`, clock, log };
   return new SequenceConsumer(setup, phase, await openPhase(phase));
 }
 
@@ -78,13 +78,13 @@ type StoreContext = Pick<OpenContext, "openStore">;
 async function withMarker<T>(
   settings: SequenceSettings,
   context: StoreContext,
-  act: (marker: Marker) => Promise<T>,
+  action: (marker: Marker) => Promise<T>,
 ): Promise<T | undefined> {
   const { cursor_id: id, checkpoint_store: url } = settings;
   if (id == null || url == null) return undefined;
   const marker = new Marker(await context.openStore(url), id, kindsOf(settings));
   try {
-    return await act(marker);
+    return await action(marker);
   } finally {
     await marker.close();
   }
@@ -113,18 +113,26 @@ function checkpoint(settings: SequenceSettings, context: CheckpointContext): Che
 }
 
 function check({ cursor_id: id, checkpoint_store: url }: SequenceSettings, { children }: CheckContext): Diagnostic[] {
-  const found = children.flatMap(({ hints, type }, phase): Diagnostic[] => {
+  const diagnostics = children.flatMap(({ hints, type }, phase): Diagnostic[] => {
     const setting = hints?.ephemeralSetting;
     if (phase === 0 || setting === undefined) return [];
     const message = `\`${setting}\` of ${type} cannot be used after another phase: a restart would miss what changed while that one was read`;
     const path = ["endpoints", phase, type, setting];
-    return [{ level: "error", path, code: "MQB_STANDARD_SEQUENCE_FORGETS", message, hint: `set ${setting}: false` }];
+    return [
+      { level: "error", path, code: "MQB_STANDARD_SEQUENCE_EPHEMERAL_PHASE", message, hint: `set ${setting}: false` },
+    ];
   });
-  if ((id == null) === (url == null)) return found;
+  if ((id == null) === (url == null)) return diagnostics;
   const [has, needs] = url == null ? ["cursor_id", "checkpoint_store"] : ["checkpoint_store", "cursor_id"];
   const message = `\`${has}\` of a sequence has no effect without \`${needs}\`: every restart begins with the first phase`;
   return [
-    ...found,
-    { level: "warning", path: [has!], code: "MQB_STANDARD_SEQUENCE_HALF", message, hint: `set \`${needs}\`` },
+    ...diagnostics,
+    {
+      level: "warning",
+      path: [has!],
+      code: "MQB_STANDARD_SEQUENCE_INCOMPLETE_CHECKPOINT",
+      message,
+      hint: `set \`${needs}\``,
+    },
   ];
 }

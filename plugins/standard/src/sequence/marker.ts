@@ -24,7 +24,7 @@ export class Marker {
     const [, digits, stored] = /^(\d+) (\S+)$/.exec(text) ?? [];
     if (digits === undefined || stored === undefined) throw errors.SEQUENCE_MARKER({ id: this.id, text });
     const kinds = this.kinds.join(",");
-    if (stored !== kinds) throw errors.SEQUENCE_OTHER({ id: this.id, stored, configured: kinds });
+    if (stored !== kinds) throw errors.SEQUENCE_MISMATCH({ id: this.id, stored, configured: kinds });
     const phase = Number(digits);
     if (phase >= this.kinds.length) throw errors.SEQUENCE_MARKER({ id: this.id, text });
     return phase;

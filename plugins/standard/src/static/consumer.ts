@@ -12,7 +12,7 @@ import type { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
 const DONE: Promise<void> = Promise.resolve();
-const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: () => DONE };
 const NEWLINE = Buffer.from("\n");
 /** Maximum size of a slab of repeated bodies. */
 const MAX_SLAB_BYTES = 4 * 1024 * 1024;
@@ -24,32 +24,32 @@ export class StaticConsumer implements Consumer {
   private readonly template: Template;
   private readonly shared: Metadata | undefined;
   private readonly once: boolean;
-  private given: boolean;
+  private delivered: boolean;
   private readonly settled: () => void;
   private repeated: Slab | undefined;
   /** Nacked messages of the drain's batch, to be redelivered. */
-  private returned: MessageBatch | undefined;
+  private nackedBatch: MessageBatch | undefined;
 
-  /** `settled` is called when the drain's batch is settled; `given` is true if that happened before a reconnect. */
+  /** `settled` is called when the drain's batch is settled; `delivered` is true if that happened before a reconnect. */
   constructor(
     template: Template,
     settings: StaticSettings,
-    drain: { readonly once: boolean; readonly given: boolean; readonly settled: () => void },
+    drain: { readonly once: boolean; readonly delivered: boolean; readonly settled: () => void },
   ) {
     this.template = template;
     const pairs = Object.entries(settings.metadata);
     this.shared = pairs.length > 0 ? new Map(pairs) : undefined;
     this.once = drain.once;
-    this.given = drain.given;
+    this.delivered = drain.delivered;
     this.settled = drain.settled;
   }
 
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (signal.aborted) return Promise.resolve(NOTHING);
+    if (signal.aborted) return Promise.resolve(EMPTY_DELIVERY);
     if (!this.once) return Promise.resolve({ batch: this.batch(Math.min(max, MAX_BATCH)), commit: () => DONE });
-    const batch = this.given ? this.returned : this.batch(Math.min(max, MAX_BATCH));
-    this.given = true;
-    this.returned = undefined;
+    const batch = this.delivered ? this.nackedBatch : this.batch(Math.min(max, MAX_BATCH));
+    this.delivered = true;
+    this.nackedBatch = undefined;
     if (!batch) return Promise.reject(endOfInput());
     return Promise.resolve({ batch, commit: (dispositions) => this.settle(batch, dispositions) });
   }
@@ -62,7 +62,7 @@ export class StaticConsumer implements Consumer {
 
   private settle(batch: MessageBatch, dispositions: readonly Disposition[] = []): Promise<void> {
     const nacked = dispositions.flatMap(({ type }, index) => (type === "nack" ? [index] : []));
-    if (nacked.length > 0) this.returned = batch.select(Uint32Array.from(nacked));
+    if (nacked.length > 0) this.nackedBatch = batch.select(Uint32Array.from(nacked));
     else this.settled();
     return DONE;
   }
@@ -71,7 +71,7 @@ export class StaticConsumer implements Consumer {
     const { constant } = this.template;
     if (constant === undefined) {
       const bodies = Array.from({ length: size }, () => Buffer.from(this.template.render()));
-      return slabBatch(layOut(bodies), undefined, this.shared);
+      return slabBatch(concatBodies(bodies), undefined, this.shared);
     }
     if (this.repeated?.starts.length !== size) this.repeated = repeat(Buffer.from(constant), size);
     return slabBatch(this.repeated, undefined, this.shared);
@@ -79,12 +79,12 @@ export class StaticConsumer implements Consumer {
 }
 
 function repeat(body: Buffer, times: number): Slab {
-  if ((body.length + 1) * times <= MAX_SLAB_BYTES) return layOut(new Array<Buffer>(times).fill(body));
+  if ((body.length + 1) * times <= MAX_SLAB_BYTES) return concatBodies(new Array<Buffer>(times).fill(body));
   return { bytes: body, starts: new Uint32Array(times), ends: new Uint32Array(times).fill(body.length) };
 }
 
 /** Concatenates the bodies, newline-terminated unless one of them contains a newline. */
-function layOut(bodies: readonly Buffer[]): Slab {
+function concatBodies(bodies: readonly Buffer[]): Slab {
   const lines = bodies.every((body) => !body.includes(NEWLINE));
   const starts = new Uint32Array(bodies.length);
   const ends = new Uint32Array(bodies.length);

@@ -31,8 +31,8 @@ export const staticEndpoint = defineEndpoint({
       const template = bodyTemplate(config, { encode: false, clock: context.clock, counter: counterOf(context) });
       return new StaticConsumer(template, config, {
         once: context.draining,
-        given: context.session.has(GIVEN),
-        settled: () => context.session.set(GIVEN, true),
+        delivered: context.session.has(DELIVERED),
+        settled: () => context.session.set(DELIVERED, true),
       });
     },
   },
@@ -55,7 +55,7 @@ export const staticEndpoint = defineEndpoint({
   ],
 });
 
-const GIVEN = "static given";
+const DELIVERED = "static delivered";
 const COUNTER = "static counter";
 
 /** The counter survives reconnects. */

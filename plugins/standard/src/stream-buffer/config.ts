@@ -1,6 +1,6 @@
 import { field, integer, MAX_TIMER_MS } from "@mqb/sdk";
 import * as z from "zod";
-import { DEFAULT_CAPACITY } from "../memory/capacity.ts";
+import { DEFAULT_CAPACITY } from "../memory/config.ts";
 
 export const streamBufferSchema = z.strictObject({
   topic: z

@@ -52,7 +52,7 @@ function openConsumer(settings: StreamBufferSettings, context: OpenContext): Con
   const streams = streamsOf(settings, context);
   const stream = streams.get(settings.correlation_id ?? "", settings.capacity, settings.idle_ttl_secs * 1000);
   const consumer = new MemoryConsumer(stream.topic, stream.topic.asQueue(), { enableNack: true, route, log });
-  streams.enter();
+  streams.retain();
   let closed = false;
   return wrapConsumer(consumer, {
     receive: (max, signal) => consumer.receive(max, signal),
@@ -61,7 +61,7 @@ function openConsumer(settings: StreamBufferSettings, context: OpenContext): Con
       closed = true;
       await consumer.close();
       streams.closed(stream);
-      streams.leave();
+      streams.release();
     },
   });
 }

@@ -7,6 +7,7 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { MemoryPublisher } from "../memory/publisher.ts";
 import { CORRELATION_ID } from "../memory/replies.ts";
@@ -28,11 +29,11 @@ export class StreamBufferPublisher implements Publisher {
     this.streams = streams;
     this.settings = settings;
     this.context = context;
-    streams.enter();
+    streams.retain();
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closed) throw errors.MEMORY_CLOSED({ topic: this.settings.topic });
+    if (this.closed) throw commonErrors.CLOSED({ target: `the memory topic "${this.settings.topic}"` });
     if (batch.length === 0) return undefined;
     const shared = batch.shared?.get(CORRELATION_ID);
     const positions = shared === undefined ? positionsById(batch) : new Map([[shared, undefined]]);
@@ -42,16 +43,16 @@ export class StreamBufferPublisher implements Publisher {
     }
     const withId = [...positions].filter((one): one is [string, number[]] => one[0] !== undefined);
     const parts = withId.map(
-      ([id, some]): Part => ({
+      ([id, indices]): Part => ({
         publisher: this.sender(id),
         path: this.settings.topic,
-        batch: batch.select(Uint32Array.from(some)),
+        batch: batch.select(Uint32Array.from(indices)),
       }),
     );
     const results = await sendParts(parts, signal, this.context.clock);
     const outcomes = new Array<Outcome>(batch.length).fill(failed(errors.STREAM_NO_ID({ topic: this.settings.topic })));
-    withId.forEach(([, some], part) => {
-      some.forEach((at, i) => {
+    withId.forEach(([, indices], part) => {
+      indices.forEach((at, i) => {
         outcomes[at] = results[part]?.[i] ?? ACCEPTED;
       });
     });
@@ -61,7 +62,7 @@ export class StreamBufferPublisher implements Publisher {
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
-    this.streams.leave();
+    this.streams.release();
     await Promise.all([...this.senders.values()].map((sender) => sender.close()));
   }
 
@@ -87,14 +88,14 @@ class StreamSender implements Publisher {
   private readonly streams: Streams;
   private readonly stream: Stream;
   private readonly inner: MemoryPublisher;
-  private readonly left: () => void;
+  private readonly onRemoved: () => void;
 
-  constructor(streams: Streams, stream: Stream, context: Context, left: () => void) {
+  constructor(streams: Streams, stream: Stream, context: Context, onRemoved: () => void) {
     this.streams = streams;
     this.stream = stream;
     this.inner = new MemoryPublisher(stream.topic, context);
-    this.left = left;
-    stream.onRemoved.add(this.leave);
+    this.onRemoved = onRemoved;
+    stream.onRemoved.add(this.handleRemoval);
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
@@ -109,12 +110,12 @@ class StreamSender implements Publisher {
   }
 
   async close(): Promise<void> {
-    this.stream.onRemoved.delete(this.leave);
+    this.stream.onRemoved.delete(this.handleRemoval);
     await this.inner.close();
   }
 
-  private readonly leave = (): void => {
-    this.left();
+  private readonly handleRemoval = (): void => {
+    this.onRemoved();
     void this.inner.close();
   };
 }
@@ -124,8 +125,8 @@ function positionsById(batch: MessageBatch): Map<string | undefined, number[]> {
   const positions = new Map<string | undefined, number[]>();
   for (let index = 0; index < batch.length; index++) {
     const id = batch.metadata(index).get(CORRELATION_ID);
-    const some = positions.get(id);
-    if (some) some.push(index);
+    const indices = positions.get(id);
+    if (indices) indices.push(index);
     else positions.set(id, [index]);
   }
   return positions;

@@ -13,7 +13,7 @@ export interface Stream {
   /** Called on removal. */
   readonly onRemoved: Set<() => void>;
   /** Time of the last write. Without a reader, the stream expires one TTL later, unless the TTL is 0. */
-  touched: number;
+  lastWriteAt: number;
   ttlMs: number;
 }
 
@@ -25,7 +25,7 @@ export class Streams {
   private readonly name: string;
   private readonly byId = new Map<string, Stream>();
   private readonly clock: Clock;
-  private open = 0;
+  private users = 0;
   private cancel: (() => void) | undefined;
 
   constructor(name: string, clock: Clock) {
@@ -38,14 +38,14 @@ export class Streams {
   }
 
   /** Registers a user of the buffer. The expiry timer runs only while there is one. */
-  enter(): void {
-    this.open++;
-    this.lookLater();
+  retain(): void {
+    this.users++;
+    this.scheduleExpiry();
   }
 
-  leave(): void {
-    this.open--;
-    if (this.open > 0) return;
+  release(): void {
+    this.users--;
+    if (this.users > 0) return;
     this.cancel?.();
     this.cancel = undefined;
   }
@@ -54,7 +54,7 @@ export class Streams {
     let stream = this.byId.get(id);
     if (!stream) {
       const topic = new Topic(`${this.name}/${id}`);
-      stream = { id, topic, removed: false, onRemoved: new Set(), touched: 0, ttlMs };
+      stream = { id, topic, removed: false, onRemoved: new Set(), lastWriteAt: 0, ttlMs };
       this.byId.set(id, stream);
     }
     stream.topic.grow(capacity);
@@ -65,8 +65,8 @@ export class Streams {
 
   /** Records a write. */
   touch(stream: Stream): void {
-    stream.touched = this.clock.monotonic();
-    if (stream.topic.readers === 0) this.lookLater();
+    stream.lastWriteAt = this.clock.monotonic();
+    if (stream.topic.readers === 0) this.scheduleExpiry();
   }
 
   /** Called when a reader closes. Unread messages are retained, because its route may be reconnecting. */
@@ -79,11 +79,11 @@ export class Streams {
     if (stream.removed) return;
     stream.removed = true;
     this.byId.delete(stream.id);
-    for (const leave of stream.onRemoved) leave();
+    for (const listener of stream.onRemoved) listener();
   }
 
-  private lookLater(): void {
-    if (this.cancel || this.open === 0) return;
+  private scheduleExpiry(): void {
+    if (this.cancel || this.users === 0) return;
     let next = Number.POSITIVE_INFINITY;
     for (const stream of this.byId.values()) next = Math.min(next, expiryOf(stream));
     if (next === Number.POSITIVE_INFINITY) return;
@@ -91,11 +91,11 @@ export class Streams {
       this.cancel = undefined;
       const now = this.clock.monotonic();
       for (const stream of this.byId.values()) if (expiryOf(stream) <= now) this.discard(stream);
-      this.lookLater();
+      this.scheduleExpiry();
     });
   }
 }
 
-function expiryOf({ topic, touched, ttlMs }: Stream): number {
-  return topic.readers > 0 || ttlMs === 0 ? Number.POSITIVE_INFINITY : touched + ttlMs;
+function expiryOf({ topic, lastWriteAt, ttlMs }: Stream): number {
+  return topic.readers > 0 || ttlMs === 0 ? Number.POSITIVE_INFINITY : lastWriteAt + ttlMs;
 }

@@ -4,26 +4,26 @@ import type { EndpointStatus, Publisher } from "@mqb/core/plugin";
 export async function openAll(openings: readonly Promise<Publisher>[]): Promise<Publisher[]> {
   const settled = await Promise.allSettled(openings);
   const opened = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  const refused = settled.find((one) => one.status === "rejected");
-  if (!refused) return opened;
+  const failure = settled.find((one) => one.status === "rejected");
+  if (!failure) return opened;
   await Promise.allSettled(opened.map((one) => one.close()));
-  throw refused.reason;
+  throw failure.reason;
 }
 
 /** Flushes all publishers, then throws the first error, if any. */
 export function flushAll(publishers: readonly Publisher[]): Promise<void> {
-  return eachOne(publishers, async (one) => one.flush?.());
+  return runAll(publishers, async (one) => one.flush?.());
 }
 
 /** Closes all publishers, then throws the first error, if any. */
 export function closeAll(publishers: readonly Publisher[]): Promise<void> {
-  return eachOne(publishers, (one) => one.close());
+  return runAll(publishers, (one) => one.close());
 }
 
-async function eachOne(publishers: readonly Publisher[], act: (one: Publisher) => Promise<void>): Promise<void> {
-  const settled = await Promise.allSettled(publishers.map(act));
-  const refused = settled.find((one) => one.status === "rejected");
-  if (refused) throw refused.reason;
+async function runAll(publishers: readonly Publisher[], action: (one: Publisher) => Promise<void>): Promise<void> {
+  const settled = await Promise.allSettled(publishers.map(action));
+  const failure = settled.find((one) => one.status === "rejected");
+  if (failure) throw failure.reason;
 }
 
 /** Combines the statuses of child endpoints, keyed by configuration path. */

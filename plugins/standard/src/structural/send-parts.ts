@@ -1,4 +1,5 @@
 import { type Clock, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 /** A batch and the publisher that sends it. */
@@ -10,7 +11,7 @@ export interface Part {
 }
 
 /** Grace period after an abort; shorter than the route's own. */
-const STOP_MS = 150;
+const ABORT_GRACE_MS = 150;
 
 /**
  * Sends the parts concurrently and returns one result per part. A part that throws, or that ignores an abort beyond the
@@ -21,22 +22,22 @@ export async function sendParts(
   signal: AbortSignal,
   clock: Clock,
 ): Promise<(readonly Outcome[] | undefined)[]> {
-  const results = new Array<readonly Outcome[] | undefined | typeof OPEN>(parts.length).fill(OPEN);
+  const results = new Array<readonly Outcome[] | undefined | typeof PENDING>(parts.length).fill(PENDING);
   const sending = Promise.all(
     parts.map(async (part, index) => {
       const result = await sendPart(part, signal);
       results[index] = result;
     }),
   );
-  await unlessStopped(sending, signal, clock);
+  await waitWithGrace(sending, signal, clock);
   return results.map((result, index) => {
-    if (result !== OPEN) return result;
+    if (result !== PENDING) return result;
     const { path, batch } = parts[index]!;
-    return allFailed(batch, errors.PART_GIVEN_UP({ path }));
+    return allFailed(batch, commonErrors.ABORTED({ target: path, reason: "it did not confirm the messages in time" }));
   });
 }
 
-const OPEN: unique symbol = Symbol("not settled");
+const PENDING: unique symbol = Symbol("not settled");
 
 /** Like `send`, but converts a rejection into a failed outcome for each message. */
 export async function sendPart(
@@ -56,12 +57,12 @@ function allFailed(batch: MessageBatch, error: unknown): readonly Outcome[] {
   return new Array<Outcome>(batch.length).fill(failed(error));
 }
 
-/** Resolves when `work` completes, or `STOP_MS` after an abort. `work` must not reject. */
-function unlessStopped(work: Promise<unknown>, signal: AbortSignal, clock: Clock): Promise<void> {
+/** Resolves when `work` completes, or `ABORT_GRACE_MS` after an abort. `work` must not reject. */
+function waitWithGrace(work: Promise<unknown>, signal: AbortSignal, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     let cancel = (): void => {};
     const stop = (): void => {
-      cancel = clock.timer(STOP_MS, done);
+      cancel = clock.timer(ABORT_GRACE_MS, done);
     };
     const done = (): void => {
       signal.removeEventListener("abort", stop);

@@ -1,6 +1,6 @@
-import type { EndpointConfig } from "@mqb/core/plugin";
+import type { ChildEndpoint, EndpointConfig } from "@mqb/core/plugin";
 import * as z from "zod";
-import { outputField } from "../structural/field.ts";
+import { outputField } from "../structural/definition.ts";
 
 export const switchSchema = z
   .strictObject({
@@ -44,7 +44,7 @@ export const switchSchema = z
       );
     if (!byValue && when == null) return reportIssue([], "a switch needs `metadata_key` with `cases`, or `when`");
     if (!byValue) return;
-    if (key == null) reportIssue(["metadata_key"], "`cases` needs `metadata_key` beside it");
+    if (key == null) reportIssue(["metadata_key"], "`cases` needs `metadata_key`");
     if (Object.keys(cases ?? {}).length === 0) reportIssue(["cases"], "`metadata_key` needs at least one case");
   })
   .meta({ "x-mqb-splits": true });
@@ -58,3 +58,15 @@ export interface SwitchConfig {
 }
 
 export type SwitchSettings = z.output<typeof switchSchema>;
+
+/** Returns the destinations in configuration order, with the default last. Routers refer to them by index. */
+export function destinationsOf({ cases, when, default: other }: SwitchSettings): ChildEndpoint[] {
+  const side = "output";
+  return [
+    ...Object.entries(cases ?? {}).map(
+      ([value, endpoint]): ChildEndpoint => ({ path: ["cases", value], side, endpoint }),
+    ),
+    ...(when ?? []).map(({ to }, index): ChildEndpoint => ({ path: `when[${index}].to`, side, endpoint: to })),
+    ...(other === undefined ? [] : [{ path: "default", side, endpoint: other } as const]),
+  ];
+}

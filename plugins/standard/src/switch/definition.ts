@@ -1,9 +1,7 @@
 import { type CheckContext, type Diagnostic, defineEndpoint, isMqbError, type OpenContext } from "@mqb/core/plugin";
-import { combined } from "../structural/capabilities.ts";
+import { combineCapabilities, probeComposite } from "../structural/definition.ts";
 import { openAll } from "../structural/lifecycle.ts";
-import { probeNothing } from "../structural/probe.ts";
-import { type SwitchSettings, switchSchema } from "./config.ts";
-import { destinationsOf } from "./destinations.ts";
+import { destinationsOf, type SwitchSettings, switchSchema } from "./config.ts";
 import { SwitchPublisher } from "./publisher.ts";
 import { routerOf } from "./router.ts";
 
@@ -13,10 +11,10 @@ export const switchEndpoint = defineEndpoint({
   structural: true,
   preservesPayload: true,
   output: {
-    capabilities: (_, { children }) => combined(children),
+    capabilities: (_, { children }) => combineCapabilities(children),
     open,
   },
-  probe: probeNothing,
+  probe: probeComposite,
   children: destinationsOf,
   check,
 });

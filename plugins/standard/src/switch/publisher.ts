@@ -11,7 +11,6 @@ import {
 } from "@mqb/core/plugin";
 import { closeAll, flushAll, statusOf } from "../structural/lifecycle.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
-import { divide } from "./divide.ts";
 import { NO_DESTINATION, type Routed, type Router } from "./router.ts";
 
 export interface SwitchSetup {
@@ -33,7 +32,7 @@ export class SwitchPublisher implements Publisher {
   private readonly paths: readonly string[];
   private readonly publishers: readonly Publisher[];
   private unmatched = 0;
-  private sayAt = 1;
+  private nextWarningAt = 1;
   private closed = false;
 
   constructor(setup: SwitchSetup) {
@@ -67,11 +66,11 @@ export class SwitchPublisher implements Publisher {
     return statusOf("switch", this.setup.destinations, { unmatched: this.unmatched });
   }
 
-  private async sendEach(batch: MessageBatch, { each, failed: unread = [] }: Split, signal: AbortSignal) {
-    const divided = divide(each, this.publishers.length);
-    const whole = divided.findIndex((positions) => positions.length === batch.length);
+  private async sendEach(batch: MessageBatch, { perMessage, failed: unevaluated = [] }: Split, signal: AbortSignal) {
+    const groups = groupByDestination(perMessage, this.publishers.length);
+    const whole = groups.findIndex((positions) => positions.length === batch.length);
     if (whole >= 0) return this.publishers[whole]!.send(batch, signal);
-    const used = divided.flatMap((positions, index) => (positions.length > 0 ? [{ positions, index }] : []));
+    const used = groups.flatMap((positions, index) => (positions.length > 0 ? [{ positions, index }] : []));
     const parts = used.map(
       ({ positions, index }): Part => ({
         publisher: this.publishers[index]!,
@@ -80,11 +79,11 @@ export class SwitchPublisher implements Publisher {
       }),
     );
     const sent = used.reduce((sum, { positions }) => sum + positions.length, 0);
-    this.drop(batch.length - sent - unread.length);
+    this.drop(batch.length - sent - unevaluated.length);
     const results = await sendParts(parts, signal, this.setup.clock);
     if (sent === batch.length && results.every((one) => one === undefined)) return undefined;
     const outcomes = new Array<Outcome>(batch.length).fill(FILTERED);
-    for (const { index, error } of unread) outcomes[index] = failed(error);
+    for (const { index, error } of unevaluated) outcomes[index] = failed(error);
     used.forEach(({ positions }, part) => {
       const result = results[part];
       for (let i = 0; i < positions.length; i++) outcomes[positions[i]!] = result ? result[i]! : ACCEPTED;
@@ -96,12 +95,28 @@ export class SwitchPublisher implements Publisher {
   private drop(count: number): void {
     if (count === 0) return;
     this.unmatched += count;
-    if (this.unmatched < this.sayAt) return;
-    while (this.sayAt <= this.unmatched) this.sayAt *= 10;
+    if (this.unmatched < this.nextWarningAt) return;
+    while (this.nextWarningAt <= this.unmatched) this.nextWarningAt *= 10;
     const { log, route } = this.setup;
     log.warn(
       `the switch has dropped ${this.unmatched} message(s) that match no case and have no \`default\` to go to`,
       { route },
     );
   }
+}
+
+/** Groups message indices by destination, preserving order. `perMessage` holds the destination of each message. */
+function groupByDestination(perMessage: Int32Array, count: number): Uint32Array[] {
+  const lengths = new Uint32Array(count);
+  for (let index = 0; index < perMessage.length; index++)
+    if (perMessage[index]! >= 0) lengths[perMessage[index]!]! += 1;
+  const positions = Array.from(lengths, (length) => new Uint32Array(length));
+  const offsets = new Uint32Array(count);
+  for (let index = 0; index < perMessage.length; index++) {
+    const destination = perMessage[index]!;
+    if (destination < 0) continue;
+    positions[destination]![offsets[destination]!] = index;
+    offsets[destination]! += 1;
+  }
+  return positions;
 }

@@ -8,7 +8,7 @@ export type Routed =
   | { readonly all: number }
   | {
       /** The destination of each message. */
-      readonly each: Int32Array;
+      readonly perMessage: Int32Array;
       /** Messages for which evaluation failed; they are not sent. */
       readonly failed?: readonly { readonly index: number; readonly error: unknown }[];
     };
@@ -57,32 +57,32 @@ function byValue(batch: MessageBatch, key: string, values: ReadonlyMap<string, n
   const lookup = (value: string | undefined): number => (value === undefined ? other : (values.get(value) ?? other));
   const shared = batch.shared?.get(key);
   if (shared !== undefined) return { all: lookup(shared) };
-  const each = new Int32Array(batch.length);
-  for (let index = 0; index < each.length; index++) each[index] = lookup(batch.metadata(index).get(key));
-  return { each };
+  const perMessage = new Int32Array(batch.length);
+  for (let index = 0; index < perMessage.length; index++) perMessage[index] = lookup(batch.metadata(index).get(key));
+  return { perMessage };
 }
 
 /** The first matching predicate wins; later ones are not evaluated for that message. */
 function byExpression(batch: MessageBatch, cases: readonly Case[], other: number): Routed {
-  const each = new Int32Array(batch.length).fill(other);
+  const perMessage = new Int32Array(batch.length).fill(other);
   const failed: { index: number; error: unknown }[] = [];
   let unmatched = range(0, batch.length);
   for (const [destination, { predicate, missing }] of cases.entries()) {
     if (unmatched.length === 0) break;
     const rest = unmatched.length === batch.length ? batch : batch.select(unmatched);
     const tested = predicate.test(rest);
-    missing.note(rest, tested.matched.length);
+    missing.record(rest, tested.matched.length);
     const settled = new Uint8Array(unmatched.length);
     for (const at of tested.matched) {
-      each[unmatched[at]!] = destination;
+      perMessage[unmatched[at]!] = destination;
       settled[at] = 1;
     }
     for (const { index: at, error } of tested.failed ?? []) {
-      each[unmatched[at]!] = NO_DESTINATION;
+      perMessage[unmatched[at]!] = NO_DESTINATION;
       failed.push({ index: unmatched[at]!, error });
       settled[at] = 1;
     }
     unmatched = unmatched.filter((_, at) => settled[at] === 0);
   }
-  return { each, failed };
+  return { perMessage, failed };
 }

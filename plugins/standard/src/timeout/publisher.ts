@@ -20,11 +20,11 @@ export function timeoutPublisher(
   ms: number,
   { clock, below }: Pick<MiddlewareContext<OutputCapabilities>, "clock" | "below">,
 ): Publisher {
-  let late: Promise<unknown> | undefined;
+  let overdueSend: Promise<unknown> | undefined;
   let closed = false;
   // Reusable limits of sends that finished in time.
   const pool: TimeLimit[] = [];
-  const limitOf = (signal: AbortSignal): TimeLimit => {
+  const acquireLimit = (signal: AbortSignal): TimeLimit => {
     const limit = pool.pop();
     if (limit?.outer === signal) return limit;
     limit?.close();
@@ -32,20 +32,20 @@ export function timeoutPublisher(
   };
   return wrapPublisher(inner, {
     async send(batch, signal) {
-      const limit = limitOf(signal);
+      const limit = acquireLimit(signal);
       limit.begin();
       const timedOut = (cause?: unknown): Error => errors.SEND_TIMEOUT({ ms }, cause === undefined ? {} : { cause });
       try {
-        if (late && !(await limit.within(late))) throw timedOut();
+        if (overdueSend && !(await limit.race(overdueSend))) throw timedOut();
         const sending = inner.send(batch, limit.signal);
-        const answer = await limit.within(sending);
-        if (!answer) {
-          if (below.ordered) late = settled(sending, () => (late = undefined));
+        const result = await limit.race(sending);
+        if (!result) {
+          if (below.ordered) overdueSend = settled(sending, () => (overdueSend = undefined));
           throw timedOut();
         }
-        return limit.isOver ? answer.value?.map((outcome) => inTime(outcome, timedOut)) : answer.value;
+        return limit.expired ? result.value?.map((outcome) => mapLateOutcome(outcome, timedOut)) : result.value;
       } catch (error) {
-        throw limit.isOver && !isFinal(error) ? timedOut(error) : error;
+        throw limit.expired && !isFinal(error) ? timedOut(error) : error;
       } finally {
         if (limit.end() && !closed) pool.push(limit);
         else limit.close();
@@ -60,7 +60,7 @@ export function timeoutPublisher(
 }
 
 /** Maps an outcome that the sink reported after the abort. */
-function inTime(outcome: Outcome, timedOut: (cause: unknown) => Error): Outcome {
+function mapLateOutcome(outcome: Outcome, timedOut: (cause: unknown) => Error): Outcome {
   return outcome.type === "failed" && !isFinal(outcome.error) ? failed(timedOut(outcome.error)) : outcome;
 }
 

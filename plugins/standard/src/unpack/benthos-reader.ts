@@ -20,30 +20,30 @@ export class BenthosReader implements FrameReader {
     this.start = start;
     this.at = start;
     this.end = end;
-    this.count = this.word("the count");
-    const room = Math.floor((end - this.at) / WORD);
-    if (this.count > room)
-      throw this.damaged(`it declares ${this.count} messages, but its size allows at most ${room}`);
+    this.count = this.readUint32("the count");
+    const maxCount = Math.floor((end - this.at) / WORD);
+    if (this.count > maxCount)
+      throw this.malformed(`it declares ${this.count} messages, but its size allows at most ${maxCount}`);
   }
 
   next(): void {
     this.recordStart = this.at;
-    const length = this.word("the length of a payload");
+    const length = this.readUint32("the length of a payload");
     this.payloadStart = this.at;
     if (length > this.end - this.at)
-      throw this.damaged(`a payload of ${length} bytes, of which ${this.end - this.at} are present`);
+      throw this.malformed(`a payload of ${length} bytes, of which ${this.end - this.at} are present`);
     this.at += length;
     this.payloadEnd = this.at;
   }
 
-  private word(what: string): number {
-    if (this.at + WORD > this.end) throw this.damaged(`it ends within ${what}`);
+  private readUint32(field: string): number {
+    if (this.at + WORD > this.end) throw this.malformed(`it ends within ${field}`);
     const value = this.bytes.readUInt32BE(this.at);
     this.at += WORD;
     return value;
   }
 
-  private damaged(reason: string): Error {
+  private malformed(reason: string): Error {
     return errors.UNPACK_MALFORMED({ format: "benthos_binary", reason, offset: this.at - this.start });
   }
 }

@@ -9,17 +9,17 @@ import {
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
-import { Summed } from "../summed.ts";
+import { ThrottledLog } from "../throttled-log.ts";
 import { BenthosReader } from "./benthos-reader.ts";
 import type { UnpackSettings } from "./config.ts";
+import { type Frames, UnpackedDelivery } from "./delivery.ts";
 import type { FrameReader } from "./frame-reader.ts";
-import { type Frames, HeldDelivery } from "./held.ts";
 import { MqbReader } from "./mqb-reader.ts";
 
 export type UnpackContext = Pick<OpenContext, "accounting" | "clock" | "log" | "route">;
 
 /** Number of frames to request until the average frame size is known. */
-const FIRST_FRAMES = 16;
+const INITIAL_FRAMES = 16;
 
 /**
  * Unpacks messages into batches of the requested size and buffers the remainder. A delivery is validated completely
@@ -31,8 +31,8 @@ export class UnpackingConsumer implements Consumer {
   private readonly settings: UnpackSettings;
   private readonly context: UnpackContext;
   private readonly reader: FrameReader;
-  private readonly dropped: Summed<unknown>;
-  private held: HeldDelivery | undefined;
+  private readonly dropped: ThrottledLog<unknown>;
+  private current: UnpackedDelivery | undefined;
   /** Average number of messages per frame in the last delivery. */
   private perFrame: number | undefined;
 
@@ -41,7 +41,7 @@ export class UnpackingConsumer implements Consumer {
     this.settings = settings;
     this.context = context;
     const { clock, log, route } = context;
-    this.dropped = new Summed(clock, (count, first) => {
+    this.dropped = new ThrottledLog(clock, (count, first) => {
       log.warn(`${count} message(s) were dropped; the first one: ${describeError(first)}`, { route });
     });
     this.reader = readerFor(settings.format);
@@ -49,19 +49,19 @@ export class UnpackingConsumer implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (!this.held) {
+    if (!this.current) {
       const delivery = await this.inner.receive(this.framesFor(max), signal);
       if (delivery.batch.length === 0) return delivery;
-      this.held = this.open(delivery);
+      this.current = this.open(delivery);
     }
-    const { held } = this;
-    if (held.left <= max) this.held = undefined;
-    if (held.left === 0) return held.take(0);
-    return held.take(max);
+    const { current } = this;
+    if (current.remaining <= max) this.current = undefined;
+    if (current.remaining === 0) return current.take(0);
+    return current.take(max);
   }
 
   async close(): Promise<void> {
-    this.held = undefined;
+    this.current = undefined;
     this.dropped.flush();
     await this.inner.close();
   }
@@ -70,17 +70,17 @@ export class UnpackingConsumer implements Consumer {
    * Requests only enough frames to fill the batch, because buffered frames do not count against the in-flight limit.
    */
   private framesFor(max: number): number {
-    if (this.perFrame === undefined) return Math.min(max, FIRST_FRAMES);
+    if (this.perFrame === undefined) return Math.min(max, INITIAL_FRAMES);
     return Math.max(1, Math.floor(max / this.perFrame));
   }
 
   /** Throws a `permanent` error with `on_error: fail`. */
-  private open(delivery: Delivery): HeldDelivery {
+  private open(delivery: Delivery): UnpackedDelivery {
     const { batch } = delivery;
-    const frames = { ...oneBuffer(batch), counts: new Uint32Array(batch.length) };
+    const frames = { ...toContiguous(batch), counts: new Uint32Array(batch.length) };
     let total = 0;
-    let filled = 0;
-    let refused = 0;
+    let nonEmpty = 0;
+    let rejected = 0;
     let first: unknown;
     let firstId = "";
     for (let index = 0; index < batch.length; index++) {
@@ -88,24 +88,24 @@ export class UnpackingConsumer implements Consumer {
         const count = this.validateFrame(frames, index);
         frames.counts[index] = count;
         total += count;
-        if (count > 0) filled += 1;
+        if (count > 0) nonEmpty += 1;
       } catch (cause) {
         const error = errors.UNPACK_FAILED({ id: batch.id(index) }, { cause });
         if (this.settings.on_error === "fail") throw error;
         first ??= error;
         firstId ||= batch.id(index);
-        refused += 1;
+        rejected += 1;
       }
     }
     const { accounting } = this.context;
-    if (refused > 0) {
-      this.dropped.add(refused, first);
-      accounting.reject(refused, firstId, first, { log: false, tolerated: true });
+    if (rejected > 0) {
+      this.dropped.add(rejected, first);
+      accounting.reject(rejected, firstId, first, { log: false, tolerated: true });
     }
-    accounting.settle("filtered", batch.length - filled - refused);
-    accounting.receive(total - filled);
+    accounting.settle("filtered", batch.length - nonEmpty - rejected);
+    accounting.receive(total - nonEmpty);
     this.perFrame = Math.max(1, total / batch.length);
-    return new HeldDelivery(delivery, frames, this.reader);
+    return new UnpackedDelivery(delivery, frames, this.reader);
   }
 
   /** Validates one frame and returns its message count. */
@@ -125,7 +125,7 @@ export class UnpackingConsumer implements Consumer {
 }
 
 /** Returns the payloads in one buffer, copying them unless they are a slab. */
-function oneBuffer(batch: MessageBatch): Omit<Frames, "counts"> {
+function toContiguous(batch: MessageBatch): Omit<Frames, "counts"> {
   if (batch.unsafeSlab) return batch.unsafeSlab;
   const starts = new Uint32Array(batch.length);
   const ends = new Uint32Array(batch.length);

@@ -4,12 +4,12 @@ import { Deque } from "../batch/deque.ts";
 /** A source batch with unsettled messages. */
 export class PendingBatch {
   private readonly delivery: Delivery;
-  private open: number;
+  private unsettled: number;
   private dispositions: Disposition[] | undefined;
 
   constructor(delivery: Delivery) {
     this.delivery = delivery;
-    this.open = delivery.batch.length;
+    this.unsettled = delivery.batch.length;
   }
 
   /** Memory retained until the commit. */
@@ -18,11 +18,11 @@ export class PendingBatch {
   }
 
   get isSettled(): boolean {
-    return this.open === 0;
+    return this.unsettled === 0;
   }
 
   settle(index: number, disposition: Disposition): void {
-    this.open -= 1;
+    this.unsettled -= 1;
     if (disposition === ACK && !this.dispositions) return;
     this.dispositions ??= new Array<Disposition>(this.delivery.batch.length).fill(ACK);
     this.dispositions[index] = disposition;
@@ -51,22 +51,22 @@ export class CommitTracker {
   }
 
   add(delivery: Delivery): PendingBatch {
-    const held = new PendingBatch(delivery);
-    this.bytes += held.bytes;
-    if (this.inOrder) this.queue.push(held);
-    else if (held.isSettled) this.settled.push(held);
-    return held;
+    const pendingBatch = new PendingBatch(delivery);
+    this.bytes += pendingBatch.bytes;
+    if (this.inOrder) this.queue.push(pendingBatch);
+    else if (pendingBatch.isSettled) this.settled.push(pendingBatch);
+    return pendingBatch;
   }
 
-  settle(held: PendingBatch, index: number, disposition: Disposition): void {
-    held.settle(index, disposition);
-    if (held.isSettled && !this.inOrder) this.settled.push(held);
+  settle(pendingBatch: PendingBatch, index: number, disposition: Disposition): void {
+    pendingBatch.settle(index, disposition);
+    if (pendingBatch.isSettled && !this.inOrder) this.settled.push(pendingBatch);
   }
 
   /** Commits all batches that are ready. With ordered commits, a failure blocks all later commits. */
   async commitSettled(): Promise<void> {
     if (!this.inOrder) {
-      await Promise.all(this.settled.splice(0).map((held) => this.commit(held)));
+      await Promise.all(this.settled.splice(0).map((pendingBatch) => this.commit(pendingBatch)));
       return;
     }
     const committing = this.committing.then(async () => {
@@ -78,9 +78,9 @@ export class CommitTracker {
     await committing;
   }
 
-  private async commit(held: PendingBatch): Promise<void> {
-    await held.commit();
-    this.bytes -= held.bytes;
+  private async commit(pendingBatch: PendingBatch): Promise<void> {
+    await pendingBatch.commit();
+    this.bytes -= pendingBatch.bytes;
     this.onFreed?.();
   }
 }

@@ -11,11 +11,11 @@ import {
 } from "@mqb/core/plugin";
 import { ReadAhead } from "../batch/read-ahead.ts";
 import { errors } from "../errors.ts";
-import { Pauses } from "../pause.ts";
+import { Sleeper } from "../sleeper.ts";
 import { CommitTracker } from "./commit-tracker.ts";
 import type { WeakJoinSettings } from "./config.ts";
-import type { Group, Groups, Joined, JoinMemory } from "./groups.ts";
-import { Joiner } from "./joined.ts";
+import type { Group, Groups, Joined, JoinState } from "./groups.ts";
+import { Joiner } from "./joiner.ts";
 
 export type JoinContext = Pick<
   MiddlewareContext<InputCapabilities>,
@@ -23,7 +23,7 @@ export type JoinContext = Pick<
 >;
 
 const TOLERATED = { log: false, tolerated: true };
-const NOTHING_CAME: Delivery = { batch: batchOf([]), commit: async () => {} };
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
  * Emits one message per group. Unless the source is bounded, each call reads at most once, so that a source with only
@@ -34,64 +34,64 @@ export class JoinConsumer implements Consumer {
   private readonly settings: WeakJoinSettings;
   private readonly groups: Groups;
   private readonly context: JoinContext;
-  private readonly ahead: ReadAhead;
-  private readonly pauses: Pauses;
-  private readonly held: CommitTracker;
+  private readonly readAhead: ReadAhead;
+  private readonly sleeper: Sleeper;
+  private readonly commits: CommitTracker;
   private readonly joiner = new Joiner();
   private readonly ready: Joined[];
-  private readonly outlives: boolean;
+  private readonly survivesReconnect: boolean;
   /** The input has ended, so incomplete groups cannot be completed. */
   private ended = false;
-  private told = false;
+  private warnedOfMissingKey = false;
   private warnedOfUtf8 = false;
   private closed = false;
 
   constructor(
     inner: Consumer,
     settings: WeakJoinSettings,
-    { groups, ready, outlives }: JoinMemory,
+    { groups, ready, survivesReconnect }: JoinState,
     context: JoinContext,
   ) {
     this.inner = inner;
     this.settings = settings;
     this.groups = groups;
     this.ready = ready;
-    this.outlives = outlives;
+    this.survivesReconnect = survivesReconnect;
     this.context = context;
-    this.ahead = new ReadAhead(inner, context.clock, context.below);
-    this.pauses = new Pauses(context.clock);
-    this.held = new CommitTracker(context.below.orderedCommit);
+    this.readAhead = new ReadAhead(inner, context.clock, context.below);
+    this.sleeper = new Sleeper(context.clock);
+    this.commits = new CommitTracker(context.below.orderedCommit);
     // These messages were received before the reconnect.
     context.accounting.receive(groups.messages + ready.length);
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
-      const isOver = this.ended;
+      const inputEnded = this.ended;
       this.ended = false;
-      const discarded = this.expire(isOver ? Number.POSITIVE_INFINITY : this.context.clock.monotonic());
-      if (this.ready.length > 0) return this.handOn(max);
-      if (discarded || signal.aborted || this.closed) return this.nothing();
+      const discarded = this.expire(inputEnded ? Number.POSITIVE_INFINITY : this.context.clock.monotonic());
+      if (this.ready.length > 0) return this.deliver(max);
+      if (discarded || signal.aborted || this.closed) return this.emptyDelivery();
       const delivery = await this.read(max, signal).catch((error: unknown) => {
         if (!isEndOfInput(error) || this.groups.size === 0) throw error;
         // Emit the incomplete groups first. The source reports its end again at the next read.
         this.ended = true;
         return undefined;
       });
-      const given = delivery && (await this.absorb(delivery, max));
-      if (given) return given;
+      const result = delivery && (await this.addToGroups(delivery, max));
+      if (result) return result;
     }
   }
 
   async close(): Promise<void> {
     this.closed = true;
-    this.pauses.end();
-    this.ahead.close();
+    this.sleeper.close();
+    this.readAhead.close();
     const { groups, ready } = this;
-    if (groups.messages + ready.length > 0 && this.outlives) {
-      const what = `${groups.messages} message(s) of open groups and ${ready.length} joined one(s)`;
-      const why = this.settings.ack === "on_receive" ? "are acknowledged" : "are not redelivered by their source";
-      const text = `${what} ${why}, and lost unless the input is opened again`;
+    if (groups.messages + ready.length > 0 && this.survivesReconnect) {
+      const subject = `${groups.messages} message(s) of open groups and ${ready.length} joined one(s)`;
+      const reason = this.settings.ack === "on_receive" ? "are acknowledged" : "are not redelivered by their source";
+      const text = `${subject} ${reason}, and lost unless the input is opened again`;
       this.context.log.warn(`weak_join: ${text}`, { route: this.context.route });
     }
     await this.inner.close();
@@ -101,72 +101,72 @@ export class JoinConsumer implements Consumer {
     const inner = this.inner.status?.() ?? { healthy: true, target: "" };
     const { size: open_groups, messages: open_messages } = this.groups;
     const { invalidUtf8: invalid_utf8 } = this.joiner;
-    const own = {
+    const details = {
       open_groups,
       open_messages,
       joined_messages: this.ready.length,
       ...(invalid_utf8 > 0 && { invalid_utf8 }),
     };
-    return { ...inner, details: { ...inner.details, ...own } };
+    return { ...inner, details: { ...inner.details, ...details } };
   }
 
   /** Returns undefined if the oldest group times out first. */
   private async read(max: number, signal: AbortSignal): Promise<Delivery | undefined> {
-    const { groups, ahead, context } = this;
+    const { groups, readAhead, context } = this;
     const deadline = groups.nextDeadline;
-    if (deadline === undefined) return ahead.receive(max, signal);
-    const left = deadline - context.clock.monotonic();
+    if (deadline === undefined) return readAhead.receive(max, signal);
+    const remainingMs = deadline - context.clock.monotonic();
     if (this.isFull()) {
-      await this.waitForCapacity(left, signal);
+      await this.waitForCapacity(remainingMs, signal);
       return undefined;
     }
-    const delivery = await ahead.within(left, max, signal);
+    const delivery = await readAhead.receiveWithin(remainingMs, max, signal);
     return delivery ?? (signal.aborted ? this.lastRead(max, signal) : undefined);
   }
 
   private isFull(): boolean {
-    return Math.max(this.groups.bytes, this.held.bytes) >= this.settings.max_open_bytes;
+    return Math.max(this.groups.bytes, this.commits.bytes) >= this.settings.max_open_bytes;
   }
 
   /** Waits up to `ms` for a batch to be committed. */
   private async waitForCapacity(ms: number, signal: AbortSignal): Promise<void> {
     const freed = new AbortController();
-    this.held.onFreed = () => freed.abort();
-    await this.pauses.wait(ms, AbortSignal.any([signal, freed.signal]));
-    this.held.onFreed = undefined;
+    this.commits.onFreed = () => freed.abort();
+    await this.sleeper.sleep(ms, AbortSignal.any([signal, freed.signal]));
+    this.commits.onFreed = undefined;
   }
 
   /** Aborts the read, but accepts any messages that it still returns. */
   private async lastRead(max: number, signal: AbortSignal): Promise<Delivery> {
     try {
-      return await this.ahead.receive(max, signal);
+      return await this.readAhead.receive(max, signal);
     } catch (error) {
       if (error !== signal.reason && (error as { name?: unknown } | null)?.name !== "AbortError") throw error;
-      return NOTHING_CAME;
+      return EMPTY_DELIVERY;
     }
   }
 
   /** Returns undefined if no group is ready yet. */
-  private async absorb(delivery: Delivery, max: number): Promise<Delivery | undefined> {
+  private async addToGroups(delivery: Delivery, max: number): Promise<Delivery | undefined> {
     const { groups, context } = this;
     const { batch } = delivery;
     if (this.settings.ack === "on_receive") await delivery.commit();
-    const held = this.settings.ack === "on_join" ? this.held.add(delivery) : undefined;
+    const pendingBatch = this.settings.ack === "on_join" ? this.commits.add(delivery) : undefined;
     const now = context.clock.monotonic();
     for (let i = 0; i < batch.length; i++) {
-      const group = groups.add(batch.at(i).detach(), now, held, i);
+      const group = groups.add(batch.at(i).detach(), now, pendingBatch, i);
       if (group) this.join(group, true);
     }
-    if (groups.withoutKey > 0 && !this.told) this.tell();
-    if (this.ready.length > 0) return this.handOn(max);
-    if (batch.length === 0) return this.nothing();
-    return held && context.draining && context.below.bounded ? undefined : this.nothing();
+    if (groups.withoutKey > 0 && !this.warnedOfMissingKey) this.warnMissingKey();
+    if (this.ready.length > 0) return this.deliver(max);
+    if (batch.length === 0) return this.emptyDelivery();
+    return pendingBatch && context.draining && context.below.bounded ? undefined : this.emptyDelivery();
   }
 
   /** Closes timed-out groups. Returns true if one was discarded. */
   private expire(now: number): boolean {
     let discarded = 0;
-    for (let group = this.groups.takeDue(now); group; group = this.groups.takeDue(now)) {
+    for (let group = this.groups.takeExpired(now); group; group = this.groups.takeExpired(now)) {
       if (this.settings.on_timeout === "fire") this.join(group, false);
       else {
         discarded += 1;
@@ -198,31 +198,32 @@ export class JoinConsumer implements Consumer {
     log.warn("weak_join: a payload is not valid UTF-8; its invalid bytes are replaced by U+FFFD", { route });
   }
 
-  private handOn(max: number): Delivery {
-    const given = this.ready.splice(0, max);
+  private deliver(max: number): Delivery {
+    const joined = this.ready.splice(0, max);
     return {
-      batch: batchOf(given.map(({ message }) => message)),
+      batch: batchOf(joined.map(({ message }) => message)),
       commit: (dispositions) => {
-        given.forEach(({ group }, i) => {
+        joined.forEach(({ group }, i) => {
           this.settle(group, dispositions?.[i] ?? ACK);
         });
-        return this.held.commitSettled();
+        return this.commits.commitSettled();
       },
     };
   }
 
-  private nothing(): Delivery {
-    const commit = (): Promise<void> => this.held.commitSettled();
+  private emptyDelivery(): Delivery {
+    const commit = (): Promise<void> => this.commits.commitSettled();
     return { batch: batchOf([]), commit };
   }
 
   /** Applies the joined message's disposition to every member. */
   private settle({ members }: Group, disposition: Disposition): void {
-    for (const { held, index } of members) if (held) this.held.settle(held, index, disposition);
+    for (const { pendingBatch, index } of members)
+      if (pendingBatch) this.commits.settle(pendingBatch, index, disposition);
   }
 
-  private tell(): void {
-    this.told = true;
+  private warnMissingKey(): void {
+    this.warnedOfMissingKey = true;
     const text = `weak_join: messages without the metadata "${this.settings.group_by}" are joined with each other`;
     this.context.log.warn(text, { route: this.context.route });
   }

@@ -1,12 +1,12 @@
 import { type Diagnostic, defineMiddleware, type InputCapabilities, type MiddlewareContext } from "@mqb/core/plugin";
 import { type WeakJoinSettings, weakJoinSchema } from "./config.ts";
 import { JoinConsumer } from "./consumer.ts";
-import { detachBatches, Groups, type JoinMemory } from "./groups.ts";
+import { detachBatches, Groups, type JoinState } from "./groups.ts";
 
 export const weakJoin = defineMiddleware({
   description: "Joins related messages into one",
   schema: weakJoinSchema,
-  input: (inner, settings, context) => new JoinConsumer(inner, settings, memoryOf(settings, context), context),
+  input: (inner, settings, context) => new JoinConsumer(inner, settings, getState(settings, context), context),
   inputCapabilities: (below, { ack }) => ({
     ...below,
     // Source batches are committed in order here, regardless of the order of joined messages.
@@ -19,22 +19,22 @@ export const weakJoin = defineMiddleware({
 });
 
 /** Groups survive a reconnect only if the source does not redeliver their messages. */
-function memoryOf(settings: WeakJoinSettings, { session, below }: MiddlewareContext<InputCapabilities>): JoinMemory {
-  const before = session.get("weak_join") as JoinMemory | undefined;
-  if (before) {
+function getState(settings: WeakJoinSettings, { session, below }: MiddlewareContext<InputCapabilities>): JoinState {
+  const existing = session.get("weak_join") as JoinState | undefined;
+  if (existing) {
     // Their batches belong to the closed consumer.
-    before.groups.detachBatches();
-    for (const { group } of before.ready) detachBatches(group);
-    return before;
+    existing.groups.detachBatches();
+    for (const { group } of existing.ready) detachBatches(group);
+    return existing;
   }
   const redelivers = below.redelivery !== "none";
-  const memory: JoinMemory = {
+  const state: JoinState = {
     groups: new Groups(settings),
     ready: [],
-    outlives: settings.ack === "on_receive" || !redelivers,
+    survivesReconnect: settings.ack === "on_receive" || !redelivers,
   };
-  if (memory.outlives) session.set("weak_join", memory);
-  return memory;
+  if (state.survivesReconnect) session.set("weak_join", state);
+  return state;
 }
 
 function check({ required, branch_by }: WeakJoinSettings): Diagnostic[] {

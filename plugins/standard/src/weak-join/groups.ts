@@ -11,7 +11,7 @@ export interface Member {
   readonly message: Message;
   readonly branch: string;
   /** The message's source batch; undefined if it is already acknowledged. */
-  held: PendingBatch | undefined;
+  pendingBatch: PendingBatch | undefined;
   readonly index: number;
 }
 
@@ -31,17 +31,17 @@ export interface Joined {
 }
 
 /** The state of a `weak_join`. */
-export interface JoinMemory {
+export interface JoinState {
   readonly groups: Groups;
   /** Joined messages that are not delivered yet. */
   readonly ready: Joined[];
   /** Whether the state survives reconnects, because the source does not redeliver. */
-  readonly outlives: boolean;
+  readonly survivesReconnect: boolean;
 }
 
 /** Detaches the members from their source batches, which can no longer be committed. */
 export function detachBatches(group: Group): void {
-  for (const member of group.members) member.held = undefined;
+  for (const member of group.members) member.pendingBatch = undefined;
 }
 
 /** The incomplete groups, oldest first. All have the same timeout, so the oldest expires next. */
@@ -70,15 +70,15 @@ export class Groups {
   }
 
   /** Adds a message. If that completes its group, removes and returns the group. */
-  add(message: Message, now: number, held: PendingBatch | undefined, index: number): Group | undefined {
+  add(message: Message, now: number, pendingBatch: PendingBatch | undefined, index: number): Group | undefined {
     const { group_by, branch_by, timeout_ms } = this.settings;
-    const given = message.metadata.get(group_by);
-    if (given === undefined) this.withoutKey += 1;
-    const key = given ?? NO_KEY;
+    const value = message.metadata.get(group_by);
+    if (value === undefined) this.withoutKey += 1;
+    const key = value ?? NO_KEY;
     let group = this.byKey.get(key);
-    if (!group) this.byKey.set(key, (group = this.begin(now + timeout_ms)));
+    if (!group) this.byKey.set(key, (group = this.createGroup(now + timeout_ms)));
     const branch = branch_by == null ? "" : (message.metadata.get(branch_by) ?? NO_KEY);
-    group.members.push({ message, branch, held, index });
+    group.members.push({ message, branch, pendingBatch, index });
     if (branch_by == null || this.isNew(group, branch)) group.missing -= 1;
     const size = message.payload.length + OVERHEAD_BYTES;
     group.bytes += size;
@@ -92,12 +92,12 @@ export class Groups {
   }
 
   /** Removes and returns the oldest group if it has timed out. */
-  takeDue(now: number): Group | undefined {
+  takeExpired(now: number): Group | undefined {
     for (const [key, group] of this.byKey) return group.deadline <= now ? this.remove(key, group) : undefined;
     return undefined;
   }
 
-  private begin(deadline: number): Group {
+  private createGroup(deadline: number): Group {
     const { branch_by, expected_count } = this.settings;
     const byName = branch_by != null && this.required.size > 0;
     return {

@@ -30,7 +30,7 @@ const ENDS: End[] = ["its time is over", "the signal aborts"];
 /** A read that is already aborted. */
 async function wait({ clock, ahead }: ReturnType<typeof setUp>, end: End): Promise<Delivery | undefined> {
   const stop = new AbortController();
-  const waiting = ahead.within(10, 5, stop.signal);
+  const waiting = ahead.receiveWithin(10, 5, stop.signal);
   if (end === "the signal aborts") stop.abort();
   else await clock.advance(10);
   return within(waiting, "it waits no longer");
@@ -65,6 +65,6 @@ it("marks a result that the abort signal caused, which ends a drain", async () =
 it.each([true, false])("preserves a deferred error (pending reads: %s)", async (acknowledges) => {
   const { ahead } = setUp(acknowledges);
   ahead.failNext(cut);
-  expect(await ahead.within(10, 5, AbortSignal.abort())).toBeUndefined();
+  expect(await ahead.receiveWithin(10, 5, AbortSignal.abort())).toBeUndefined();
   await expect(ahead.receive(5, NEVER)).rejects.toBe(cut);
 });

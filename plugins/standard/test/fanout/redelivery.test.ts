@@ -89,12 +89,12 @@ it("does not cache permanently failed messages", async () => {
   const { sinks, publisher, session } = await setUp();
   sinks[1]!.failAt([0], rejected);
   await publisher.send(messageBatch(1), NEVER);
-  expect((session.get("fanout taken") as AcceptedCache).size).toBe(0);
+  expect((session.get("fanout accepted") as AcceptedCache).size).toBe(0);
 });
 
 it("evicts the oldest entries above the entry limit", () => {
   const taken = new AcceptedCache();
-  for (let n = 0; n < 70_000; n++) taken.remember(`key ${n}`, [ACCEPTED, undefined], 0);
+  for (let n = 0; n < 70_000; n++) taken.set(`key ${n}`, [ACCEPTED, undefined], 0);
   expect(taken.size).toBeLessThanOrEqual(65_536);
   expect(taken.get("key 69999")).toEqual([ACCEPTED, undefined]);
   expect(taken.get("key 0")).toBeUndefined();
@@ -104,7 +104,7 @@ it("expires entries after 15 minutes", async () => {
   const { sinks, publisher, session, clock } = await setUp();
   sinks[1]!.rejectNext(busy);
   await publisher.send(messageBatch(3), NEVER);
-  const taken = session.get("fanout taken") as AcceptedCache;
+  const taken = session.get("fanout accepted") as AcceptedCache;
   expect(taken.size).toBe(3);
   await clock.advance(16 * 60_000);
   await publisher.send(messageBatch(1), NEVER);
@@ -114,7 +114,7 @@ it("expires entries after 15 minutes", async () => {
 it("limits the size of cached replies", () => {
   const taken = new AcceptedCache();
   const answer = { type: "replied", message: new Message(Buffer.alloc(1024 * 1024)) } as const;
-  for (let n = 0; n < 100; n++) taken.remember(`key ${n}`, [answer, undefined], 0);
+  for (let n = 0; n < 100; n++) taken.set(`key ${n}`, [answer, undefined], 0);
   expect(taken.size).toBeLessThan(33);
   expect(taken.get("key 99")).toEqual([answer, undefined]);
 });

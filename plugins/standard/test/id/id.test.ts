@@ -109,7 +109,7 @@ it("rejects a map", () => {
 
 it("warns about a non-deterministic template", () => {
   expect(check("${payload:n}-${gen:uuid}")).toEqual([
-    expect.objectContaining({ level: "warning", code: "MQB_STANDARD_ID_NEW_EACH_TIME" }),
+    expect.objectContaining({ level: "warning", code: "MQB_STANDARD_ID_UNSTABLE" }),
   ]);
   expect(check("${metadata:k}-${message:id}")).toEqual([]);
 });

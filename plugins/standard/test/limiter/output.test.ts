@@ -48,7 +48,7 @@ it.each([1e-9, 0.001])("stops at once at a rate of %d in a second", async (rate)
   await publisher.send(messageBatch(1), NEVER);
   const stop = new AbortController();
   const failure = expect(publisher.send(messageBatch(1), stop.signal)).rejects.toMatchObject({
-    code: "MQB_STANDARD_PAUSE_CUT",
+    code: "MQB_ABORTED",
     kind: "retryable",
   });
   await clock.advance(500_000);

@@ -107,8 +107,8 @@ it("ends waiting sends when the publisher closes; the batch is not in the topic"
   const waiting = publisher.send(messageBatch(1), NEVER);
   await publisher.close();
   await publisher.close();
-  await expect(waiting).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_CLOSED", kind: "connection" });
-  await expect(publisher.send(messageBatch(1), NEVER)).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_CLOSED" });
+  await expect(waiting).rejects.toMatchObject({ code: "MQB_CLOSED", kind: "connection" });
+  await expect(publisher.send(messageBatch(1), NEVER)).rejects.toMatchObject({ code: "MQB_CLOSED" });
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   await consumer.receive(10, NEVER);
   expect(consumer.status?.().pending).toBe(0);

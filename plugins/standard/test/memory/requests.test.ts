@@ -94,9 +94,9 @@ it("stops waiting when the signal aborts, and frees the id", async () => {
   const stop = new AbortController();
   const given = publisher.send(batchOf([request("a", "x")]), stop.signal);
   stop.abort();
-  expect(summary(await given)).toEqual(["MQB_STANDARD_REQUEST_GIVEN_UP"]);
+  expect(summary(await given)).toEqual(["MQB_ABORTED"]);
   const again = publisher.send(batchOf([request("a", "x")]), AbortSignal.abort());
-  expect(summary(await again)).toEqual(["MQB_STANDARD_REQUEST_GIVEN_UP"]);
+  expect(summary(await again)).toEqual(["MQB_ABORTED"]);
 });
 
 it("accepts a request without a reply when its reader acknowledges it", async () => {
@@ -142,7 +142,7 @@ it("ends all waits when it closes", async () => {
   const { publisher } = await setUp();
   const sent = publisher.send(messageBatch(1), NEVER);
   await publisher.close();
-  expect(summary(await within(sent, "the wait ends"))).toEqual(["MQB_STANDARD_REQUEST_GIVEN_UP"]);
+  expect(summary(await within(sent, "the wait ends"))).toEqual(["MQB_ABORTED"]);
 });
 
 it("uses the first reply of several subscribers and ignores their acks", async () => {

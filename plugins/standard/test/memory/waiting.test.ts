@@ -52,5 +52,5 @@ it("rejects a receive after close", async () => {
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   await consumer.close();
   await consumer.close();
-  await expect(consumer.receive(1, NEVER)).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_CLOSED" });
+  await expect(consumer.receive(1, NEVER)).rejects.toMatchObject({ code: "MQB_CLOSED" });
 });

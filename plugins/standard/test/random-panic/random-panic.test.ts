@@ -100,7 +100,7 @@ it("starts without permission, and the check reports that it is disabled", () =>
 
 it("warns of a drain that cannot end because every receive fails", () => {
   expect(check({}, { allow_fault_injection: true, exit_on_empty: true })).toEqual([
-    expect.objectContaining({ level: "warning", code: "MQB_STANDARD_FAULTS_NO_END" }),
+    expect.objectContaining({ level: "warning", code: "MQB_STANDARD_FAULTS_BLOCK_DRAIN" }),
   ]);
 });
 

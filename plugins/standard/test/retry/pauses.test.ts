@@ -45,8 +45,13 @@ it("is skipped if the requested delay exceeds the maximum: retryable messages fa
   const outcomes = await within(publisher.send(messageBatch(3), NEVER), "the send ends");
   expect(outcomes!.map(({ type }) => type)).toEqual(["accepted", "failed", "accepted"]);
   const { error } = outcomes![1] as { error: MqbError };
-  expect(error).toMatchObject({ code: "MQB_STANDARD_ASKED_TO_WAIT", kind: "retryable", exhausted: true, cause: asks });
-  expect(error.message).toBe("the other side asks to wait 10001 ms, and a retry waits at most 10000 ms");
+  expect(error).toMatchObject({
+    code: "MQB_STANDARD_RETRY_DELAY_TOO_LONG",
+    kind: "retryable",
+    exhausted: true,
+    cause: asks,
+  });
+  expect(error.message).toBe("the server requested a retry delay of 10001 ms, which exceeds the limit of 10000 ms");
   expect([sink.sends.length, clock.pending]).toEqual([1, 0]);
   const most = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_000 });
   expect(await pauses({ max_asked_wait_ms: 10_000 }, most)).toEqual([10_000, 10_000]);
@@ -63,7 +68,7 @@ it("still applies to the rest of a batch when one requested delay is too long", 
   await turns();
   await clock.advance(500);
   expect(await within(sent, "the send ends")).toMatchObject([
-    { error: { code: "MQB_STANDARD_ASKED_TO_WAIT" } },
+    { error: { code: "MQB_STANDARD_RETRY_DELAY_TOO_LONG" } },
     { type: "accepted" },
   ]);
 });

@@ -217,7 +217,7 @@ it("does not move the marker while something is not acknowledged", async () => {
 });
 
 it.each([
-  ["0 file,kafka", "MQB_STANDARD_SEQUENCE_OTHER", /file,kafka.*kind_0,kind_1/],
+  ["0 file,kafka", "MQB_STANDARD_SEQUENCE_MISMATCH", /file,kafka.*kind_0,kind_1/],
   ["2 kind_0,kind_1", "MQB_STANDARD_SEQUENCE_MARKER", /2 kind_0/],
   ["int:5", "MQB_STANDARD_SEQUENCE_MARKER", /int:5/],
 ])("fails to start with the marker %s", async (text, code, message) => {

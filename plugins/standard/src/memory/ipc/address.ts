@@ -8,7 +8,7 @@ export type IpcAddress = { readonly url: string } & (
 export const IPC_SCHEMES: readonly string[] = ["ipc", "unix", "pipe"];
 
 /** Maximum socket path length in bytes, limited by the NUL-terminated `sun_path` field. */
-export function longestPath(platform: NodeJS.Platform): number {
+export function maxSocketPathBytes(platform: NodeJS.Platform): number {
   return (platform === "linux" || platform === "android" ? 108 : 104) - 1;
 }
 
@@ -18,35 +18,35 @@ export function parseIpc(
   scheme: string,
   rest: string,
   platform: NodeJS.Platform = process.platform,
-): IpcAddress | { readonly refused: string } {
+): IpcAddress | { readonly error: string } {
   const windows = platform === "win32";
-  const refuse = (reason: string) => ({ refused: `"${url}": ${reason}` });
-  if (rest === "") return refuse(`${scheme}:// must be followed by a name`);
-  if (rest.includes("\0")) return refuse("a name cannot contain NUL");
+  const invalid = (reason: string) => ({ error: `"${url}": ${reason}` });
+  if (rest === "") return invalid(`${scheme}:// must be followed by a name`);
+  if (rest.includes("\0")) return invalid("a name cannot contain NUL");
   if (scheme === "pipe") {
-    if (!windows) return refuse(`pipe:// is a named pipe of Windows, and this is ${platform}; use ipc://`);
-    if (/[\\/]/.test(rest)) return refuse("the name of a pipe cannot contain a slash or backslash");
+    if (!windows) return invalid(`pipe:// is a named pipe of Windows, and this is ${platform}; use ipc://`);
+    if (/[\\/]/.test(rest)) return invalid("the name of a pipe cannot contain a slash or backslash");
     return { url, kind: "pipe", path: `\\\\.\\pipe\\${rest}` };
   }
   if (rest.startsWith("/")) {
     if (windows)
-      return refuse(`socket files work on Unix only, and this is ${platform}; use ipc://NAME or pipe://NAME`);
-    if (rest.endsWith("/")) return refuse("it names a directory, not a socket file");
+      return invalid(`socket files work on Unix only, and this is ${platform}; use ipc://NAME or pipe://NAME`);
+    if (rest.endsWith("/")) return invalid("it names a directory, not a socket file");
     const bytes = Buffer.byteLength(rest);
-    const limit = longestPath(platform);
-    if (bytes > limit) return refuse(`the path of a socket has at most ${limit} bytes, and this one has ${bytes}`);
+    const limit = maxSocketPathBytes(platform);
+    if (bytes > limit) return invalid(`the path of a socket has at most ${limit} bytes, and this one has ${bytes}`);
     return { url, kind: "path", path: rest };
   }
   if (scheme === "unix") {
-    if (windows) return refuse(`unix:// works on Unix only, and this is ${platform}; use ipc://NAME or pipe://NAME`);
-    return refuse(`the path must be absolute: unix:///${rest.replace(/^(\.?\/)+/, "")}`);
+    if (windows) return invalid(`unix:// works on Unix only, and this is ${platform}; use ipc://NAME or pipe://NAME`);
+    return invalid(`the path must be absolute: unix:///${rest.replace(/^(\.?\/)+/, "")}`);
   }
   if (rest.split(/[\\/]/).some((part) => part === ".." || part === "." || part === "")) {
-    return refuse(
+    return invalid(
       'a name cannot hold "..", "." or empty parts; an absolute path has three slashes: ipc:///run/app/q.sock',
     );
   }
   if (!windows) return { url, kind: "name", name: rest };
-  if (/[\\/]/.test(rest)) return refuse("on Windows a name cannot contain a slash or backslash");
+  if (/[\\/]/.test(rest)) return invalid("on Windows a name cannot contain a slash or backslash");
   return { url, kind: "pipe", path: `\\\\.\\pipe\\mq-bridge-${rest}` };
 }

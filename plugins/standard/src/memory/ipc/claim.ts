@@ -5,7 +5,7 @@ import { connect, type Server } from "node:net";
 import { dirname, join } from "node:path";
 import { acquireFileLock, type FileLockResult } from "@mqb/state";
 import { errors } from "../../errors.ts";
-import { longestPath } from "./address.ts";
+import { maxSocketPathBytes } from "./address.ts";
 
 const BACKLOG = 511;
 /** How long to wait for another process that is opening the same socket. */
@@ -28,27 +28,27 @@ export async function claim(server: Server, path: string, onPublish: () => void 
     await listen(server, path);
     return { release: async () => {} };
   }
-  const lock = await lockOf(path);
-  const own = join(dirname(path), temporaryName(path));
+  const lock = await acquireLock(path);
+  const temporaryPath = join(dirname(path), temporaryName(path));
   try {
-    await refuseUnlessFree(path);
+    await assertAvailable(path);
     // Listen on a temporary name, so that publishers only find a socket that is ready and has its permissions.
-    await listen(server, own);
-    return await publish(own, path, onPublish);
+    await listen(server, temporaryPath);
+    return await publish(temporaryPath, path, onPublish);
   } finally {
     await lock.release();
   }
 }
 
-async function publish(own: string, path: string, onPublish: () => void): Promise<Claim> {
+async function publish(temporaryPath: string, path: string, onPublish: () => void): Promise<Claim> {
   try {
-    await chmod(own, 0o600);
-    const { ino, dev } = await lstat(own);
+    await chmod(temporaryPath, 0o600);
+    const { ino, dev } = await lstat(temporaryPath);
     onPublish();
-    await rename(own, path);
-    return { release: () => removeOwn(path, ino, dev) };
+    await rename(temporaryPath, path);
+    return { release: () => removeIfUnchanged(path, ino, dev) };
   } catch (cause) {
-    await rm(own, { force: true });
+    await rm(temporaryPath, { force: true });
     throw errors.IPC_LISTEN({ path }, { cause });
   }
 }
@@ -70,10 +70,10 @@ export async function isListening(path: string): Promise<boolean> {
   }
 }
 
-async function refuseUnlessFree(path: string): Promise<void> {
-  const found = await lstat(path).catch(() => undefined);
-  if (!found) return;
-  if (!found.isSocket()) throw errors.IPC_NO_SOCKET({ path });
+async function assertAvailable(path: string): Promise<void> {
+  const stats = await lstat(path).catch(() => undefined);
+  if (!stats) return;
+  if (!stats.isSocket()) throw errors.IPC_NOT_A_SOCKET({ path });
   let live: boolean;
   try {
     live = await isListening(path);
@@ -83,12 +83,12 @@ async function refuseUnlessFree(path: string): Promise<void> {
   if (live) throw errors.IPC_IN_USE({ path });
 }
 
-async function lockOf(path: string): Promise<{ release(): Promise<void> }> {
+async function acquireLock(path: string): Promise<{ release(): Promise<void> }> {
   let lock: FileLockResult;
   try {
     lock = await acquireFileLock(path, LOCK_MS);
   } catch (cause) {
-    throw errors.IPC_FOLDER({ url: path, folder: dirname(path) }, { cause });
+    throw errors.IPC_DIRECTORY({ url: path, directory: dirname(path) }, { cause });
   }
   if ("holder" in lock) throw errors.IPC_BUSY({ path, holder: lock.holder });
   return lock;
@@ -106,12 +106,13 @@ async function listen(server: Server, path: string): Promise<void> {
 
 /** Returns a name in the same directory, shortened to fit the socket path limit. */
 function temporaryName(path: string): string {
-  const folder = dirname(path);
-  const room = longestPath(process.platform) - Buffer.byteLength(folder === "/" ? folder : `${folder}/`);
-  return randomBytes(NAME_BYTES).toString("hex").slice(0, room);
+  const directory = dirname(path);
+  const remaining =
+    maxSocketPathBytes(process.platform) - Buffer.byteLength(directory === "/" ? directory : `${directory}/`);
+  return randomBytes(NAME_BYTES).toString("hex").slice(0, remaining);
 }
 
-async function removeOwn(path: string, ino: number, dev: number): Promise<void> {
-  const found = await lstat(path).catch(() => undefined);
-  if (found?.ino === ino && found.dev === dev) await rm(path, { force: true });
+async function removeIfUnchanged(path: string, ino: number, dev: number): Promise<void> {
+  const stats = await lstat(path).catch(() => undefined);
+  if (stats?.ino === ino && stats.dev === dev) await rm(path, { force: true });
 }

@@ -1,5 +1,5 @@
 import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/core/plugin";
-import { DEFAULT_CAPACITY } from "../capacity.ts";
+import { DEFAULT_CAPACITY } from "../config.ts";
 import { MemoryConsumer } from "../consumer.ts";
 import type { IpcAddress } from "./address.ts";
 import { ReceiveBuffer } from "./receive-buffer.ts";
@@ -30,18 +30,18 @@ export class IpcConsumer implements Consumer {
     address: IpcAddress,
     { capacity = DEFAULT_CAPACITY, enableNack }: IpcConsumerSettings,
     context: OpenContext,
-    around?: SocketEnvironment,
+    environment?: SocketEnvironment,
   ): Promise<IpcConsumer> {
-    const path = await resolveListenPath(address, around);
+    const path = await resolveListenPath(address, environment);
     const { route, log, clock } = context;
     // The next consumer receives the messages that are unsettled on close.
     const receiveBuffer = context.local(`memory ipc ${path}`, () => new ReceiveBuffer(address.url));
     receiveBuffer.grow(capacity);
     const server = await FrameServer.listen({ path, receiveBuffer, route, log, clock });
-    let told = false;
+    let warned = false;
     const onUnmatchedReply = (): void => {
-      if (told) return;
-      told = true;
+      if (warned) return;
+      warned = true;
       log.warn(`replies to messages of ${address.url} are discarded: IPC is one-way`, {
         route,
       });
@@ -55,24 +55,27 @@ export class IpcConsumer implements Consumer {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.shut());
+    return (this.closing ??= this.shutdown());
   }
 
   status(): EndpointStatus {
     const { details, ...status } = this.inner.status();
-    const { connected, refused } = this.server;
-    return { ...status, details: { ...details, connections: connected, ...(refused > 0 ? { refused } : {}) } };
+    const { connected, invalidFrames } = this.server;
+    return {
+      ...status,
+      details: { ...details, connections: connected, ...(invalidFrames > 0 ? { refused: invalidFrames } : {}) },
+    };
   }
 
-  private async shut(): Promise<void> {
+  private async shutdown(): Promise<void> {
     await this.inner.close();
     await this.server.close();
-    const left = this.receiveBuffer.length;
-    if (left === 0 || this.receiveBuffer.readers > 0) return;
+    const unsettled = this.receiveBuffer.length;
+    if (unsettled === 0 || this.receiveBuffer.readers > 0) return;
     const { log, route } = this.context;
     log.warn(
-      `${left} message(s) that were read from ${this.receiveBuffer.name} are not settled: they are redelivered to the next route that reads it, or lost if the process exits`,
-      { route, left },
+      `${unsettled} message(s) that were read from ${this.receiveBuffer.name} are not settled: they are redelivered to the next route that reads it, or lost if the process exits`,
+      { route, left: unsettled },
     );
   }
 }

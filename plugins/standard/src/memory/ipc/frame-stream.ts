@@ -1,6 +1,5 @@
 import { batchOf, type Message, type MessageBatch } from "@mqb/core/plugin";
-import { decodeFrame, InvalidFrameError } from "./frame.ts";
-import { HEADER_BYTES, MAX_READ_BYTES } from "./limits.ts";
+import { decodeFrame, HEADER_BYTES, InvalidFrameError, MAX_READ_BYTES } from "./frame.ts";
 
 /** Splits the bytes of one connection into frames. */
 export class FrameStream {

@@ -10,9 +10,9 @@ import { resolveConnectPath, type SocketEnvironment, socketEnvironment } from ".
 export async function probeIpc(
   address: IpcAddress,
   { side }: Pick<ProbeContext, "side">,
-  around: SocketEnvironment = socketEnvironment(),
+  environment: SocketEnvironment = socketEnvironment(),
 ): Promise<readonly ProbeResult[]> {
-  const path = await resolveConnectPath(address, around).catch(() => undefined);
+  const path = await resolveConnectPath(address, environment).catch(() => undefined);
   const identity = `memory ${path ?? address.url}`;
   let live: boolean;
   try {
@@ -38,17 +38,17 @@ export async function probeIpc(
 async function writable(path: string): Promise<ProbeResult> {
   const found = await lstat(path).catch(() => undefined);
   if (found && !found.isSocket()) return { check: "free", ok: false, detail: `${path} exists and is not a socket` };
-  let folder = dirname(path);
+  let directory = dirname(path);
   for (;;) {
     try {
-      await access(folder, constants.W_OK | constants.X_OK);
+      await access(directory, constants.W_OK | constants.X_OK);
       return { check: "writable", ok: true, detail: `a socket can be created at ${path}` };
     } catch (error) {
       const missing = (error as NodeJS.ErrnoException).code === "ENOENT";
-      if (!missing || folder === dirname(folder)) {
-        return { check: "writable", ok: false, detail: `${folder}: ${describeError(error)}` };
+      if (!missing || directory === dirname(directory)) {
+        return { check: "writable", ok: false, detail: `${directory}: ${describeError(error)}` };
       }
-      folder = dirname(folder);
+      directory = dirname(directory);
     }
   }
 }

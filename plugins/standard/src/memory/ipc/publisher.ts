@@ -9,11 +9,11 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../../errors.ts";
 import { DONE } from "../delivery.ts";
 import type { IpcAddress } from "./address.ts";
-import { encodeFrame } from "./frame.ts";
-import { MAX_WRITTEN_BYTES } from "./limits.ts";
+import { encodeFrame, MAX_WRITTEN_BYTES } from "./frame.ts";
 import { resolveConnectPath, type SocketEnvironment } from "./socket-path.ts";
 
 /** Delay before warning that the consumer is not reading. */
@@ -33,7 +33,7 @@ export class IpcPublisher implements Publisher {
   private readonly limit: number | undefined;
   private readonly waiting = new Set<PendingWrite>();
   /** Set when the connection is no longer usable. */
-  private broken: { readonly cause?: unknown } | undefined;
+  private disconnected: { readonly cause?: unknown } | undefined;
   private closing: Promise<void> | undefined;
   private accepted = 0;
   private cancelStallWarning: (() => void) | undefined;
@@ -47,7 +47,7 @@ export class IpcPublisher implements Publisher {
     // The consumer sends no data, but reading detects when it closes.
     socket.resume();
     socket.on("end", () => {
-      this.broken ??= {};
+      this.disconnected ??= {};
     });
     socket.on("error", (cause) => this.disconnect(cause));
     socket.on("close", () => this.disconnect());
@@ -57,9 +57,9 @@ export class IpcPublisher implements Publisher {
   static async connect(
     address: IpcAddress,
     context: Context,
-    { around, limit }: { readonly around?: SocketEnvironment; readonly limit?: number } = {},
+    { environment, limit }: { readonly environment?: SocketEnvironment; readonly limit?: number } = {},
   ): Promise<IpcPublisher> {
-    const path = await resolveConnectPath(address, around);
+    const path = await resolveConnectPath(address, environment);
     const socket = connect(path);
     try {
       await once(socket, "connect", { signal: context.signal });
@@ -72,30 +72,30 @@ export class IpcPublisher implements Publisher {
   }
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closing) return Promise.reject(errors.MEMORY_CLOSED({ topic: this.address.url }));
-    if (this.broken) return Promise.reject(this.lost(this.broken));
+    if (this.closing) return Promise.reject(commonErrors.CLOSED({ target: this.address.url }));
+    if (this.disconnected) return Promise.reject(this.connectionError(this.disconnected));
     if (batch.length === 0) return DONE;
-    if (signal.aborted) return Promise.reject(this.givenUp());
-    const { frames, refused } = this.framesOf(batch);
-    if (frames.length === 0) return Promise.resolve(refused);
+    if (signal.aborted) return Promise.reject(this.abortError());
+    const { frames, outcomes } = this.framesOf(batch);
+    if (frames.length === 0) return Promise.resolve(outcomes);
     return new Promise((resolve, reject) => {
-      const sending = new PendingWrite(frames.length, signal, () => this.abortSend(), {
-        resolve: () => resolve(refused),
+      const write = new PendingWrite(frames.length, signal, () => this.abortSend(), {
+        resolve: () => resolve(outcomes),
         reject,
       });
-      this.waiting.add(sending);
-      for (const frame of frames) this.socket.write(frame, (error) => this.written(sending, error));
+      this.waiting.add(write);
+      for (const frame of frames) this.socket.write(frame, (error) => this.onWritten(write, error));
       this.scheduleStallWarning();
     });
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.shut());
+    return (this.closing ??= this.shutdown());
   }
 
   status(): EndpointStatus {
     return {
-      healthy: !this.broken && !this.closing,
+      healthy: !this.disconnected && !this.closing,
       target: this.address.url,
       details: { mode: "transport", socket: this.path, waiting: this.waiting.size },
     };
@@ -105,9 +105,9 @@ export class IpcPublisher implements Publisher {
    * Encodes the batch as one frame, or several if it exceeds the frame limit. Returns per-message outcomes if a message
    * is too large for any frame.
    */
-  private framesOf(batch: MessageBatch): { frames: Buffer[]; refused: Outcome[] | undefined } {
+  private framesOf(batch: MessageBatch): { frames: Buffer[]; outcomes: Outcome[] | undefined } {
     const frames: Buffer[] = [];
-    let refused: Outcome[] | undefined;
+    let outcomes: Outcome[] | undefined;
     const add = (from: number, to: number): void => {
       const frame = encodeFrame(batch, from, to, this.limit);
       if (frame) {
@@ -117,50 +117,55 @@ export class IpcPublisher implements Publisher {
         add(from, middle);
         add(middle, to);
       } else {
-        refused ??= new Array<Outcome>(batch.length).fill(ACCEPTED);
-        refused[from] = failed(errors.IPC_TOO_LARGE({ url: this.address.url, limit: MAX_WRITTEN_BYTES }));
+        outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED);
+        outcomes[from] = failed(
+          commonErrors.MESSAGE_TOO_LARGE(
+            { target: this.address.url, reason: `a frame has at most ${MAX_WRITTEN_BYTES} bytes` },
+            { hint: "add a dlq middleware to keep such messages" },
+          ),
+        );
       }
     };
     add(0, batch.length);
-    return { frames, refused };
+    return { frames, outcomes };
   }
 
-  private written(sending: PendingWrite, error: Error | null | undefined): void {
+  private onWritten(write: PendingWrite, error: Error | null | undefined): void {
     // A write that is interrupted by a destroyed socket reports no error.
     if (error || this.socket.destroyed) {
       this.disconnect(error ?? undefined);
       return;
     }
     this.accepted += 1;
-    if (sending.done()) this.waiting.delete(sending);
+    if (write.done()) this.waiting.delete(write);
   }
 
   /** Fails all incomplete writes. The consumer discards a partial frame. */
   private disconnect(cause?: unknown): void {
-    const why = (this.broken ??= cause === undefined ? {} : { cause });
-    this.failAll(this.lost(why));
+    const state = (this.disconnected ??= cause === undefined ? {} : { cause });
+    this.failAll(this.connectionError(state));
   }
 
   /** Closes the connection after an abort, because a partly written frame can be neither retracted nor followed. */
   private abortSend(): void {
-    this.broken ??= {};
-    for (const sending of this.waiting) if (sending.signal.aborted) sending.fail(this.givenUp());
-    this.failAll(this.lost(this.broken));
+    this.disconnected ??= {};
+    for (const write of this.waiting) if (write.signal.aborted) write.fail(this.abortError());
+    this.failAll(this.connectionError(this.disconnected));
     this.socket.destroy();
   }
 
   private failAll(error: Error): void {
     this.cancelStallWarning?.();
     this.cancelStallWarning = undefined;
-    for (const sending of this.waiting) sending.fail(error);
+    for (const write of this.waiting) write.fail(error);
     this.waiting.clear();
   }
 
-  private async shut(): Promise<void> {
+  private async shutdown(): Promise<void> {
     const { socket } = this;
     this.cancelStallWarning?.();
     if (this.waiting.size > 0) {
-      this.failAll(errors.MEMORY_CLOSED({ topic: this.address.url }));
+      this.failAll(commonErrors.CLOSED({ target: this.address.url }));
       socket.destroy();
     }
     if (socket.closed) return;
@@ -190,12 +195,12 @@ export class IpcPublisher implements Publisher {
     });
   }
 
-  private lost({ cause }: { readonly cause?: unknown }): Error {
-    return errors.IPC_CUT({ url: this.address.url }, cause === undefined ? {} : { cause });
+  private connectionError({ cause }: { readonly cause?: unknown }): Error {
+    return commonErrors.CONNECTION_LOST({ target: this.address.url }, cause === undefined ? {} : { cause });
   }
 
-  private givenUp(): Error {
-    return errors.IPC_GIVEN_UP({ url: this.address.url });
+  private abortError(): Error {
+    return commonErrors.ABORTED({ target: this.address.url, reason: "the consumer did not read the batch" });
   }
 }
 
@@ -215,12 +220,12 @@ function unreachable(path: string, cause: unknown): Error {
 /** A batch that is not completely written yet. */
 class PendingWrite {
   readonly signal: AbortSignal;
-  private left: number;
+  private remainingFrames: number;
   private readonly aborted: () => void;
   private readonly settle: { readonly resolve: () => void; readonly reject: (error: Error) => void };
 
   constructor(frames: number, signal: AbortSignal, aborted: () => void, settle: PendingWrite["settle"]) {
-    this.left = frames;
+    this.remainingFrames = frames;
     this.signal = signal;
     this.aborted = aborted;
     this.settle = settle;
@@ -229,7 +234,7 @@ class PendingWrite {
 
   /** Records a written frame. Returns true for the last one. */
   done(): boolean {
-    if (--this.left > 0) return false;
+    if (--this.remainingFrames > 0) return false;
     this.signal.removeEventListener("abort", this.aborted);
     this.settle.resolve();
     return true;

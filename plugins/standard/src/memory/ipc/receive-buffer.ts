@@ -1,13 +1,13 @@
-import type { Lane, Slot, Waiter } from "../lane.ts";
+import type { BatchSource, Slot, Waiter } from "../batch-source.ts";
 import { Queue } from "../queue.ts";
 import { Replies } from "../replies.ts";
-import { READ_AHEAD_BYTES } from "./limits.ts";
+import { READ_AHEAD_BYTES } from "./frame.ts";
 
 /**
  * Buffers a few batches, so that the socket is read while the route is busy. It outlives the consumer, so that a
  * reconnect loses nothing.
  */
-export class ReceiveBuffer implements Lane {
+export class ReceiveBuffer implements BatchSource {
   readonly exclusive = true;
   /** The address, for logs and errors. */
   readonly name: string;
@@ -67,15 +67,15 @@ export class ReceiveBuffer implements Lane {
     return slot;
   }
 
-  await(waiter: Waiter): void {
-    this.queue.await(waiter);
+  addWaiter(waiter: Waiter): void {
+    this.queue.addWaiter(waiter);
   }
 
   cancel(waiter: Waiter): void {
     this.queue.cancel(waiter);
   }
 
-  leave(): void {}
+  detach(): void {}
 
   /** Calls `listener` whenever capacity becomes available. Returns a function that unsubscribes. */
   onCapacity(listener: () => void): () => void {

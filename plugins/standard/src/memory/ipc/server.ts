@@ -25,14 +25,14 @@ export interface ServerSettings {
 /** Accepts publisher connections and writes their messages to the receive buffer. */
 export class FrameServer {
   /** Number of invalid frames; each one closed its connection. */
-  refused = 0;
+  invalidFrames = 0;
   private readonly settings: ServerSettings;
   private readonly server: Server;
   private readonly connections = new Set<Connection>();
   private readonly stopListening: () => void;
   private claim: Claim | undefined;
   /** Whether the socket file is published. */
-  private public = false;
+  private published = false;
 
   private constructor(settings: ServerSettings) {
     this.settings = settings;
@@ -47,7 +47,7 @@ export class FrameServer {
     const server = new FrameServer(settings);
     try {
       server.claim = await claim(server.server, settings.path, () => {
-        server.public = true;
+        server.published = true;
       });
     } catch (error) {
       server.stopListening();
@@ -67,11 +67,11 @@ export class FrameServer {
     this.stopListening();
     await this.claim?.release();
     // Accept pending connections too, because they may have sent data already.
-    await loopTurn();
-    await loopTurn();
+    await nextEventLoopTurn();
+    await nextEventLoopTurn();
     const closed = once(this.server, "close");
     this.server.close();
-    for (const connection of this.connections) connection.leave(CLOSE_GRACE_BYTES);
+    for (const connection of this.connections) connection.halfClose(CLOSE_GRACE_BYTES);
     const cancel = this.settings.clock.timer(CLOSE_GRACE_MS, () => {
       for (const connection of this.connections) connection.destroy();
     });
@@ -81,18 +81,18 @@ export class FrameServer {
 
   private accept(socket: Socket): void {
     // Reject connections made before the socket file had its permissions.
-    if (!this.public) {
+    if (!this.published) {
       socket.destroy();
       return;
     }
-    const connection = new Connection(socket, this.settings.receiveBuffer, (fault) => this.drop(fault));
+    const connection = new Connection(socket, this.settings.receiveBuffer, (error) => this.reportInvalidFrame(error));
     this.connections.add(connection);
     socket.once("close", () => this.connections.delete(connection));
   }
 
-  private drop(fault: InvalidFrameError): void {
-    this.refused += 1;
-    const { message, code } = errors.IPC_FRAME({ path: this.settings.path, reason: fault.message });
+  private reportInvalidFrame(error: InvalidFrameError): void {
+    this.invalidFrames += 1;
+    const { message, code } = errors.IPC_FRAME({ path: this.settings.path, reason: error.message });
     this.warn(message, { code });
   }
 
@@ -102,7 +102,7 @@ export class FrameServer {
   }
 }
 
-function loopTurn(): Promise<void> {
+function nextEventLoopTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -111,16 +111,16 @@ class Connection {
   private readonly socket: Socket;
   private readonly receiveBuffer: ReceiveBuffer;
   private readonly frames = new FrameStream();
-  private readonly dropped: (fault: InvalidFrameError) => void;
+  private readonly onInvalidFrame: (error: InvalidFrameError) => void;
   /** Remaining byte allowance; finite only while closing. */
-  private allowed = Number.POSITIVE_INFINITY;
+  private remainingBytes = Number.POSITIVE_INFINITY;
 
-  constructor(socket: Socket, receiveBuffer: ReceiveBuffer, dropped: (fault: InvalidFrameError) => void) {
+  constructor(socket: Socket, receiveBuffer: ReceiveBuffer, onInvalidFrame: (error: InvalidFrameError) => void) {
     this.socket = socket;
     this.receiveBuffer = receiveBuffer;
-    this.dropped = dropped;
-    socket.on("data", (chunk: Buffer) => this.take(chunk));
-    socket.on("end", () => this.ended());
+    this.onInvalidFrame = onInvalidFrame;
+    socket.on("data", (chunk: Buffer) => this.onData(chunk));
+    socket.on("end", () => this.onEnd());
     // A publisher that disconnects mid-frame has not had that frame accepted.
     socket.on("error", () => socket.destroy());
     this.pauseIfFull();
@@ -131,8 +131,8 @@ class Connection {
   }
 
   /** Half-closes the connection and continues to read the data in flight. */
-  leave(bytes: number): void {
-    this.allowed = bytes;
+  halfClose(bytes: number): void {
+    this.remainingBytes = bytes;
     this.socket.end();
     this.resume();
   }
@@ -141,26 +141,26 @@ class Connection {
     this.socket.destroy();
   }
 
-  private take(chunk: Buffer): void {
-    this.allowed -= chunk.length;
+  private onData(chunk: Buffer): void {
+    this.remainingBytes -= chunk.length;
     try {
-      this.frames.push(chunk, this.pass);
+      this.frames.push(chunk, this.enqueue);
     } catch (error) {
       if (!(error instanceof InvalidFrameError)) throw error;
       this.socket.destroy();
-      this.dropped(error);
+      this.onInvalidFrame(error);
       return;
     }
-    if (this.allowed < 0) this.socket.destroy();
-    else if (this.allowed === Number.POSITIVE_INFINITY) this.pauseIfFull();
+    if (this.remainingBytes < 0) this.socket.destroy();
+    else if (this.remainingBytes === Number.POSITIVE_INFINITY) this.pauseIfFull();
   }
 
-  private readonly pass = (batch: MessageBatch): void => {
-    this.receiveBuffer.append({ batch, from: 0, returns: 0 });
+  private readonly enqueue = (batch: MessageBatch): void => {
+    this.receiveBuffer.append({ batch, from: 0, nackCount: 0 });
   };
 
-  private ended(): void {
-    if (this.frames.pending > 0) this.dropped(new InvalidFrameError("the connection ended in the middle of it"));
+  private onEnd(): void {
+    if (this.frames.pending > 0) this.onInvalidFrame(new InvalidFrameError("the connection ended in the middle of it"));
     this.socket.end();
   }
 

@@ -2,7 +2,7 @@ import { constants } from "node:fs";
 import { access, lstat, mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errors } from "../../errors.ts";
-import { type IpcAddress, longestPath } from "./address.ts";
+import { type IpcAddress, maxSocketPathBytes } from "./address.ts";
 
 /** The environment in which socket names are resolved; tests override it. */
 export interface SocketEnvironment {
@@ -27,21 +27,21 @@ export async function resolveListenPath(
 ): Promise<string> {
   if (address.kind === "pipe") return address.path;
   if (address.kind === "path") {
-    const folder = dirname(address.path);
+    const directory = dirname(address.path);
     try {
-      await createDirectory(folder);
+      await createDirectory(directory);
     } catch (cause) {
-      throw errors.IPC_FOLDER({ url: address.url, folder }, { cause });
+      throw errors.IPC_DIRECTORY({ url: address.url, directory }, { cause });
     }
     return address.path;
   }
   const tried: string[] = [];
   for (const candidate of candidates(address.name, environment)) {
-    const reason = await whyUnusable(candidate.folder, candidate.own, environment, true);
-    if (reason === undefined) return fitting(address.url, candidate.path);
-    tried.push(`${candidate.folder} ${reason}`);
+    const reason = await checkDirectory(candidate.directory, candidate.mustOwn, environment, true);
+    if (reason === undefined) return checkPathLength(address.url, candidate.path);
+    tried.push(`${candidate.directory} ${reason}`);
   }
-  throw errors.IPC_NO_FOLDER({ url: address.url, tried });
+  throw errors.IPC_NO_DIRECTORY({ url: address.url, tried });
 }
 
 /** Returns the socket path for a publisher: the first candidate that has a socket, otherwise the expected path. */
@@ -50,48 +50,52 @@ export async function resolveConnectPath(
   environment: SocketEnvironment = socketEnvironment(),
 ): Promise<string> {
   if (address.kind !== "name") return address.path;
-  const places = candidates(address.name, environment);
-  for (const { path, folder, own } of places) {
+  const locations = candidates(address.name, environment);
+  for (const { path, directory, mustOwn } of locations) {
     if (!(await isSocket(path))) continue;
-    const reason = await whyUnusable(folder, own, environment, false);
-    if (reason === undefined) return fitting(address.url, path);
-    throw errors.IPC_FOREIGN({ url: address.url, path, reason: `${folder} ${reason}` });
+    const reason = await checkDirectory(directory, mustOwn, environment, false);
+    if (reason === undefined) return checkPathLength(address.url, path);
+    throw errors.IPC_UNTRUSTED({ url: address.url, path, reason: `${directory} ${reason}` });
   }
   throw errors.IPC_UNREACHABLE({
     target: address.url,
-    reason: `there is no socket at ${places.map(({ path }) => path).join(", ")}`,
+    reason: `there is no socket at ${locations.map(({ path }) => path).join(", ")}`,
   });
 }
 
 interface Candidate {
   readonly path: string;
   /** The directory of named sockets. */
-  readonly folder: string;
+  readonly directory: string;
   /** Whether this user must own the directory, because its parent is world-writable. */
-  readonly own: boolean;
+  readonly mustOwn: boolean;
 }
 
 function candidates(name: string, { run, runtimeDir, tmp }: SocketEnvironment): Candidate[] {
-  const at = (base: string, own: boolean): Candidate => {
-    const folder = join(base, "mq-bridge");
-    return { folder, path: join(folder, `${name}.sock`), own };
+  const candidateIn = (base: string, mustOwn: boolean): Candidate => {
+    const directory = join(base, "mq-bridge");
+    return { directory, path: join(directory, `${name}.sock`), mustOwn };
   };
-  return [at(run, false), ...(runtimeDir?.startsWith("/") ? [at(runtimeDir, true)] : []), at(tmp, true)];
+  return [
+    candidateIn(run, false),
+    ...(runtimeDir?.startsWith("/") ? [candidateIn(runtimeDir, true)] : []),
+    candidateIn(tmp, true),
+  ];
 }
 
-/** Returns why a directory is unusable, or undefined. With `make`, it is created if missing and must be writable. */
-async function whyUnusable(
-  folder: string,
-  own: boolean,
+/** Returns why a directory is unusable, or undefined. With `create`, it is created if missing and must be writable. */
+async function checkDirectory(
+  directory: string,
+  mustOwn: boolean,
   { user }: SocketEnvironment,
-  make: boolean,
+  create: boolean,
 ): Promise<string | undefined> {
   try {
-    if (make) await createDirectory(folder);
-    const { uid } = await stat(folder);
+    if (create) await createDirectory(directory);
+    const { uid } = await stat(directory);
     // The directory's owner could replace the socket.
-    if (own && user !== undefined && uid !== user && uid !== 0) return `belongs to another user (${uid})`;
-    if (make) await access(folder, constants.W_OK | constants.X_OK);
+    if (mustOwn && user !== undefined && uid !== user && uid !== 0) return `belongs to another user (${uid})`;
+    if (create) await access(directory, constants.W_OK | constants.X_OK);
     return undefined;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -100,16 +104,16 @@ async function whyUnusable(
 }
 
 /** Sets permissions only on directories that it creates, not on existing ones such as /tmp. */
-async function createDirectory(folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+async function createDirectory(directory: string): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
 }
 
 async function isSocket(path: string): Promise<boolean> {
   return (await lstat(path).catch(() => undefined))?.isSocket() ?? false;
 }
 
-function fitting(url: string, path: string): string {
-  const limit = longestPath(process.platform);
+function checkPathLength(url: string, path: string): string {
+  const limit = maxSocketPathBytes(process.platform);
   const bytes = Buffer.byteLength(path);
   if (bytes > limit) throw errors.IPC_PATH_TOO_LONG({ url, path, bytes, limit });
   return path;

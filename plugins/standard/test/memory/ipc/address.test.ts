@@ -40,7 +40,7 @@ describe("an address between processes", () => {
     ["ipc:///run/app/", "linux", /directory/],
     ["ipc:///run/\0q", "linux", /NUL/],
   ] as const)("%j on %s is rejected with the reason", (url, platform, message) => {
-    expect(parse(url, platform)).toEqual({ refused: expect.stringMatching(message) });
+    expect(parse(url, platform)).toEqual({ error: expect.stringMatching(message) });
   });
 
   it.each([
@@ -50,7 +50,7 @@ describe("an address between processes", () => {
     const path = (bytes: number) => `/${"ü".repeat((bytes - 1) >> 1)}${bytes % 2 === 0 ? "x" : ""}`;
     expect(Buffer.byteLength(path(limit))).toBe(limit);
     expect(parse(`ipc://${path(limit)}`, platform)).toHaveProperty("ipc");
-    const refused = new RegExp(`at most ${limit} bytes.*${limit + 1}`);
-    expect(parse(`ipc://${path(limit + 1)}`, platform)).toEqual({ refused: expect.stringMatching(refused) });
+    const reason = new RegExp(`at most ${limit} bytes.*${limit + 1}`);
+    expect(parse(`ipc://${path(limit + 1)}`, platform)).toEqual({ error: expect.stringMatching(reason) });
   });
 });

@@ -18,7 +18,7 @@ describe("a consumer that closes", () => {
     await within(first.close(), "closing");
     expect(existsSync(at.path)).toBe(false);
     const codes = await within(Promise.all(sends), "the sends");
-    expect(await failure(publisher.send(text("late"), NEVER))).toBe("MQB_STANDARD_IPC_CUT");
+    expect(await failure(publisher.send(text("late"), NEVER))).toBe("MQB_CONNECTION_LOST");
     await publisher.close();
 
     const second = await at.consumer();

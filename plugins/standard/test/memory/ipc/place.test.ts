@@ -71,17 +71,17 @@ describe("the socket of a name", () => {
       return;
     }
     const listening = await rejection(resolveListenPath(named, stranger));
-    expect(codeOf(listening)).toBe("MQB_STANDARD_IPC_NO_FOLDER");
+    expect(codeOf(listening)).toBe("MQB_STANDARD_IPC_NO_DIRECTORY");
     expect(describeError(listening)).toContain(`belongs to another user (${owner})`);
     const connecting = await rejection(resolveConnectPath(named, stranger));
-    expect(codeOf(connecting)).toBe("MQB_STANDARD_IPC_FOREIGN");
+    expect(codeOf(connecting)).toBe("MQB_STANDARD_IPC_UNTRUSTED");
     expect(describeError(connecting)).toContain(path);
   });
 
   it("fails with all candidates if none is usable", async () => {
     await using dir = await TempDir.create();
     const error = await rejection(resolveListenPath(named, await around(dir, { tmp: dir.file("tmp-is-a-file") })));
-    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_NO_FOLDER");
+    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_NO_DIRECTORY");
     expect(describeError(error)).toContain("ipc://jobs");
     expect(describeError(error)).toContain(dir.file("run", "mq-bridge"));
     expect(describeError(error)).toContain(dir.file("tmp-is-a-file", "mq-bridge"));
@@ -124,7 +124,7 @@ describe("the socket of a path", () => {
     const file = await dir.write("file", "");
     const path = join(file, "q.sock");
     const error = await rejection(resolveListenPath({ url: `ipc://${path}`, kind: "path", path }));
-    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_FOLDER");
+    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_DIRECTORY");
     expect(describeError(error)).toContain(file);
   });
 });

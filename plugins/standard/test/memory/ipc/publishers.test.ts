@@ -60,10 +60,7 @@ it("an oversized batch is split, and an oversized message fails permanently", as
   const refused = outcomes![2]!;
   if (refused.type !== "failed") expect.unreachable();
   else
-    expect([codeOf(refused.error), kindOf(refused.error, "retryable")]).toEqual([
-      "MQB_STANDARD_IPC_TOO_LARGE",
-      "permanent",
-    ]);
+    expect([codeOf(refused.error), kindOf(refused.error, "retryable")]).toEqual(["MQB_MESSAGE_TOO_LARGE", "permanent"]);
   expect((await publisher.send(text(large), NEVER))?.map((outcome) => outcome.type)).toEqual(["failed"]);
   expect(await settle(consumer, 6)).toEqual(["a", "b", "c", "d", "e", "f"]);
   await publisher.close();

@@ -50,9 +50,9 @@ describe("a consumer that does not read", () => {
     const behind = failure(publisher.send(text("behind"), NEVER));
     expect(await isPending(given, 100)).toBe(true);
     stop.abort();
-    expect(await within(given, "the send")).toBe("MQB_STANDARD_IPC_GIVEN_UP");
-    expect(await within(behind, "the send behind it")).toBe("MQB_STANDARD_IPC_CUT");
-    expect(await failure(publisher.send(text("later"), NEVER))).toBe("MQB_STANDARD_IPC_CUT");
+    expect(await within(given, "the send")).toBe("MQB_ABORTED");
+    expect(await within(behind, "the send behind it")).toBe("MQB_CONNECTION_LOST");
+    expect(await failure(publisher.send(text("later"), NEVER))).toBe("MQB_CONNECTION_LOST");
     expect(publisher.status?.().healthy).toBe(false);
     const ended = once(connections[0]!, "end");
     connections[0]!.resume();
@@ -67,8 +67,8 @@ describe("a consumer that does not read", () => {
     await connected;
     const sending = failure(publisher.send(big(), NEVER));
     await within(publisher.close(), "closing");
-    expect(await sending).toBe("MQB_STANDARD_MEMORY_CLOSED");
-    expect(await failure(publisher.send(text("x"), NEVER))).toBe("MQB_STANDARD_MEMORY_CLOSED");
+    expect(await sending).toBe("MQB_CLOSED");
+    expect(await failure(publisher.send(text("x"), NEVER))).toBe("MQB_CLOSED");
   });
 
   it("fails all incomplete sends if it disappears", async () => {
@@ -80,7 +80,7 @@ describe("a consumer that does not read", () => {
     const sends = [failure(publisher.send(big(), NEVER)), failure(publisher.send(text("x"), NEVER))];
     expect(await isPending(Promise.all(sends), 100)).toBe(true);
     connections[0]!.destroy();
-    expect(await within(Promise.all(sends), "the sends")).toEqual(["MQB_STANDARD_IPC_CUT", "MQB_STANDARD_IPC_CUT"]);
+    expect(await within(Promise.all(sends), "the sends")).toEqual(["MQB_CONNECTION_LOST", "MQB_CONNECTION_LOST"]);
   });
 
   it("applies backpressure after a small read-ahead", async () => {

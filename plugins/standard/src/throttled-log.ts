@@ -1,15 +1,15 @@
 import type { Clock } from "@mqb/core/plugin";
 
-const EVERY_MS = 10_000;
+const INTERVAL_MS = 10_000;
 
 /**
  * Rate-limits a log line: reports the first event immediately, then the accumulated count at most every ten seconds.
  */
-export class Summed<T> {
+export class ThrottledLog<T> {
   private readonly clock: Clock;
   private readonly report: (count: number, first: T) => void;
-  private waiting: { count: number; readonly first: T } | undefined;
-  private quietUntil = Number.NEGATIVE_INFINITY;
+  private pending: { count: number; readonly first: T } | undefined;
+  private nextReportAt = Number.NEGATIVE_INFINITY;
 
   /** `report` receives the number of messages and the first event. */
   constructor(clock: Clock, report: (count: number, first: T) => void) {
@@ -19,17 +19,17 @@ export class Summed<T> {
 
   /** Called at most once per batch. */
   add(count: number, first: T): void {
-    this.waiting ??= { count: 0, first };
-    this.waiting.count += count;
-    if (this.clock.monotonic() >= this.quietUntil) this.flush();
+    this.pending ??= { count: 0, first };
+    this.pending.count += count;
+    if (this.clock.monotonic() >= this.nextReportAt) this.flush();
   }
 
   /** Reports the remaining count. */
   flush(): void {
-    if (!this.waiting) return;
-    const { count, first } = this.waiting;
-    this.waiting = undefined;
-    this.quietUntil = this.clock.monotonic() + EVERY_MS;
+    if (!this.pending) return;
+    const { count, first } = this.pending;
+    this.pending = undefined;
+    this.nextReportAt = this.clock.monotonic() + INTERVAL_MS;
     this.report(count, first);
   }
 }

@@ -19,19 +19,19 @@ interface Run {
  * A delivery whose messages are returned in parts. It is committed once all parts are settled: a frame is acked if all
  * of its messages are, and nacked otherwise.
  */
-export class HeldDelivery {
+export class UnpackedDelivery {
   /** Number of messages not returned yet. */
-  left = 0;
+  remaining = 0;
   private readonly delivery: Delivery;
   private readonly frames: Frames;
   private readonly reader: FrameReader;
   /** The disposition of each frame; undefined means ack. */
   private readonly frameDispositions: (Disposition | undefined)[];
   /** Messages that are not settled yet. */
-  private open = 0;
+  private unsettled = 0;
   private frame = -1;
   /** Number of messages of the current frame not returned yet. */
-  private leftInFrame = 0;
+  private remainingInFrame = 0;
 
   /** This delivery uses `reader` exclusively until all messages are returned. */
   constructor(delivery: Delivery, frames: Frames, reader: FrameReader) {
@@ -39,16 +39,16 @@ export class HeldDelivery {
     this.frames = frames;
     this.reader = reader;
     this.frameDispositions = new Array<Disposition | undefined>(frames.counts.length);
-    for (const count of frames.counts) this.open += count;
-    this.left = this.open;
+    for (const count of frames.counts) this.unsettled += count;
+    this.remaining = this.unsettled;
   }
 
   /** The next messages, at most `max`. */
   take(max: number): Delivery {
-    const count = Math.min(max, this.left);
+    const count = Math.min(max, this.remaining);
     const runs: Run[] = [];
     const batch = this.read(count, runs);
-    this.left -= count;
+    this.remaining -= count;
     return { batch, commit: (dispositions) => this.settle(runs, count, dispositions) };
   }
 
@@ -63,8 +63,8 @@ export class HeldDelivery {
     };
     const starts = new Uint32Array(count);
     for (let index = 0; index < count; ) {
-      while (this.leftInFrame === 0) this.nextFrame();
-      const run = Math.min(this.leftInFrame, count - index);
+      while (this.remainingInFrame === 0) this.nextFrame();
+      const run = Math.min(this.remainingInFrame, count - index);
       for (const end = index + run; index < end; index++) {
         reader.next();
         records.starts[index] = reader.recordStart;
@@ -73,7 +73,7 @@ export class HeldDelivery {
         records.payloadEnds[index] = reader.payloadEnd;
       }
       runs.push({ frame: this.frame, count: run });
-      this.leftInFrame -= run;
+      this.remainingInFrame -= run;
     }
     return slabBatch({ bytes, starts, ends: records.payloadEnds }, fieldsOf(records));
   }
@@ -81,8 +81,8 @@ export class HeldDelivery {
   private nextFrame(): void {
     const { bytes, starts, ends, counts } = this.frames;
     this.frame += 1;
-    this.leftInFrame = counts[this.frame]!;
-    if (this.leftInFrame > 0) this.reader.open(bytes, starts[this.frame]!, ends[this.frame]!);
+    this.remainingInFrame = counts[this.frame]!;
+    if (this.remainingInFrame > 0) this.reader.open(bytes, starts[this.frame]!, ends[this.frame]!);
   }
 
   /** Resolves immediately except for the last part, because other parts may wait for this commit. */
@@ -91,15 +91,15 @@ export class HeldDelivery {
     count: number,
     dispositions: readonly Disposition[] | undefined,
   ): Promise<void> {
-    if (dispositions) this.fold(runs, dispositions);
-    this.open -= count;
-    if (this.open > 0) return;
+    if (dispositions) this.mergeDispositions(runs, dispositions);
+    this.unsettled -= count;
+    if (this.unsettled > 0) return;
     const { frameDispositions } = this;
     const allAcked = frameDispositions.every((entry) => entry === undefined);
     await this.delivery.commit(allAcked ? undefined : Array.from(frameDispositions, (entry) => entry ?? ACK));
   }
 
-  private fold(runs: readonly Run[], dispositions: readonly Disposition[]): void {
+  private mergeDispositions(runs: readonly Run[], dispositions: readonly Disposition[]): void {
     let at = 0;
     for (const { frame, count } of runs) {
       for (const end = at + count; at < end; at++) {

@@ -36,14 +36,14 @@ export class Joiner {
     if (!isUtf8(payload)) this.invalidUtf8 += 1;
     else if (this.document.find(payload, 0, payload.length)) {
       const hasLines = payload.includes(LINE_FEED) || payload.includes(CARRIAGE_RETURN);
-      const value = hasLines ? inOneLine(payload) : payload;
+      const value = hasLines ? toSingleLine(payload) : payload;
       if (value) return value;
     }
     return Buffer.from(JSON.stringify(asBuffer(payload).toString("utf8")));
   }
 }
 
-function inOneLine(json: Uint8Array): Uint8Array | undefined {
+function toSingleLine(json: Uint8Array): Uint8Array | undefined {
   try {
     return writeJson(parseJson(json));
   } catch {

@@ -1,24 +1,24 @@
 import type { Clock } from "@mqb/core/plugin";
 
-/** Interruptible delays. A signal interrupts one delay; `end` interrupts all current and future ones. */
-export class Pauses {
+/** Interruptible delays. A signal interrupts one delay; `close` interrupts all current and future ones. */
+export class Sleeper {
   private readonly clock: Clock;
   private readonly waiting = new Set<() => void>();
-  private ended = false;
+  private closed = false;
 
   constructor(clock: Clock) {
     this.clock = clock;
   }
 
-  /** Resolves `true` after `ms`, or `false` at once when the signal aborts or `end` is called. */
-  wait(ms: number, signal: AbortSignal): Promise<boolean> {
-    if (this.ended || signal.aborted) return Promise.resolve(false);
+  /** Resolves `true` after `ms`, or `false` at once when the signal aborts or `close` is called. */
+  sleep(ms: number, signal: AbortSignal): Promise<boolean> {
+    if (this.closed || signal.aborted) return Promise.resolve(false);
     return new Promise((resolve) => {
-      const settle = (full: boolean): void => {
+      const settle = (elapsed: boolean): void => {
         cancel();
         signal.removeEventListener("abort", stop);
         this.waiting.delete(stop);
-        resolve(full);
+        resolve(elapsed);
       };
       const stop = (): void => settle(false);
       const cancel = this.clock.timer(ms, () => settle(true));
@@ -28,8 +28,8 @@ export class Pauses {
   }
 
   /** Idempotent. */
-  end(): void {
-    this.ended = true;
+  close(): void {
+    this.closed = true;
     for (const stop of this.waiting) stop();
   }
 }

@@ -58,11 +58,23 @@ export const responseScheme: SchemeDefinition = {
 };
 
 export function invalidUri({ scheme }: EndpointUri, reason: string): Error {
-  return errors.SCHEME_FORM({ scheme, reason });
+  return errors.SCHEME_INVALID({ scheme, reason });
 }
 
 /** Undefined when an endpoint in a parameter has no URI form. */
 export function uriOf(scheme: string, params: readonly (readonly [string, unknown])[]): EndpointUri | undefined {
-  const texts = params.flatMap(([name, value]) => (typeof value === "string" ? [[name, value] as const] : []));
-  return texts.length === params.length ? { scheme, body: "", params: texts } : undefined;
+  const strings = params.flatMap(([name, value]) => (typeof value === "string" ? [[name, value] as const] : []));
+  return strings.length === params.length ? { scheme, body: "", params: strings } : undefined;
 }
+
+/** `null:` */
+export const nullScheme: SchemeDefinition = {
+  endpoint: "null",
+  ownParams: true,
+  config(uri) {
+    rejectBody(uri);
+    paramsOf(uri, []);
+    return {};
+  },
+  uri: () => ({ scheme: "null", body: "", params: [] }),
+};

@@ -1,2 +1,0 @@
-/** Default topic capacity, in batches. */
-export const DEFAULT_CAPACITY = 100;

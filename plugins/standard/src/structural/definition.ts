@@ -1,0 +1,29 @@
+import type { OutputCapabilities, ProbeResult, ResolvedChild } from "@mqb/core/plugin";
+import type { FieldMeta } from "@mqb/sdk";
+import * as z from "zod";
+
+/** Schema of a nested output endpoint; null selects the `null` endpoint. */
+export function outputField(meta: FieldMeta) {
+  return z
+    .unknown()
+    .refine((value) => value !== undefined, { error: "expected an endpoint" })
+    .meta({ ...meta, "x-mqb-endpoint": "output" });
+}
+
+/** A composite sink offers the guarantees that all children share, and has the requirements of any child. */
+export function combineCapabilities(children: readonly ResolvedChild[]): OutputCapabilities {
+  const all = children.map((child) => child.output).filter((one) => one !== undefined);
+  const requiresPositions = all.find((one) => one.requiresPositions !== undefined)?.requiresPositions;
+  return {
+    confirms: all.every((one) => one.confirms),
+    replies: all.some((one) => one.replies),
+    ordered: all.some((one) => one.ordered),
+    idempotent: all.every((one) => one.idempotent),
+    ...(requiresPositions === undefined ? {} : { requiresPositions }),
+  };
+}
+
+/** Probe for composite endpoints, whose children are probed separately. */
+export async function probeComposite(): Promise<readonly ProbeResult[]> {
+  return [{ check: "reachable", ok: true, detail: "its endpoints are probed separately" }];
+}
