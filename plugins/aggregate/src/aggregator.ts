@@ -3,17 +3,16 @@ import type { Clock, MessageBatch } from "@mqb/core/plugin";
 import { FieldKind, type JsonPath } from "@mqb/json";
 import type { FieldReader } from "./field-reader.ts";
 import type { Key } from "./key.ts";
-import type { Kind } from "./kinds/kind.ts";
 import { Output } from "./output.ts";
-import type { CachedState } from "./states/cached-state.ts";
-import type { States } from "./states/states.ts";
+import type { Reducer } from "./reducers/reducer.ts";
+import type { CachedState, States } from "./states/cached-state.ts";
 
 /** One aggregate: its key, its computation and its target field. */
 export interface Entry {
   readonly into: string;
   readonly path: JsonPath;
   readonly key: Key;
-  readonly kind: Kind;
+  readonly reducer: Reducer;
   readonly previous: boolean;
   /** The slot of the first segment of `into`. */
   readonly slot: number;
@@ -21,7 +20,7 @@ export interface Entry {
   readonly parents: readonly number[];
 }
 
-export interface FoldRules {
+export interface AggregatorOptions {
   readonly onError: "drop" | "fail" | "skip";
   /** The slot of the time field, or -1 to use the clock. */
   readonly timeSlot: number;
@@ -33,10 +32,10 @@ export interface FoldRules {
  * The results of a batch. Per-entry arrays are indexed by `index * entries + entry`. A message with a reason has
  * changed no state, except with `on_error: skip`.
  */
-export interface Folded {
+export interface BatchResults {
   readonly batch: MessageBatch;
   /** The results as JSON, unordered. */
-  readonly shown: Output;
+  readonly results: Output;
   /** The byte range of each result. An end of 0 marks a skipped entry. */
   readonly from: Uint32Array;
   readonly to: Uint32Array;
@@ -54,48 +53,48 @@ const MAX_KEY_LENGTH = 255;
 /** Applies the messages of a batch to their states, in order. */
 export class Aggregator {
   readonly entries: readonly Entry[];
-  private readonly reading: FieldReader;
-  private readonly rules: FoldRules;
+  private readonly reader: FieldReader;
+  private readonly options: AggregatorOptions;
   private readonly timed: boolean;
   /** The current message's new state, by entry. */
   private readonly next: unknown[];
-  private readonly held: (CachedState | undefined)[];
-  private readonly own: (string | undefined)[];
+  private readonly cached: (CachedState | undefined)[];
+  private readonly currentKeys: (string | undefined)[];
   /** Reused for each batch. */
-  private readonly shown = new Output(0);
+  private readonly results = new Output(0);
   private now = 0;
   private reason = "";
 
-  constructor(entries: readonly Entry[], reading: FieldReader, rules: FoldRules) {
+  constructor(entries: readonly Entry[], reader: FieldReader, options: AggregatorOptions) {
     this.entries = entries;
-    this.reading = reading;
-    this.rules = rules;
-    this.timed = entries.some(({ kind }) => kind.timed);
+    this.reader = reader;
+    this.options = options;
+    this.timed = entries.some(({ reducer }) => reducer.timed);
     this.next = new Array<unknown>(entries.length);
-    this.held = new Array<CachedState | undefined>(entries.length);
-    this.own = new Array<string | undefined>(entries.length);
+    this.cached = new Array<CachedState | undefined>(entries.length);
+    this.currentKeys = new Array<string | undefined>(entries.length);
   }
 
   /** Returns the key of each message and entry, or undefined where a value is missing. */
   keys(batch: MessageBatch): (string | undefined)[] {
-    const { entries, reading } = this;
+    const { entries, reader } = this;
     const count = entries.length;
     const keys = new Array<string | undefined>(batch.length * count);
-    reading.begin(batch);
+    reader.begin(batch);
     for (let index = 0; index < batch.length; index++) {
-      reading.moveTo(index);
-      for (let e = 0; e < count; e++) keys[index * count + e] = reading.isObject ? this.key(e) : undefined;
+      reader.moveTo(index);
+      for (let e = 0; e < count; e++) keys[index * count + e] = reader.isObject ? this.key(e) : undefined;
     }
     return keys;
   }
 
   /** Pass `keys` if they were already computed. */
-  fold(batch: MessageBatch, states: States, keys?: readonly (string | undefined)[]): Folded {
+  aggregate(batch: MessageBatch, states: States, keys?: readonly (string | undefined)[]): BatchResults {
     const size = batch.length * this.entries.length;
-    this.shown.length = 0;
-    const folded: Folded = {
+    this.results.length = 0;
+    const batchResults: BatchResults = {
       batch,
-      shown: this.shown,
+      results: this.results,
       from: new Uint32Array(size),
       to: new Uint32Array(size),
       late: undefined,
@@ -103,115 +102,120 @@ export class Aggregator {
       kinds: new Uint8Array(size),
     };
     this.begin(batch);
-    for (let index = 0; index < batch.length; index++) this.one(index, folded, states, keys);
-    return folded;
+    for (let index = 0; index < batch.length; index++) this.aggregateMessage(index, batchResults, states, keys);
+    return batchResults;
   }
 
-  /** Reapplies the messages of one entry whose keys are in `again`, after their states were reloaded. */
-  refold(
-    folded: Folded,
+  /** Reapplies the messages of one entry whose keys are in `reloadedKeys`, after their states were reloaded. */
+  reapply(
+    batchResults: BatchResults,
     e: number,
-    again: ReadonlySet<string>,
+    reloadedKeys: ReadonlySet<string>,
     states: States,
     keys: readonly (string | undefined)[],
   ): void {
-    const { reading, entries, rules } = this;
-    this.begin(folded.batch);
-    for (let index = 0; index < folded.batch.length; index++) {
+    const { reader, entries, options } = this;
+    this.begin(batchResults.batch);
+    for (let index = 0; index < batchResults.batch.length; index++) {
       const at = index * entries.length + e;
       const key = keys[at];
       // Skipped and rejected messages changed no state.
-      if (key === undefined || !again.has(key) || folded.to[at] === 0) continue;
-      if (folded.reasons[index] !== undefined && rules.onError !== "skip") continue;
-      reading.moveTo(index);
-      const held = states.find(e, key);
-      if (this.compute(e, held?.state, folded, at)) states.set(e, key, held, this.next[e]);
-      else folded.reasons[index] ??= this.reason;
+      if (key === undefined || !reloadedKeys.has(key) || batchResults.to[at] === 0) continue;
+      if (batchResults.reasons[index] !== undefined && options.onError !== "skip") continue;
+      reader.moveTo(index);
+      const cached = states.find(e, key);
+      if (this.compute(e, cached?.state, batchResults, at)) states.set(e, key, cached, this.next[e]);
+      else batchResults.reasons[index] ??= this.reason;
     }
   }
 
   private begin(batch: MessageBatch): void {
-    this.reading.begin(batch);
-    if (this.timed && this.rules.timeSlot < 0) this.now = this.rules.clock.now() / 1000;
+    this.reader.begin(batch);
+    if (this.timed && this.options.timeSlot < 0) this.now = this.options.clock.now() / 1000;
   }
 
-  private one(index: number, folded: Folded, states: States, keys: readonly (string | undefined)[] | undefined): void {
-    const { reading, entries, rules } = this;
+  private aggregateMessage(
+    index: number,
+    batchResults: BatchResults,
+    states: States,
+    keys: readonly (string | undefined)[] | undefined,
+  ): void {
+    const { reader, entries, options } = this;
     const count = entries.length;
     const from = index * count;
-    reading.moveTo(index);
-    if (!reading.isObject) {
-      folded.reasons[index] = "the payload is not a JSON object";
+    reader.moveTo(index);
+    if (!reader.isObject) {
+      batchResults.reasons[index] = "the payload is not a JSON object";
       return;
     }
     let reason: string | undefined;
     for (let e = 0; e < count; e++) {
       const at = from + e;
-      folded.kinds[at] = reading.kind(entries[e]!.slot);
-      const key = (this.own[e] = keys ? keys[at] : this.key(e));
+      batchResults.kinds[at] = reader.kind(entries[e]!.slot);
+      const key = (this.currentKeys[e] = keys ? keys[at] : this.key(e));
       if (key === undefined) {
         reason ??= `its key for "${entries[e]!.into}" has no value`;
         continue;
       }
-      const held = (this.held[e] = states.find(e, key));
-      if (!this.compute(e, held?.state, folded, at)) reason ??= this.reason;
+      const cached = (this.cached[e] = states.find(e, key));
+      if (!this.compute(e, cached?.state, batchResults, at)) reason ??= this.reason;
     }
     if (reason !== undefined) {
-      folded.reasons[index] = reason;
-      if (rules.onError !== "skip") return;
+      batchResults.reasons[index] = reason;
+      if (options.onError !== "skip") return;
     }
-    if (rules.readOnly) return;
+    if (options.readOnly) return;
     for (let e = 0; e < count; e++) {
-      if (folded.to[from + e]! > 0) states.set(e, this.own[e]!, this.held[e], this.next[e]);
+      if (batchResults.to[from + e]! > 0) states.set(e, this.currentKeys[e]!, this.cached[e], this.next[e]);
     }
   }
 
   /** Computes `next[e]` and writes the result. Returns false and sets `reason` on failure. */
-  private compute(e: number, before: unknown, folded: Folded, at: number): boolean {
-    const { kind, previous } = this.entries[e]!;
-    const { reading, now } = this;
-    const { shown } = folded;
-    const { timeSlot } = this.rules;
-    const time = kind.timed && timeSlot >= 0 ? reading.time(timeSlot) : now;
-    const mark = shown.length;
-    folded.to[at] = 0;
+  private compute(e: number, before: unknown, batchResults: BatchResults, at: number): boolean {
+    const { reducer, previous } = this.entries[e]!;
+    const { reader, now } = this;
+    const { results } = batchResults;
+    const { timeSlot } = this.options;
+    const time = reducer.timed && timeSlot >= 0 ? reader.time(timeSlot) : now;
+    const start = results.length;
+    batchResults.to[at] = 0;
     if (time === undefined) {
-      this.reason = `the field ${reading.name(timeSlot)} is missing or not a time`;
+      this.reason = `the field ${reader.name(timeSlot)} is missing or not a time`;
       return false;
     }
     if (!this.hasValidParents(e)) return false;
-    const after = kind.fold(reading, before, time);
+    const after = reducer.update(reader, before, time);
     const newKey = previous && before === undefined;
     if (after !== undefined) {
       this.next[e] = after;
-      if (newKey) shown.text("null");
-      if (newKey || kind.show(reading, previous ? before : after, previous ? time : undefined, shown)) {
-        folded.from[at] = mark;
-        folded.to[at] = shown.length;
-        if (kind.late) (folded.late ??= new Uint8Array(folded.to.length))[at] = 1;
+      if (newKey) results.text("null");
+      if (newKey || reducer.writeResult(reader, previous ? before : after, previous ? time : undefined, results)) {
+        batchResults.from[at] = start;
+        batchResults.to[at] = results.length;
+        if (reducer.late) (batchResults.late ??= new Uint8Array(batchResults.to.length))[at] = 1;
         return true;
       }
     }
-    shown.length = mark;
-    this.reason = kind.reason;
+    results.length = start;
+    this.reason = reducer.reason;
     return false;
   }
 
   /** Whether all parents of `into` are objects or absent. */
   private hasValidParents(e: number): boolean {
     const { parents, into } = this.entries[e]!;
-    const { reading } = this;
+    const { reader } = this;
     for (let i = 0; i < parents.length; i++) {
-      const found = reading.kind(parents[i]!);
-      if (found === FieldKind.absent || found === FieldKind.object) continue;
-      this.reason = `the field ${reading.name(parents[i]!)} is not an object that "${into}" could be written into`;
+      const parentKind = reader.kind(parents[i]!);
+      if (parentKind === FieldKind.absent || parentKind === FieldKind.object) continue;
+      this.reason = `the field ${reader.name(parents[i]!)} is not an object that "${into}" could be written into`;
       return false;
     }
     return true;
   }
 
   private key(e: number): string | undefined {
-    const key = this.entries[e]!.key(this.reading);
+    const key = this.entries[e]!.key(this.reader);
     if (key === undefined || key === "") return undefined;
     if (key.length <= MAX_KEY_LENGTH) return key;
     return `#${createHash("sha256").update(key).digest("base64url")}`;

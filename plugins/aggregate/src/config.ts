@@ -1,6 +1,7 @@
 import * as z from "zod";
 
-const text = (what: string) => z.string({ error: `expected ${what}` }).min(1, { error: `expected ${what}` });
+const text = (expected: string) =>
+  z.string({ error: `expected ${expected}` }).min(1, { error: `expected ${expected}` });
 
 const keySchema = z.union([text("a template"), z.array(text("the path of a field")).min(1)], {
   error: "expected a template such as ${payload:id}, or a list of payload fields",

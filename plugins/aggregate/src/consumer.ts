@@ -13,6 +13,7 @@ import {
   scatter,
   sleep,
 } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import { Reporter } from "./reporter.ts";
@@ -25,7 +26,7 @@ export type AggregateContext = Pick<
 const MAX_BACKOFF_MS = 1000;
 /** A drain fails after this many consecutive attempts without progress. */
 const MAX_DRAIN_ATTEMPTS = 10;
-const NOTHING = batchOf([]);
+const EMPTY_BATCH = batchOf([]);
 
 /** Aggregates the messages of a consumer, and backs off after a nack. */
 export class AggregateConsumer implements Consumer {
@@ -38,7 +39,7 @@ export class AggregateConsumer implements Consumer {
   readonly status?: () => EndpointStatus;
   /** Consecutive attempts without progress. Deliveries that were in flight together count as one attempt. */
   private attemptsWithoutProgress = 0;
-  private asked = 0;
+  private receiveCount = 0;
   /** Deliveries below this number were already requested at the time of the last nack. */
   private requestedAtNack = 0;
   /** The cause of the last nack. */
@@ -54,19 +55,19 @@ export class AggregateConsumer implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.attemptsWithoutProgress > 0 && !(await this.pause(signal)))
-      return { batch: NOTHING, commit: async () => {} };
-    const number = this.asked++;
+    if (this.attemptsWithoutProgress > 0 && !(await this.backOff(signal)))
+      return { batch: EMPTY_BATCH, commit: async () => {} };
+    const sequence = this.receiveCount++;
     const delivery = await this.inner.receive(max, signal);
     if (delivery.batch.length === 0) return delivery;
     let aggregated: AggregatedBatch;
     try {
       aggregated = await this.mode.run(delivery.batch);
     } catch (error) {
-      return this.returned(delivery, number, asError(error));
+      return this.nackAll(delivery, sequence, asError(error));
     }
-    this.reporter.of(aggregated);
-    return this.folded(delivery, number, aggregated);
+    this.reporter.report(aggregated);
+    return this.wrapDelivery(delivery, sequence, aggregated);
   }
 
   async close(): Promise<void> {
@@ -78,26 +79,26 @@ export class AggregateConsumer implements Consumer {
     }
   }
 
-  private folded(delivery: Delivery, number: number, aggregated: AggregatedBatch): Delivery {
+  private wrapDelivery(delivery: Delivery, sequence: number, aggregated: AggregatedBatch): Delivery {
     const { batch, kept, rejected, stored } = aggregated;
     const { length } = delivery.batch;
-    const given = rejected.length > 0 ? this.settleRejected(delivery, aggregated) : undefined;
-    const all = (own: readonly Disposition[] | undefined): readonly Disposition[] | undefined => {
-      if (!kept || (!own && !given)) return own;
-      const dispositions = scatter<Disposition>(length, kept, own, ACK, ACK);
-      if (given) for (const { index } of rejected) dispositions[index] = given;
+    const rejectedDisposition = rejected.length > 0 ? this.settleRejected(delivery, aggregated) : undefined;
+    const expand = (keptDispositions: readonly Disposition[] | undefined): readonly Disposition[] | undefined => {
+      if (!kept || (!keptDispositions && !rejectedDisposition)) return keptDispositions;
+      const dispositions = scatter<Disposition>(length, kept, keptDispositions, ACK, ACK);
+      if (rejectedDisposition) for (const { index } of rejected) dispositions[index] = rejectedDisposition;
       return dispositions;
     };
-    const commit = async (own?: readonly Disposition[]): Promise<void> => {
-      const dispositions = all(own);
+    const commit = async (keptDispositions?: readonly Disposition[]): Promise<void> => {
+      const dispositions = expand(keptDispositions);
       try {
         if (stored) await stored;
       } catch (error) {
-        this.reporter.failed(asError(error), length, this.recordNoProgress(number, asError(error).message));
+        this.reporter.failed(asError(error), length, this.recordNoProgress(sequence, asError(error).message));
         return delivery.commit(new Array<Disposition>(length).fill(nack(error)));
       }
-      if (given) this.onNacked(dispositions!, number, rejected[0]!.reason);
-      else if (number >= this.requestedAtNack) this.attemptsWithoutProgress = 0;
+      if (rejectedDisposition) this.onNacked(dispositions!, sequence, rejected[0]!.reason);
+      else if (sequence >= this.requestedAtNack) this.attemptsWithoutProgress = 0;
       return delivery.commit(dispositions);
     };
     return { batch, commit };
@@ -110,7 +111,7 @@ export class AggregateConsumer implements Consumer {
     const redelivers = below.redelivery !== "none";
     if (this.onError !== "fail") {
       const { index, reason } = aggregated.rejected[0]!;
-      accounting.reject(length, delivery.batch.id(index), errors.CANNOT_FOLD({ reason }), { log: false });
+      accounting.reject(length, delivery.batch.id(index), errors.INVALID_MESSAGE({ reason }), { log: false });
       this.reporter.rejected(aggregated, "they are acked and dropped");
       return undefined;
     }
@@ -123,22 +124,22 @@ export class AggregateConsumer implements Consumer {
     if (redelivers) accounting.settle("nacked", length);
     else this.drop(delivery, aggregated);
     this.reporter.rejected(aggregated, "they are nacked");
-    return nack(errors.CANNOT_FOLD({ reason: aggregated.rejected[0]!.reason }));
+    return nack(errors.INVALID_MESSAGE({ reason: aggregated.rejected[0]!.reason }));
   }
 
   /** Counts them as dropped, which fails a drain. */
   private drop({ batch }: Delivery, { rejected }: AggregatedBatch): void {
     const [{ index, reason }] = rejected as readonly [AggregatedBatch["rejected"][number]];
-    this.context.accounting.drop(rejected.length, batch.id(index), errors.CANNOT_FOLD({ reason }));
+    this.context.accounting.drop(rejected.length, batch.id(index), errors.INVALID_MESSAGE({ reason }));
   }
 
   /** Backs off if messages were nacked and will be redelivered. */
-  private onNacked(dispositions: readonly Disposition[], number: number, reason: string): void {
+  private onNacked(dispositions: readonly Disposition[], sequence: number, reason: string): void {
     const { redelivery, orderedCommit } = this.context.below;
-    const stays = orderedCommit
+    const noProgress = orderedCommit
       ? dispositions[0]!.type === "nack"
       : dispositions.every((disposition) => disposition.type === "nack");
-    if (redelivery !== "none" && stays) this.recordNoProgress(number, reason);
+    if (redelivery !== "none" && noProgress) this.recordNoProgress(sequence, reason);
     else {
       this.lastError = reason;
       this.attemptsWithoutProgress = 0;
@@ -146,34 +147,34 @@ export class AggregateConsumer implements Consumer {
   }
 
   /** Records a delivery without progress. Returns true if it counts as a new attempt. */
-  private recordNoProgress(number: number, reason: string): boolean {
+  private recordNoProgress(sequence: number, reason: string): boolean {
     this.lastError = reason;
-    if (number < this.requestedAtNack) return false;
-    this.requestedAtNack = this.asked;
+    if (sequence < this.requestedAtNack) return false;
+    this.requestedAtNack = this.receiveCount;
     this.attemptsWithoutProgress += 1;
     return true;
   }
 
   /** Nacks the whole batch after a store failure. */
-  private returned(delivery: Delivery, number: number, error: Error): Delivery {
+  private nackAll(delivery: Delivery, sequence: number, error: Error): Delivery {
     const { accounting, below, draining } = this.context;
     const { length } = delivery.batch;
     // The route handles failed drains and unreadable states.
     if (kindOf(error, "permanent") !== "retryable") throw error;
-    if (draining) throw errors.STORE_GONE({}, { cause: error });
-    const isNew = this.recordNoProgress(number, error.message);
+    if (draining) throw commonErrors.UNAVAILABLE({ target: "the state store of aggregate" }, { cause: error });
+    const isNew = this.recordNoProgress(sequence, error.message);
     const redelivers = below.redelivery !== "none";
     accounting.settle(redelivers ? "nacked" : "dropped", length);
     this.reporter.failed(error, length, isNew);
     const dispositions = new Array<Disposition>(length).fill(nack(error));
-    return { batch: NOTHING, commit: () => delivery.commit(dispositions) };
+    return { batch: EMPTY_BATCH, commit: () => delivery.commit(dispositions) };
   }
 
   /** Resolves with false if aborted. */
-  private async pause(signal: AbortSignal): Promise<boolean> {
+  private async backOff(signal: AbortSignal): Promise<boolean> {
     const { clock, draining } = this.context;
     if (draining && this.attemptsWithoutProgress >= MAX_DRAIN_ATTEMPTS)
-      throw errors.CAME_BACK({ times: this.attemptsWithoutProgress, reason: this.lastError });
+      throw errors.NO_PROGRESS({ times: this.attemptsWithoutProgress, reason: this.lastError });
     const ms = Math.min(MAX_BACKOFF_MS, 10 * 2 ** Math.min(this.attemptsWithoutProgress - 1, 10));
     return sleep(clock, ms, AbortSignal.any([signal, this.closing.signal]));
   }

@@ -14,14 +14,14 @@ import { compileEntries } from "./entries.ts";
 import { errors } from "./errors.ts";
 import { FieldReader } from "./field-reader.ts";
 import { leaseKey } from "./key.ts";
-import { InMemory } from "./modes/in-memory.ts";
+import { InMemoryMode } from "./modes/in-memory.ts";
 import { Lease } from "./modes/lease.ts";
 import type { Mode } from "./modes/mode.ts";
-import { Shared } from "./modes/shared.ts";
-import { WriteBehind } from "./modes/write-behind.ts";
-import { aggregateSent } from "./publisher.ts";
-import { Writer } from "./result.ts";
-import { Table } from "./states/table.ts";
+import { SharedMode } from "./modes/shared.ts";
+import { WriteBehindMode } from "./modes/write-behind.ts";
+import { aggregatePublisher } from "./publisher.ts";
+import { ResultWriter } from "./result.ts";
+import { StateCache } from "./states/cache.ts";
 
 const MAX_KEYS = 1_000_000;
 
@@ -32,7 +32,7 @@ export const aggregate = defineMiddleware({
     return new AggregateConsumer(inner, await open(settings, context), settings.on_error ?? "drop", context);
   },
   async output(inner, settings, context) {
-    return aggregateSent(inner, await open(settings, context), context);
+    return aggregatePublisher(inner, await open(settings, context), context);
   },
   check,
 });
@@ -40,37 +40,41 @@ export const aggregate = defineMiddleware({
 async function open(settings: AggregateSettings, context: OpenContext): Promise<Mode> {
   const { store, consistency, on_error, read_only, max_keys } = settings;
   const [onError, readOnly, max] = [on_error ?? "drop", read_only ?? false, max_keys ?? MAX_KEYS];
-  const stop = (error: MqbError): never => {
+  const rethrow = (error: MqbError): never => {
     throw error;
   };
-  const { entries, paths, timeSlot } = compileEntries(settings, context.clock, stop, () => context.expressions());
+  const { entries, paths, timeSlot } = compileEntries(settings, context.clock, rethrow, () => context.expressions());
   const aggregator = new Aggregator(entries, new FieldReader(paths), {
     onError,
     timeSlot,
     readOnly,
     clock: context.clock,
   });
-  const writer = new Writer(entries, onError);
-  if (store == null) return new InMemory(aggregator, writer, tablesOf(context, entries.length, max), context.log);
+  const writer = new ResultWriter(entries, onError);
+  if (store == null) return new InMemoryMode(aggregator, writer, getCaches(context, entries.length, max), context.log);
   const table = settings.table ?? `mqb_aggregate_${context.route.replace(/[^A-Za-z0-9_]/g, "_")}`;
   const prefix = isLocalStore(store) ? `${table}/` : "";
   const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
   if (consistency === "single_writer" && !readOnly) {
-    const lease = await leaseOf(
+    const lease = await acquireLease(
       opened,
       entries.map(({ into }) => leaseKey(prefix, into)),
       context,
     );
-    return new WriteBehind(aggregator, writer, opened, lease, prefix, max);
+    return new WriteBehindMode(aggregator, writer, opened, lease, prefix, max);
   }
-  return new Shared(aggregator, writer, opened, prefix, readOnly);
+  return new SharedMode(aggregator, writer, opened, prefix, readOnly);
 }
 
 /** Reuses the lease id across reconnects, in case the lease could not be released. */
-async function leaseOf(store: StateStore, keys: readonly string[], { clock, session }: OpenContext): Promise<Lease> {
-  const before = session.get("lease") as string | undefined;
+async function acquireLease(
+  store: StateStore,
+  keys: readonly string[],
+  { clock, session }: OpenContext,
+): Promise<Lease> {
+  const previousId = session.get("lease") as string | undefined;
   try {
-    const lease = await Lease.take({ store, keys, clock, ...(before === undefined ? {} : { id: before }) });
+    const lease = await Lease.acquire({ store, keys, clock, ...(previousId === undefined ? {} : { id: previousId }) });
     session.set("lease", lease.id);
     return lease;
   } catch (error) {
@@ -80,29 +84,29 @@ async function leaseOf(store: StateStore, keys: readonly string[], { clock, sess
 }
 
 /** The in-memory states, which survive reconnects. */
-function tablesOf({ session }: OpenContext, count: number, max: number): readonly Table[] {
-  const known = session.get("states") as readonly Table[] | undefined;
-  if (known) return known;
-  const tables = Array.from({ length: count }, () => new Table(max));
-  session.set("states", tables);
-  return tables;
+function getCaches({ session }: OpenContext, count: number, max: number): readonly StateCache[] {
+  const existing = session.get("states") as readonly StateCache[] | undefined;
+  if (existing) return existing;
+  const caches = Array.from({ length: count }, () => new StateCache(max));
+  session.set("states", caches);
+  return caches;
 }
 
 /** Validates without opening the store. */
 function check(settings: AggregateSettings, context: CheckContext): readonly Diagnostic[] {
-  const findings: Diagnostic[] = [];
-  const find = (error: MqbError, path: readonly (string | number)[]): void => {
+  const diagnostics: Diagnostic[] = [];
+  const report = (error: MqbError, path: readonly (string | number)[]): void => {
     const { code, message, hint } = error;
-    findings.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
+    diagnostics.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
   };
   const { store, consistency, read_only: readOnly } = settings;
   if (store == null) {
-    if (readOnly) find(errors.READ_ONLY({}), ["read_only"]);
-    else if (consistency !== "single_writer") find(errors.NO_STORE({}), []);
+    if (readOnly) report(errors.READ_ONLY({}), ["read_only"]);
+    else if (consistency !== "single_writer") report(errors.NO_STORE({}), []);
   }
-  if (settings.table != null && (store == null || !isLocalStore(store))) find(errors.TABLE({}), ["table"]);
-  compileEntries(settings, { now: Date.now, monotonic: () => 0, timer: () => () => {} }, find, () =>
+  if (settings.table != null && (store == null || !isLocalStore(store))) report(errors.TABLE({}), ["table"]);
+  compileEntries(settings, { now: Date.now, monotonic: () => 0, timer: () => () => {} }, report, () =>
     context.expressions(),
   );
-  return findings;
+  return diagnostics;
 }

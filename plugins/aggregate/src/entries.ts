@@ -6,10 +6,10 @@ import { parseBuiltin } from "./builtin/parse.ts";
 import type { AggregateSettings, EntrySettings } from "./config.ts";
 import { errors } from "./errors.ts";
 import { compileKey, type Key } from "./key.ts";
-import { ExpressionKind } from "./kinds/expression.ts";
-import { FieldsKind } from "./kinds/fields.ts";
-import type { Kind } from "./kinds/kind.ts";
 import { Paths } from "./paths.ts";
+import { ExpressionReducer } from "./reducers/expression.ts";
+import { FieldsReducer } from "./reducers/fields.ts";
+import type { Reducer } from "./reducers/reducer.ts";
 
 export interface Entries {
   readonly entries: readonly Entry[];
@@ -25,100 +25,101 @@ type ReportError = (error: MqbError, path: readonly (string | number)[]) => void
 export function compileEntries(
   settings: AggregateSettings,
   clock: Clock,
-  invalid: ReportError,
+  onError: ReportError,
   expressions: () => ExpressionCompiler,
 ): Entries {
-  const compiler = new EntryCompiler(settings, clock, invalid, expressions);
-  return compiler.all();
+  const compiler = new EntryCompiler(settings, clock, onError, expressions);
+  return compiler.compile();
 }
 
-type Written = { readonly [K in keyof EntrySettings]?: EntrySettings[K] | null | undefined };
+type EntryInput = { readonly [K in keyof EntrySettings]?: EntrySettings[K] | null | undefined };
 
 class EntryCompiler {
   private readonly settings: AggregateSettings;
   private readonly clock: Clock;
-  private readonly invalid: ReportError;
+  private readonly onError: ReportError;
   private readonly expressions: () => ExpressionCompiler;
   private readonly paths = new Paths();
   private readonly entries: Entry[] = [];
 
-  constructor(settings: AggregateSettings, clock: Clock, invalid: ReportError, expressions: () => ExpressionCompiler) {
+  constructor(settings: AggregateSettings, clock: Clock, onError: ReportError, expressions: () => ExpressionCompiler) {
     this.settings = settings;
     this.clock = clock;
-    this.invalid = invalid;
+    this.onError = onError;
     this.expressions = expressions;
   }
 
-  all(): Entries {
+  compile(): Entries {
     const { key, entries, time } = this.settings;
     const timePath = time == null ? undefined : this.attempt(["time"], () => parsePath(time));
     const timeSlot = timePath ? this.paths.slot(timePath) : -1;
     if (key != null) this.add(this.settings, []);
-    else this.withoutKey();
+    else this.checkWithoutKey();
     for (const [index, entry] of (entries ?? []).entries()) this.add(entry, ["entries", index]);
     return { entries: this.entries, paths: this.paths, timeSlot };
   }
 
-  private withoutKey(): void {
+  private checkWithoutKey(): void {
     const { entries } = this.settings;
     if ((entries ?? []).length === 0) {
-      this.invalid(errors.NO_ENTRY({}), []);
+      this.onError(errors.NO_ENTRY({}), []);
       return;
     }
     for (const field of ["expression", "fields", "output", "into", "emit"] as const) {
-      if (this.settings[field] != null) this.invalid(errors.WITHOUT_KEY({ field }), [field]);
+      if (this.settings[field] != null) this.onError(errors.WITHOUT_KEY({ field }), [field]);
     }
   }
 
-  private add(written: Written, at: readonly (string | number)[]): void {
-    const { key, into, emit, fields, expression, output } = written;
+  private add(input: EntryInput, at: readonly (string | number)[]): void {
+    const { key, into, emit, fields, expression, output } = input;
     const previous = emit === "previous";
     if (into == null) {
-      this.invalid(errors.NO_INTO({}), at);
+      this.onError(errors.NO_INTO({}), at);
       return;
     }
     const compiledKey = this.attempt<Key>([...at, "key"], () => compileKey(key!, this.paths, this.clock));
     const path = this.attempt([...at, "into"], () => this.intoPath(into));
-    const kind = this.kind(into, previous, { fields, expression, output }, at);
-    if (!compiledKey || !path || !kind) return;
+    const reducer = this.reducer(into, previous, { fields, expression, output }, at);
+    if (!compiledKey || !path || !reducer) return;
     const slot = this.paths.slot(path.slice(0, 1));
     const parents = path.slice(0, -1).map((_, steps) => this.paths.slot(path.slice(0, steps + 1)));
-    this.entries.push({ into, path, key: compiledKey, kind, previous, slot, parents });
+    this.entries.push({ into, path, key: compiledKey, reducer, previous, slot, parents });
   }
 
-  private kind(
+  private reducer(
     into: string,
     previous: boolean,
-    { fields, expression, output }: Pick<Written, "fields" | "expression" | "output">,
+    { fields, expression, output }: Pick<EntryInput, "fields" | "expression" | "output">,
     at: readonly (string | number)[],
-  ): Kind | undefined {
-    if (fields != null && expression != null) return this.fault(errors.BOTH({}), [...at, "expression"]);
+  ): Reducer | undefined {
+    if (fields != null && expression != null)
+      return this.reject(errors.EXPRESSION_WITH_FIELDS({}), [...at, "expression"]);
     if (fields != null) {
-      if (Object.keys(fields).length === 0) return this.fault(errors.NOTHING_TO_COMPUTE({}), [...at, "fields"]);
-      if (output != null) return this.fault(errors.OUTPUT_OF_FIELDS({}), [...at, "output"]);
+      if (Object.keys(fields).length === 0) return this.reject(errors.NOTHING_TO_COMPUTE({}), [...at, "fields"]);
+      if (output != null) return this.reject(errors.OUTPUT_WITH_FIELDS({}), [...at, "output"]);
       return this.fields(fields, into, at);
     }
-    if (expression == null) return this.fault(errors.NOTHING_TO_COMPUTE({}), at);
+    if (expression == null) return this.reject(errors.NOTHING_TO_COMPUTE({}), at);
     const compiler = this.expressions();
     const state = ["state"];
     if (output != null && !this.attempt([...at, "output"], () => compiler.computation(output, state))) return undefined;
-    const make = (): Kind => new ExpressionKind(expression, output ?? undefined, into, previous, compiler);
-    return this.attempt([...at, "expression"], make);
+    const create = (): Reducer => new ExpressionReducer(expression, output ?? undefined, into, previous, compiler);
+    return this.attempt([...at, "expression"], create);
   }
 
   private fields(
-    written: Readonly<Record<string, string>>,
+    input: Readonly<Record<string, string>>,
     into: string,
     at: readonly (string | number)[],
-  ): Kind | undefined {
+  ): Reducer | undefined {
     const builtins = new Map<string, Builtin>();
-    let sound = true;
-    for (const [name, text] of Object.entries(written)) {
+    let valid = true;
+    for (const [name, text] of Object.entries(input)) {
       const builtin = this.attempt([...at, "fields", name], () => parseBuiltin(name, text));
       if (builtin) builtins.set(name, builtin);
-      else sound = false;
+      else valid = false;
     }
-    return sound ? (new FieldsKind(builtins, into, this.settings.time != null, this.paths) as Kind) : undefined;
+    return valid ? (new FieldsReducer(builtins, into, this.settings.time != null, this.paths) as Reducer) : undefined;
   }
 
   private intoPath(into: string): JsonPath {
@@ -136,12 +137,12 @@ class EntryCompiler {
       return compile();
     } catch (error) {
       if (!isMqbError(error)) throw error;
-      return this.fault(error, path);
+      return this.reject(error, path);
     }
   }
 
-  private fault(error: MqbError, path: readonly (string | number)[]): undefined {
-    this.invalid(error, path);
+  private reject(error: MqbError, path: readonly (string | number)[]): undefined {
+    this.onError(error, path);
     return undefined;
   }
 }

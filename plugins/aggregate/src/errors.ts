@@ -4,12 +4,12 @@ type None = Record<string, never>;
 
 /** The errors of this package. They name fields but never include values. */
 export const errors = defineErrors("MQB_AGGREGATE", {
-  CANNOT_FOLD: errorRow<{ reason: string }>({
+  INVALID_MESSAGE: errorRow<{ reason: string }>({
     kind: "permanent",
     message: (p) => `aggregate cannot process the message: ${p.reason}`,
     hint: "`on_error: skip` lets such messages pass without the entries that cannot be computed",
   }),
-  CAME_BACK: errorRow<{ times: number; reason: string }>({
+  NO_PROGRESS: errorRow<{ times: number; reason: string }>({
     kind: "permanent",
     message: (p) =>
       `messages that aggregate cannot process were redelivered ${p.times} times without progress: ${p.reason}`,
@@ -23,11 +23,7 @@ export const errors = defineErrors("MQB_AGGREGATE", {
     kind: "retryable",
     message: () => "the states of aggregate could not be written to their store",
   }),
-  STORE_GONE: errorRow<None>({
-    kind: "connection",
-    message: () => "aggregate has no store for its states now",
-  }),
-  REFUSED: errorRow<{ keys: number; writes: number }>({
+  WRITE_CONFLICT: errorRow<{ keys: number; writes: number }>({
     kind: "retryable",
     message: (p) => `${p.keys} of ${p.writes} states of aggregate were changed by another writer and will be reloaded`,
     hint: "with `consistency: single_writer` exactly one route may write these states; `shared` lets several do it",
@@ -37,7 +33,7 @@ export const errors = defineErrors("MQB_AGGREGATE", {
     message: (p) => `another single writer has the states of aggregate: ${p.holder}`,
     hint: "`consistency: shared` allows several writers; otherwise this route takes over when the other one stops",
   }),
-  LEASE_GONE: errorRow<None>({
+  LEASE_LOST: errorRow<None>({
     kind: "connection",
     message: () => "the single-writer lease of this route has expired or was taken over",
     hint: "the lease expires if the process is paused or the store is unreachable for 15 s; nothing else may write to the store of an aggregate with `consistency: single_writer`",
@@ -46,10 +42,6 @@ export const errors = defineErrors("MQB_AGGREGATE", {
     kind: "retryable",
     message: (p) => `${p.keys} states of aggregate conflicted with other writers ${p.times} times in a row`,
     hint: "use a smaller `batch_size`, or fewer routes that write the same keys",
-  }),
-  CLOSED: errorRow<None>({
-    kind: "connection",
-    message: () => "aggregate was closed before its states were written",
   }),
   STATE: errorRow<{ into: string; reason: string }>({
     kind: "config",
@@ -90,19 +82,19 @@ export const errors = defineErrors("MQB_AGGREGATE", {
     message: () => "either expression or fields is required",
     hint: "`fields: { n: count, total: sum(amount) }` or `expression: ...`",
   }),
-  BOTH: errorRow<None>({
+  EXPRESSION_WITH_FIELDS: errorRow<None>({
     kind: "config",
     message: () => "expression and fields cannot be combined",
     hint: "write two entries with the same key and different `into`",
   }),
-  OUTPUT_OF_FIELDS: errorRow<None>({
+  OUTPUT_WITH_FIELDS: errorRow<None>({
     kind: "config",
     message: () => "output applies to an expression and cannot be combined with fields",
     hint: "remove `output`, or compute the state with `expression`",
   }),
-  FIELD: errorRow<{ field: string; written: string; reason: string }>({
+  FIELD: errorRow<{ field: string; source: string; reason: string }>({
     kind: "config",
-    message: (p) => `fields.${p.field}: "${p.written}" is not a built-in aggregate: ${p.reason}`,
+    message: (p) => `fields.${p.field}: "${p.source}" is not a built-in aggregate: ${p.reason}`,
   }),
   KEY: errorRow<{ key: string }>({
     kind: "config",

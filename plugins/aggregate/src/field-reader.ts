@@ -32,59 +32,59 @@ export class FieldReader {
   bytes!: Uint8Array;
   start = 0;
   end = 0;
-  readonly #found: BatchFields;
+  readonly #fields: BatchFields;
   readonly #paths: Paths;
   readonly #numbers: (Exact | undefined)[];
   /** Caches each parsed number per message, because several fields may read it. */
-  readonly #read: Uint32Array;
-  #turn = 0;
-  #readable = false;
+  readonly #parsedAt: Uint32Array;
+  #generation = 0;
+  #isValidUtf8 = false;
 
   /** All slots must already be allocated. */
   constructor(paths: Paths) {
     this.#paths = paths;
-    this.#found = compileBatchFields(paths.list);
+    this.#fields = compileBatchFields(paths.list);
     this.#numbers = new Array<Exact | undefined>(paths.list.length);
-    this.#read = new Uint32Array(paths.list.length);
+    this.#parsedAt = new Uint32Array(paths.list.length);
   }
 
   /** Call before the first `moveTo` of a batch. */
   begin(batch: MessageBatch): void {
     this.batch = batch;
-    this.#readable = batch.unsafeSlab !== undefined && isReadable(batch.unsafeSlab);
-    this.#found.begin(batch);
+    this.#isValidUtf8 = batch.unsafeSlab !== undefined && isSlabUtf8(batch.unsafeSlab);
+    this.#fields.begin(batch);
   }
 
   moveTo(index: number): void {
     const { unsafeSlab: slab } = this.batch;
-    this.#turn = (this.#turn + 1) >>> 0 || 1;
+    this.#generation = (this.#generation + 1) >>> 0 || 1;
     this.index = index;
     this.bytes = slab ? slab.bytes : this.batch.payload(index);
     this.start = slab ? slab.starts[index]! : 0;
     this.end = slab ? slab.ends[index]! : this.bytes.length;
-    const found = this.#found;
-    found.at(index);
-    const readable = this.#readable || isUtf8(this.bytes.subarray(this.start, this.end));
-    this.isObject = readable && found.root(index) === FieldKind.object;
+    const fields = this.#fields;
+    fields.at(index);
+    const isValidUtf8 = this.#isValidUtf8 || isUtf8(this.bytes.subarray(this.start, this.end));
+    this.isObject = isValidUtf8 && fields.root(index) === FieldKind.object;
   }
 
   kind(slot: number): number {
-    return this.#found.kinds[this.#found.base + slot]!;
+    return this.#fields.kinds[this.#fields.base + slot]!;
   }
 
   #start(slot: number): number {
-    return this.#found.starts[this.#found.base + slot]!;
+    return this.#fields.starts[this.#fields.base + slot]!;
   }
 
   #end(slot: number): number {
-    return this.#found.ends[this.#found.base + slot]!;
+    return this.#fields.ends[this.#fields.base + slot]!;
   }
 
   /** Returns the number or numeric string at a slot, or undefined. */
   number(slot: number): Exact | undefined {
-    if (this.#read[slot] === this.#turn) return this.#numbers[slot];
+    if (this.#parsedAt[slot] === this.#generation) return this.#numbers[slot];
     const number = this.#number(slot);
-    this.#read[slot] = this.#turn;
+    this.#parsedAt[slot] = this.#generation;
     this.#numbers[slot] = number;
     return number;
   }
@@ -182,7 +182,7 @@ function keyNumber(text: string): string {
 }
 
 /** Validates all payloads as UTF-8 in one call. */
-function isReadable({ bytes, starts, ends }: Slab): boolean {
+function isSlabUtf8({ bytes, starts, ends }: Slab): boolean {
   if (starts.length === 0) return true;
   let first = starts[0]!;
   let last = 0;

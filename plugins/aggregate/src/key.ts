@@ -7,42 +7,42 @@ import type { FieldReader } from "./field-reader.ts";
 import type { Paths } from "./paths.ts";
 
 /** Returns a message's key, or undefined if one of its values is missing or null. */
-export type Key = (reading: FieldReader) => string | undefined;
+export type Key = (reader: FieldReader) => string | undefined;
 
-const READS = ["payload", "metadata", "id", "body"];
+const MESSAGE_SOURCES = ["payload", "metadata", "id", "body"];
 
 /** Compiles the key of an entry. Throws `config` errors for a malformed template or path. */
-export function compileKey(written: string | readonly string[], paths: Paths, clock: Clock): Key {
-  if (typeof written !== "string") return listKey(written, paths);
-  const segments = parseTemplate(written, process.env);
-  if (!segments.some((segment) => typeof segment !== "string" && READS.includes(segment.source.from))) {
-    throw errors.KEY({ key: written });
+export function compileKey(key: string | readonly string[], paths: Paths, clock: Clock): Key {
+  if (typeof key !== "string") return listKey(key, paths);
+  const segments = parseTemplate(key, process.env);
+  if (!segments.some((segment) => typeof segment !== "string" && MESSAGE_SOURCES.includes(segment.source.from))) {
+    throw errors.KEY({ key });
   }
   if (segments.some((segment) => typeof segment !== "string" && !isSimple(segment))) {
-    const template = new Template(written, { clock, env: process.env, counter: { next: 0 } });
-    return (reading) => template.resolve(reading.batch, reading.index);
+    const template = new Template(key, { clock, env: process.env, counter: { next: 0 } });
+    return (reader) => template.resolve(reader.batch, reader.index);
   }
   const parts = segments.map((segment) => partOf(segment, paths));
-  const [only] = parts;
-  if (parts.length === 1 && only) return only;
-  return (reading) => {
-    let key = "";
+  const [first] = parts;
+  if (parts.length === 1 && first) return first;
+  return (reader) => {
+    let result = "";
     for (const part of parts) {
-      const text = part(reading);
+      const text = part(reader);
       if (text === undefined) return undefined;
-      key += text;
+      result += text;
     }
-    return key;
+    return result;
   };
 }
 
 /** Encodes the values as JSON, so that different lists have different keys. */
-function listKey(written: readonly string[], paths: Paths): Key {
-  const slots = written.map((path) => paths.slot(parsePath(path)));
-  return (reading) => {
+function listKey(fields: readonly string[], paths: Paths): Key {
+  const slots = fields.map((path) => paths.slot(parsePath(path)));
+  return (reader) => {
     let key = "[";
     for (let i = 0; i < slots.length; i++) {
-      const text = reading.keyJson(slots[i]!);
+      const text = reader.keyJson(slots[i]!);
       if (text === undefined) return undefined;
       key += i === 0 ? text : `,${text}`;
     }
@@ -62,7 +62,7 @@ function partOf(segment: Segment, paths: Paths): Key {
   const { source } = segment;
   if (source.from === "payload") {
     const slot = paths.slot(source.path);
-    return (reading) => reading.keyText(slot);
+    return (reader) => reader.keyText(slot);
   }
   if (source.from === "metadata") return ({ batch, index }) => batch.metadata(index).get(source.key);
   return ({ batch, index }) => batch.id(index);
@@ -73,11 +73,11 @@ const MAX_LENGTH = 255;
 
 /** The key of an entry's lease. It cannot collide with a state, because no field name is empty. */
 export function leaseKey(prefix: string, into: string): string {
-  return storedKey(prefix, "", `writer:${into}`);
+  return toStoreKey(prefix, "", `writer:${into}`);
 }
 
 /** The store key of a state. A key that is too long is hashed. */
-export function storedKey(prefix: string, into: string, key: string): string {
+export function toStoreKey(prefix: string, into: string, key: string): string {
   const stored = `${prefix}${into}:${key}`;
   if (stored.length <= MAX_LENGTH) return stored;
   return `${prefix}${createHash("sha256").update(`${into}:${key}`).digest("base64url")}`;

@@ -1,5 +1,5 @@
-const SHORT = 48;
-const LEAST = 1024;
+const MAX_INLINE_COPY = 48;
+const MIN_CAPACITY = 1024;
 
 /** A growing output buffer. */
 export class Output {
@@ -7,7 +7,7 @@ export class Output {
   #bytes: Buffer;
 
   constructor(capacity: number) {
-    this.#bytes = Buffer.allocUnsafeSlow(Math.max(capacity, LEAST));
+    this.#bytes = Buffer.allocUnsafeSlow(Math.max(capacity, MIN_CAPACITY));
   }
 
   /** The current buffer, valid up to `length`. It is replaced when it grows. */
@@ -24,7 +24,7 @@ export class Output {
   copy(source: Uint8Array, from: number, to: number): void {
     const size = to - from;
     if (this.length + size > this.#bytes.length) this.#grow(size);
-    if (size > SHORT) this.#bytes.set(source.subarray(from, to), this.length);
+    if (size > MAX_INLINE_COPY) this.#bytes.set(source.subarray(from, to), this.length);
     else {
       const into = this.#bytes;
       let at = this.length;
@@ -36,7 +36,7 @@ export class Output {
   text(text: string): void {
     const max = 3 * text.length;
     if (this.length + max > this.#bytes.length) this.#grow(max);
-    if (text.length > SHORT) {
+    if (text.length > MAX_INLINE_COPY) {
       this.length += this.#bytes.write(text, this.length);
       return;
     }
@@ -52,7 +52,7 @@ export class Output {
   }
 
   /** Appends an integer from 0 to 2^31 - 1. */
-  whole(value: number): void {
+  integer(value: number): void {
     let digits = 1;
     for (let limit = 10; limit <= value; limit *= 10) digits++;
     if (this.length + digits > this.#bytes.length) this.#grow(digits);
@@ -65,8 +65,8 @@ export class Output {
     this.length += digits;
   }
 
-  #grow(room: number): void {
-    const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.#bytes.length, this.length + room));
+  #grow(additional: number): void {
+    const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.#bytes.length, this.length + additional));
     this.#bytes.copy(larger, 0, 0, this.length);
     this.#bytes = larger;
   }

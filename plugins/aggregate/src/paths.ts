@@ -6,10 +6,10 @@ export class Paths {
 
   /** The slot of a path. */
   slot(path: JsonPath): number {
-    const known = this.list.findIndex(
-      (one) => one.length === path.length && one.every((step, at) => step === path[at]),
+    const index = this.list.findIndex(
+      (other) => other.length === path.length && other.every((step, at) => step === path[at]),
     );
-    return known >= 0 ? known : this.list.push(path) - 1;
+    return index >= 0 ? index : this.list.push(path) - 1;
   }
 
   /** The path of a slot, for error messages. */

@@ -17,34 +17,34 @@ import { Reporter } from "./reporter.ts";
  * Aggregates the messages sent to a publisher. Those that cannot be aggregated fail permanently, so that a `dlq`
  * receives them.
  */
-export function aggregateSent(inner: Publisher, mode: Mode, { log, route }: OpenContext): Publisher {
+export function aggregatePublisher(inner: Publisher, mode: Mode, { log, route }: OpenContext): Publisher {
   const reporter = new Reporter(log, route);
 
-  const send = async (given: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> => {
+  const send = async (input: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> => {
     let aggregated: AggregatedBatch;
     try {
-      aggregated = await orAborted(mode.run(given), signal);
+      aggregated = await abortable(mode.run(input), signal);
     } catch (error) {
       // Retrying does not fix an unreadable state.
       if (signal.aborted || kindOf(error, "permanent") !== "retryable") throw error;
-      return allFailed(given.length, error);
+      return allFailed(input.length, error);
     }
-    reporter.of(aggregated);
+    reporter.report(aggregated);
     const { batch, kept, rejected, stored } = aggregated;
     // Wait for both the sink and the store.
     const [sent, saved] = await Promise.allSettled([
       batch.length > 0 ? inner.send(batch, signal) : undefined,
-      stored && orAborted(stored, signal),
+      stored && abortable(stored, signal),
     ]);
     if (sent.status === "rejected") throw sent.reason;
     if (saved.status === "rejected") {
       if (signal.aborted) throw saved.reason;
-      reporter.failed(asError(saved.reason), given.length);
-      return allFailed(given.length, saved.reason);
+      reporter.failed(asError(saved.reason), input.length);
+      return allFailed(input.length, saved.reason);
     }
     if (!kept) return sent.value;
-    const outcomes = scatter<Outcome>(given.length, kept, sent.value, ACCEPTED, ACCEPTED);
-    for (const { index, reason } of rejected) outcomes[index] = failed(errors.CANNOT_FOLD({ reason }));
+    const outcomes = scatter<Outcome>(input.length, kept, sent.value, ACCEPTED, ACCEPTED);
+    for (const { index, reason } of rejected) outcomes[index] = failed(errors.INVALID_MESSAGE({ reason }));
     return outcomes;
   };
 
@@ -67,7 +67,7 @@ function allFailed(length: number, error: unknown): Outcome[] {
 }
 
 /** Stops waiting when the signal aborts, without canceling the work. */
-function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   if (signal.aborted) {
     promise.catch(() => {});
     return Promise.reject(signal.reason as Error);

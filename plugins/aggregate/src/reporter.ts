@@ -13,12 +13,12 @@ export class Reporter {
     this.route = route;
   }
 
-  of({ late, skipped, reasons }: Result): void {
+  report({ late, skipped, reasons }: Result): void {
     const { log, route } = this;
     if (late !== undefined && !this.warnedLate) {
       this.warnedLate = true;
       log.warn(
-        `messages come later than newer ones of their keys; aggregate weighs them by their lateness and marks them with mqb.aggregate.late, first for ${late}`,
+        `messages arrive out of order; aggregate weights them by their lateness and marks them with mqb.aggregate.late, first for ${late}`,
         { route },
       );
     }
@@ -32,11 +32,11 @@ export class Reporter {
     for (const reason of reasons) log.debug(`aggregate skipped entries of a message: ${reason}`, { route });
   }
 
-  rejected({ rejected }: Result, became: string): void {
+  rejected({ rejected }: Result, consequence: string): void {
     if (rejected.length === 0) return;
     const [first] = rejected;
     this.log.warn(
-      `aggregate cannot process ${rejected.length} message(s); ${became}. The first one: ${first!.reason}`,
+      `aggregate cannot process ${rejected.length} message(s); ${consequence}. The first one: ${first!.reason}`,
       {
         route: this.route,
       },
@@ -45,7 +45,7 @@ export class Reporter {
 
   /** `isNew` is false for further batches that the same failure nacks. */
   failed(error: Error, length: number, isNew = true): void {
-    this.log[isNew ? "warn" : "debug"](`aggregate gives ${length} message(s) back: ${error.message}`, {
+    this.log[isNew ? "warn" : "debug"](`aggregate nacked ${length} message(s): ${error.message}`, {
       route: this.route,
       error,
     });

@@ -1,7 +1,7 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, type JsonPath, spliceFields } from "@mqb/json";
-import type { Entry, Folded } from "./aggregator.ts";
+import type { BatchResults, Entry } from "./aggregator.ts";
 import { Output } from "./output.ts";
 
 /** The output of a batch. */
@@ -26,7 +26,7 @@ const LATE = "mqb.aggregate.late";
 const SKIPPED = "mqb.aggregate.skipped";
 
 /** Writes the results into the payloads and leaves all other bytes unchanged. */
-export class Writer {
+export class ResultWriter {
   private readonly entries: readonly Entry[];
   private readonly skips: boolean;
   /** The JSON fragments between the results, for payloads that have none of the target fields yet. */
@@ -43,27 +43,27 @@ export class Writer {
     this.skips = onError === "skip";
     this.finders = entries.map(({ path }) => compileFields([path.slice(0, 1)]));
     this.overlap = entries.some((one) => entries.some((other) => one !== other && isInside(one.path, other.path)));
-    const tree = new Branch();
+    const tree = new FieldTree();
     if (!this.overlap) for (const [e, { path }] of entries.entries()) tree.put(path as readonly string[], e);
-    const texts: string[] = [""];
+    const fragments: string[] = [""];
     const order: number[] = [];
-    tree.write(texts, order);
-    this.members = texts.map((text) => Buffer.from(text));
+    tree.write(fragments, order);
+    this.members = fragments.map((text) => Buffer.from(text));
     this.order = order;
   }
 
-  run(folded: Folded): Result {
-    const { batch, reasons } = folded;
+  run(batchResults: BatchResults): Result {
+    const { batch, reasons } = batchResults;
     const { length } = batch;
     const out = new Output(Math.ceil(batch.byteLength * this.growth * 1.05) + 64 * length);
     const terminated = endsInLineBreaks(batch.unsafeSlab);
     const starts = new Uint32Array(length);
     const ends = new Uint32Array(length);
-    const places = new Uint32Array(length);
+    const keptIndices = new Uint32Array(length);
     const rejected: { index: number; reason: string }[] = [];
-    let marks: Map<number, readonly [string, string][]> | undefined;
+    let addedMetadata: Map<number, readonly [string, string][]> | undefined;
     let [late, skipped]: (string | undefined)[] = [];
-    const left: string[] = [];
+    const skipReasons: string[] = [];
     let kept = 0;
     for (let index = 0; index < length; index++) {
       const reason = reasons[index];
@@ -72,45 +72,45 @@ export class Writer {
         continue;
       }
       starts[kept] = out.length;
-      this.write(folded, index, out);
+      this.write(batchResults, index, out);
       ends[kept] = out.length;
-      places[kept] = index;
+      keptIndices[kept] = index;
       if (terminated) out.byte(LINE_BREAK);
-      if (folded.late || reason !== undefined) {
-        const lateEntries = this.names(index, (at) => folded.late?.[at] === 1 && folded.to[at]! > 0);
-        const skippedEntries = this.names(index, (at) => folded.to[at] === 0);
+      if (batchResults.late || reason !== undefined) {
+        const lateEntries = this.names(index, (at) => batchResults.late?.[at] === 1 && batchResults.to[at]! > 0);
+        const skippedEntries = this.names(index, (at) => batchResults.to[at] === 0);
         if (lateEntries !== "") late ??= lateEntries;
         if (skippedEntries !== "") skipped ??= skippedEntries;
-        if (reason !== undefined) left.push(reason);
+        if (reason !== undefined) skipReasons.push(reason);
         const pairs: [string, string][] = [];
         if (lateEntries !== "") pairs.push([LATE, lateEntries]);
         if (skippedEntries !== "") pairs.push([SKIPPED, skippedEntries]);
-        if (pairs.length > 0) (marks ??= new Map()).set(kept, pairs);
+        if (pairs.length > 0) (addedMetadata ??= new Map()).set(kept, pairs);
       }
       kept++;
     }
     if (batch.byteLength > 0) this.growth = Math.min(out.length / batch.byteLength, 8);
-    const some = kept < length ? places.slice(0, kept) : undefined;
+    const selection = kept < length ? keptIndices.slice(0, kept) : undefined;
     const slab: Slab = {
       bytes: out.bytes.subarray(0, out.length),
-      starts: some ? starts.slice(0, kept) : starts,
-      ends: some ? ends.slice(0, kept) : ends,
+      starts: selection ? starts.slice(0, kept) : starts,
+      ends: selection ? ends.slice(0, kept) : ends,
       ...(terminated ? { terminator: batch.unsafeSlab!.terminator! } : {}),
     };
-    const written = slabBatch(slab, fieldsOf(batch, some, marks), batch.shared);
-    return { batch: written, kept: some, rejected, late, skipped, reasons: left };
+    const written = slabBatch(slab, fieldsOf(batch, selection, addedMetadata), batch.shared);
+    return { batch: written, kept: selection, rejected, late, skipped, reasons: skipReasons };
   }
 
-  private write({ batch, shown, from, to, kinds, reasons }: Folded, index: number, out: Output): void {
+  private write({ batch, results, from, to, kinds, reasons }: BatchResults, index: number, out: Output): void {
     const { unsafeSlab: slab } = batch;
     const count = this.entries.length;
     const bytes = slab ? slab.bytes : batch.payload(index);
     const start = slab ? slab.starts[index]! : 0;
     const end = slab ? slab.ends[index]! : bytes.length;
     const first = index * count;
-    let fresh = reasons[index] === undefined && !this.overlap;
-    for (let e = 0; e < count; e++) if (kinds[first + e] !== FieldKind.absent) fresh = false;
-    if (fresh) {
+    let canAppend = reasons[index] === undefined && !this.overlap;
+    for (let e = 0; e < count; e++) if (kinds[first + e] !== FieldKind.absent) canAppend = false;
+    if (canAppend) {
       let close = end - 1;
       while (bytes[close] !== CLOSE) close--;
       let last = close - 1;
@@ -121,7 +121,7 @@ export class Writer {
       for (let i = 0; i < count; i++) {
         const at = first + this.order[i]!;
         out.copy(this.members[i]!, 0, this.members[i]!.length);
-        out.copy(shown.bytes, from[at]!, to[at]!);
+        out.copy(results.bytes, from[at]!, to[at]!);
       }
       out.copy(this.members[count]!, 0, this.members[count]!.length);
       out.byte(CLOSE);
@@ -130,13 +130,13 @@ export class Writer {
     let payload: Uint8Array = bytes.subarray(start, end);
     for (let e = 0; e < count; e++) {
       const at = first + e;
-      if (to[at]! > 0) payload = this.place(payload, e, shown.bytes.subarray(from[at]!, to[at]!));
+      if (to[at]! > 0) payload = this.setField(payload, e, results.bytes.subarray(from[at]!, to[at]!));
     }
     out.copy(payload, 0, payload.length);
   }
 
   /** An existing field moves to the end of the document, as in mq-bridge. */
-  private place(payload: Uint8Array, e: number, value: Buffer): Uint8Array {
+  private setField(payload: Uint8Array, e: number, value: Buffer): Uint8Array {
     const { path } = this.entries[e]!;
     const finder = this.finders[e]!;
     const first = path.slice(0, 1);
@@ -147,42 +147,42 @@ export class Writer {
     return put(without, first, put(payload.subarray(finder.starts[0]!, finder.ends[0]!), path.slice(1), value));
   }
 
-  private names(index: number, which: (at: number) => boolean): string {
+  private names(index: number, predicate: (at: number) => boolean): string {
     const first = index * this.entries.length;
     return this.entries
-      .filter((_, e) => which(first + e))
+      .filter((_, e) => predicate(first + e))
       .map(({ into }) => into)
       .join(",");
   }
 }
 
 /** A tree of the target fields of all entries. */
-class Branch {
-  private readonly inside = new Map<string, Branch | number>();
+class FieldTree {
+  private readonly children = new Map<string, FieldTree | number>();
 
   put([step, ...rest]: readonly string[], e: number): void {
-    if (rest.length === 0) this.inside.set(step!, e);
+    if (rest.length === 0) this.children.set(step!, e);
     else {
-      const found = this.inside.get(step!);
-      const branch = found instanceof Branch ? found : new Branch();
-      this.inside.set(step!, branch);
-      branch.put(rest, e);
+      const found = this.children.get(step!);
+      const subtree = found instanceof FieldTree ? found : new FieldTree();
+      this.children.set(step!, subtree);
+      subtree.put(rest, e);
     }
   }
 
   /** Appends to the last fragment, and starts a new one after each result. */
-  write(texts: string[], order: number[]): void {
+  write(fragments: string[], order: number[]): void {
     let first = true;
-    for (const [key, value] of this.inside) {
-      texts[texts.length - 1] += `${first ? "" : ","}${JSON.stringify(key)}:`;
+    for (const [key, value] of this.children) {
+      fragments[fragments.length - 1] += `${first ? "" : ","}${JSON.stringify(key)}:`;
       first = false;
-      if (value instanceof Branch) {
-        texts[texts.length - 1] += "{";
-        value.write(texts, order);
-        texts[texts.length - 1] += "}";
+      if (value instanceof FieldTree) {
+        fragments[fragments.length - 1] += "{";
+        value.write(fragments, order);
+        fragments[fragments.length - 1] += "}";
       } else {
         order.push(value);
-        texts.push("");
+        fragments.push("");
       }
     }
   }
@@ -203,15 +203,15 @@ function endsInLineBreaks(slab: Slab | undefined): boolean {
 function fieldsOf(
   batch: MessageBatch,
   kept: Uint32Array | undefined,
-  marks: ReadonlyMap<number, readonly [string, string][]> | undefined,
+  addedMetadata: ReadonlyMap<number, readonly [string, string][]> | undefined,
 ): SlabFields {
   const fields = fieldsFrom(batch, kept);
-  if (!marks) return fields;
+  if (!addedMetadata) return fields;
   return {
     ...fields,
     metadata(index): Metadata | undefined {
-      const marked = marks.get(index);
-      return marked ? new Map([...batch.metadata(kept ? kept[index]! : index), ...marked]) : fields.metadata!(index);
+      const added = addedMetadata.get(index);
+      return added ? new Map([...batch.metadata(kept ? kept[index]! : index), ...added]) : fields.metadata!(index);
     },
   };
 }

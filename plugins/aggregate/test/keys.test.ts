@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { storedKey } from "../src/key.ts";
+import { toStoreKey } from "../src/key.ts";
 import { batchFrom, byK, contextWith, folded, never, opened, results } from "./folding.ts";
 
 const count = { fields: { n: "count" } };
@@ -88,10 +88,10 @@ describe("keys of aggregates", () => {
   });
 
   it("stores a state under its field and key, within the store's key length limit", async () => {
-    expect(storedKey("p/", "a.b", "x:y")).toBe("p/a.b:x:y");
-    const long = storedKey("p/", "a", "x".repeat(300));
+    expect(toStoreKey("p/", "a.b", "x:y")).toBe("p/a.b:x:y");
+    const long = toStoreKey("p/", "a", "x".repeat(300));
     expect(long).toMatch(/^p\/[\w-]{43}$/);
-    expect(storedKey("p/", "b", "x".repeat(300))).not.toBe(long);
+    expect(toStoreKey("p/", "b", "x".repeat(300))).not.toBe(long);
     const context = contextWith();
     const store = await context.openStore("memory:");
     await folded({ ...byK, ...count, store: "memory:" }, ['{"k":"é:1"}'], context);

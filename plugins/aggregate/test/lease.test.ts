@@ -106,7 +106,7 @@ describe("a single writer with a store", () => {
     await context.clock.advance(15_000);
     storeOf(context).fail(undefined);
     const late = publisher.send(batchFrom(['{"k":1}']), never);
-    await expect(late).rejects.toMatchObject({ code: "MQB_AGGREGATE_LEASE_GONE", kind: "connection" });
+    await expect(late).rejects.toMatchObject({ code: "MQB_AGGREGATE_LEASE_LOST", kind: "connection" });
     await context.clock.advance(5_000);
     await publisher.send(batchFrom(['{"k":1}']), never);
     await publisher.close();

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { add, compare, type Exact, readExact } from "../src/number/exact.ts";
-import { exactText } from "../src/number/text.ts";
+import { formatExact } from "../src/number/format.ts";
 import { byK, results } from "./folding.ts";
 
 const read = (text: string): Exact => readExact(text)!;
-const written = (text: string): string => exactText(read(text));
-const plus = (a: string, b: string): string => exactText(add(read(a), read(b)));
+const written = (text: string): string => formatExact(read(text));
+const plus = (a: string, b: string): string => formatExact(add(read(a), read(b)));
 
 /** The sum of decimal texts by integers alone. */
 function reference(texts: readonly string[]): bigint {
@@ -67,7 +67,7 @@ describe("numbers of aggregates", () => {
         return `${random(2) === 0 ? "-" : ""}${Math.floor(size * 1.234567)}${fraction}`;
       });
       const sum = texts.map(read).reduce(add);
-      expect(reference([exactText(sum).replace(/e\+(\d+)$/, (_, n: string) => "0".repeat(Number(n)))])).toBe(
+      expect(reference([formatExact(sum).replace(/e\+(\d+)$/, (_, n: string) => "0".repeat(Number(n)))])).toBe(
         reference(texts),
       );
     }

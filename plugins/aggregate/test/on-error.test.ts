@@ -40,7 +40,7 @@ describe("a message that cannot be folded", () => {
     const batch = batchOf([good(1), payload, good(2)].map((one) => new Message(one)));
     const outcomes = await publisher.send(batch, never);
     expect(outcomes?.map(({ type }) => type)).toEqual(["accepted", "failed", "accepted"]);
-    expect(outcomes![1]).toMatchObject({ error: { code: "MQB_AGGREGATE_CANNOT_FOLD", kind: "permanent" } });
+    expect(outcomes![1]).toMatchObject({ error: { code: "MQB_AGGREGATE_INVALID_MESSAGE", kind: "permanent" } });
     expect(texts(sink.messages)).toEqual(['{"k":1,"v":1,"a":{"s":1.0}}', '{"k":1,"v":2,"a":{"s":3.0}}']);
   });
 
@@ -123,7 +123,7 @@ describe("on an input", () => {
     await delivery.commit([{ type: "ack" }, { type: "nack", error }]);
     const told = source.commits[0]!.dispositions!;
     expect(told.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
-    expect(told[1]).toMatchObject({ error: { code: "MQB_AGGREGATE_CANNOT_FOLD" } });
+    expect(told[1]).toMatchObject({ error: { code: "MQB_AGGREGATE_INVALID_MESSAGE" } });
     expect(told[2]).toMatchObject({ error });
     expect(context.accounting.snapshot()).toMatchObject({ received: 3, nacked: 1, inFlight: 2 });
   });
@@ -170,7 +170,7 @@ describe("on an input", () => {
       source.push(batchFrom(["plain"]));
       await (await receive()).commit();
     }
-    await expect(receive()).rejects.toMatchObject({ code: "MQB_AGGREGATE_CAME_BACK", kind: "permanent" });
+    await expect(receive()).rejects.toMatchObject({ code: "MQB_AGGREGATE_NO_PROGRESS", kind: "permanent" });
   });
 
   it("fail counts concurrent deliveries as one attempt of a drain", async () => {
@@ -224,7 +224,7 @@ describe("the store of an input", () => {
     const { source, receive, context } = await input(shared, { redelivery: "durable" }, true);
     storeOf(context).fail(new Error("gone"));
     source.push(batchFrom([good(1)]));
-    await expect(receive()).rejects.toMatchObject({ code: "MQB_AGGREGATE_STORE_GONE", kind: "connection" });
+    await expect(receive()).rejects.toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
   });
 
   it("that holds a state of other fields ends the route", async () => {

@@ -153,7 +153,7 @@ describe("single-writer states modified by another process", () => {
     expect(await route.done).toMatchObject({ outcome: "completed", drops: [] });
     expect(statesIn(await dir.read("states.json"))).toEqual({ [STATE]: `[${ROWS + 1_000_000}.0]` });
     // A rejected write is one event, however many batches it nacks.
-    expect(log.at("warn").filter((line) => line.includes("message(s) back")).length).toBe(1);
+    expect(log.at("warn").filter((line) => line.includes("aggregate nacked")).length).toBe(1);
   });
 });
 

@@ -39,8 +39,8 @@ describe("aggregate before the start", () => {
     expect(codes({ consistency: "single_writer", key: "${payload:k}", fields: { n: "count" } })).toEqual([" NO_INTO"]);
     expect(codes(byK)).toEqual([" NOTHING_TO_COMPUTE"]);
     expect(codes({ ...byK, fields: {} })).toEqual(["fields NOTHING_TO_COMPUTE"]);
-    expect(codes({ ...byK, expression: "1", fields: { n: "count" } })).toEqual(["expression BOTH"]);
-    expect(codes({ ...byK, output: "state", fields: { n: "count" } })).toEqual(["output OUTPUT_OF_FIELDS"]);
+    expect(codes({ ...byK, expression: "1", fields: { n: "count" } })).toEqual(["expression EXPRESSION_WITH_FIELDS"]);
+    expect(codes({ ...byK, output: "state", fields: { n: "count" } })).toEqual(["output OUTPUT_WITH_FIELDS"]);
     const entries = [{ key: "${payload:k}", into: "a", fields: { n: "count" } }];
     expect(codes({ consistency: "single_writer", into: "b", fields: { n: "count" }, entries })).toEqual([
       "fields WITHOUT_KEY",

@@ -126,7 +126,7 @@ describe("states of a single writer with a store", () => {
     await store.next();
     await commit;
     expect(source.commits[0]!.dispositions).toMatchObject([
-      { type: "nack", error: { code: "MQB_AGGREGATE_REFUSED", kind: "retryable" } },
+      { type: "nack", error: { code: "MQB_AGGREGATE_WRITE_CONFLICT", kind: "retryable" } },
     ]);
     expect(texts((await receive(1)).batch)).toEqual(['{"k":1,"a":{"n":41}}']);
     expect(await stored(context)).toBe("[40.0]");
@@ -142,7 +142,7 @@ describe("states of a single writer with a store", () => {
     await Promise.all(commits);
     expect(store.writes).toHaveLength(1);
     expect(source.commits[1]!.dispositions).toMatchObject([
-      { type: "nack", error: { code: "MQB_AGGREGATE_LEASE_GONE" } },
+      { type: "nack", error: { code: "MQB_AGGREGATE_LEASE_LOST" } },
     ]);
     expect(await stored(context)).toBe("[1.0]");
   });

@@ -13,18 +13,18 @@ import {
   reply,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { errors } from "./errors.ts";
-import type { Holder } from "./holder.ts";
+import { closedError, errors } from "./errors.ts";
 import type { KeyHash } from "./key/hash.ts";
 import type { KeyReader } from "./key/reader.ts";
 import type { KeyStore } from "./key-store.ts";
-import { Found } from "./table/table.ts";
+import type { Reservation } from "./reservation.ts";
+import { ReserveResult } from "./table/table.ts";
 
 /** How long a duplicate waits for the first message's result before it is nacked. */
 const MAX_WAIT_MS = 5 * 60_000;
 
 export interface DeduplicationOptions {
-  readonly seen: KeyStore;
+  readonly keyStore: KeyStore;
   readonly keys: KeyReader;
   /** Receives the hashes that `keys` computes. */
   readonly hash: KeyHash;
@@ -40,9 +40,9 @@ export type DeduplicationContext = Pick<
 >;
 
 /** A duplicate of a message in flight. It gets that message's disposition. */
-interface Waiting {
+interface Duplicate {
   readonly at: number;
-  readonly holder: Holder;
+  readonly reservation: Reservation;
   /** The key's entry number. */
   readonly number: number;
 }
@@ -50,10 +50,10 @@ interface Waiting {
 /** The classification of a batch. */
 interface Classified {
   readonly delivery: Delivery;
-  readonly holder: Holder;
+  readonly reservation: Reservation;
   /** The indexes of the new messages, or undefined if all are new. */
   readonly kept: Uint32Array | undefined;
-  readonly waiting: readonly Waiting[];
+  readonly waiting: readonly Duplicate[];
   /** The indexes and entries of duplicates that may have a stored reply. */
   readonly replied: readonly (readonly [at: number, number: number])[];
 }
@@ -66,17 +66,17 @@ interface Classified {
 export class Deduplicator implements Consumer {
   readonly status?: () => EndpointStatus;
   private readonly inner: Consumer;
-  private readonly o: DeduplicationOptions;
+  private readonly options: DeduplicationOptions;
   private readonly context: DeduplicationContext;
   private readonly clock: Clock;
-  private readonly holding = new Set<Holder>();
+  private readonly reservations = new Set<Reservation>();
   private readonly closing = new AbortController();
   private words = new Uint32Array(0);
   private closed: Promise<void> | undefined;
 
   constructor(inner: Consumer, options: DeduplicationOptions, context: DeduplicationContext) {
     this.inner = inner;
-    this.o = options;
+    this.options = options;
     this.context = context;
     this.clock = context.clock;
     if (inner.status) this.status = () => inner.status!();
@@ -85,60 +85,62 @@ export class Deduplicator implements Consumer {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     const delivery = await this.inner.receive(max, signal);
     if (delivery.batch.length === 0) return delivery;
-    const sifted = this.classify(delivery);
+    const classified = this.classify(delivery);
     const { batch } = delivery;
-    const { kept } = sifted;
-    const commit = (own?: readonly Disposition[]): Promise<void> => this.commit(sifted, own);
+    const { kept } = classified;
+    const commit = (keptDispositions?: readonly Disposition[]): Promise<void> =>
+      this.commit(classified, keptDispositions);
     const unsafeRecycle = (): void => delivery.unsafeRecycle?.();
     if (!kept) return { batch, commit, unsafeRecycle };
-    const rest = batch.select(kept);
-    return { batch: rest, commit, unsafeRecycle };
+    const selected = batch.select(kept);
+    return { batch: selected, commit, unsafeRecycle };
   }
 
   close(): Promise<void> {
-    this.closed ??= this.end();
+    this.closed ??= this.shutdown();
     return this.closed;
   }
 
-  private async end(): Promise<void> {
+  private async shutdown(): Promise<void> {
     this.closing.abort();
-    for (const holder of this.holding) this.o.seen.release(holder);
-    this.holding.clear();
+    for (const reservation of this.reservations) this.options.keyStore.release(reservation);
+    this.reservations.clear();
     try {
       await this.inner.close();
     } finally {
-      await this.o.release();
+      await this.options.release();
     }
   }
 
   private classify(delivery: Delivery): Classified {
     const { batch } = delivery;
-    const { seen, replays } = this.o;
+    const { keyStore, replays } = this.options;
     const now = this.clock.now();
-    const holder = seen.begin(batch.length, now);
-    this.holding.add(holder);
-    const waiting: Waiting[] = [];
+    const reservation = keyStore.begin(batch.length, now);
+    this.reservations.add(reservation);
+    const waiting: Duplicate[] = [];
     const replied: [number, number][] = [];
     let kept: Uint32Array | undefined;
     const words = this.readKeys(batch);
     for (let at = 0; at < batch.length; at++) {
-      const found = seen.take(holder, words, now, 4 * at);
-      if (found === Found.nothing) {
-        if (kept) kept[holder.count - 1] = at;
+      const found = keyStore.reserve(reservation, words, now, 4 * at);
+      if (found === ReserveResult.reserved) {
+        if (kept) kept[reservation.count - 1] = at;
         continue;
       }
-      kept ??= firstOf(at, batch.length);
-      if (found === Found.inFlight) waiting.push({ at, holder: seen.inFlightWith, number: seen.foundNumber });
-      else if (replays) replied.push([at, seen.foundNumber]);
+      kept ??= leadingIndices(at, batch.length);
+      if (found === ReserveResult.inFlight)
+        waiting.push({ at, reservation: keyStore.foundReservation, number: keyStore.foundEntry });
+      else if (replays) replied.push([at, keyStore.foundEntry]);
     }
-    const known = batch.length - holder.count - waiting.length;
-    if (known > 0) this.context.accounting.settle("deduplicated", known);
-    return { delivery, holder, kept: kept?.subarray(0, holder.count), waiting, replied };
+    const duplicates = batch.length - reservation.count - waiting.length;
+    if (duplicates > 0) this.context.accounting.settle("deduplicated", duplicates);
+    return { delivery, reservation, kept: kept?.subarray(0, reservation.count), waiting, replied };
   }
 
   /** Hashes the whole batch first (four words per key), so that the table lookups can overlap in the CPU. */
   private readKeys(batch: MessageBatch): Uint32Array {
-    const { keys, hash } = this.o;
+    const { keys, hash } = this.options;
     if (this.words.length < 4 * batch.length) this.words = new Uint32Array(4 * batch.length);
     const { words } = this;
     let keyless = 0;
@@ -147,89 +149,93 @@ export class Deduplicator implements Consumer {
       if (!keys.read(at)) keyless++;
       for (let i = 0; i < 4; i++) words[4 * at + i] = hash.words[i]!;
     }
-    if (keyless > 0) this.warnOfKeyless(keyless, batch);
+    if (keyless > 0) this.warnMissingKeys(keyless, batch);
     return words;
   }
 
-  private async commit(sifted: Classified, own: readonly Disposition[] | undefined): Promise<void> {
-    const { delivery, holder, kept, waiting, replied } = sifted;
-    if (this.closing.signal.aborted) throw errors.CLOSED({});
-    const stored = this.o.seen.settle(holder, {
-      failed: failedOf(own),
-      replies: this.o.replays ? repliesOf(own) : undefined,
-      expiresAt: this.clock.now() + this.o.ttlMs,
+  private async commit(classified: Classified, keptDispositions: readonly Disposition[] | undefined): Promise<void> {
+    const { delivery, reservation, kept, waiting, replied } = classified;
+    if (this.closing.signal.aborted) throw closedError();
+    const stored = this.options.keyStore.settle(reservation, {
+      failed: failedOf(keptDispositions),
+      replies: this.options.replays ? repliesOf(keptDispositions) : undefined,
+      expiresAt: this.clock.now() + this.options.ttlMs,
     });
     if (stored) await stored;
-    this.holding.delete(holder);
+    this.reservations.delete(reservation);
     // The source is closed. It redelivers these messages, which are then recognized.
-    if (this.closing.signal.aborted) throw errors.CLOSED({});
-    if (!kept) return await delivery.commit(own);
-    if (waiting.length === 0 && replied.length === 0 && !own) return await delivery.commit();
+    if (this.closing.signal.aborted) throw closedError();
+    if (!kept) return await delivery.commit(keptDispositions);
+    if (waiting.length === 0 && replied.length === 0 && !keptDispositions) return await delivery.commit();
     const dispositions = new Array<Disposition>(delivery.batch.length).fill(ACK);
-    for (let i = 0; own && i < kept.length; i++) dispositions[kept[i]!] = own[i]!;
+    for (let i = 0; keptDispositions && i < kept.length; i++) dispositions[kept[i]!] = keptDispositions[i]!;
     for (const [at, number] of replied) await this.replay(dispositions, at, number);
-    if (waiting.length > 0) await this.decide(waiting, dispositions, delivery.batch);
-    if (this.closing.signal.aborted) throw errors.CLOSED({});
+    if (waiting.length > 0) await this.resolveDuplicates(waiting, dispositions, delivery.batch);
+    if (this.closing.signal.aborted) throw closedError();
     await delivery.commit(dispositions.every((one) => one === ACK) ? undefined : dispositions);
   }
 
   /** Waits for the first messages, and nacks the duplicates of those that failed. */
-  private async decide(waiting: readonly Waiting[], dispositions: Disposition[], batch: MessageBatch): Promise<void> {
-    await this.settled(waiting);
+  private async resolveDuplicates(
+    waiting: readonly Duplicate[],
+    dispositions: Disposition[],
+    batch: MessageBatch,
+  ): Promise<void> {
+    await this.waitUntilSettled(waiting);
     let deduplicated = 0;
-    const returned: number[] = [];
-    for (const { at, holder, number } of waiting) {
-      if (holder.isSettled && holder.isAccepted(number)) {
+    const nacked: number[] = [];
+    for (const { at, reservation, number } of waiting) {
+      if (reservation.isSettled && reservation.isAccepted(number)) {
         deduplicated++;
-        if (this.o.replays) await this.replay(dispositions, at, number);
+        if (this.options.replays) await this.replay(dispositions, at, number);
       } else {
         dispositions[at] = nack(errors.FIRST_FAILED({}));
-        returned.push(at);
+        nacked.push(at);
       }
     }
-    if (!this.closing.signal.aborted) this.count(deduplicated, returned, batch);
+    if (!this.closing.signal.aborted) this.count(deduplicated, nacked, batch);
   }
 
-  /** `returned` lists the nacked duplicates, which are lost if the source does not redeliver. */
-  private count(deduplicated: number, returned: readonly number[], batch: MessageBatch): void {
+  /** `nacked` lists the nacked duplicates, which are lost if the source does not redeliver. */
+  private count(deduplicated: number, nacked: readonly number[], batch: MessageBatch): void {
     const { accounting, below } = this.context;
     accounting.settle("deduplicated", deduplicated);
     const redelivers = below.redelivery !== "none";
-    if (redelivers) accounting.settle("nacked", returned.length);
-    else if (returned.length > 0) accounting.drop(returned.length, batch.id(returned[0]!), errors.FIRST_FAILED({}));
+    if (redelivers) accounting.settle("nacked", nacked.length);
+    else if (nacked.length > 0) accounting.drop(nacked.length, batch.id(nacked[0]!), errors.FIRST_FAILED({}));
   }
 
-  /** Resolves when all holders are settled, on timeout, or on close. */
-  private settled(waiting: readonly Waiting[]): Promise<void> {
-    const open = new Set(waiting.map((one) => one.holder).filter((holder) => !holder.isSettled));
+  /** Resolves when all reservations are settled, on timeout, or on close. */
+  private waitUntilSettled(waiting: readonly Duplicate[]): Promise<void> {
+    const open = new Set(waiting.map((one) => one.reservation).filter((reservation) => !reservation.isSettled));
     if (open.size === 0) return Promise.resolve();
     return new Promise((resolve) => {
       const { signal } = this.closing;
-      const forget: (() => void)[] = [];
+      const cleanups: (() => void)[] = [];
       const done = (): void => {
-        for (const undo of forget) undo();
+        for (const cleanup of cleanups) cleanup();
         resolve();
       };
-      for (const holder of open) {
+      for (const reservation of open) {
         const wake = (): void => {
-          open.delete(holder);
+          open.delete(reservation);
           if (open.size === 0) done();
         };
-        forget.push(holder.onSettled(wake));
+        cleanups.push(reservation.onSettled(wake));
       }
-      forget.push(this.clock.timer(MAX_WAIT_MS, done));
+      cleanups.push(this.clock.timer(MAX_WAIT_MS, done));
       signal.addEventListener("abort", done, { once: true });
-      forget.push(() => signal.removeEventListener("abort", done));
+      cleanups.push(() => signal.removeEventListener("abort", done));
     });
   }
 
   private async replay(dispositions: Disposition[], at: number, number: number): Promise<void> {
-    const answer: Message | undefined = await this.o.seen.answer(number);
-    if (answer) dispositions[at] = reply(answer);
+    const storedReply: Message | undefined = await this.options.keyStore.readReply(number);
+    if (storedReply) dispositions[at] = reply(storedReply);
   }
 
   /** Warns once per route, then logs at debug level. */
-  private warnOfKeyless(count: number, batch: MessageBatch): void {
+  private warnMissingKeys(count: number, batch: MessageBatch): void {
     const { log, route, session } = this.context;
     const text = `${count} of ${batch.length} messages lack a value of the deduplication key, so their message id is used`;
     if (session.get("keyless")) log.debug(text, { route });
@@ -239,20 +245,20 @@ export class Deduplicator implements Consumer {
 }
 
 /** Returns the indexes `0..count` in an array of `length`. */
-function firstOf(count: number, length: number): Uint32Array {
+function leadingIndices(count: number, length: number): Uint32Array {
   const positions = new Uint32Array(length);
   for (let i = 0; i < count; i++) positions[i] = i;
   return positions;
 }
 
-function failedOf(own: readonly Disposition[] | undefined): Uint8Array | undefined {
-  if (!own?.some((one) => one.type === "nack")) return undefined;
-  return Uint8Array.from(own, (one) => (one.type === "nack" ? 1 : 0));
+function failedOf(keptDispositions: readonly Disposition[] | undefined): Uint8Array | undefined {
+  if (!keptDispositions?.some((one) => one.type === "nack")) return undefined;
+  return Uint8Array.from(keptDispositions, (one) => (one.type === "nack" ? 1 : 0));
 }
 
-function repliesOf(own: readonly Disposition[] | undefined): ReadonlyMap<number, Message> | undefined {
+function repliesOf(keptDispositions: readonly Disposition[] | undefined): ReadonlyMap<number, Message> | undefined {
   const replies = new Map<number, Message>();
-  own?.forEach((one, at) => {
+  keptDispositions?.forEach((one, at) => {
     if (one.type === "reply") replies.set(at, one.message);
   });
   return replies.size > 0 ? replies : undefined;

@@ -16,14 +16,14 @@ import { Deduplicator } from "./consumer.ts";
 import { errors } from "./errors.ts";
 import { KeyHash } from "./key/hash.ts";
 import { KeyReader } from "./key/reader.ts";
-import { asList, isJoined, parseKey } from "./key/template.ts";
+import { asList, isConcatenated, parseKey } from "./key/template.ts";
+import { KeyStore } from "./key-store.ts";
+import { parseLocation, type StoreLocation } from "./location.ts";
 import type { StoredReply } from "./log/log.ts";
 import { openFolder } from "./log/open.ts";
-import { type StoreLocation, parseLocation } from "./location.ts";
-import { KeyStore } from "./key-store.ts";
 import { Claims } from "./shared/claims.ts";
 import { SharedDeduplicator } from "./shared/consumer.ts";
-import { KeyTexts } from "./shared/key-texts.ts";
+import { KeyEncoder } from "./shared/key-encoder.ts";
 import { Table } from "./table/table.ts";
 
 /** The default `max_keys` of a memory store. */
@@ -59,23 +59,26 @@ async function open(
       await context.openStore(location.url, { purpose: "dedup", namespace: context.route }),
       context.clock,
     );
-    const keys = new KeyTexts(key ?? undefined, process.env);
+    const keys = new KeyEncoder(key ?? undefined, process.env);
     return new SharedDeduplicator(inner, { claims, keys, ttlMs }, context);
   }
-  const { seen, release } = await openPlace(location, context);
-  const hash = new KeyHash(seen.seed);
+  const { keyStore, release } = await openLocalStore(location, context);
+  const hash = new KeyHash(keyStore.seed);
   const keys = new KeyReader(key ?? undefined, hash, process.env);
-  return new Deduplicator(inner, { seen, keys, hash, ttlMs, replays: replay_response ?? false, release }, context);
+  return new Deduplicator(inner, { keyStore, keys, hash, ttlMs, replays: replay_response ?? false, release }, context);
 }
 
 interface Opened {
-  readonly seen: KeyStore;
+  readonly keyStore: KeyStore;
   release(): Promise<void>;
 }
 
 type LocalStoreLocation = Exclude<StoreLocation, { kind: "shared" }>;
 
-async function openPlace(location: LocalStoreLocation, context: MiddlewareContext<InputCapabilities>): Promise<Opened> {
+async function openLocalStore(
+  location: LocalStoreLocation,
+  context: MiddlewareContext<InputCapabilities>,
+): Promise<Opened> {
   if (location.kind === "memory") return openMemory(location, context);
   const { clock, log, local } = context;
   if (local(TEST, () => false)) return openMemory({ kind: "memory", name: location.path, maxKeys: undefined }, context);
@@ -85,12 +88,12 @@ async function openPlace(location: LocalStoreLocation, context: MiddlewareContex
     `@mqb/dedup:folder:${path}`,
     async () => {
       const { seed, table, log: file } = await openFolder(path, { clock, log, readOnly });
-      return { seen: new KeyStore(seed, table as Table<StoredReply | Message>, file), file };
+      return { keyStore: new KeyStore(seed, table as Table<StoredReply | Message>, file), file };
     },
-    async ({ seen }) => seen.close(),
+    async ({ keyStore }) => keyStore.close(),
   );
   if (location.durable && folder.value.file) folder.value.file.durable = true;
-  return { seen: folder.value.seen, release: () => folder.release() };
+  return { keyStore: folder.value.keyStore, release: () => folder.release() };
 }
 
 /** The table lives as long as the bridge, and is shared by all routes that name it. */
@@ -98,7 +101,7 @@ function openMemory(
   { name, maxKeys }: Extract<StoreLocation, { kind: "memory" }>,
   { local, log }: MiddlewareContext<InputCapabilities>,
 ): Opened {
-  const seen = local(`@mqb/dedup:memory:${name}`, () => {
+  const keyStore = local(`@mqb/dedup:memory:${name}`, () => {
     const table = new Table<StoredReply | Message>(maxKeys ?? MAX_KEYS);
     table.onEvicted = () => {
       table.onEvicted = undefined;
@@ -108,33 +111,33 @@ function openMemory(
     };
     return new KeyStore(randomBytes(16), table);
   });
-  if (maxKeys !== undefined) seen.table.maxKeys = maxKeys;
-  return { seen, release: async () => {} };
+  if (maxKeys !== undefined) keyStore.table.maxKeys = maxKeys;
+  return { keyStore, release: async () => {} };
 }
 
 function check(settings: DeduplicationSettings, context: CheckContext): readonly Diagnostic[] {
-  const findings: Diagnostic[] = [];
+  const diagnostics: Diagnostic[] = [];
   const attempt = (path: readonly string[], run: () => void): void => {
     try {
       run();
     } catch (error) {
-      findings.push(diagnosticOf(path, error));
+      diagnostics.push(diagnosticOf(path, error));
     }
   };
   const { store, sled_path: sledPath, key, replay_response: replays } = settings;
-  const isOne = (store == null) !== (sledPath == null);
-  attempt(isOne ? [store == null ? "sled_path" : "store"] : [], () => {
+  const hasOneStore = (store == null) !== (sledPath == null);
+  attempt(hasOneStore ? [store == null ? "sled_path" : "store"] : [], () => {
     const { kind } = parseLocation(settings, context.route, ".");
-    if (replays && kind === "shared") findings.push(diagnosticOf(["replay_response"], errors.REPLAY_STORE({})));
+    if (replays && kind === "shared") diagnostics.push(diagnosticOf(["replay_response"], errors.REPLAY_STORE({})));
   });
-  if (key == null) return findings;
+  if (key == null) return diagnostics;
   attempt(["key"], () => {
     parseKey(key, process.env);
-    if (typeof key !== "string" || !isJoined(key, process.env)) return;
-    const joined = errors.KEY_JOINED({ key, list: asList(key) });
-    findings.push({ ...diagnosticOf(["key"], joined), level: "note" });
+    if (typeof key !== "string" || !isConcatenated(key, process.env)) return;
+    const joined = errors.KEY_AMBIGUOUS({ key, list: asList(key) });
+    diagnostics.push({ ...diagnosticOf(["key"], joined), level: "note" });
   });
-  return findings;
+  return diagnostics;
 }
 
 function diagnosticOf(path: readonly string[], error: unknown): Diagnostic {

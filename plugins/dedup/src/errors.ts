@@ -1,4 +1,5 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow, type MqbError } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 
 type None = Record<string, never>;
 
@@ -23,7 +24,7 @@ export const errors = defineErrors("MQB_DEDUP", {
     message: (p) => `the key "${p.key}" cannot tell messages apart: ${p.reason}`,
     hint: "use values of the message, such as ${payload:order_id} or ${metadata:mqb.id}",
   }),
-  KEY_JOINED: errorRow<{ key: string; list: string }>({
+  KEY_AMBIGUOUS: errorRow<{ key: string; list: string }>({
     kind: "config",
     message: (p) => `different values can give the same key: the parts of "${p.key}" are concatenated`,
     hint: (p) => `write key: ${p.list} to compare the values one by one`,
@@ -51,7 +52,7 @@ export const errors = defineErrors("MQB_DEDUP", {
     message: (p) => `${p.file} has version ${p.version} of the format, which this version of mqb does not know`,
     hint: "it was written by a newer mqb, or on a machine with another byte order",
   }),
-  SEEDS: errorRow<{ file: string; path: string }>({
+  SEED_MISMATCH: errorRow<{ file: string; path: string }>({
     kind: "config",
     message: (p) => `${p.file} does not belong to the other files in ${p.path}: files of different stores were mixed`,
     hint: "keep the files of one folder, and move the others away",
@@ -63,18 +64,21 @@ export const errors = defineErrors("MQB_DEDUP", {
   REPLAY_STORE: errorRow<None>({
     kind: "config",
     message: () => "replay_response needs a store that keeps replies, and the table of a database keeps keys alone",
-    hint: "take memory: or file:",
-  }),
-  STORE_GONE: errorRow<None>({
-    kind: "connection",
-    message: () => "the deduplication store is unavailable, so the received messages are nacked",
+    hint: "use a memory: or file: store",
   }),
   FIRST_FAILED: errorRow<None>({
     kind: "retryable",
     message: () => "another message with the same key was in flight and failed",
   }),
-  CLOSED: errorRow<None>({
-    kind: "connection",
-    message: () => "the source is closed; messages in flight will be redelivered",
-  }),
 });
+
+export function closedError(): MqbError {
+  return commonErrors.CLOSED({ target: "the source", reason: "messages in flight will be redelivered" });
+}
+
+export function storeUnavailable(cause: unknown): MqbError {
+  return commonErrors.UNAVAILABLE(
+    { target: "the deduplication store", reason: "the received messages are nacked" },
+    { cause },
+  );
+}

@@ -4,10 +4,10 @@ import { keyDirectories } from "./key-directories.ts";
 
 export type { DeduplicationConfig, DeduplicationSettings } from "./config.ts";
 export { errors } from "./errors.ts";
+export { folderOf } from "./location.ts";
 export { type FileReport, inspectFolder, isDamaged } from "./log/inspect.ts";
 export { type Repaired, repairFolder } from "./log/repair.ts";
 export type { Range } from "./log/scan.ts";
-export { folderOf } from "./location.ts";
 
 /** The middleware `deduplication`. */
 const plugin: Plugin = definePlugin({

@@ -1,9 +1,9 @@
 import { basename } from "node:path";
 import type { KeyDirectories } from "@mqb/state";
 import type { DeduplicationSettings } from "./config.ts";
+import { folderOf } from "./location.ts";
 import { type FileReport, inspectFolder, isDamaged } from "./log/inspect.ts";
 import { repairFolder } from "./log/repair.ts";
-import { folderOf } from "./location.ts";
 
 /** The service behind `mqb state check` and `mqb state repair`. */
 export const keyDirectories: KeyDirectories = {

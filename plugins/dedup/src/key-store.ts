@@ -1,8 +1,8 @@
 import type { Message } from "@mqb/core/plugin";
-import { Holder } from "./holder.ts";
-import { replyFrame, FRAME_HEADER_SIZE, KEY_SIZE, Kind, keysFrame, seal } from "./log/frame.ts";
+import { FRAME_HEADER_SIZE, FrameKind, KEY_SIZE, keysFrame, replyFrame, seal } from "./log/frame.ts";
 import type { Log, StoredReply } from "./log/log.ts";
-import { Found, type Table } from "./table/table.ts";
+import { Reservation } from "./reservation.ts";
+import { ReserveResult, type Table } from "./table/table.ts";
 
 /** The outcome of a delivery's new messages. */
 export interface DeliveryResult {
@@ -20,8 +20,8 @@ export class KeyStore {
   readonly seed: Uint8Array;
   readonly table: Table<StoredReply | Message>;
   private readonly log: Log | undefined;
-  private readonly holders = new Map<number, Holder>();
-  private lastHolder = 0;
+  private readonly reservations = new Map<number, Reservation>();
+  private lastId = 0;
 
   constructor(seed: Uint8Array, table: Table<StoredReply | Message>, log?: Log) {
     this.seed = seed;
@@ -29,73 +29,73 @@ export class KeyStore {
     this.log = log;
   }
 
-  /** Creates a holder for up to `count` keys, which must be reserved without an intervening `await`. */
-  begin(count: number, now: number): Holder {
+  /** Creates a reservation for up to `count` keys, which must be reserved without an intervening `await`. */
+  begin(count: number, now: number): Reservation {
     this.table.evict(now);
-    const id = ++this.lastHolder;
-    const holder = new Holder(id, this.table.begin(count));
-    this.holders.set(id, holder);
-    return holder;
+    const id = ++this.lastId;
+    const reservation = new Reservation(id, this.table.begin(count));
+    this.reservations.set(id, reservation);
+    return reservation;
   }
 
-  /** Reserves the key at word offset `from` unless it is known. Returns a `Found` value. */
-  take(holder: Holder, words: Uint32Array, now: number, from = 0): number {
-    const found = this.table.reserve(words, now, holder.id, from);
-    if (found === Found.nothing) holder.count++;
+  /** Reserves the key at word offset `from` unless it is known. Returns a `ReserveResult` value. */
+  reserve(reservation: Reservation, words: Uint32Array, now: number, from = 0): number {
+    const found = this.table.reserve(words, now, reservation.id, from);
+    if (found === ReserveResult.reserved) reservation.count++;
     return found;
   }
 
-  /** The holder of the key that the last `take` found in flight. */
-  get inFlightWith(): Holder {
-    return this.holders.get(this.table.foundHolder)!;
+  /** The reservation of the key that the last `reserve` found in flight. */
+  get foundReservation(): Reservation {
+    return this.reservations.get(this.table.foundReservation)!;
   }
 
-  /** The entry that the last `take` found. */
-  get foundNumber(): number {
-    return this.table.foundNumber;
+  /** The entry that the last `reserve` found. */
+  get foundEntry(): number {
+    return this.table.foundEntry;
   }
 
   /** Stores the accepted keys and releases the others. If writing the log fails, all are released. */
-  settle(holder: Holder, result: DeliveryResult): Promise<void> | undefined {
-    const frames = this.log && framesOf(this.table, holder, result);
+  settle(reservation: Reservation, result: DeliveryResult): Promise<void> | undefined {
+    const frames = this.log && framesOf(this.table, reservation, result);
     if (!frames) {
-      this.apply(holder, result, result.replies);
+      this.apply(reservation, result, result.replies);
       return undefined;
     }
-    return this.store(holder, result, frames);
+    return this.store(reservation, result, frames);
   }
 
-  /** Releases all keys of a holder. */
-  release(holder: Holder): void {
-    if (holder.isSettled) return;
-    for (let i = 0; i < holder.count; i++) this.table.release(holder.first + i);
-    this.end(holder, new Uint8Array(holder.count).fill(1));
+  /** Releases all keys of a reservation. */
+  release(reservation: Reservation): void {
+    if (reservation.isSettled) return;
+    for (let i = 0; i < reservation.count; i++) this.table.release(reservation.first + i);
+    this.finish(reservation, new Uint8Array(reservation.count).fill(1));
   }
 
   /** The stored reply of an entry. */
-  async answer(number: number): Promise<Message | undefined> {
-    const answer = this.table.replies.get(number);
-    return answer && "segment" in answer ? await this.log?.answer(answer) : answer;
+  async readReply(number: number): Promise<Message | undefined> {
+    const storedReply = this.table.replies.get(number);
+    return storedReply && "segment" in storedReply ? await this.log?.readReply(storedReply) : storedReply;
   }
 
   async close(): Promise<void> {
     await this.log?.close();
   }
 
-  private async store(holder: Holder, result: DeliveryResult, frames: readonly Buffer[]): Promise<void> {
+  private async store(reservation: Reservation, result: DeliveryResult, frames: readonly Buffer[]): Promise<void> {
     let written: StoredReply;
     try {
       written = await this.log!.append(frames, result.expiresAt);
     } catch (error) {
-      this.release(holder);
+      this.release(reservation);
       throw error;
     }
-    if (holder.isSettled) this.learn(frames[0]!, result.expiresAt);
-    else this.apply(holder, result, replyLocations(result, frames, written));
+    if (reservation.isSettled) this.loadKeys(frames[0]!, result.expiresAt);
+    else this.apply(reservation, result, replyLocations(result, frames, written));
   }
 
   /** Loads keys that were released while they were being written, so that their redeliveries are recognized. */
-  private learn(frame: Buffer, expiresAt: number): void {
+  private loadKeys(frame: Buffer, expiresAt: number): void {
     const words = new Uint32Array(4);
     for (let at = FRAME_HEADER_SIZE; at < frame.length; at += KEY_SIZE) {
       for (let i = 0; i < 4; i++) words[i] = frame.readUInt32LE(at + 4 * i);
@@ -104,30 +104,30 @@ export class KeyStore {
   }
 
   private apply(
-    holder: Holder,
+    reservation: Reservation,
     result: DeliveryResult,
     replies: ReadonlyMap<number, StoredReply | Message> | undefined,
   ): void {
     const { table } = this;
-    const { first, count } = holder;
+    const { first, count } = reservation;
     const { failed, expiresAt } = result;
     for (let i = 0; i < count; i++) if (failed?.[i] !== 1) table.accept(first + i, expiresAt);
     if (failed) for (let i = 0; i < count; i++) if (failed[i] === 1) table.release(first + i);
-    for (const [at, answer] of replies ?? [])
-      table.replies.set(first + at, "segment" in answer ? answer : answer.detach());
-    this.end(holder, failed);
+    for (const [at, storedReply] of replies ?? [])
+      table.replies.set(first + at, "segment" in storedReply ? storedReply : storedReply.detach());
+    this.finish(reservation, failed);
   }
 
-  private end(holder: Holder, failed: Uint8Array | undefined): void {
-    this.holders.delete(holder.id);
-    holder.settle(failed);
+  private finish(reservation: Reservation, failed: Uint8Array | undefined): void {
+    this.reservations.delete(reservation.id);
+    reservation.settle(failed);
   }
 }
 
 /** Encodes the accepted keys and their replies. Returns undefined if there are none. */
 function framesOf(
   table: Table,
-  { first, count }: Holder,
+  { first, count }: Reservation,
   { failed, replies, expiresAt }: DeliveryResult,
 ): Buffer[] | undefined {
   let accepted = count;
@@ -140,11 +140,11 @@ function framesOf(
     for (let i = 0; i < count; i++) if (failed[i] !== 1) table.copyEntries(first + i, 1, frame.words, 6 * at++);
   }
   for (let i = 0; i < accepted; i++) frame.doubles[3 * i + 2] = expiresAt;
-  const frames = [seal(frame.bytes, Kind.keys)];
+  const frames = [seal(frame.bytes, FrameKind.keys)];
   const words = new Uint32Array(4);
-  for (const [position, answer] of replies ?? []) {
+  for (const [position, storedReply] of replies ?? []) {
     table.copyKey(first + position, words, 0);
-    frames.push(replyFrame(words, expiresAt, answer));
+    frames.push(replyFrame(words, expiresAt, storedReply));
   }
   return frames;
 }
@@ -158,11 +158,11 @@ function replyLocations(
   if (!replies) return undefined;
   let at = from + frames[0]!.length;
   let next = 1;
-  const places = new Map<number, StoredReply>();
+  const locations = new Map<number, StoredReply>();
   for (const position of replies.keys()) {
-    const end = at + frames[next++]!.length;
-    places.set(position, { segment, from: at, to: end });
-    at = end;
+    const finish = at + frames[next++]!.length;
+    locations.set(position, { segment, from: at, to: finish });
+    at = finish;
   }
-  return places;
+  return locations;
 }

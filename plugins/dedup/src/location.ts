@@ -22,7 +22,7 @@ export function parseLocation(
   const scheme = storeScheme(store);
   switch (scheme) {
     case "memory":
-      return memory(store, route);
+      return parseMemory(store, route);
     case undefined:
     case "file":
     case "sled":
@@ -32,14 +32,18 @@ export function parseLocation(
   }
 }
 
-function memory(url: string, route: string): StoreLocation {
+function parseMemory(url: string, route: string): StoreLocation {
   const { body, params } = parse(url, ["max_keys"]);
-  const given = params.get("max_keys");
-  if (given !== undefined && !/^[1-9][0-9]{0,9}$/.test(given)) {
-    throw errors.STORE_URL({ url, reason: `max_keys is "${given}", not an integer of at least 1` });
+  const maxKeys = params.get("max_keys");
+  if (maxKeys !== undefined && !/^[1-9][0-9]{0,9}$/.test(maxKeys)) {
+    throw errors.STORE_URL({ url, reason: `max_keys is "${maxKeys}", not an integer of at least 1` });
   }
   const name = body.replace(/^\/\//, "");
-  return { kind: "memory", name: name === "" ? route : name, maxKeys: given === undefined ? undefined : Number(given) };
+  return {
+    kind: "memory",
+    name: name === "" ? route : name,
+    maxKeys: maxKeys === undefined ? undefined : Number(maxKeys),
+  };
 }
 
 function folder(url: string, scheme: string | undefined, baseDir: string): StoreLocation {

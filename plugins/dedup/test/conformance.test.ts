@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import { FakeScope, TempDir, testMiddleware } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, it } from "vitest";
 import plugin from "../src/index.ts";
-import { KeyHash, Origin } from "../src/key/hash.ts";
+import { KeyHash, KeyKind } from "../src/key/hash.ts";
 import { KeyStore } from "../src/key-store.ts";
 import { Table } from "../src/table/table.ts";
 
@@ -59,7 +59,7 @@ function seen(): FakeScope {
   const hash = new KeyHash(seed);
   for (let n = 0; n < 5; n++) {
     const key = Buffer.from(`seen ${n}`);
-    hash.hash(key, 0, key.length, Origin.text);
+    hash.hash(key, 0, key.length, KeyKind.text);
     table.load(hash.words, 2 ** 52);
   }
   return scope;

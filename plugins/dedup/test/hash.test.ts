@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { KeyHash, Origin } from "../src/key/hash.ts";
+import { KeyHash, KeyKind } from "../src/key/hash.ts";
 
 const SEED = Uint8Array.from({ length: 16 }, (_, i) => i);
 
-function hash(text: string | Uint8Array, seed = SEED, origin: number = Origin.text): string {
+function hash(text: string | Uint8Array, seed = SEED, origin: number = KeyKind.text): string {
   const bytes = Buffer.from(text as string);
   const hashed = new KeyHash(seed);
   hashed.hash(bytes, 0, bytes.length, origin);
@@ -30,7 +30,7 @@ it("differs for each seed, origin and string, at any length", () => {
   const texts = Array.from({ length: 300 }, (_, n) => "x".repeat(n));
   const seeds = [SEED, SEED.map((byte) => byte + 1)];
   const all = seeds.flatMap((seed) =>
-    Object.values(Origin).flatMap((origin) => texts.map((text) => hash(text, seed, origin))),
+    Object.values(KeyKind).flatMap((origin) => texts.map((text) => hash(text, seed, origin))),
   );
   expect(new Set(all).size).toBe(all.length);
 });
@@ -48,8 +48,8 @@ it("depends on every bit of a text", () => {
 
 it("reads only its range", () => {
   const hashed = new KeyHash(SEED);
-  hashed.hash(Buffer.from("__key__"), 2, 5, Origin.text);
+  hashed.hash(Buffer.from("__key__"), 2, 5, KeyKind.text);
   const inside = [...hashed.words];
-  hashed.hash(Buffer.from("key"), 0, 3, Origin.text);
+  hashed.hash(Buffer.from("key"), 0, 3, KeyKind.text);
   expect([...hashed.words]).toEqual(inside);
 });

@@ -3,13 +3,13 @@ import { slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { KeyHash } from "../src/key/hash.ts";
 import { KeyReader } from "../src/key/reader.ts";
-import type { KeyText } from "../src/key/template.ts";
+import type { KeyConfig } from "../src/key/template.ts";
 
 const SEED = new Uint8Array(16);
 const ID = "00000000-0000-4000-8000-000000000001";
 
 /** The hash of a message's key, or undefined if its ID is used. */
-function keyOf(key: KeyText | undefined, message: Message | MessageBatch, env = {}): string | undefined {
+function keyOf(key: KeyConfig | undefined, message: Message | MessageBatch, env = {}): string | undefined {
   const hash = new KeyHash(SEED);
   const reader = new KeyReader(key, hash, env);
   const batch = message instanceof Message ? batchOf([message]) : message;
@@ -18,7 +18,7 @@ function keyOf(key: KeyText | undefined, message: Message | MessageBatch, env = 
 }
 
 const of = (payload: string, metadata = {}) => new Message(payload, new Map(Object.entries(metadata)), ID);
-const same = (key: KeyText, ...payloads: string[]) => new Set(payloads.map((one) => keyOf(key, of(one)))).size === 1;
+const same = (key: KeyConfig, ...payloads: string[]) => new Set(payloads.map((one) => keyOf(key, of(one)))).size === 1;
 
 describe("a key that is one field of the payload", () => {
   const key = "${payload:k}";
@@ -101,7 +101,7 @@ describe("a key of several parts", () => {
 describe("the message id as key", () => {
   it("is the default, and the fallback for a message without the key", () => {
     const hash = new KeyHash(SEED);
-    const read = (key: KeyText | undefined, message: Message) => {
+    const read = (key: KeyConfig | undefined, message: Message) => {
       const reader = new KeyReader(key, hash, {});
       reader.begin(batchOf([message]));
       reader.read(0);

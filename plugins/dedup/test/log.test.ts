@@ -110,7 +110,7 @@ describe("keys on disk", () => {
     const { source, consumer } = await onDisk();
     source.push([new Message("a")]);
     const { commit } = await consumer.receive(10, NEVER);
-    const refused = expect(commit()).rejects.toMatchObject({ code: errors.CLOSED.code });
+    const refused = expect(commit()).rejects.toMatchObject({ code: "MQB_CLOSED" });
     await consumer.close();
     await refused;
     expect(source.commits).toHaveLength(0);
@@ -169,7 +169,7 @@ describe("a folder that cannot be used", () => {
     await pass(["a"]);
     await pass(["a"], { store: dir.file("other") });
     await rename(dir.file("other/keys-0000000001.log"), `${folder()}/keys-0000000002.log`);
-    await expect(onDisk()).rejects.toMatchObject({ code: errors.SEEDS.code });
+    await expect(onDisk()).rejects.toMatchObject({ code: errors.SEED_MISMATCH.code });
   });
 
   it("is one of a newer version", async () => {

@@ -152,7 +152,7 @@ describe("keys in a shared store", () => {
     const { batch, commit } = await consumer.receive(10, NEVER);
     expect(batch.length).toBe(0);
     await commit();
-    await expect(consumer.receive(10, NEVER)).rejects.toMatchObject({ code: "MQB_DEDUP_STORE_GONE" });
+    await expect(consumer.receive(10, NEVER)).rejects.toMatchObject({ code: "MQB_UNAVAILABLE" });
     const untried = { type: "nack", error: { kind: "connection" } };
     expect(await source.deliveries[0]!.committed).toMatchObject([untried, untried]);
   });

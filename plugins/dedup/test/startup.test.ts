@@ -31,7 +31,7 @@ describe("a configuration", () => {
     [{ store: "memory:", key: "${gen:uuid}" }, "error key MQB_DEDUP_KEY"],
     [{ store: "memory:", key: "${env:NOT_SET_ANYWHERE}${payload:n}" }, "error key MQB_DEDUP_KEY"],
     [{ store: "memory:", key: ["a", "b"] }, "error key MQB_DEDUP_KEY"],
-    [{ store: "memory:", key: "${payload:a}|${payload:b}" }, "note key MQB_DEDUP_KEY_JOINED"],
+    [{ store: "memory:", key: "${payload:a}|${payload:b}" }, "note key MQB_DEDUP_KEY_AMBIGUOUS"],
   ])("%j: %s", (config, expected) => {
     expect(codes(config)).toEqual([expected]);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Found, Table } from "../src/table/table.ts";
+import { ReserveResult, Table } from "../src/table/table.ts";
 
 /** The words of key number `n`. */
 function key(n: number): Uint32Array {
@@ -15,7 +15,7 @@ function accept(table: Table, numbers: readonly number[], expiresAt = FOREVER, n
   let count = 0;
   const found = numbers.map((n) => {
     const result = table.reserve(key(n), now, 1);
-    if (result === Found.nothing) count++;
+    if (result === ReserveResult.reserved) count++;
     return result;
   });
   for (let i = 0; i < count; i++) table.accept(first + i, expiresAt);
@@ -26,12 +26,12 @@ describe("the table of keys", () => {
   it("tracks in-flight keys with their holder, and accepted keys", () => {
     const table = new Table();
     const first = table.begin(2);
-    expect(table.reserve(key(1), 0, 7)).toBe(Found.nothing);
-    expect(table.reserve(key(1), 0, 8)).toBe(Found.inFlight);
-    expect([table.foundHolder, table.foundNumber]).toEqual([7, first]);
+    expect(table.reserve(key(1), 0, 7)).toBe(ReserveResult.reserved);
+    expect(table.reserve(key(1), 0, 8)).toBe(ReserveResult.inFlight);
+    expect([table.foundReservation, table.foundEntry]).toEqual([7, first]);
     table.accept(first, 100);
-    expect(table.reserve(key(1), 99, 8)).toBe(Found.accepted);
-    expect(table.reserve(key(1), 100, 8)).toBe(Found.nothing);
+    expect(table.reserve(key(1), 99, 8)).toBe(ReserveResult.accepted);
+    expect(table.reserve(key(1), 100, 8)).toBe(ReserveResult.reserved);
   });
 
   it("claims a released key again", () => {
@@ -40,7 +40,7 @@ describe("the table of keys", () => {
     table.reserve(key(1), 0, 1);
     table.release(first);
     expect(table.size).toBe(0);
-    expect(table.reserve(key(1), 0, 2)).toBe(Found.nothing);
+    expect(table.reserve(key(1), 0, 2)).toBe(ReserveResult.reserved);
   });
 
   it("does not grow when the same keys are released again and again", () => {
@@ -65,8 +65,8 @@ describe("the table of keys", () => {
     accept(table, [1, 2, 3, 4]);
     table.evict(0);
     expect([table.size, evicted]).toEqual([3, 1]);
-    expect(accept(table, [2, 3, 4])).toEqual([Found.accepted, Found.accepted, Found.accepted]);
-    expect(accept(table, [1])).toEqual([Found.nothing]);
+    expect(accept(table, [2, 3, 4])).toEqual([ReserveResult.accepted, ReserveResult.accepted, ReserveResult.accepted]);
+    expect(accept(table, [1])).toEqual([ReserveResult.reserved]);
   });
 
   it("removes expired keys without counting them as evicted", () => {
@@ -83,7 +83,7 @@ describe("the table of keys", () => {
     for (const n of [1, 2, 3]) table.reserve(key(n), 0, 1);
     table.evict(0);
     expect(table.size).toBe(3);
-    expect(table.reserve(key(1), 0, 2)).toBe(Found.inFlight);
+    expect(table.reserve(key(1), 0, 2)).toBe(ReserveResult.inFlight);
   });
 
   it("removes the reply with its entry", () => {
@@ -102,11 +102,16 @@ describe("the table of keys", () => {
     const inside = table as unknown as { head: number; next: number };
     inside.head = 2 ** 32 - 20;
     inside.next = 2 ** 32 - 20;
-    for (let n = 0; n < 40; n += 2) expect(accept(table, [n, n + 1])).toEqual([Found.nothing, Found.nothing]);
-    expect(accept(table, [39, 38, 37])).toEqual([Found.accepted, Found.accepted, Found.accepted]);
+    for (let n = 0; n < 40; n += 2)
+      expect(accept(table, [n, n + 1])).toEqual([ReserveResult.reserved, ReserveResult.reserved]);
+    expect(accept(table, [39, 38, 37])).toEqual([
+      ReserveResult.accepted,
+      ReserveResult.accepted,
+      ReserveResult.accepted,
+    ]);
     table.evict(0);
     expect(table.size).toBe(5);
-    expect(accept(table, [0])).toEqual([Found.nothing]);
+    expect(accept(table, [0])).toEqual([ReserveResult.reserved]);
   });
 
   it("exports consecutive entries in the log's format", () => {
@@ -126,8 +131,8 @@ describe("the table of keys", () => {
     table.load(key(1), 30);
     table.load(key(1), 20);
     expect(table.size).toBe(1);
-    expect(table.reserve(key(1), 29, 1)).toBe(Found.accepted);
-    expect(table.reserve(key(1), 30, 1)).toBe(Found.nothing);
+    expect(table.reserve(key(1), 29, 1)).toBe(ReserveResult.accepted);
+    expect(table.reserve(key(1), 30, 1)).toBe(ReserveResult.reserved);
   });
 });
 
@@ -137,10 +142,10 @@ class Model {
 
   take(n: number, now: number): number {
     const entry = this.entries.get(n);
-    if (entry === "in flight") return Found.inFlight;
-    if (entry && entry.expiresAt > now) return Found.accepted;
+    if (entry === "in flight") return ReserveResult.inFlight;
+    if (entry && entry.expiresAt > now) return ReserveResult.accepted;
     this.entries.set(n, "in flight");
-    return Found.nothing;
+    return ReserveResult.reserved;
   }
 
   end(n: number, expiresAt: number | undefined): void {
@@ -174,7 +179,7 @@ it.each([1, 2, 3, 4])("behaves like a map when many batches settle in any order:
         const n = below(5_000);
         const found = table.reserve(key(n), now, open.length);
         if (found !== model.take(n, now)) expect.unreachable(`step ${step}: found ${found}`);
-        if (found === Found.nothing) keys.push(n);
+        if (found === ReserveResult.reserved) keys.push(n);
       }
       open.push({ first, keys });
     } else if (open.length > 0) {

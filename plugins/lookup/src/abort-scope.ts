@@ -2,23 +2,23 @@ import { setMaxListeners } from "node:events";
 
 /** Creates abort signals for work in flight. `end` aborts all current and future ones. */
 export class AbortScope {
-  private readonly open = new Set<AbortController>();
+  private readonly controllers = new Set<AbortController>();
   private ended = false;
 
   /** Call the returned `end` when the work is done, because the given signal may live much longer. */
   begin(signal?: AbortSignal): { readonly signal: AbortSignal; end(): void } {
-    const stop = new AbortController();
+    const controller = new AbortController();
     // Every request in flight adds a listener.
-    setMaxListeners(0, stop.signal);
-    const abort = (): void => stop.abort(signal?.reason);
+    setMaxListeners(0, controller.signal);
+    const abort = (): void => controller.abort(signal?.reason);
     if (this.ended || signal?.aborted) abort();
     signal?.addEventListener("abort", abort, { once: true });
-    this.open.add(stop);
+    this.controllers.add(controller);
     return {
-      signal: stop.signal,
+      signal: controller.signal,
       end: () => {
         signal?.removeEventListener("abort", abort);
-        this.open.delete(stop);
+        this.controllers.delete(controller);
       },
     };
   }
@@ -26,6 +26,6 @@ export class AbortScope {
   /** Idempotent. */
   end(): void {
     this.ended = true;
-    for (const stop of this.open) stop.abort();
+    for (const controller of this.controllers) controller.abort();
   }
 }

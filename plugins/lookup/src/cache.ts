@@ -1,10 +1,10 @@
-import type { LookupResult } from "./result.ts";
 import type { CacheSettings } from "./config.ts";
+import type { LookupResult } from "./result.ts";
 
-interface Kept {
-  readonly answer: LookupResult;
+interface CacheEntry {
+  readonly result: LookupResult;
   /** On the monotonic clock. */
-  readonly until: number;
+  readonly expiresAt: number;
   readonly size: number;
 }
 
@@ -17,7 +17,7 @@ export class ResultCache {
   misses = 0;
   private readonly settings: CacheSettings;
   /** Least recently used first. */
-  private readonly kept = new Map<string, Kept>();
+  private readonly entries = new Map<string, CacheEntry>();
   private bytes = 0;
 
   constructor(settings: CacheSettings) {
@@ -25,42 +25,42 @@ export class ResultCache {
   }
 
   get size(): number {
-    return this.kept.size;
+    return this.entries.size;
   }
 
   /** `now` is monotonic, in milliseconds. */
   get(key: string, now: number): LookupResult | undefined {
-    const kept = this.kept.get(key);
-    if (!kept || kept.until <= now) {
-      if (kept) this.drop(key, kept);
+    const entry = this.entries.get(key);
+    if (!entry || entry.expiresAt <= now) {
+      if (entry) this.remove(key, entry);
       this.misses++;
       return undefined;
     }
     this.hits++;
-    this.kept.delete(key);
-    this.kept.set(key, kept);
-    return kept.answer;
+    this.entries.delete(key);
+    this.entries.set(key, entry);
+    return entry.result;
   }
 
-  put(key: string, answer: LookupResult, now: number): void {
+  put(key: string, result: LookupResult, now: number): void {
     const { ttl_ms, missing_ttl_ms, max_entries, max_bytes } = this.settings;
-    const ttl = answer.found ? ttl_ms : (missing_ttl_ms ?? ttl_ms);
-    const before = this.kept.get(key);
-    if (before) this.drop(key, before);
-    const size = OVERHEAD + 2 * key.length + answer.json.length;
+    const ttl = result.found ? ttl_ms : (missing_ttl_ms ?? ttl_ms);
+    const existing = this.entries.get(key);
+    if (existing) this.remove(key, existing);
+    const size = OVERHEAD + 2 * key.length + result.json.length;
     if (ttl === 0 || size > max_bytes) return;
     // Copy, so that the entry does not retain a large response.
-    const own = { found: answer.found, json: Uint8Array.from(answer.json) };
-    this.kept.set(key, { answer: own, until: now + ttl, size });
+    const copy = { found: result.found, json: Uint8Array.from(result.json) };
+    this.entries.set(key, { result: copy, expiresAt: now + ttl, size });
     this.bytes += size;
-    for (const [oldest, one] of this.kept) {
-      if (this.kept.size <= max_entries && this.bytes <= max_bytes) break;
-      this.drop(oldest, one);
+    for (const [oldest, one] of this.entries) {
+      if (this.entries.size <= max_entries && this.bytes <= max_bytes) break;
+      this.remove(oldest, one);
     }
   }
 
-  private drop(key: string, kept: Kept): void {
-    this.kept.delete(key);
-    this.bytes -= kept.size;
+  private remove(key: string, entry: CacheEntry): void {
+    this.entries.delete(key);
+    this.bytes -= entry.size;
   }
 }

@@ -9,67 +9,67 @@ import {
   type MiddlewareContext,
   scatter,
 } from "@mqb/core/plugin";
+import { AbortScope } from "./abort-scope.ts";
 import { closeAll, statusOf } from "./endpoints.ts";
 import type { Enriched } from "./enriched.ts";
 import type { Enricher, Lookup } from "./enricher.ts";
 import { errors } from "./errors.ts";
-import { AbortScope } from "./abort-scope.ts";
 
 export type LookupContext = Pick<MiddlewareContext<unknown>, "accounting" | "clock">;
 
 /** A delivery and its enriched batch. */
-interface LookedUp {
+interface EnrichedDelivery {
   readonly delivery: Delivery;
   readonly enriched: Enriched;
 }
 
 /** The grace period for lookups after a stop signal. It is shorter than the route's. */
-const STOP_MS = 500;
+const ABORT_GRACE_MS = 500;
 /** Returned while a received batch is still being enriched. */
-const NOT_YET: Delivery = { batch: batchOf([]), commit: async () => {} };
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
  * Enriches the messages of a consumer. Permanent failures are acked and dropped. After a transient failure the route
  * reconnects, and the source redelivers the whole batch.
  */
-export function lookupReceived(
+export function lookupConsumer(
   inner: Consumer,
   enricher: Enricher,
   lookups: readonly Lookup[],
   context: LookupContext,
 ): Consumer {
-  const stops = new AbortScope();
+  const abortScope = new AbortScope();
   /** A batch that was received and not yet returned. */
-  let pending: Promise<LookedUp> | undefined;
+  let pending: Promise<EnrichedDelivery> | undefined;
   return {
     async receive(max, signal) {
       if (!pending) {
         const delivery = await inner.receive(max, signal);
         if (delivery.batch.length === 0) return delivery;
-        pending = lookUp(delivery, enricher, stops);
+        pending = enrich(delivery, enricher, abortScope);
       }
-      const ready = await unlessStopped(pending, signal, context.clock);
+      const ready = await waitWithGrace(pending, signal, context.clock);
       // An empty delivery keeps a drain from ending; the next call returns the batch.
-      if (!ready) return NOT_YET;
+      if (!ready) return EMPTY_DELIVERY;
       pending = undefined;
-      return settled(ready, context);
+      return toDelivery(ready, context);
     },
     close() {
-      stops.end();
+      abortScope.end();
       return closeAll(inner, lookups);
     },
     status: () => statusOf(inner.status?.(), lookups),
   };
 }
 
-async function lookUp(delivery: Delivery, enricher: Enricher, stops: AbortScope): Promise<LookedUp> {
-  const pendingRequests = stops.begin();
-  const enriched = await enricher.run(delivery.batch, pendingRequests.signal);
-  pendingRequests.end();
+async function enrich(delivery: Delivery, enricher: Enricher, abortScope: AbortScope): Promise<EnrichedDelivery> {
+  const scope = abortScope.begin();
+  const enriched = await enricher.run(delivery.batch, scope.signal);
+  scope.end();
   return { delivery, enriched };
 }
 
-function settled({ delivery, enriched }: LookedUp, { accounting }: LookupContext): Delivery {
+function toDelivery({ delivery, enriched }: EnrichedDelivery, { accounting }: LookupContext): Delivery {
   const { batch, kept, failed, rejected, dropped } = enriched;
   const { length } = delivery.batch;
   const transient = failed.filter(({ error }) => kindOf(error, "retryable") !== "permanent");
@@ -84,12 +84,13 @@ function settled({ delivery, enriched }: LookedUp, { accounting }: LookupContext
   accounting.settle("filtered", dropped);
   return {
     batch,
-    commit: (own) => delivery.commit(own && scatter<Disposition>(length, kept, own, ACK, ACK)),
+    commit: (dispositions) =>
+      delivery.commit(dispositions && scatter<Disposition>(length, kept, dispositions, ACK, ACK)),
   };
 }
 
 /** Resolves with undefined if the work is still pending shortly after the signal aborts. */
-function unlessStopped<T>(work: Promise<T>, signal: AbortSignal, clock: Clock): Promise<T | undefined> {
+function waitWithGrace<T>(work: Promise<T>, signal: AbortSignal, clock: Clock): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     let cancel = (): void => {};
     const settle = (value: T | undefined): void => {
@@ -98,7 +99,7 @@ function unlessStopped<T>(work: Promise<T>, signal: AbortSignal, clock: Clock): 
       resolve(value);
     };
     const stop = (): void => {
-      cancel = clock.timer(STOP_MS, () => settle(undefined));
+      cancel = clock.timer(ABORT_GRACE_MS, () => settle(undefined));
     };
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();

@@ -2,16 +2,22 @@ import { defineMiddleware, isMap, type MiddlewareContext } from "@mqb/core/plugi
 import { ReconnectingPublisher } from "@mqb/sdk";
 import { ResultCache } from "./cache.ts";
 import { check } from "./check.ts";
-import { type CacheSettings, type LookupSettings, lookupSchema } from "./config.ts";
-import { lookupReceived } from "./consumer.ts";
+import { LookupClient } from "./client.ts";
+import {
+  type CacheSettings,
+  type ConfiguredLookup,
+  configuredLookups,
+  type LookupSettings,
+  lookupSchema,
+  pathOf,
+} from "./config.ts";
+import { lookupConsumer } from "./consumer.ts";
 import { openAll } from "./endpoints.ts";
 import { Enricher, type Lookup } from "./enricher.ts";
 import { parseInto } from "./into.ts";
-import { Keys } from "./key.ts";
-import { type ConfiguredLookup, pathOf, configuredLookups } from "./configured-lookups.ts";
-import { lookupSent } from "./publisher.ts";
-import { Requests } from "./request.ts";
-import { Source } from "./source.ts";
+import { CacheKey } from "./key.ts";
+import { lookupPublisher } from "./publisher.ts";
+import { RequestBuilder } from "./request.ts";
 import { compiler } from "./templates.ts";
 
 export const lookup = defineMiddleware({
@@ -19,14 +25,18 @@ export const lookup = defineMiddleware({
   schema: lookupSchema,
   async input(inner, settings, context) {
     const lookups = await openLookups(settings, context);
-    return lookupReceived(inner, new Enricher(lookups, settings), lookups, context);
+    return lookupConsumer(inner, new Enricher(lookups, settings), lookups, context);
   },
   async output(inner, settings, context) {
     const lookups = await openLookups(settings, context);
-    return lookupSent(inner, new Enricher(lookups, settings), lookups);
+    return lookupPublisher(inner, new Enricher(lookups, settings), lookups);
   },
   children: (settings) =>
-    configuredLookups(settings).map((one) => ({ path: pathOf(one), side: "output", endpoint: one.settings.from })),
+    configuredLookups(settings).map((configured) => ({
+      path: pathOf(configured),
+      side: "output",
+      endpoint: configured.settings.from,
+    })),
   check,
 });
 
@@ -37,30 +47,30 @@ const DRY_RUN = "mqb:dry-run";
 
 function openLookups(settings: LookupSettings, context: Context): Promise<readonly Lookup[]> {
   return openAll(
-    configuredLookups(settings).map((one, i) => {
+    configuredLookups(settings).map((configured, i) => {
       const batchedReplies = context.children[i]?.hints?.batchedReplies ?? false;
-      return openLookup(one, settings, context, batchedReplies);
+      return openLookup(configured, settings, context, batchedReplies);
     }),
   );
 }
 
 async function openLookup(
-  one: ConfiguredLookup,
+  configured: ConfiguredLookup,
   { on_error, concurrency, timeout_ms }: LookupSettings,
   context: Context,
   batchedReplies: boolean,
 ): Promise<Lookup> {
   const { clock, session, log, route } = context;
-  const relative = pathOf(one);
+  const relative = pathOf(configured);
   const path = `${context.path}.${relative}`;
-  const { into, from, cache } = one.settings;
+  const { into, from, cache } = configured.settings;
   const compile = compiler(context, relative);
-  const requests = new Requests(one.settings, compile);
-  const keys = cache == null ? undefined : new Keys(cache.key, compile);
+  const requests = new RequestBuilder(configured.settings, compile);
+  const keys = cache == null ? undefined : new CacheKey(cache.key, compile);
   const endpoint = withStatus(from);
   const open = () => context.openPublisher(endpoint, relative);
   const first = await open();
-  const source = new Source({
+  const client = new LookupClient({
     // The route does not see tolerated failures, so the endpoint must reconnect itself.
     publisher: on_error === "fail" ? first : new ReconnectingPublisher({ open, path, route, clock, log }, first),
     path,
@@ -69,15 +79,15 @@ async function openLookup(
     concurrency,
     timeoutMs: timeout_ms ?? undefined,
     isDryRun: context.local(DRY_RUN, () => false),
-    cache: cache && keys && { results: kept(session, relative, cache), keys },
+    cache: cache && keys && { results: getCache(session, relative, cache), keys },
     clock,
   });
-  return { into: parseInto(into), source };
+  return { into: parseInto(into), client };
 }
 
 /** Survives reconnects. */
-function kept(session: Map<string, unknown>, relative: string, settings: CacheSettings): ResultCache {
-  const key = `answers of ${relative}`;
+function getCache(session: Map<string, unknown>, relative: string, settings: CacheSettings): ResultCache {
+  const key = `results of ${relative}`;
   const cache = (session.get(key) as ResultCache | undefined) ?? new ResultCache(settings);
   session.set(key, cache);
   return cache;

@@ -6,51 +6,51 @@ import type { Lookup } from "./enricher.ts";
 export async function openAll(openings: readonly Promise<Lookup>[]): Promise<readonly Lookup[]> {
   const settled = await Promise.allSettled(openings);
   const opened = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  const refused = settled.find((one) => one.status === "rejected");
-  if (!refused) return opened;
-  await Promise.allSettled(opened.map(({ source }) => source.setup.publisher.close()));
-  throw refused.reason;
+  const failure = settled.find((one) => one.status === "rejected");
+  if (!failure) return opened;
+  await Promise.allSettled(opened.map(({ client }) => client.setup.publisher.close()));
+  throw failure.reason;
 }
 
 /** Closes the wrapped endpoint and all lookup endpoints, then throws the first error. */
 export async function closeAll(inner: { close(): Promise<void> }, lookups: readonly Lookup[]): Promise<void> {
-  await eachOne([
+  await runAll([
     () => inner.close(),
     ...lookups.map(
-      ({ source }) =>
+      ({ client }) =>
         () =>
-          source.setup.publisher.close(),
+          client.setup.publisher.close(),
     ),
   ]);
 }
 
 /** Flushes the lookup endpoints too, because a lookup can write. */
 export async function flushAll(inner: Publisher, lookups: readonly Lookup[]): Promise<void> {
-  await eachOne([
+  await runAll([
     async () => inner.flush?.(),
     ...lookups.map(
-      ({ source }) =>
+      ({ client }) =>
         async () =>
-          source.setup.publisher.flush?.(),
+          client.setup.publisher.flush?.(),
     ),
   ]);
 }
 
 /** Combines the status of the wrapped endpoint and all lookup endpoints. */
 export function statusOf(inner: EndpointStatus | undefined, lookups: readonly Lookup[]): EndpointStatus {
-  const own = inner ?? { healthy: true, target: "" };
-  const lookupBatch = lookups.map(({ into, source }) => [formatPath(into), source.status()] as const);
-  const error = own.error ?? lookupBatch.find(([, status]) => status.error !== undefined)?.[1].error;
+  const base = inner ?? { healthy: true, target: "" };
+  const statuses = lookups.map(({ into, client }) => [formatPath(into), client.status()] as const);
+  const error = base.error ?? statuses.find(([, status]) => status.error !== undefined)?.[1].error;
   return {
-    ...own,
-    healthy: own.healthy && lookupBatch.every(([, status]) => status.healthy),
+    ...base,
+    healthy: base.healthy && statuses.every(([, status]) => status.healthy),
     ...(error === undefined ? {} : { error }),
-    details: { ...own.details, lookup: Object.fromEntries(lookupBatch) },
+    details: { ...base.details, lookup: Object.fromEntries(statuses) },
   };
 }
 
-async function eachOne(acts: readonly (() => Promise<void> | undefined)[]): Promise<void> {
-  const settled = await Promise.allSettled(acts.map(async (act) => act()));
-  const refused = settled.find((one) => one.status === "rejected");
-  if (refused) throw refused.reason;
+async function runAll(actions: readonly (() => Promise<void> | undefined)[]): Promise<void> {
+  const settled = await Promise.allSettled(actions.map(async (action) => action()));
+  const failure = settled.find((one) => one.status === "rejected");
+  if (failure) throw failure.reason;
 }

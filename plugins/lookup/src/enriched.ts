@@ -22,10 +22,10 @@ const LINE_BREAK = 10;
 
 /** Builds the output batch in order, without creating message objects. */
 export class EnrichedBatch {
-  private readonly whole: MessageBatch;
+  private readonly input: MessageBatch;
   private readonly names: readonly string[];
   private readonly width: number;
-  private readonly targets: Uint32Array;
+  private readonly keptIndices: Uint32Array;
   /** Indexed by kept message and lookup. */
   private readonly found: Uint8Array;
   /** The concatenated output payloads. */
@@ -42,19 +42,19 @@ export class EnrichedBatch {
   private dropped = 0;
 
   /** `names` are the target fields; empty if the result replaces the payload. `growth` is the expected size ratio. */
-  constructor(whole: MessageBatch, names: readonly string[], growth: number) {
-    const { length, unsafeSlab: slab } = whole;
-    this.whole = whole;
+  constructor(input: MessageBatch, names: readonly string[], growth: number) {
+    const { length, unsafeSlab: slab } = input;
+    this.input = input;
     this.names = names.map((name) => `lookup.${name}.found`);
     this.width = Math.max(1, names.length);
-    this.targets = new Uint32Array(length);
+    this.keptIndices = new Uint32Array(length);
     this.found = new Uint8Array(length * this.width);
     this.starts = new Uint32Array(length);
     this.ends = new Uint32Array(length);
     // Results contain no line breaks, so line-delimited payloads stay line-delimited.
     const { terminator } = slab ?? {};
     if (terminator?.length === 1 && terminator[0] === LINE_BREAK) this.terminator = terminator;
-    this.out = new Output(Math.ceil(whole.byteLength * growth) + length);
+    this.out = new Output(Math.ceil(input.byteLength * growth) + length);
   }
 
   /**
@@ -63,7 +63,7 @@ export class EnrichedBatch {
   keep(index: number, found: readonly boolean[], reason?: string): void {
     const { out } = this;
     const count = this.count++;
-    this.targets[count] = index;
+    this.keptIndices[count] = index;
     this.starts[count] = this.end;
     this.ends[count] = out.length;
     if (this.terminator) out.byte(LINE_BREAK);
@@ -85,8 +85,8 @@ export class EnrichedBatch {
   }
 
   finish(): Enriched {
-    const { whole, failed, rejected, dropped, count, terminator } = this;
-    const kept = count < whole.length ? this.targets.slice(0, count) : undefined;
+    const { input, failed, rejected, dropped, count, terminator } = this;
+    const kept = count < input.length ? this.keptIndices.slice(0, count) : undefined;
     failed.sort((a, b) => a.index - b.index);
     const slab: Slab = {
       bytes: this.out.bytes,
@@ -94,16 +94,16 @@ export class EnrichedBatch {
       ends: kept ? this.ends.slice(0, count) : this.ends,
       ...(terminator ? { terminator } : {}),
     };
-    return { batch: slabBatch(slab, this.fields(), whole.shared), kept, failed, rejected, dropped };
+    return { batch: slabBatch(slab, this.fields(), input.shared), kept, failed, rejected, dropped };
   }
 
   private fields(): SlabFields {
-    return { ...fieldsFrom(this.whole, this.targets), metadata: (index) => this.metadata(index) };
+    return { ...fieldsFrom(this.input, this.keptIndices), metadata: (index) => this.metadata(index) };
   }
 
   private metadata(index: number): Metadata {
     const { names, width } = this;
-    const metadata = new Map(this.whole.metadata(this.targets[index]!));
+    const metadata = new Map(this.input.metadata(this.keptIndices[index]!));
     let all = true;
     for (let i = 0; i < width; i++) {
       const found = this.found[index * width + i] === 1;

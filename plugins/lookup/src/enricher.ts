@@ -1,17 +1,17 @@
 import { describeError, kindOf, type MessageBatch } from "@mqb/core/plugin";
 import { formatPath, type JsonPath } from "@mqb/json";
-import { type ResultOrFailure, isFailure, NULL } from "./result.ts";
+import type { LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
 import { type Enriched, EnrichedBatch } from "./enriched.ts";
 import { errors } from "./errors.ts";
 import { Fields } from "./fields.ts";
+import { isFailure, NULL, type ResultOrFailure } from "./result.ts";
 import { type LocatedTargets, TargetFields } from "./target-fields.ts";
-import type { Source } from "./source.ts";
 
 export interface Lookup {
   /** An empty path is the whole payload. */
   readonly into: JsonPath;
-  readonly source: Source;
+  readonly client: LookupClient;
 }
 
 /** Limits the preallocation after a batch of tiny messages with large results. */
@@ -28,7 +28,7 @@ export class Enricher {
   /** All fields to locate in payloads. */
   private readonly fields: Fields;
   /** The index of each lookup's first key field in `fields`. */
-  private readonly keysFrom: readonly number[];
+  private readonly keyOffset: readonly number[];
   private readonly names: readonly string[];
   /** The ratio of output to input bytes in the last batch. */
   private growth = 1.2;
@@ -41,9 +41,9 @@ export class Enricher {
     this.targets = replaces ? undefined : new TargetFields(paths);
     this.names = replaces ? [] : paths.map(formatPath);
     const fields: JsonPath[] = [...(this.targets?.paths ?? [])];
-    this.keysFrom = lookups.map(({ source }) => {
+    this.keyOffset = lookups.map(({ client }) => {
       const from = fields.length;
-      fields.push(...source.keyPaths);
+      fields.push(...client.keyPaths);
       return from;
     });
     this.fields = new Fields(fields);
@@ -52,17 +52,17 @@ export class Enricher {
   /** Never rejects. When `signal` aborts, pending requests fail. */
   async run(batch: MessageBatch, signal: AbortSignal): Promise<Enriched> {
     const enriched = new EnrichedBatch(batch, this.names, this.growth);
-    const found = this.fields.look(batch);
+    const found = this.fields.locate(batch);
     const targets = this.targets?.of(found);
     const positions = writableIndexes(batch, targets, enriched);
     const lookupBatch = { batch, positions, found };
     const results = await Promise.all(
-      this.lookups.map(({ source }, at) => source.query({ ...lookupBatch, keysFrom: this.keysFrom[at]! }, signal)),
+      this.lookups.map(({ client }, at) => client.query({ ...lookupBatch, keyOffset: this.keyOffset[at]! }, signal)),
     );
-    const own = new Array<ResultOrFailure>(this.lookups.length);
+    const messageResults = new Array<ResultOrFailure>(this.lookups.length);
     for (let i = 0; i < positions.length; i++) {
-      for (let at = 0; at < own.length; at++) own[at] = results[at]![i]!;
-      this.settle(batch, positions[i]!, own, targets, enriched);
+      for (let at = 0; at < messageResults.length; at++) messageResults[at] = results[at]![i]!;
+      this.settle(batch, positions[i]!, messageResults, targets, enriched);
     }
     if (batch.byteLength > 0) this.growth = Math.min(MAX_GROWTH, (1.05 * enriched.out.length) / batch.byteLength);
     return enriched.finish();
@@ -77,8 +77,8 @@ export class Enricher {
   ): void {
     const { on_missing, on_error } = this.policies;
     const failed = results.some(isFailure);
-    const missing = results.findIndex((answer) => !isFailure(answer) && !answer.found);
-    const error = failed ? worst(results) : undefined;
+    const missing = results.findIndex((result) => !isFailure(result) && !result.found);
+    const error = failed ? mostSevere(results) : undefined;
     const kind = failed ? kindOf(error, "retryable") : undefined;
     // An outage would fail any message, so `drop` does not apply to it.
     const fails = on_error === "fail" || kind === "config" || (on_error === "drop" && kind !== "permanent");
@@ -88,19 +88,19 @@ export class Enricher {
     } else if (failed && on_error === "drop") enriched.reject(index, error);
     else if (missing >= 0 && on_missing === "drop") enriched.drop();
     else {
-      const values = results.map((answer) => this.valueOf(answer));
+      const values = results.map((result) => this.valueOf(result));
       if (targets) targets.write(index, values, enriched.out);
       else enriched.out.put(values[0] ?? batch.payload(index));
-      const found = results.map((answer) => !isFailure(answer) && answer.found);
+      const found = results.map((result) => !isFailure(result) && result.found);
       enriched.keep(index, found, failed ? describeError(error) : undefined);
     }
   }
 
   /** Returns the JSON to write, or undefined to omit the field. */
-  private valueOf(answer: ResultOrFailure): Uint8Array | undefined {
+  private valueOf(result: ResultOrFailure): Uint8Array | undefined {
     const { on_missing, on_error } = this.policies;
-    if (isFailure(answer)) return on_error === "write_null" ? NULL : undefined;
-    return answer.found || on_missing === "write_null" ? answer.json : undefined;
+    if (isFailure(result)) return on_error === "write_null" ? NULL : undefined;
+    return result.found || on_missing === "write_null" ? result.json : undefined;
   }
 }
 
@@ -113,8 +113,8 @@ function writableIndexes(
   const positions = new Uint32Array(batch.length);
   let count = 0;
   for (let index = 0; index < batch.length; index++) {
-    const fault = targets?.fault(index);
-    if (fault) enriched.fail(index, fault);
+    const error = targets?.validate(index);
+    if (error) enriched.fail(index, error);
     else positions[count++] = index;
   }
   return positions.subarray(0, count);
@@ -123,7 +123,7 @@ function writableIndexes(
 const SEVERITY = ["config", "permanent"] as const;
 
 /** Returns the most severe failure: an unusable endpoint, then a permanent error, then the first. */
-function worst(results: readonly ResultOrFailure[]): unknown {
+function mostSevere(results: readonly ResultOrFailure[]): unknown {
   const failures = results.filter(isFailure).map(({ error }) => error);
   for (const kind of SEVERITY) {
     const found = failures.find((error) => kindOf(error, "retryable") === kind);

@@ -23,12 +23,12 @@ export const errors = defineErrors("MQB_LOOKUP", {
     message: (p) => `a result cannot be written into "${p.into}": ${p.reason}`,
     hint: "write field or a.b; every step is a key of an object",
   }),
-  ROOT_BESIDE_OTHERS: errorRow<None>({
+  ROOT_WITH_OTHERS: errorRow<None>({
     kind: "config",
     message: () => "`into: $` must be the only lookup of the middleware: it replaces what the others write into",
     hint: "add a second `lookup` middleware above this one, which sees the new payload",
   }),
-  INTO_TWICE: errorRow<{ into: string; other: string }>({
+  INTO_OVERLAP: errorRow<{ into: string; other: string }>({
     kind: "config",
     message: (p) => `"${p.into}" and "${p.other}" are the same field, or one contains the other`,
     hint: "give each lookup a field of its own",
@@ -53,7 +53,7 @@ export const errors = defineErrors("MQB_LOOKUP", {
     message: (p) => `the payload is not JSON, so no result can be written into "${p.into}"`,
     hint: "`into: $` replaces a payload of any kind",
   }),
-  NO_PLACE: errorRow<{ into: string; at: string }>({
+  NOT_AN_OBJECT: errorRow<{ into: string; at: string }>({
     kind: "permanent",
     message: (p) => `no result can be written into "${p.into}": ${p.at} of the payload is not a JSON object`,
   }),
@@ -65,7 +65,7 @@ export const errors = defineErrors("MQB_LOOKUP", {
     kind: "permanent",
     message: (p) => `${p.path} dead-lettered the request`,
   }),
-  NO_ANSWER: errorRow<{ path: string }>({
+  NO_REPLY: errorRow<{ path: string }>({
     kind: "connection",
     message: (p) => `${p.path} accepted the request but did not reply`,
     hint: "use an endpoint that replies: http, static, memory with `request_reply: true`, …",
@@ -74,7 +74,7 @@ export const errors = defineErrors("MQB_LOOKUP", {
     kind: "retryable",
     message: (p) => `${p.path} responded with the HTTP status ${p.status}`,
   }),
-  REFUSED: errorRow<{ path: string; status: number }>({
+  REJECTED: errorRow<{ path: string; status: number }>({
     kind: "permanent",
     message: (p) => `${p.path} responded with the HTTP status ${p.status}`,
   }),
@@ -88,13 +88,9 @@ export const errors = defineErrors("MQB_LOOKUP", {
     message: (p) => `${p.path} did not respond within ${p.ms} ms`,
     hint: "raise `timeout_ms`",
   }),
-  GIVEN_UP: errorRow<{ path: string }>({
-    kind: "retryable",
-    message: (p) => `stopped waiting for the response of ${p.path}`,
-  }),
-  OUTCOMES: errorRow<{ path: string; lookupBatch: number; got: number }>({
+  OUTCOMES: errorRow<{ path: string; sent: number; got: number }>({
     kind: "connection",
-    message: (p) => `${p.path} gave ${p.got} outcomes for ${p.lookupBatch} requests`,
+    message: (p) => `${p.path} returned ${p.got} outcomes for ${p.sent} requests`,
     hint: "this is a bug in the connector; the lookups are retried",
   }),
   UNAVAILABLE: errorRow<{ failed: number; length: number }>({

@@ -12,13 +12,13 @@ export class Fields {
     this.width = paths.length;
   }
 
-  look(batch: MessageBatch): FoundFields {
-    return new FoundFields(batch, this.finder, this.width);
+  locate(batch: MessageBatch): LocatedFields {
+    return new LocatedFields(batch, this.finder, this.width);
   }
 }
 
 /** The located fields of a batch: field `f` of message `i` is at `i * width + f`. All are absent in invalid JSON. */
-export class FoundFields {
+export class LocatedFields {
   readonly batch: MessageBatch;
   readonly width: number;
   readonly kinds: Uint8Array;

@@ -2,20 +2,20 @@ import { isUtf8 } from "node:buffer";
 import { canonicalJson, FieldKind, JsonNumber, type JsonPath, numberText, parseJson, readString } from "@mqb/json";
 import type { Template } from "@mqb/sdk";
 import { errors } from "./errors.ts";
-import type { FoundFields } from "./fields.ts";
+import type { LocatedFields } from "./fields.ts";
 import type { Compile } from "./templates.ts";
 
 /** A key part: a typed payload field or a template. */
 type Part = { readonly fields: readonly number[] } | { readonly template: Template };
 
-const ONLY_A_FIELD = /^\$\{\s*payload\s*:([^|{}]+)\}$/;
+const SINGLE_FIELD = /^\$\{\s*payload\s*:([^|{}]+)\}$/;
 const SMALL_INTEGER = /^(?:0|[1-9]\d*|-[1-9]\d*)$/;
 
 /**
  * Computes cache keys that are equal exactly when all values are. Numbers are compared by value and differ from
  * strings.
  */
-export class Keys {
+export class CacheKey {
   /** The payload fields that `of` needs. */
   readonly paths: readonly JsonPath[];
   private readonly parts: readonly Part[];
@@ -24,9 +24,9 @@ export class Keys {
   constructor(key: string | readonly string[], compile: Compile) {
     const paths: JsonPath[] = [];
     this.parts = [key].flat().map((text): Part => {
-      const steps = ONLY_A_FIELD.exec(text)?.[1]?.trim().split(".");
-      if (!steps || steps.includes("")) return { template: repeatable(text, compile) };
-      const all = readings(steps);
+      const steps = SINGLE_FIELD.exec(text)?.[1]?.trim().split(".");
+      if (!steps || steps.includes("")) return { template: compileRepeatable(text, compile) };
+      const all = candidatePaths(steps);
       paths.push(...all);
       return { fields: all.map((_, i) => paths.length - all.length + i) };
     });
@@ -34,7 +34,7 @@ export class Keys {
   }
 
   /** Returns undefined if a value is missing. `first` is the index of this key's first field in `found`. */
-  of(found: FoundFields, first: number, index: number): string | undefined {
+  of(found: LocatedFields, first: number, index: number): string | undefined {
     const { parts } = this;
     let key = "";
     for (const part of parts) {
@@ -49,7 +49,7 @@ export class Keys {
   }
 }
 
-function fieldOf(fields: readonly number[], found: FoundFields, base: number, index: number): string | undefined {
+function fieldOf(fields: readonly number[], found: LocatedFields, base: number, index: number): string | undefined {
   const { kinds, starts, ends } = found;
   const field = fields.find((one) => kinds[base + one] !== FieldKind.absent);
   if (field === undefined) return undefined;
@@ -78,7 +78,7 @@ function stringKey(bytes: Uint8Array, start: number, end: number): string | unde
 }
 
 /** A key that never repeats would only fill the cache. */
-function repeatable(text: string, compile: Compile): Template {
+function compileRepeatable(text: string, compile: Compile): Template {
   const template = compile(text);
   if (!template.repeatable) throw errors.KEY({ key: text });
   return template;
@@ -94,7 +94,7 @@ function canonical(json: Uint8Array): string | undefined {
 }
 
 /** A numeric segment can be an object key or an array index. */
-function readings(steps: readonly string[]): JsonPath[] {
+function candidatePaths(steps: readonly string[]): JsonPath[] {
   const positions = steps.map((step) => (/^\d{1,9}$/.test(step) ? Number(step) : step));
   return positions.some((step) => typeof step === "number") ? [positions, steps] : [steps];
 }

@@ -1,4 +1,4 @@
-const SHORT = 40;
+const MAX_INLINE_COPY = 40;
 
 /** A growing output buffer. */
 export class Output {
@@ -24,16 +24,16 @@ export class Output {
   }
 
   /** Appends `source[from .. to)`. */
-  copy(source: Uint8Array, from: number, to: number): void {
+  copy(client: Uint8Array, from: number, to: number): void {
     const size = to - from;
     if (this.length + size > this.buffer.length) this.grow(size);
-    if (size > SHORT) this.buffer.set(source.subarray(from, to), this.length);
-    else for (let i = from, at = this.length; i < to; i++) this.buffer[at++] = source[i]!;
+    if (size > MAX_INLINE_COPY) this.buffer.set(client.subarray(from, to), this.length);
+    else for (let i = from, at = this.length; i < to; i++) this.buffer[at++] = client[i]!;
     this.length += size;
   }
 
-  private grow(room: number): void {
-    const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.buffer.length, this.length + room));
+  private grow(additional: number): void {
+    const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.buffer.length, this.length + additional));
     this.buffer.copy(larger, 0, 0, this.length);
     this.buffer = larger;
   }

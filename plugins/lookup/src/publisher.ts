@@ -1,16 +1,16 @@
 import { ACCEPTED, FILTERED, failed, type Outcome, type Publisher, scatter } from "@mqb/core/plugin";
+import { AbortScope } from "./abort-scope.ts";
 import { closeAll, flushAll, statusOf } from "./endpoints.ts";
 import type { Enricher, Lookup } from "./enricher.ts";
-import { AbortScope } from "./abort-scope.ts";
 
 /** Enriches the messages sent to a publisher. A failed lookup fails only its message. */
-export function lookupSent(inner: Publisher, enricher: Enricher, lookups: readonly Lookup[]): Publisher {
-  const stops = new AbortScope();
+export function lookupPublisher(inner: Publisher, enricher: Enricher, lookups: readonly Lookup[]): Publisher {
+  const abortScope = new AbortScope();
   return {
     async send(batch, signal) {
-      const pendingRequests = stops.begin(signal);
-      const { batch: enriched, kept, failed: failures, rejected } = await enricher.run(batch, pendingRequests.signal);
-      pendingRequests.end();
+      const scope = abortScope.begin(signal);
+      const { batch: enriched, kept, failed: failures, rejected } = await enricher.run(batch, scope.signal);
+      scope.end();
       if (!kept) return inner.send(enriched, signal);
       const sent = kept.length > 0 ? await inner.send(enriched, signal) : undefined;
       const outcomes = scatter<Outcome>(batch.length, kept, sent, ACCEPTED, FILTERED);
@@ -20,7 +20,7 @@ export function lookupSent(inner: Publisher, enricher: Enricher, lookups: readon
     },
     flush: () => flushAll(inner, lookups),
     close() {
-      stops.end();
+      abortScope.end();
       return closeAll(inner, lookups);
     },
     status: () => statusOf(inner.status?.(), lookups),

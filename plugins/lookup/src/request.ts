@@ -1,9 +1,9 @@
 import { asBuffer, batchOf, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
 import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
-import { HTTP_STATUS } from "./result.ts";
 import type { EntrySettings } from "./config.ts";
 import { compileHttpQuery, HttpPathTemplate } from "./http-target.ts";
+import { HTTP_STATUS } from "./result.ts";
 import type { Compile } from "./templates.ts";
 
 /**
@@ -14,7 +14,7 @@ const NOT_INHERITED = ["http_method", "http_path", "http_query", HTTP_STATUS, "c
 const CONTENT_TYPE = "content-type";
 
 /** Builds the requests of one lookup. */
-export class Requests {
+export class RequestBuilder {
   private readonly metadata: readonly (readonly [string, Pick<Template, "render"> | HttpPathTemplate])[];
   private readonly path: HttpPathTemplate | undefined;
   private readonly payload: { readonly plain: Template; readonly json: Template } | undefined;
@@ -37,7 +37,7 @@ export class Requests {
   }
 
   /** Builds one request per index. Payloads are copied only if there is a payload template. */
-  make(batch: MessageBatch, positions: Uint32Array): MessageBatch {
+  build(batch: MessageBatch, positions: Uint32Array): MessageBatch {
     // Templates are rendered now, because rendering can fail.
     if (this.payload || this.metadata.length > 0 || !batch.unsafeSlab) {
       return batchOf(Array.from(positions, (at) => this.request(batch, at)));
@@ -62,9 +62,9 @@ export class Requests {
   }
 
   private metadataOf(batch: MessageBatch, at: number): Metadata {
-    const own = batch.metadata(at);
-    if (this.metadata.length === 0 && !NOT_INHERITED.some((key) => own.has(key))) return own;
-    const metadata = new Map(own);
+    const inherited = batch.metadata(at);
+    if (this.metadata.length === 0 && !NOT_INHERITED.some((key) => inherited.has(key))) return inherited;
+    const metadata = new Map(inherited);
     for (const key of NOT_INHERITED) metadata.delete(key);
     for (const [key, template] of this.metadata) metadata.set(key, template.render(batch, at));
     return metadata;

@@ -1,7 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { asBuffer, type Message, type Outcome } from "@mqb/core/plugin";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
-import { compactJson } from "./compact-json.ts";
 import { errors } from "./errors.ts";
 
 /** A lookup result as compact JSON; `null` if nothing was found. */
@@ -17,12 +16,12 @@ export interface Failure {
   readonly error: unknown;
 }
 
-export function isFailure(answer: ResultOrFailure): answer is Failure {
-  return "error" in answer;
+export function isFailure(result: ResultOrFailure): result is Failure {
+  return "error" in result;
 }
 
 export const NULL: Uint8Array = Buffer.from("null");
-export const NOTHING: LookupResult = { found: false, json: NULL };
+export const NOT_FOUND: LookupResult = { found: false, json: NULL };
 
 /** The metadata entry with the HTTP status of a response. */
 export const HTTP_STATUS = "http_status_code";
@@ -30,7 +29,7 @@ export const HTTP_STATUS = "http_status_code";
 const TRANSIENT_STATUSES: readonly number[] = [401, 403, 405, 407, 408, 429];
 
 /** Converts the outcomes of one endpoint's requests to lookup results. */
-export class Outcomes {
+export class OutcomeParser {
   private readonly path: string;
   private readonly isDryRun: boolean;
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
@@ -47,42 +46,79 @@ export class Outcomes {
         return this.reply(outcome.message);
       case "filtered":
         // The endpoint's filter removed the request.
-        return NOTHING;
+        return NOT_FOUND;
       case "failed":
         return { error: outcome.error };
       case "dead_lettered":
         return { error: errors.DEAD_LETTERED({ path: this.path }) };
       default:
-        return this.isDryRun ? NOTHING : { error: errors.NO_ANSWER({ path: this.path }) };
+        return this.isDryRun ? NOT_FOUND : { error: errors.NO_REPLY({ path: this.path }) };
     }
   }
 
   private reply({ payload, metadata }: Message): ResultOrFailure {
     const { path } = this;
-    const written = metadata.get(HTTP_STATUS);
-    const status = written !== undefined && /^\d{3}$/.test(written) ? Number(written) : undefined;
-    if (status === 404) return NOTHING;
+    const header = metadata.get(HTTP_STATUS);
+    const status = header !== undefined && /^\d{3}$/.test(header) ? Number(header) : undefined;
+    if (status === 404) return NOT_FOUND;
     if (status !== undefined && (status < 200 || status > 299)) {
-      const row = status < 400 || status >= 500 || TRANSIENT_STATUSES.includes(status) ? errors.BUSY : errors.REFUSED;
-      return { error: row({ path, status }) };
+      const createError =
+        status < 400 || status >= 500 || TRANSIENT_STATUSES.includes(status) ? errors.BUSY : errors.REJECTED;
+      return { error: createError({ path, status }) };
     }
     return this.payload(payload);
   }
 
   /** JSON is kept and other payloads become a JSON string. An empty payload or null means not found. */
   private payload(payload: Uint8Array): ResultOrFailure {
-    if (payload.length === 0) return NOTHING;
+    if (payload.length === 0) return NOT_FOUND;
     if (!isUtf8(payload)) return { error: errors.BINARY_RESPONSE({ path: this.path }) };
     if (!this.isJson(payload)) {
       return { found: true, json: Buffer.from(JSON.stringify(asBuffer(payload).toString("utf8"))) };
     }
     const json = compactJson(payload);
-    return json.length === NULL.length && NULL.every((byte, i) => json[i] === byte) ? NOTHING : { found: true, json };
+    return json.length === NULL.length && NULL.every((byte, i) => json[i] === byte) ? NOT_FOUND : { found: true, json };
   }
 
   private isJson(bytes: Uint8Array): boolean {
     const { length } = bytes;
-    const behind = scanJsonValue(bytes, skipJsonBlank(bytes, 0, length), length, this.stack);
-    return behind >= 0 && skipJsonBlank(bytes, behind, length) === length;
+    const end = scanJsonValue(bytes, skipJsonBlank(bytes, 0, length), length, this.stack);
+    return end >= 0 && skipJsonBlank(bytes, end, length) === length;
   }
+}
+
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+
+/**
+ * Removes the whitespace between JSON tokens, so that a message stays on one line. Returns the input if it has none.
+ */
+function compactJson(json: Uint8Array): Uint8Array {
+  let from = 0;
+  while (from < json.length && !isBlank(json[from]!)) from = afterToken(json, from);
+  if (from >= json.length) return json;
+  const out = new Uint8Array(json.length);
+  out.set(json.subarray(0, from));
+  let to = from;
+  for (let at = from; at < json.length; ) {
+    if (isBlank(json[at]!)) {
+      at++;
+      continue;
+    }
+    const end = afterToken(json, at);
+    while (at < end) out[to++] = json[at++]!;
+  }
+  return out.subarray(0, to);
+}
+
+/** Returns the offset after a string, or after one byte of any other token. */
+function afterToken(json: Uint8Array, at: number): number {
+  if (json[at] !== QUOTE) return at + 1;
+  let end = at + 1;
+  while (json[end] !== QUOTE) end += json[end] === BACKSLASH ? 2 : 1;
+  return end + 1;
+}
+
+function isBlank(byte: number): boolean {
+  return byte === 32 || byte === 10 || byte === 13 || byte === 9;
 }

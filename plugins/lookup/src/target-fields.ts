@@ -1,7 +1,7 @@
 import type { MqbError } from "@mqb/core/plugin";
 import { FieldKind, formatPath, type JsonPath } from "@mqb/json";
 import { errors } from "./errors.ts";
-import type { FoundFields } from "./fields.ts";
+import type { LocatedFields } from "./fields.ts";
 import type { Output } from "./output.ts";
 
 /** A node in the tree of target fields. */
@@ -11,7 +11,7 @@ interface TargetField {
   readonly key: Buffer;
   /** The lookup whose result is written here, or -1 for a parent object. */
   readonly lookup: number;
-  readonly inside: readonly TargetField[];
+  readonly children: readonly TargetField[];
   /** Its index among the located fields. */
   readonly field: number;
 }
@@ -35,14 +35,14 @@ export class TargetFields {
     this.paths = all.map(({ path }) => path);
   }
 
-  of(found: FoundFields): LocatedTargets {
+  of(found: LocatedFields): LocatedTargets {
     return new LocatedTargets(found, this.root, this.all);
   }
 }
 
 /** The target fields in one batch. */
 export class LocatedTargets {
-  private readonly found: FoundFields;
+  private readonly found: LocatedFields;
   private readonly root: TargetField;
   private readonly all: readonly TargetField[];
   private readonly kinds: Uint8Array;
@@ -54,7 +54,7 @@ export class LocatedTargets {
   private copied = 0;
   private values: readonly (Uint8Array | undefined)[] = [];
 
-  constructor(found: FoundFields, root: TargetField, all: readonly TargetField[]) {
+  constructor(found: LocatedFields, root: TargetField, all: readonly TargetField[]) {
     this.found = found;
     this.root = root;
     this.all = all;
@@ -64,14 +64,16 @@ export class LocatedTargets {
   }
 
   /** Returns an error if a parent of a target field is not an object. */
-  fault(index: number): MqbError | undefined {
+  validate(index: number): MqbError | undefined {
     const base = index * this.found.width;
     for (let i = 0; i < this.all.length; i++) {
       const { path, lookup } = this.all[i]!;
       const kind = this.kinds[base + i]!;
       if (kind === FieldKind.object || lookup >= 0 || (kind === FieldKind.absent && path.length > 0)) continue;
-      const into = formatPath(firstEnd(this.all[i]!).path);
-      return kind === FieldKind.absent ? errors.NOT_JSON({ into }) : errors.NO_PLACE({ into, at: formatPath(path) });
+      const into = formatPath(firstLeaf(this.all[i]!).path);
+      return kind === FieldKind.absent
+        ? errors.NOT_JSON({ into })
+        : errors.NOT_AN_OBJECT({ into, at: formatPath(path) });
     }
     return undefined;
   }
@@ -88,30 +90,30 @@ export class LocatedTargets {
   }
 
   /** Rewrites an existing object. */
-  private object(place: TargetField, out: Output): void {
-    const { inside } = place;
+  private object(target: TargetField, out: Output): void {
+    const { children } = target;
     let missing = false;
     let last = -1;
     // In payload order.
-    for (let n = 0; n < inside.length; n++) {
-      const next = this.nextInside(inside, last);
+    for (let n = 0; n < children.length; n++) {
+      const next = this.nextChild(children, last);
       if (!next) break;
       last = this.starts[this.base + next.field]!;
       if (next.lookup < 0) this.object(next, out);
       else this.replace(next, out);
     }
-    for (const one of inside) if (this.isMissing(one) && this.hasValue(one)) missing = true;
-    if (missing) this.add(place, out);
+    for (const child of children) if (this.isMissing(child) && this.hasValue(child)) missing = true;
+    if (missing) this.add(target, out);
   }
 
-  private nextInside(inside: readonly TargetField[], behind: number): TargetField | undefined {
+  private nextChild(children: readonly TargetField[], after: number): TargetField | undefined {
     let next: TargetField | undefined;
     let nearest = Number.POSITIVE_INFINITY;
-    for (const one of inside) {
-      if (this.isMissing(one)) continue;
-      const start = this.starts[this.base + one.field]!;
-      if (start <= behind || start >= nearest) continue;
-      next = one;
+    for (const child of children) {
+      if (this.isMissing(child)) continue;
+      const start = this.starts[this.base + child.field]!;
+      if (start <= after || start >= nearest) continue;
+      next = child;
       nearest = start;
     }
     return next;
@@ -126,34 +128,34 @@ export class LocatedTargets {
   }
 
   /** Appends the missing members to an object. */
-  private add(place: TargetField, out: Output): void {
+  private add(target: TargetField, out: Output): void {
     const { bytes } = this;
-    let end = this.ends[this.base + place.field]! - 1;
+    let end = this.ends[this.base + target.field]! - 1;
     while (isBlank(bytes[end - 1]!)) end--;
     out.copy(bytes, this.copied, end);
     this.copied = end;
-    let first = bytes[end - 1] === OPEN_OBJECT && end - 1 === this.starts[this.base + place.field];
-    for (const one of place.inside) {
-      if (!this.isMissing(one) || !this.hasValue(one)) continue;
+    let first = bytes[end - 1] === OPEN_OBJECT && end - 1 === this.starts[this.base + target.field];
+    for (const child of target.children) {
+      if (!this.isMissing(child) || !this.hasValue(child)) continue;
       if (!first) out.byte(COMMA);
       first = false;
-      this.fresh(one, out);
+      this.writeMember(child, out);
     }
   }
 
   /** Writes a new member. */
-  private fresh({ key, lookup, inside }: TargetField, out: Output): void {
+  private writeMember({ key, lookup, children }: TargetField, out: Output): void {
     out.put(key);
     if (lookup >= 0) {
       out.put(this.values[lookup]!);
       return;
     }
     let before = OPEN_OBJECT;
-    for (const one of inside) {
-      if (!this.hasValue(one)) continue;
+    for (const child of children) {
+      if (!this.hasValue(child)) continue;
       out.byte(before);
       before = COMMA;
-      this.fresh(one, out);
+      this.writeMember(child, out);
     }
     out.byte(CLOSE_OBJECT);
   }
@@ -162,8 +164,8 @@ export class LocatedTargets {
     return this.kinds[this.base + field] === FieldKind.absent;
   }
 
-  private hasValue({ lookup, inside }: TargetField): boolean {
-    return lookup >= 0 ? this.values[lookup] !== undefined : inside.some((one) => this.hasValue(one));
+  private hasValue({ lookup, children }: TargetField): boolean {
+    return lookup >= 0 ? this.values[lookup] !== undefined : children.some((child) => this.hasValue(child));
   }
 }
 
@@ -173,23 +175,25 @@ function isBlank(byte: number): boolean {
   return byte === 32 || byte === 10 || byte === 13 || byte === 9;
 }
 
-function firstEnd(place: TargetField): TargetField {
-  return place.lookup >= 0 ? place : firstEnd(place.inside[0]!);
+function firstLeaf(target: TargetField): TargetField {
+  return target.lookup >= 0 ? target : firstLeaf(target.children[0]!);
 }
 
 /** Builds the subtree at a path, and adds its nodes to `all` in preorder. */
 function buildTarget(path: JsonPath, paths: readonly JsonPath[], all: TargetField[]): TargetField {
   const depth = path.length;
-  const own = paths.findIndex((one) => one.length === depth && startsWith(one, path));
-  const keys = new Set(paths.filter((one) => one.length > depth && startsWith(one, path)).map((one) => one[depth]!));
-  const inside: TargetField[] = [];
+  const lookupIndex = paths.findIndex((child) => child.length === depth && startsWith(child, path));
+  const keys = new Set(
+    paths.filter((child) => child.length > depth && startsWith(child, path)).map((child) => child[depth]!),
+  );
+  const children: TargetField[] = [];
   const key = Buffer.from(depth === 0 ? "" : `${JSON.stringify(path[depth - 1])}:`);
-  const place: TargetField = { path, key, lookup: own, inside, field: all.length };
-  all.push(place);
-  for (const step of keys) inside.push(buildTarget([...path, step], paths, all));
-  return place;
+  const target: TargetField = { path, key, lookup: lookupIndex, children, field: all.length };
+  all.push(target);
+  for (const step of keys) children.push(buildTarget([...path, step], paths, all));
+  return target;
 }
 
-function startsWith(path: JsonPath, beginning: JsonPath): boolean {
-  return beginning.every((step, i) => path[i] === step);
+function startsWith(path: JsonPath, prefix: JsonPath): boolean {
+  return prefix.every((step, i) => path[i] === step);
 }

@@ -10,7 +10,7 @@ import {
   type Outcome,
 } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { ASKED, LookupBatch, batch, contextWith, enriched, never, openOutput, type Reply } from "./looking.ts";
+import { ASKED, batch, contextWith, enriched, LookupBatch, never, openOutput, type Reply } from "./looking.ts";
 
 const HUGE = "123456789012345678901234567890.10";
 
@@ -96,7 +96,7 @@ describe("the HTTP status of a response", () => {
 
 describe("an endpoint that returns no response", () => {
   it.each<[string, Outcome, string, string]>([
-    ["acknowledges only", ACCEPTED, "MQB_LOOKUP_NO_ANSWER", "connection"],
+    ["acknowledges only", ACCEPTED, "MQB_LOOKUP_NO_REPLY", "connection"],
     ["dead-letters the request", DEAD_LETTERED, "MQB_LOOKUP_DEAD_LETTERED", "permanent"],
   ])("%s: the message fails", async (_, outcome, code, kind) => {
     expect(await outcomesFor(outcome)).toMatchObject([{ error: { code, kind } }]);

@@ -1,6 +1,6 @@
 import { codeOf, kindOf, type Outcome } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { ASKED, LookupBatch, batch, contextWith, never, openOutput } from "./looking.ts";
+import { ASKED, batch, contextWith, LookupBatch, never, openOutput } from "./looking.ts";
 
 const many = (count: number) => batch(...Array.from({ length: count }, (_, n) => `{"n":${n}}`));
 
@@ -75,7 +75,7 @@ describe("sending requests", () => {
     else stop.abort();
     const outcomes = await sending;
     expect(outcomes!.map((outcome) => outcome.type === "failed" && codeOf(outcome.error))).toEqual(
-      new Array(5).fill("MQB_LOOKUP_GIVEN_UP"),
+      new Array(5).fill("MQB_ABORTED"),
     );
     // Queued requests were never sent.
     expect(asked.sends).toHaveLength(2);

@@ -1,6 +1,6 @@
 import { failed, Message, MqbError, replied } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { ASKED, LookupBatch, batch, contextWith, lines, never, openOutput } from "./looking.ts";
+import { ASKED, batch, contextWith, LookupBatch, lines, never, openOutput } from "./looking.ts";
 
 type Settings = Readonly<Record<string, unknown>>;
 

@@ -4,7 +4,7 @@ import { isPending, ScriptedConsumer, texts, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, LookupBatch, batch, contextWith, lines, never, type Written } from "./looking.ts";
+import { ASKED, batch, contextWith, LookupBatch, lines, never, type Written } from "./looking.ts";
 
 async function opened(asked: LookupBatch, config: Partial<Written> = {}) {
   const context = contextWith({ asked });

@@ -48,13 +48,13 @@ it("responses are written as by a slow per-document reference", () => {
     const payloads = Array.from({ length: 10 }, object);
     const list = payloads.map((payload) => new Message(payload));
     const targets = new TargetFields(into);
-    const found = targets.of(new Fields(targets.paths).look(round % 2 ? batchOf(list) : slabOf(list)));
+    const found = targets.of(new Fields(targets.paths).locate(round % 2 ? batchOf(list) : slabOf(list)));
     const got: string[] = [];
     const expected: string[] = [];
     for (const [index, payload] of payloads.entries()) {
       expected.push(hasRoom(payload, into) ? payload : `no room in ${payload}`);
-      got.push(found.fault(index) ? `no room in ${payload}` : payload);
-      if (found.fault(index)) {
+      got.push(found.validate(index) ? `no room in ${payload}` : payload);
+      if (found.validate(index)) {
         refused++;
         continue;
       }

@@ -1,7 +1,7 @@
 import { codeOf, type Outcome } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { errors } from "../src/index.ts";
-import { LookupBatch, batch, enriched, lines, never, openOutput } from "./looking.ts";
+import { batch, enriched, LookupBatch, lines, never, openOutput } from "./looking.ts";
 
 const at = (into: string) => ({ from: { asked: {} }, into });
 const one = () => new LookupBatch(() => "1");
@@ -26,12 +26,12 @@ describe("the target path of a response", () => {
     ["no JSON", "plain", "MQB_LOOKUP_NOT_JSON"],
     ["cut off", '{"a":', "MQB_LOOKUP_NOT_JSON"],
     ["empty", "", "MQB_LOOKUP_NOT_JSON"],
-    ["a list", "[{}]", "MQB_LOOKUP_NO_PLACE"],
-    ["a text", '"a"', "MQB_LOOKUP_NO_PLACE"],
-    ["null", "null", "MQB_LOOKUP_NO_PLACE"],
-    ["a text on the way", '{"a":"x"}', "MQB_LOOKUP_NO_PLACE"],
-    ["null on the way", '{"a":null}', "MQB_LOOKUP_NO_PLACE"],
-    ["a list on the way", '{"a":{"b":[1]}}', "MQB_LOOKUP_NO_PLACE"],
+    ["a list", "[{}]", "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["a text", '"a"', "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["null", "null", "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["a text on the way", '{"a":"x"}', "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["null on the way", '{"a":null}', "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["a list on the way", '{"a":{"b":[1]}}', "MQB_LOOKUP_NOT_AN_OBJECT"],
   ])("is invalid, %s: the message fails permanently without a request", async (_, payload, code) => {
     const asked = one();
     const { publisher, sink } = await openOutput(at("a.b.c"), { asked });
@@ -108,12 +108,12 @@ describe("several lookups", () => {
   });
 
   it("fail the message when one of them fails, permanently when one does permanently", async () => {
-    const { BUSY, REFUSED } = errors;
+    const { BUSY, REJECTED } = errors;
     const [asked, asked0] = [one(), one()];
     asked.answer = () => ({ type: "failed", error: BUSY({ path: "p", status: 503 }) });
-    asked0.answer = () => ({ type: "failed", error: REFUSED({ path: "p", status: 400 }) });
+    asked0.answer = () => ({ type: "failed", error: REJECTED({ path: "p", status: 400 }) });
     const { publisher } = await openOutput(config("a", "b"), { asked, asked0 });
-    expect(codesOf((await publisher.send(batch("{}"), never))!)).toEqual(["MQB_LOOKUP_REFUSED"]);
+    expect(codesOf((await publisher.send(batch("{}"), never))!)).toEqual(["MQB_LOOKUP_REJECTED"]);
   });
 });
 

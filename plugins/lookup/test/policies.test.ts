@@ -3,7 +3,7 @@ import { CollectingPublisher, fakeContext, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, LookupBatch, batch, never, openOutput, type Written } from "./looking.ts";
+import { ASKED, batch, LookupBatch, never, openOutput, type Written } from "./looking.ts";
 
 const ERROR = new MqbError("MQB_TEST", "retryable", "the users are busy");
 const PAYLOADS = ['{"n":0}', '{"n":1,"user":9}', '{"n":2}'];

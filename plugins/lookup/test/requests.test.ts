@@ -3,7 +3,7 @@ import { CollectingPublisher, fakeContext, fakePlugin, slabOf } from "@mqb/testk
 import { describe, expect, it, vi } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, LookupBatch, batch, enriched, never, openOutput, type Written } from "./looking.ts";
+import { ASKED, batch, enriched, LookupBatch, never, openOutput, type Written } from "./looking.ts";
 
 const INHERITED = new Map([
   ["kept", "1"],

@@ -25,7 +25,7 @@ describe("the check of a lookup", () => {
     [{ entries: [{ from, into: "" }] }, "error lookup.entries.0.into MQB_LOOKUP_EMPTY_INTO"],
     [{ from, into: "a..b" }, "error lookup.into MQB_LOOKUP_INTO"],
     [{ from, into: "a[0]" }, "error lookup.into MQB_LOOKUP_INTO"],
-    [{ from, into: "$", entries: [{ from, into: "x" }] }, "error lookup.into MQB_LOOKUP_ROOT_BESIDE_OTHERS"],
+    [{ from, into: "$", entries: [{ from, into: "x" }] }, "error lookup.into MQB_LOOKUP_ROOT_WITH_OTHERS"],
     [
       {
         entries: [
@@ -33,7 +33,7 @@ describe("the check of a lookup", () => {
           { from, into: "$" },
         ],
       },
-      "error lookup.entries.1.into MQB_LOOKUP_ROOT_BESIDE_OTHERS",
+      "error lookup.entries.1.into MQB_LOOKUP_ROOT_WITH_OTHERS",
     ],
     [
       {
@@ -42,9 +42,9 @@ describe("the check of a lookup", () => {
           { from, into: "a.b" },
         ],
       },
-      "error lookup.entries.1.into MQB_LOOKUP_INTO_TWICE",
+      "error lookup.entries.1.into MQB_LOOKUP_INTO_OVERLAP",
     ],
-    [{ from, into: "a.b", entries: [{ from, into: "$.a.b" }] }, "error lookup.entries.0.into MQB_LOOKUP_INTO_TWICE"],
+    [{ from, into: "a.b", entries: [{ from, into: "$.a.b" }] }, "error lookup.entries.0.into MQB_LOOKUP_INTO_OVERLAP"],
     [{ entries: [{ from, into: "a" }], into: "b" }, "error lookup.into MQB_LOOKUP_WITHOUT_FROM"],
     [{ entries: [{ from, into: "a" }], cache: { key: "k" } }, "error lookup.cache MQB_LOOKUP_WITHOUT_FROM"],
     [{ from, into: "a", metadata: { p: "/${payload:id" } }, "error lookup.metadata.p MQB_TEMPLATE_INVALID_TOKEN"],

@@ -15,7 +15,7 @@ export interface Step {
   distance: number;
 }
 
-/** A built-in aggregate. It owns `size` slots starting at `at`. */
+/** A built-in aggregate. It owns `slots` slots starting at `at`. */
 export interface Builtin {
   readonly slots: number;
   /** The payload field that it reads, if any. */
@@ -25,7 +25,7 @@ export interface Builtin {
   /** Its result depends on the time between messages. */
   readonly timed: boolean;
   /** Updates the state. `value` is the number at `path`, or 0. */
-  fold(slots: Slots, at: number, value: Exact, step: Step): void;
+  update(slots: Slots, at: number, value: Exact, step: Step): void;
   /** Writes the result as JSON, decayed by `seconds`. */
-  show(slots: Slots, at: number, seconds: number, out: Output): void;
+  writeResult(slots: Slots, at: number, seconds: number, out: Output): void;
 }

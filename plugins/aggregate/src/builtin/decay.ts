@@ -1,7 +1,7 @@
 import type { JsonPath } from "@mqb/json";
 import { type Exact, toDouble } from "../number/exact.ts";
-import { halved } from "../number/halved.ts";
-import { writeDouble } from "../number/text.ts";
+import { writeDouble } from "../number/format.ts";
+import { powHalf } from "../number/pow-half.ts";
 import type { Output } from "../output.ts";
 import type { Builtin, Slots, Step } from "./builtin.ts";
 
@@ -10,7 +10,7 @@ export type Decay = { readonly alpha: number } | { readonly halfLife: number };
 
 /** The weight that remains after `seconds`. */
 function decayFactor(halfLife: number, seconds: number): number {
-  return halved(seconds / halfLife);
+  return powHalf(seconds / halfLife);
 }
 
 const EPSILON = 1e-9;
@@ -19,17 +19,17 @@ const EPSILON = 1e-9;
 abstract class Weighted {
   readonly timed: boolean;
   /** The retained share of the old weights, without a half-life. */
-  private readonly kept: number;
+  private readonly retention: number;
   private readonly halfLife: number;
 
   constructor(decay: Decay) {
     this.timed = "halfLife" in decay;
-    this.kept = "alpha" in decay ? 1 - decay.alpha : 1;
+    this.retention = "alpha" in decay ? 1 - decay.alpha : 1;
     this.halfLife = "halfLife" in decay ? decay.halfLife : 0;
   }
 
-  protected keep(step: Step): number {
-    return !this.timed || step.late ? this.kept : decayFactor(this.halfLife, step.distance);
+  protected retained(step: Step): number {
+    return !this.timed || step.late ? this.retention : decayFactor(this.halfLife, step.distance);
   }
 
   protected weight(step: Step): number {
@@ -48,14 +48,14 @@ export class Ema extends Weighted implements Builtin {
     this.path = path;
   }
 
-  fold(slots: Slots, at: number, value: Exact, step: Step): void {
-    const keep = this.keep(step);
+  update(slots: Slots, at: number, value: Exact, step: Step): void {
+    const retained = this.retained(step);
     const weight = this.weight(step);
-    slots[at] = (slots[at] as number) * keep + weight * toDouble(value);
-    slots[at + 1] = (slots[at + 1] as number) * keep + weight;
+    slots[at] = (slots[at] as number) * retained + weight * toDouble(value);
+    slots[at + 1] = (slots[at + 1] as number) * retained + weight;
   }
 
-  show(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
     writeDouble((slots[at] as number) / (slots[at + 1] as number), out);
   }
 }
@@ -70,30 +70,31 @@ export class Variance extends Weighted implements Builtin {
   readonly exact = false;
   private readonly root: boolean;
 
-  constructor(path: JsonPath, decay: Decay, shown: "variance" | "stddev") {
+  constructor(path: JsonPath, decay: Decay, statistic: "variance" | "stddev") {
     super(decay);
     this.path = path;
-    this.root = shown === "stddev";
+    this.root = statistic === "stddev";
   }
 
-  fold(slots: Slots, at: number, value: Exact, step: Step): void {
-    const keep = this.keep(step);
+  update(slots: Slots, at: number, value: Exact, step: Step): void {
+    const retained = this.retained(step);
     const weight = this.weight(step);
     const x = toDouble(value);
-    const total = (slots[at] as number) * keep + weight;
+    const total = (slots[at] as number) * retained + weight;
     const before = slots[at + 1] as number;
     const mean = before + ((x - before) * weight) / total;
     slots[at] = total;
     slots[at + 1] = mean;
-    slots[at + 2] = (slots[at + 2] as number) * keep + weight * (x - before) * (x - mean);
-    slots[at + 3] = (slots[at + 3] as number) * keep * keep + weight * weight;
+    slots[at + 2] = (slots[at + 2] as number) * retained + weight * (x - before) * (x - mean);
+    slots[at + 3] = (slots[at + 3] as number) * retained * retained + weight * weight;
   }
 
-  show(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
     const total = slots[at] as number;
-    const free = total - (slots[at + 3] as number) / total;
+    const degreesOfFreedom = total - (slots[at + 3] as number) / total;
     // The variance is undefined if one value has nearly all the weight.
-    const variance = free > EPSILON ? Math.max(0, (slots[at + 2] as number) / free) : Number.NaN;
+    const variance =
+      degreesOfFreedom > EPSILON ? Math.max(0, (slots[at + 2] as number) / degreesOfFreedom) : Number.NaN;
     writeDouble(this.root ? Math.sqrt(variance) : variance, out);
   }
 }
@@ -112,14 +113,14 @@ export class Decayed implements Builtin {
     this.halfLife = halfLife;
   }
 
-  fold(slots: Slots, at: number, value: Exact, { late, distance }: Step): void {
+  update(slots: Slots, at: number, value: Exact, { late, distance }: Step): void {
     const part = this.path ? toDouble(value) : 1;
-    const fade = decayFactor(this.halfLife, distance);
+    const decay = decayFactor(this.halfLife, distance);
     const before = slots[at] as number;
-    slots[at] = late ? before + part * fade : before * fade + part;
+    slots[at] = late ? before + part * decay : before * decay + part;
   }
 
-  show(slots: Slots, at: number, seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, seconds: number, out: Output): void {
     writeDouble((slots[at] as number) * (seconds > 0 ? decayFactor(this.halfLife, seconds) : 1), out);
   }
 }

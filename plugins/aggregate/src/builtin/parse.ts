@@ -1,100 +1,97 @@
 import { isMqbError } from "@mqb/core/plugin";
 import { type JsonPath, parsePath } from "@mqb/json";
 import { errors } from "../errors.ts";
+import { Count, latest, Mean, maximum, minimum, Selected, Sum } from "./basic.ts";
 import type { Builtin } from "./builtin.ts";
 import { type Decay, Decayed, Ema, Variance } from "./decay.ts";
-import { Count, greatest, least, Mean, newest, Selected, Sum } from "./plain.ts";
 
-interface Form {
+interface Signature {
   /** The signature, for error messages. */
-  readonly form: string;
-  readonly inputs: number;
-  make(inputs: readonly string[]): Builtin;
+  readonly usage: string;
+  readonly arity: number;
+  create(args: readonly string[]): Builtin;
 }
 
 /** In seconds. */
 const UNITS: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** No decay. */
-const NEVER: Decay = { alpha: 0 };
+const NO_DECAY: Decay = { alpha: 0 };
 
-const FORMS = new Map<string, Form>([
-  ["count", { form: "count", inputs: 0, make: () => new Count() }],
-  ["sum", of("sum", (path) => new Sum(path))],
-  ["min", of("min", (path) => new Selected(path, least))],
-  ["max", of("max", (path) => new Selected(path, greatest))],
-  ["last", of("last", (path) => new Selected(path, newest))],
-  ["mean", of("mean", (path) => new Mean(path))],
-  ["stddev", of("stddev", (path) => new Variance(path, NEVER, "stddev"))],
-  ["variance", of("variance", (path) => new Variance(path, NEVER, "variance"))],
-  ["ema", decayOf("ema", (path, decay) => new Ema(path, decay))],
-  ["ema_stddev", decayOf("ema_stddev", (path, decay) => new Variance(path, decay, "stddev"))],
-  ["ema_variance", decayOf("ema_variance", (path, decay) => new Variance(path, decay, "variance"))],
+const BUILTINS = new Map<string, Signature>([
+  ["count", { usage: "count", arity: 0, create: () => new Count() }],
+  ["sum", unary("sum", (path) => new Sum(path))],
+  ["min", unary("min", (path) => new Selected(path, minimum))],
+  ["max", unary("max", (path) => new Selected(path, maximum))],
+  ["last", unary("last", (path) => new Selected(path, latest))],
+  ["mean", unary("mean", (path) => new Mean(path))],
+  ["stddev", unary("stddev", (path) => new Variance(path, NO_DECAY, "stddev"))],
+  ["variance", unary("variance", (path) => new Variance(path, NO_DECAY, "variance"))],
+  ["ema", decaying("ema", (path, decay) => new Ema(path, decay))],
+  ["ema_stddev", decaying("ema_stddev", (path, decay) => new Variance(path, decay, "stddev"))],
+  ["ema_variance", decaying("ema_variance", (path, decay) => new Variance(path, decay, "variance"))],
   [
     "decayed_count",
     {
-      form: "decayed_count(half-life)",
-      inputs: 1,
-      make: ([halfLife]) => new Decayed(undefined, readHalfLife(halfLife!)),
+      usage: "decayed_count(half-life)",
+      arity: 1,
+      create: ([halfLife]) => new Decayed(undefined, parseHalfLife(halfLife!)),
     },
   ],
   [
     "decayed_sum",
     {
-      form: "decayed_sum(path, half-life)",
-      inputs: 2,
-      make: ([path, halfLife]) => new Decayed(readPath(path!), readHalfLife(halfLife!)),
+      usage: "decayed_sum(path, half-life)",
+      arity: 2,
+      create: ([path, halfLife]) => new Decayed(parsePath(path!), parseHalfLife(halfLife!)),
     },
   ],
 ]);
 
 /** Parses a call such as `sum(reading)`. Throws a `config` error that names the field. */
-export function parseBuiltin(field: string, written: string): Builtin {
-  const invalid = (reason: string): Error => errors.FIELD({ field, written, reason });
-  const [, name, inside] = /^\s*([A-Za-z_]\w*)\s*(?:\(([^()]*)\)\s*)?$/.exec(written) ?? [];
+export function parseBuiltin(field: string, source: string): Builtin {
+  const invalid = (reason: string): Error => errors.FIELD({ field, source, reason });
+  const [, name, argumentList] = /^\s*([A-Za-z_]\w*)\s*(?:\(([^()]*)\)\s*)?$/.exec(source) ?? [];
   if (name === undefined) throw invalid("it must be a name, or name(input, …)");
-  const form = FORMS.get(name);
-  if (!form) throw invalid(`${name} is unknown; there are: ${[...FORMS.keys()].join(", ")}`);
-  const inputs = inside === undefined || inside.trim() === "" ? [] : inside.split(",").map((input) => input.trim());
-  if (inputs.length !== form.inputs || inputs.includes("")) throw invalid(`${name} is written ${form.form}`);
+  const signature = BUILTINS.get(name);
+  if (!signature) throw invalid(`${name} is unknown; there are: ${[...BUILTINS.keys()].join(", ")}`);
+  const args =
+    argumentList === undefined || argumentList.trim() === "" ? [] : argumentList.split(",").map((arg) => arg.trim());
+  if (args.length !== signature.arity || args.includes("")) throw invalid(`${name} is written ${signature.usage}`);
   try {
-    return form.make(inputs);
+    return signature.create(args);
   } catch (error) {
-    if (error instanceof SyntaxProblem) throw invalid(error.message);
+    if (error instanceof ArgumentError) throw invalid(error.message);
     throw isMqbError(error) ? invalid(error.message) : error;
   }
 }
 
-class SyntaxProblem extends Error {}
+class ArgumentError extends Error {}
 
-function of(name: string, make: (path: JsonPath) => Builtin): Form {
-  return { form: `${name}(path)`, inputs: 1, make: ([path]) => make(readPath(path!)) };
+function unary(name: string, create: (path: JsonPath) => Builtin): Signature {
+  return { usage: `${name}(path)`, arity: 1, create: ([path]) => create(parsePath(path!)) };
 }
 
-function decayOf(name: string, make: (path: JsonPath, decay: Decay) => Builtin): Form {
-  const form = `${name}(path, alpha or half-life)`;
-  return { form, inputs: 2, make: ([path, decay]) => make(readPath(path!), parseDecay(decay!)) };
-}
-
-function readPath(text: string): JsonPath {
-  return parsePath(text);
+function decaying(name: string, create: (path: JsonPath, decay: Decay) => Builtin): Signature {
+  const usage = `${name}(path, alpha or half-life)`;
+  return { usage, arity: 2, create: ([path, decay]) => create(parsePath(path!), parseDecay(decay!)) };
 }
 
 function parseDecay(text: string): Decay {
-  if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text)) return { halfLife: readHalfLife(text) };
+  if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text)) return { halfLife: parseHalfLife(text) };
   const alpha = Number(text);
   if (alpha > 0 && alpha <= 1) return { alpha };
-  throw new SyntaxProblem(`alpha is ${text}, and must be 0 < alpha <= 1; a half-life has a unit: ${text}m`);
+  throw new ArgumentError(`alpha is ${text}, and must be 0 < alpha <= 1; a half-life has a unit: ${text}m`);
 }
 
-function readHalfLife(text: string): number {
+function parseHalfLife(text: string): number {
   const [, amount, unit] = /^(\d+(?:\.\d+)?)\s*([A-Za-z]*)$/.exec(text) ?? [];
   const units = Object.keys(UNITS).join(", ");
-  if (amount === undefined) throw new SyntaxProblem(`"${text}" is not a half-life such as 5m; the units are ${units}`);
+  if (amount === undefined) throw new ArgumentError(`"${text}" is not a half-life such as 5m; the units are ${units}`);
   const size = Object.hasOwn(UNITS, unit!) ? UNITS[unit!]! : undefined;
-  if (size === undefined) throw new SyntaxProblem(`the half-life "${text}" needs one of the units ${units}`);
+  if (size === undefined) throw new ArgumentError(`the half-life "${text}" needs one of the units ${units}`);
   const seconds = Number(amount) * size;
   if (!(seconds > 0 && Number.isFinite(seconds)))
-    throw new SyntaxProblem(`the half-life "${text}" must be more than 0`);
+    throw new ArgumentError(`the half-life "${text}" must be more than 0`);
   return seconds;
 }

@@ -1,41 +1,40 @@
 import type { Logger, MessageBatch } from "@mqb/core/plugin";
 import type { Aggregator } from "../aggregator.ts";
-import type { Writer } from "../result.ts";
-import { type CachedState, hold } from "../states/cached-state.ts";
-import type { States } from "../states/states.ts";
-import type { Table } from "../states/table.ts";
+import type { ResultWriter } from "../result.ts";
+import type { StateCache } from "../states/cache.ts";
+import { type CachedState, createCachedState, type States } from "../states/cached-state.ts";
 import type { AggregatedBatch, Mode } from "./mode.ts";
 
 /** States that exist only in this process. */
-export class InMemory implements Mode, States {
+export class InMemoryMode implements Mode, States {
   private readonly aggregator: Aggregator;
-  private readonly writer: Writer;
-  private readonly tables: readonly Table[];
+  private readonly writer: ResultWriter;
+  private readonly caches: readonly StateCache[];
   private readonly log: Logger;
   private warned = false;
 
-  /** `tables` outlive a reconnect of the route. */
-  constructor(aggregator: Aggregator, writer: Writer, tables: readonly Table[], log: Logger) {
+  /** `caches` outlive a reconnect of the route. */
+  constructor(aggregator: Aggregator, writer: ResultWriter, caches: readonly StateCache[], log: Logger) {
     this.aggregator = aggregator;
     this.writer = writer;
-    this.tables = tables;
+    this.caches = caches;
     this.log = log;
   }
 
   async run(batch: MessageBatch): Promise<AggregatedBatch> {
-    const aggregated = this.writer.run(this.aggregator.fold(batch, this));
-    for (const table of this.tables) if (table.shrink() > 0) this.warn();
+    const aggregated = this.writer.run(this.aggregator.aggregate(batch, this));
+    for (const table of this.caches) if (table.shrink() > 0) this.warn();
     return aggregated;
   }
 
   find(entry: number, key: string): CachedState | undefined {
-    return this.tables[entry]!.find(key);
+    return this.caches[entry]!.find(key);
   }
 
-  set(entry: number, key: string, held: CachedState | undefined, state: unknown): void {
+  set(entry: number, key: string, cached: CachedState | undefined, state: unknown): void {
     // Each entry has its own table, so a key can be new in one and known in another.
-    if (held) held.state = state;
-    else this.tables[entry]!.add(key, hold("", state, null));
+    if (cached) cached.state = state;
+    else this.caches[entry]!.add(key, createCachedState("", state, null));
   }
 
   async close(): Promise<void> {}

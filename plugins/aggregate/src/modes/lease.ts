@@ -29,7 +29,7 @@ export interface LeaseSetup {
 export class Lease {
   readonly id: string;
   private readonly setup: LeaseSetup;
-  private readonly mark: ProcessIdentity;
+  private readonly identity: ProcessIdentity;
   private versions: (string | null)[];
   /** When the lease expires. */
   private until = 0;
@@ -38,18 +38,18 @@ export class Lease {
   private lost: Error | undefined;
   private closed = false;
 
-  private constructor(setup: LeaseSetup, id: string, mark: ProcessIdentity, versions: (string | null)[]) {
+  private constructor(setup: LeaseSetup, id: string, identity: ProcessIdentity, versions: (string | null)[]) {
     this.setup = setup;
     this.id = id;
-    this.mark = mark;
+    this.identity = identity;
     this.versions = versions;
   }
 
   /** Rejects with LEASED if another process holds it, or with the store's error. */
-  static async take(setup: LeaseSetup): Promise<Lease> {
+  static async acquire(setup: LeaseSetup): Promise<Lease> {
     const { store, keys, clock, id = randomUUID() } = setup;
-    const found = await store.getMany(keys);
-    for (const entry of found) {
+    const entries = await store.getMany(keys);
+    for (const entry of entries) {
       const holder = entry && parse(entry.value);
       if (!holder || holder.id === id || holder.until <= clock.now() || (await hasExited(holder))) continue;
       throw leasedBy(holder);
@@ -58,18 +58,18 @@ export class Lease {
       setup,
       id,
       await currentProcess(),
-      found.map((entry) => entry?.version ?? null),
+      entries.map((entry) => entry?.version ?? null),
     );
     await lease.write();
     if (lease.lost) throw lease.lost;
-    lease.renewLater();
+    lease.scheduleRenewal();
     return lease;
   }
 
   /** Throws if the lease was lost or may have expired, for example while the process was paused. */
   check(): void {
     if (this.lost) throw this.lost;
-    if (this.until <= this.setup.clock.now()) throw errors.LEASE_GONE({});
+    if (this.until <= this.setup.clock.now()) throw errors.LEASE_LOST({});
   }
 
   /**
@@ -84,13 +84,13 @@ export class Lease {
     await this.put(0).catch(() => {});
   }
 
-  private renewLater(): void {
+  private scheduleRenewal(): void {
     this.cancel = this.setup.clock.timer(RENEW_MS, () => {
       // An unreachable store is retried. State writes report the outage.
       this.renewing = this.write()
         .catch(() => {})
         .finally(() => {
-          if (!this.closed && !this.lost) this.renewLater();
+          if (!this.closed && !this.lost) this.scheduleRenewal();
         });
     });
   }
@@ -101,7 +101,7 @@ export class Lease {
     this.versions = results.map((result, i) => {
       if (result.type === "written") return result.version;
       const other = result.current && parse(result.current.value);
-      this.lost ??= other ? leasedBy(other) : errors.LEASE_GONE({});
+      this.lost ??= other ? leasedBy(other) : errors.LEASE_LOST({});
       return this.versions[i]!;
     });
     if (!this.lost) this.until = until;
@@ -109,7 +109,7 @@ export class Lease {
 
   private put(until: number): Promise<readonly WriteResult[]> {
     const { store, keys } = this.setup;
-    const holder: Holder = { ...this.mark, id: this.id, until };
+    const holder: Holder = { ...this.identity, id: this.id, until };
     const value = Buffer.from(JSON.stringify(holder));
     return store.putMany(keys.map((key, i) => ({ key, value, expectedVersion: this.versions[i]! })));
   }
@@ -123,8 +123,8 @@ function leasedBy({ pid, host }: ProcessIdentity): Error {
 function parse(value: Uint8Array): Holder | undefined {
   try {
     const holder = JSON.parse(Buffer.from(value).toString()) as Partial<Holder> | null;
-    const isOne = typeof holder?.id === "string" && typeof holder.pid === "number" && typeof holder.host === "string";
-    return isOne && typeof holder.until === "number" ? (holder as Holder) : undefined;
+    const isValid = typeof holder?.id === "string" && typeof holder.pid === "number" && typeof holder.host === "string";
+    return isValid && typeof holder.until === "number" ? (holder as Holder) : undefined;
   } catch {
     return undefined;
   }

@@ -14,3 +14,14 @@ export interface Mode {
   /** Waits for a write in progress. Idempotent. */
   close(): Promise<void>;
 }
+
+/** Runs tasks one at a time, in call order. */
+export class Mutex {
+  private last: Promise<unknown> = Promise.resolve();
+
+  run<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.last.then(work);
+    this.last = result.catch(() => {});
+    return result;
+  }
+}

@@ -1,28 +1,25 @@
 import type { MessageBatch, StateStore } from "@mqb/core/plugin";
-import type { Aggregator, Folded } from "../aggregator.ts";
+import type { Aggregator, BatchResults } from "../aggregator.ts";
 import { errors } from "../errors.ts";
-import { storedKey } from "../key.ts";
-import type { Writer } from "../result.ts";
-import { type CachedState, hold } from "../states/cached-state.ts";
-import { loadStates } from "../states/load.ts";
-import type { States } from "../states/states.ts";
-import type { AggregatedBatch, Mode } from "./mode.ts";
-import { Mutex } from "./mutex.ts";
+import { toStoreKey } from "../key.ts";
+import type { ResultWriter } from "../result.ts";
+import { type CachedState, createCachedState, loadStates, type States } from "../states/cached-state.ts";
+import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
 
 /** Maximum attempts when other writers change the same states. */
 const MAX_ATTEMPTS = 32;
 
 /** Loads the states of each batch from the store, and writes them back before the batch is delivered. */
-export class Shared implements Mode {
+export class SharedMode implements Mode {
   private readonly aggregator: Aggregator;
-  private readonly writer: Writer;
+  private readonly writer: ResultWriter;
   private readonly store: StateStore;
   private readonly prefix: string;
   private readonly readOnly: boolean;
   private readonly mutex = new Mutex();
 
   /** With `readOnly`, nothing is written and each message sees the stored state. */
-  constructor(aggregator: Aggregator, writer: Writer, store: StateStore, prefix: string, readOnly: boolean) {
+  constructor(aggregator: Aggregator, writer: ResultWriter, store: StateStore, prefix: string, readOnly: boolean) {
     this.aggregator = aggregator;
     this.writer = writer;
     this.store = store;
@@ -32,24 +29,24 @@ export class Shared implements Mode {
 
   /** Batches run one at a time, because concurrent ones would conflict. */
   run(batch: MessageBatch): Promise<AggregatedBatch> {
-    return this.mutex.take(async () => {
+    return this.mutex.run(async () => {
       const { aggregator, store } = this;
       const keys = aggregator.keys(batch);
       const loaded = this.emptyStates(keys);
       await loadStates(
         store,
         aggregator.entries,
-        loaded.flatMap((table, entry) => [...table.values()].map((held) => ({ entry, held }))),
+        loaded.flatMap((table, entry) => [...table.values()].map((cached) => ({ entry, cached }))),
       );
       const states = new BatchStates(loaded);
-      const folded = aggregator.fold(batch, states, keys);
-      if (!this.readOnly) await this.write(folded, states, keys);
-      return this.writer.run(folded);
+      const batchResults = aggregator.aggregate(batch, states, keys);
+      if (!this.readOnly) await this.write(batchResults, states, keys);
+      return this.writer.run(batchResults);
     });
   }
 
   async close(): Promise<void> {
-    await this.mutex.take(() => this.store.close());
+    await this.mutex.run(() => this.store.close());
   }
 
   /** Creates an empty state for each key, by entry. */
@@ -61,20 +58,24 @@ export class Shared implements Mode {
       if (key === undefined) continue;
       const e = at % entries.length;
       if (!loaded[e]!.has(key))
-        loaded[e]!.set(key, hold(storedKey(this.prefix, entries[e]!.into, key), undefined, null));
+        loaded[e]!.set(key, createCachedState(toStoreKey(this.prefix, entries[e]!.into, key), undefined, null));
     }
     return loaded;
   }
 
-  private async write(folded: Folded, states: BatchStates, keys: readonly (string | undefined)[]): Promise<void> {
+  private async write(
+    batchResults: BatchResults,
+    states: BatchStates,
+    keys: readonly (string | undefined)[],
+  ): Promise<void> {
     const { entries } = this.aggregator;
     for (let times = 0; ; times++) {
       const changed = states.takeChanged();
       if (changed.length === 0) return;
-      const writes = changed.map(({ entry, held }) => ({
-        key: held.stored,
-        value: Buffer.from(entries[entry]!.kind.save(held.state)),
-        expectedVersion: held.version,
+      const writes = changed.map(({ entry, cached }) => ({
+        key: cached.storeKey,
+        value: Buffer.from(entries[entry]!.reducer.save(cached.state)),
+        expectedVersion: cached.version,
       }));
       let results: Awaited<ReturnType<StateStore["putMany"]>>;
       try {
@@ -82,22 +83,22 @@ export class Shared implements Mode {
       } catch (cause) {
         throw errors.STORE_WRITE({}, { cause });
       }
-      const again = entries.map(() => new Set<string>());
-      for (const [i, { entry, key, held }] of changed.entries()) {
+      const conflicts = entries.map(() => new Set<string>());
+      for (const [i, { entry, key, cached }] of changed.entries()) {
         const result = results[i]!;
-        if (result.type === "written") held.version = result.version;
+        if (result.type === "written") cached.version = result.version;
         else {
           const { current } = result;
-          held.version = current?.version ?? null;
-          held.state = current && entries[entry]!.kind.load(current.value);
-          again[entry]!.add(key);
+          cached.version = current?.version ?? null;
+          cached.state = current && entries[entry]!.reducer.load(current.value);
+          conflicts[entry]!.add(key);
         }
       }
-      const refused = again.reduce((sum, some) => sum + some.size, 0);
-      if (refused === 0) return;
-      if (times + 1 >= MAX_ATTEMPTS) throw errors.CONTENDED({ keys: refused, times: MAX_ATTEMPTS });
-      for (const [e, some] of again.entries()) {
-        if (some.size > 0) this.aggregator.refold(folded, e, some, states, keys);
+      const conflictCount = conflicts.reduce((sum, conflictKeys) => sum + conflictKeys.size, 0);
+      if (conflictCount === 0) return;
+      if (times + 1 >= MAX_ATTEMPTS) throw errors.CONTENDED({ keys: conflictCount, times: MAX_ATTEMPTS });
+      for (const [e, conflictKeys] of conflicts.entries()) {
+        if (conflictKeys.size > 0) this.aggregator.reapply(batchResults, e, conflictKeys, states, keys);
       }
     }
   }
@@ -106,7 +107,7 @@ export class Shared implements Mode {
 interface Changed {
   readonly entry: number;
   readonly key: string;
-  readonly held: CachedState;
+  readonly cached: CachedState;
 }
 
 /** The states of the keys of one batch. */
@@ -122,9 +123,9 @@ class BatchStates implements States {
     return this.loaded[entry]!.get(key);
   }
 
-  set(entry: number, key: string, held: CachedState | undefined, state: unknown): void {
-    held!.state = state;
-    this.changed.set(held!, { entry, key, held: held! });
+  set(entry: number, key: string, cached: CachedState | undefined, state: unknown): void {
+    cached!.state = state;
+    this.changed.set(cached!, { entry, key, cached: cached! });
   }
 
   /** Returns the changes since the last call. */

@@ -1,33 +1,30 @@
 import type { MessageBatch, StateStore } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import type { Aggregator } from "../aggregator.ts";
 import { errors } from "../errors.ts";
-import { storedKey } from "../key.ts";
-import type { Writer } from "../result.ts";
-import { type CachedState, hold } from "../states/cached-state.ts";
-import { loadStates } from "../states/load.ts";
-import type { States } from "../states/states.ts";
-import { Table } from "../states/table.ts";
-import { type Deferred, deferred } from "./deferred.ts";
+import { toStoreKey } from "../key.ts";
+import type { ResultWriter } from "../result.ts";
+import { StateCache } from "../states/cache.ts";
+import { type CachedState, createCachedState, loadStates, type States } from "../states/cached-state.ts";
 import type { Lease } from "./lease.ts";
-import type { AggregatedBatch, Mode } from "./mode.ts";
-import { Mutex } from "./mutex.ts";
+import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
 
 /**
  * Keeps states in memory and writes them in the background, one write at a time. If a write fails, the cached states
  * are discarded and the affected messages are not acked.
  */
-export class WriteBehind implements Mode, States {
+export class WriteBehindMode implements Mode, States {
   private readonly aggregator: Aggregator;
-  private readonly writer: Writer;
+  private readonly writer: ResultWriter;
   private readonly store: StateStore;
   private readonly prefix: string;
   private readonly lease: Lease;
-  private readonly tables: readonly Table[];
+  private readonly caches: readonly StateCache[];
   private readonly mutex = new Mutex();
   /** States changed since the last write began, with their entry index. */
   private changed = new Map<CachedState, number>();
   /** Settled by the next write. */
-  private waiting: Deferred | undefined;
+  private nextWrite: Deferred | undefined;
   private writing: Promise<void> | undefined;
   /** Incremented when the cached states are discarded. */
   private generation = 0;
@@ -36,7 +33,7 @@ export class WriteBehind implements Mode, States {
   /** Closing releases `lease` and closes the store. */
   constructor(
     aggregator: Aggregator,
-    writer: Writer,
+    writer: ResultWriter,
     store: StateStore,
     lease: Lease,
     prefix: string,
@@ -47,12 +44,12 @@ export class WriteBehind implements Mode, States {
     this.store = store;
     this.lease = lease;
     this.prefix = prefix;
-    this.tables = aggregator.entries.map(() => new Table(maxKeys));
+    this.caches = aggregator.entries.map(() => new StateCache(maxKeys));
   }
 
   run(batch: MessageBatch): Promise<AggregatedBatch> {
-    return this.mutex.take(async () => {
-      if (this.closed) throw errors.CLOSED({});
+    return this.mutex.run(async () => {
+      if (this.closed) throw commonErrors.CLOSED({ target: "aggregate", reason: "its states were not written" });
       this.lease.check();
       const keys = this.aggregator.keys(batch);
       // Start again if the cache was discarded during the load.
@@ -60,32 +57,32 @@ export class WriteBehind implements Mode, States {
         from = this.generation;
         await this.load(keys);
       }
-      const aggregated = this.writer.run(this.aggregator.fold(batch, this, keys));
+      const aggregated = this.writer.run(this.aggregator.aggregate(batch, this, keys));
       // The write in progress covers only older batches.
-      const stored = this.changed.size > 0 ? this.covered() : undefined;
-      for (const table of this.tables) table.shrink();
+      const stored = this.changed.size > 0 ? this.whenStored() : undefined;
+      for (const table of this.caches) table.shrink();
       return { ...aggregated, stored };
     });
   }
 
   find(entry: number, key: string): CachedState | undefined {
-    return this.tables[entry]!.find(key);
+    return this.caches[entry]!.find(key);
   }
 
-  set(entry: number, _key: string, held: CachedState | undefined, state: unknown): void {
-    held!.state = state;
-    if (this.changed.has(held!)) return;
-    this.changed.set(held!, entry);
-    held!.unsaved += 1;
+  set(entry: number, _key: string, cached: CachedState | undefined, state: unknown): void {
+    cached!.state = state;
+    if (this.changed.has(cached!)) return;
+    this.changed.set(cached!, entry);
+    cached!.unsaved += 1;
   }
 
   async close(): Promise<void> {
     if (!this.closed) {
       this.closed = true;
-      this.drop(errors.CLOSED({}));
+      this.discardCache(commonErrors.CLOSED({ target: "aggregate", reason: "its states were not written" }));
     }
     await this.writing;
-    await this.mutex.take(async () => {
+    await this.mutex.run(async () => {
       await this.lease.release();
       await this.store.close();
     });
@@ -93,24 +90,24 @@ export class WriteBehind implements Mode, States {
 
   private async load(keys: readonly (string | undefined)[]): Promise<void> {
     const { entries } = this.aggregator;
-    const wanted = entries.map(() => new Map<string, CachedState>());
+    const missing = entries.map(() => new Map<string, CachedState>());
     for (let at = 0; at < keys.length; at++) {
       const key = keys[at];
       const e = at % entries.length;
-      if (key === undefined || this.tables[e]!.find(key) || wanted[e]!.has(key)) continue;
-      wanted[e]!.set(key, hold(storedKey(this.prefix, entries[e]!.into, key), undefined, null));
+      if (key === undefined || this.caches[e]!.find(key) || missing[e]!.has(key)) continue;
+      missing[e]!.set(key, createCachedState(toStoreKey(this.prefix, entries[e]!.into, key), undefined, null));
     }
     const { generation } = this;
-    const list = wanted.flatMap((some, entry) => [...some.values()].map((held) => ({ entry, held })));
+    const list = missing.flatMap((states, entry) => [...states.values()].map((cached) => ({ entry, cached })));
     await loadStates(this.store, entries, list);
     if (generation !== this.generation) return;
-    for (const [e, some] of wanted.entries()) for (const [key, held] of some) this.tables[e]!.add(key, held);
+    for (const [e, states] of missing.entries()) for (const [key, cached] of states) this.caches[e]!.add(key, cached);
   }
 
   /** Resolves when all changes so far are stored. */
-  private covered(): Promise<void> {
-    this.waiting ??= deferred();
-    const { promise } = this.waiting;
+  private whenStored(): Promise<void> {
+    this.nextWrite ??= deferred();
+    const { promise } = this.nextWrite;
     this.writing ??= this.write().finally(() => {
       this.writing = undefined;
     });
@@ -118,26 +115,26 @@ export class WriteBehind implements Mode, States {
   }
 
   private async write(): Promise<void> {
-    while (this.waiting) {
-      const { waiting, changed } = this;
-      this.waiting = undefined;
+    while (this.nextWrite) {
+      const { nextWrite, changed } = this;
+      this.nextWrite = undefined;
       this.changed = new Map();
       try {
         await this.put(changed);
-        waiting.resolve();
+        nextWrite.resolve();
       } catch (error) {
-        waiting.reject(error);
-        this.drop(error);
+        nextWrite.reject(error);
+        this.discardCache(error);
       }
     }
   }
 
   private async put(changed: ReadonlyMap<CachedState, number>): Promise<void> {
     const { entries } = this.aggregator;
-    const writes = Array.from(changed, ([held, entry]) => ({
-      key: held.stored,
-      value: Buffer.from(entries[entry]!.kind.save(held.state)),
-      expectedVersion: held.version,
+    const writes = Array.from(changed, ([cached, entry]) => ({
+      key: cached.storeKey,
+      value: Buffer.from(entries[entry]!.reducer.save(cached.state)),
+      expectedVersion: cached.version,
     }));
     this.lease.check();
     let results: Awaited<ReturnType<StateStore["putMany"]>>;
@@ -146,22 +143,41 @@ export class WriteBehind implements Mode, States {
     } catch (cause) {
       throw errors.STORE_WRITE({}, { cause });
     }
-    let refused = 0;
-    for (const [i, held] of [...changed.keys()].entries()) {
+    let conflicts = 0;
+    for (const [i, cached] of [...changed.keys()].entries()) {
       const result = results[i]!;
-      held.unsaved -= 1;
-      if (result.type === "written") held.version = result.version;
-      else refused++;
+      cached.unsaved -= 1;
+      if (result.type === "written") cached.version = result.version;
+      else conflicts++;
     }
-    if (refused > 0) throw errors.REFUSED({ keys: refused, writes: writes.length });
+    if (conflicts > 0) throw errors.WRITE_CONFLICT({ keys: conflicts, writes: writes.length });
   }
 
   /** Discards the cache after a failed write, and rejects the waiting batches. */
-  private drop(error: unknown): void {
+  private discardCache(error: unknown): void {
     this.generation += 1;
-    for (const table of this.tables) table.clear();
+    for (const table of this.caches) table.clear();
     this.changed = new Map();
-    this.waiting?.reject(error);
-    this.waiting = undefined;
+    this.nextWrite?.reject(error);
+    this.nextWrite = undefined;
   }
+}
+
+/** A promise that is settled from outside. */
+export interface Deferred {
+  readonly promise: Promise<void>;
+  resolve(): void;
+  reject(error: unknown): void;
+}
+
+/** A rejection without a waiter is not reported as unhandled. */
+function deferred(): Deferred {
+  let resolve!: () => void;
+  let reject!: (error: unknown) => void;
+  const promise = new Promise<void>((onResolve, onReject) => {
+    resolve = onResolve;
+    reject = onReject;
+  });
+  promise.catch(() => {});
+  return { promise, resolve, reject };
 }

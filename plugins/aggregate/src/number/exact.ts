@@ -6,23 +6,23 @@ import { Decimal } from "@mqb/json";
  */
 export type Exact = number | Decimal;
 
-const SHORT = 15;
+const MAX_DOUBLE_DIGITS = 15;
 /** Longer numbers are rejected, so that sums stay bounded. */
-const LONG = 400;
+const MAX_LENGTH = 400;
 /** Below this, integer counts of millionths and their sums are exact doubles. */
-const SMALL = 1_000_000_000_000_000;
+const MAX_EXACT_MICROS = 1_000_000_000_000_000;
 const MICRO = 1_000_000;
 
 /** Parses a JSON number, also in the forms `+5`, `.5` and `5.`. Returns undefined if it is invalid. */
 export function readExact(text: string): Exact | undefined {
-  if (text.length > LONG) return undefined;
+  if (text.length > MAX_LENGTH) return undefined;
   const decimal = Decimal.parse(text);
   if (!decimal) return undefined;
   const double = Number(text);
   if (!Number.isFinite(double)) return undefined;
-  if (text.length <= SHORT && hasFullPrecision(double)) return double;
+  if (text.length <= MAX_DOUBLE_DIGITS && hasFullPrecision(double)) return double;
   // Underflow.
-  if (decimal.coefficient === 0n || decimal.scale > 2 * LONG) return 0;
+  if (decimal.coefficient === 0n || decimal.scale > 2 * MAX_LENGTH) return 0;
   const { coefficient, scale } = decimal.expand();
   return normalize(coefficient, scale);
 }
@@ -31,7 +31,7 @@ export function readExact(text: string): Exact | undefined {
 export function isBounded(value: Exact): boolean {
   if (typeof value === "number") return Number.isFinite(value);
   const digits = digitsOf(value);
-  return digits.length <= LONG && Number.isFinite(Number(digits));
+  return digits.length <= MAX_LENGTH && Number.isFinite(Number(digits));
 }
 
 export function add(a: Exact, b: Exact): Exact {
@@ -40,7 +40,13 @@ export function add(a: Exact, b: Exact): Exact {
     if (Number.isSafeInteger(a) && Number.isSafeInteger(b) && Number.isSafeInteger(sum)) return sum;
     const x = Math.round(a * MICRO);
     const y = Math.round(b * MICRO);
-    if (x / MICRO === a && y / MICRO === b && Math.abs(x) < SMALL && Math.abs(y) < SMALL && Math.abs(x + y) < SMALL)
+    if (
+      x / MICRO === a &&
+      y / MICRO === b &&
+      Math.abs(x) < MAX_EXACT_MICROS &&
+      Math.abs(y) < MAX_EXACT_MICROS &&
+      Math.abs(x + y) < MAX_EXACT_MICROS
+    )
       return (x + y) / MICRO;
   }
   const [x, y, scale] = toDecimal(a).align(toDecimal(b));
@@ -72,7 +78,7 @@ function normalize(coefficient: bigint, scale: number): Exact {
   while (places > 0 && value % 10n === 0n) [value, places] = [value / 10n, places - 1];
   const digits = String(value).replace("-", "").replace(/0+$/, "");
   const double = Number(`${value}e${-places}`);
-  return digits.length <= SHORT && hasFullPrecision(double) ? double + 0 : new Decimal(value, places);
+  return digits.length <= MAX_DOUBLE_DIGITS && hasFullPrecision(double) ? double + 0 : new Decimal(value, places);
 }
 
 function toDecimal(value: Exact): Decimal {

@@ -1,17 +1,49 @@
+import type { StateEntry, StateStore } from "@mqb/core/plugin";
+import type { Entry } from "../aggregator.ts";
+import { errors } from "../errors.ts";
+
 /** A cached state. */
 export interface CachedState {
   /** The store key, or an empty string without a store. */
-  readonly stored: string;
+  readonly storeKey: string;
   /** Undefined for a new key. */
   state: unknown;
   /** The stored version, or null. */
   version: string | null;
   /** The table's use counter at the last access. */
-  used: number;
+  lastUse: number;
   /** The number of changes that are waiting or being written. */
   unsaved: number;
 }
 
-export function hold(stored: string, state: unknown, version: string | null): CachedState {
-  return { stored, state, version, used: 0, unsaved: 0 };
+export function createCachedState(storeKey: string, state: unknown, version: string | null): CachedState {
+  return { storeKey, state, version, lastUse: 0, unsaved: 0 };
+}
+
+/** The states that a batch reads and updates, by entry and key. */
+export interface States {
+  find(entry: number, key: string): CachedState | undefined;
+  /** `cached` is the result of `find`. */
+  set(entry: number, key: string, cached: CachedState | undefined, state: unknown): void;
+}
+
+/** Loads states from the store. Rejects with STORE_READ, or with STATE if one cannot be parsed. */
+export async function loadStates(
+  store: StateStore,
+  entries: readonly Entry[],
+  targets: readonly { readonly entry: number; readonly cached: CachedState }[],
+): Promise<void> {
+  if (targets.length === 0) return;
+  let values: readonly (StateEntry | undefined)[];
+  try {
+    values = await store.getMany(targets.map(({ cached }) => cached.storeKey));
+  } catch (cause) {
+    throw errors.STORE_READ({}, { cause });
+  }
+  for (const [i, { entry, cached }] of targets.entries()) {
+    const stored = values[i];
+    if (!stored) continue;
+    cached.state = entries[entry]!.reducer.load(stored.value);
+    cached.version = stored.version;
+  }
 }

@@ -1,5 +1,5 @@
 /** The kind of a key. Equal bytes of different kinds are different keys. */
-export const Origin = { text: 0, id: 1, list: 2 } as const;
+export const KeyKind = { text: 0, id: 1, list: 2 } as const;
 
 /**
  * A 128-bit keyed hash: HalfSipHash-2-4 with 64-bit output, under two keys. Collisions cannot be constructed without
@@ -16,13 +16,13 @@ export class KeyHash {
   }
 
   /** The two halves are interleaved for instruction-level parallelism. */
-  hash(bytes: Uint8Array, start: number, end: number, origin: number): void {
+  hash(bytes: Uint8Array, start: number, end: number, keyKind: number): void {
     const { seed, words } = this;
-    let a0 = seed[0]! ^ origin;
+    let a0 = seed[0]! ^ keyKind;
     let a1 = seed[1]! ^ 0xee;
     let a2 = 0x6c796765 ^ seed[0]!;
     let a3 = 0x74656462 ^ seed[1]!;
-    let b0 = seed[2]! ^ origin;
+    let b0 = seed[2]! ^ keyKind;
     let b1 = seed[3]! ^ 0xee;
     let b2 = 0x6c796765 ^ seed[2]!;
     let b3 = 0x74656462 ^ seed[3]!;

@@ -1,9 +1,41 @@
 import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, FieldKind, type JsonPath, readString } from "@mqb/json";
 import type { Segment } from "@mqb/sdk";
-import { Origin } from "./hash.ts";
-import { Scratch } from "./scratch.ts";
-import { type Env, type KeyText, parseKey } from "./template.ts";
+import { KeyKind } from "./hash.ts";
+import { type Env, type KeyConfig, parseKey } from "./template.ts";
+
+/** A reusable buffer for assembling keys. */
+class Scratch {
+  bytes: Buffer = Buffer.allocUnsafeSlow(256);
+  length = 0;
+
+  reset(): void {
+    this.length = 0;
+  }
+
+  add(from: Uint8Array, start: number, end: number): void {
+    const size = end - start;
+    this.reserveBytes(size);
+    const { bytes, length } = this;
+    // For short keys a loop is faster than a native call.
+    if (size <= 64) for (let i = 0; i < size; i++) bytes[length + i] = from[start + i]!;
+    else bytes.set(from.subarray(start, end), length);
+    this.length += size;
+  }
+
+  text(text: string): void {
+    this.reserveBytes(3 * text.length);
+    this.length += this.bytes.write(text, this.length);
+  }
+
+  /** Ensures capacity for `size` more bytes. */
+  reserveBytes(size: number): void {
+    if (this.length + size <= this.bytes.length) return;
+    const grown = Buffer.allocUnsafeSlow(2 * (this.length + size));
+    grown.set(this.bytes.subarray(0, this.length));
+    this.bytes = grown;
+  }
+}
 
 const BACKSLASH = 0x5c;
 const ID_LENGTH = 36;
@@ -17,53 +49,53 @@ type Part =
   | { readonly from: "id" | "body"; readonly base64: boolean };
 
 /** Receives a key as `bytes[start..end)` with its kind. */
-interface KeyTaker {
-  hash(bytes: Uint8Array, start: number, end: number, origin: number): void;
+interface KeySink {
+  hash(bytes: Uint8Array, start: number, end: number, keyKind: number): void;
 }
 
 /** Hashes message keys directly from the payload bytes, without creating messages or strings. Not reentrant. */
 export class KeyReader {
-  private readonly hash: KeyTaker;
+  private readonly hash: KeySink;
   /** The parts of each template, or undefined to use the message id. */
   private readonly templates: readonly (readonly Part[])[] | undefined;
-  private readonly origin: number;
-  private readonly found: BatchFields | undefined;
-  private readonly only: number;
+  private readonly keyKind: number;
+  private readonly fields: BatchFields | undefined;
+  private readonly singleField: number;
   private readonly scratch = new Scratch();
   private batch: MessageBatch | undefined;
 
-  constructor(key: KeyText | undefined, hash: KeyTaker, env: Env) {
+  constructor(key: KeyConfig | undefined, hash: KeySink, env: Env) {
     this.hash = hash;
     const paths: JsonPath[] = [];
     this.templates = key === undefined ? undefined : parseKey(key, env).map((one) => partsOf(one, paths));
-    this.origin = typeof key === "string" ? Origin.text : Origin.list;
-    this.found = paths.length > 0 ? compileBatchFields(paths) : undefined;
-    this.only = onlyField(this.templates, this.origin);
+    this.keyKind = typeof key === "string" ? KeyKind.text : KeyKind.list;
+    this.fields = paths.length > 0 ? compileBatchFields(paths) : undefined;
+    this.singleField = onlyField(this.templates, this.keyKind);
   }
 
   /** Selects the batch for `read`. */
   begin(batch: MessageBatch): void {
     this.batch = batch;
-    this.found?.begin(batch);
+    this.fields?.begin(batch);
   }
 
   /** Hashes one message's key. If a value is missing, hashes its id and returns false. */
   read(index: number): boolean {
-    const { found, scratch } = this;
+    const { fields, scratch } = this;
     const batch = this.batch!;
     if (!this.templates) {
       this.hashId(batch, index);
       return true;
     }
     let bytes: Uint8Array | undefined;
-    if (found && found.root(index) !== FieldKind.absent) {
-      found.at(index);
-      bytes = found.bytes;
-      if (this.only >= 0 && this.hashField(bytes, this.only)) return true;
+    if (fields && fields.root(index) !== FieldKind.absent) {
+      fields.at(index);
+      bytes = fields.bytes;
+      if (this.singleField >= 0 && this.hashField(bytes, this.singleField)) return true;
     }
     scratch.reset();
     if (this.templates.every((parts) => this.add(parts, bytes, batch, index))) {
-      this.hash.hash(scratch.bytes, 0, scratch.length, this.origin);
+      this.hash.hash(scratch.bytes, 0, scratch.length, this.keyKind);
       return true;
     }
     this.hashId(batch, index);
@@ -72,7 +104,7 @@ export class KeyReader {
 
   /** Fast path for a single field, without copying. */
   private hashField(bytes: Uint8Array, field: number): boolean {
-    const { kinds, starts, ends, base } = this.found!;
+    const { kinds, starts, ends, base } = this.fields!;
     const kind = kinds[base + field]!;
     if (kind === FieldKind.absent || kind === FieldKind.null) return false;
     let start = starts[base + field]!;
@@ -82,21 +114,21 @@ export class KeyReader {
       end--;
       for (let at = start; at < end; at++) if (bytes[at] === BACKSLASH) return false;
     }
-    this.hash.hash(bytes, start, end, this.origin);
+    this.hash.hash(bytes, start, end, this.keyKind);
     return true;
   }
 
   /** Appends one template's value. In a list it is length-prefixed, to keep lists distinct. */
   private add(parts: readonly Part[], bytes: Uint8Array | undefined, batch: MessageBatch, index: number): boolean {
-    const { scratch, origin } = this;
-    const isListed = origin === Origin.list;
-    const before = scratch.length;
-    if (isListed) {
+    const { scratch, keyKind } = this;
+    const isList = keyKind === KeyKind.list;
+    const start = scratch.length;
+    if (isList) {
       scratch.reserveBytes(4);
       scratch.length += 4;
     }
     for (const part of parts) if (!this.addPart(part, bytes, batch, index)) return false;
-    if (isListed) scratch.bytes.writeUInt32LE(scratch.length - before - 4, before);
+    if (isList) scratch.bytes.writeUInt32LE(scratch.length - start - 4, start);
     return true;
   }
 
@@ -106,7 +138,7 @@ export class KeyReader {
       scratch.add(part.bytes, 0, part.bytes.length);
       return true;
     }
-    const before = scratch.length;
+    const start = scratch.length;
     if (part.from === "payload") {
       if (!bytes || !this.addField(bytes, part.fields)) return false;
     } else if (part.from === "metadata") {
@@ -120,20 +152,20 @@ export class KeyReader {
       scratch.add(payload, 0, payload.length);
     }
     if (part.base64) {
-      const text = scratch.bytes.toString("base64", before, scratch.length);
-      scratch.length = before;
+      const text = scratch.bytes.toString("base64", start, scratch.length);
+      scratch.length = start;
       scratch.text(text);
     }
     return true;
   }
 
-  private addField(bytes: Uint8Array, fields: readonly number[]): boolean {
-    const { kinds, starts, ends, base } = this.found!;
-    const there = (field: number): boolean => {
+  private addField(bytes: Uint8Array, candidates: readonly number[]): boolean {
+    const { kinds, starts, ends, base } = this.fields!;
+    const isPresent = (field: number): boolean => {
       const kind = kinds[base + field];
       return kind !== FieldKind.absent && kind !== FieldKind.null;
     };
-    const field = fields.find(there);
+    const field = candidates.find(isPresent);
     if (field === undefined) return false;
     const start = starts[base + field]!;
     const end = ends[base + field]!;
@@ -147,7 +179,7 @@ export class KeyReader {
     const { scratch } = this;
     scratch.reset();
     this.addId(batch, index);
-    this.hash.hash(scratch.bytes, 0, scratch.length, Origin.id);
+    this.hash.hash(scratch.bytes, 0, scratch.length, KeyKind.id);
   }
 
   private addId(batch: MessageBatch, index: number): void {
@@ -168,9 +200,9 @@ function partsOf(segments: readonly Segment[], paths: JsonPath[]): readonly Part
     const { source, filter } = segment;
     const base64 = filter === "base64";
     if (source.from === "payload") {
-      const meant = pathsOf(source.path);
-      const fields = meant.map((_, i) => paths.length + i);
-      paths.push(...meant);
+      const candidates = pathsOf(source.path);
+      const fields = candidates.map((_, i) => paths.length + i);
+      paths.push(...candidates);
       return { from: "payload", fields, base64 };
     }
     if (source.from === "metadata") return { from: "metadata", key: source.key, base64 };
@@ -198,8 +230,8 @@ function pathsOf(steps: readonly string[]): JsonPath[] {
 const MAX_POSITIONS = 6;
 
 /** The field that is the whole key, or -1. */
-function onlyField(templates: readonly (readonly Part[])[] | undefined, origin: number): number {
+function onlyField(templates: readonly (readonly Part[])[] | undefined, keyKind: number): number {
   const [part, more] = templates?.[0] ?? [];
-  if (origin !== Origin.text || !part || more || part.from !== "payload") return -1;
+  if (keyKind !== KeyKind.text || !part || more || part.from !== "payload") return -1;
   return part.base64 || part.fields.length > 1 ? -1 : part.fields[0]!;
 }

@@ -5,10 +5,10 @@ import { errors } from "../errors.ts";
 export type Env = Readonly<Record<string, string | undefined>>;
 
 /** A configured key: one template, or several that are compared individually. */
-export type KeyText = string | readonly string[];
+export type KeyConfig = string | readonly string[];
 
 /** Parses a key's templates. Throws a `config` error for one that cannot distinguish messages. */
-export function parseKey(key: KeyText, env: Env): readonly (readonly Segment[])[] {
+export function parseKey(key: KeyConfig, env: Env): readonly (readonly Segment[])[] {
   const templates = typeof key === "string" ? [key] : key;
   const parsed = templates.map((text) => parsePart(text, env));
   const tokens = parsed.flat().filter((segment) => typeof segment !== "string");
@@ -17,7 +17,7 @@ export function parseKey(key: KeyText, env: Env): readonly (readonly Segment[])[
 }
 
 /** Whether message values are concatenated, so that different values can produce the same key. */
-export function isJoined(key: KeyText, env: Env): boolean {
+export function isConcatenated(key: KeyConfig, env: Env): boolean {
   if (typeof key !== "string") return false;
   return parsePart(key, env).filter((segment) => typeof segment !== "string").length > 1;
 }
@@ -43,7 +43,7 @@ function parsePart(text: string, env: Env): readonly Segment[] {
   return segments;
 }
 
-function invalid(key: KeyText, reason: string, cause?: unknown): Error {
-  const written = typeof key === "string" ? key : key.join(", ");
-  return errors.KEY({ key: written, reason }, cause === undefined ? {} : { cause });
+function invalid(key: KeyConfig, reason: string, cause?: unknown): Error {
+  const text = typeof key === "string" ? key : key.join(", ");
+  return errors.KEY({ key: text, reason }, cause === undefined ? {} : { cause });
 }

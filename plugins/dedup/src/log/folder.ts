@@ -2,11 +2,11 @@ import { type FileHandle, mkdir, open, readdir, rm, stat } from "node:fs/promise
 import { join } from "node:path";
 import { errors } from "../errors.ts";
 
-const NAME = /^keys-(\d{10})\.log$/;
-const LEFT = /^keys-\d{10}\.log\.tmp$/;
-const OWN = /^(keys-\d{10}\.log(\.tmp|\.damaged(-\d+)?)?|dedup\.lock(\..*)?)$/;
+const SEGMENT_NAME = /^keys-(\d{10})\.log$/;
+const TEMPORARY = /^keys-\d{10}\.log\.tmp$/;
+const OWN_FILES = /^(keys-\d{10}\.log(\.tmp|\.damaged(-\d+)?)?|dedup\.lock(\..*)?)$/;
 /** The files of a sled database. */
-const SLED = ["conf", "db", "blobs"];
+const SLED_FILES = ["conf", "db", "blobs"];
 
 export function fileName(number: number): string {
   return `keys-${String(number).padStart(10, "0")}.log`;
@@ -14,7 +14,7 @@ export function fileName(number: number): string {
 
 /** Returns the segment number of a file name, or undefined. */
 export function numberOf(name: string): number | undefined {
-  const digits = NAME.exec(name)?.[1];
+  const digits = SEGMENT_NAME.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
@@ -33,18 +33,18 @@ export async function listFiles(folder: string): Promise<number[] | undefined> {
     throw errors.IO({ path: folder, action: "read" }, { cause: error });
   }
   const numbers = names.map(numberOf).filter((number) => number !== undefined);
-  const foreign = names.filter((name) => !OWN.test(name) && !name.startsWith("."));
-  const found = foreign.find((name) => SLED.includes(name)) ?? foreign[0];
+  const foreign = names.filter((name) => !OWN_FILES.test(name) && !name.startsWith("."));
+  const found = foreign.find((name) => SLED_FILES.includes(name)) ?? foreign[0];
   if (numbers.length === 0 && found !== undefined) throw errors.FOREIGN({ path: folder, found });
   return numbers.sort((a, b) => a - b);
 }
 
 /** Removes the temporary files of an interrupted compaction. */
-export async function removeLeftovers(folder: string): Promise<void> {
-  for (const name of await readdir(folder)) if (LEFT.test(name)) await rm(join(folder, name), { force: true });
+export async function removeTemporaryFiles(folder: string): Promise<void> {
+  for (const name of await readdir(folder)) if (TEMPORARY.test(name)) await rm(join(folder, name), { force: true });
 }
 
-export async function makeFolder(folder: string): Promise<void> {
+export async function createFolder(folder: string): Promise<void> {
   try {
     await mkdir(folder, { recursive: true });
   } catch (cause) {

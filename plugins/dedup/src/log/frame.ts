@@ -14,29 +14,29 @@ import { idFromBytes, idToBytes, Message } from "@mqb/core/plugin";
 export const HEADER_SIZE = 64;
 export const FRAME_HEADER_SIZE = 16;
 export const KEY_SIZE = 24;
-export const Kind = { keys: 1, answer: 2 } as const;
+export const FrameKind = { keys: 1, reply: 2 } as const;
 export const VERSION = 1;
 
 const FILE_MAGIC = Buffer.from("MQBDEDUP");
 export const FRAME_MAGIC: Buffer = Buffer.from("MQBf");
-const SEED_AT = 16;
+const SEED_OFFSET = 16;
 const SEED_SIZE = 16;
-const HEADER_CRC_AT = 60;
+const HEADER_CRC_OFFSET = 60;
 
 export function headerOf(seed: Uint8Array): Buffer {
   const header = Buffer.alloc(HEADER_SIZE);
   FILE_MAGIC.copy(header);
   header.writeUInt32LE(VERSION, FILE_MAGIC.length);
-  header.set(seed, SEED_AT);
-  header.writeUInt32LE(crc32(header.subarray(0, HEADER_CRC_AT)), HEADER_CRC_AT);
+  header.set(seed, SEED_OFFSET);
+  header.writeUInt32LE(crc32(header.subarray(0, HEADER_CRC_OFFSET)), HEADER_CRC_OFFSET);
   return header;
 }
 
 /** Parses a segment header. Returns undefined if its checksum is wrong. */
 export function readHeader(bytes: Buffer): { readonly version: number; readonly seed: Buffer } | undefined {
   if (bytes.length < HEADER_SIZE || !bytes.subarray(0, FILE_MAGIC.length).equals(FILE_MAGIC)) return undefined;
-  if (bytes.readUInt32LE(HEADER_CRC_AT) !== crc32(bytes.subarray(0, HEADER_CRC_AT))) return undefined;
-  const seed = Buffer.from(bytes.subarray(SEED_AT, SEED_AT + SEED_SIZE));
+  if (bytes.readUInt32LE(HEADER_CRC_OFFSET) !== crc32(bytes.subarray(0, HEADER_CRC_OFFSET))) return undefined;
+  const seed = Buffer.from(bytes.subarray(SEED_OFFSET, SEED_OFFSET + SEED_SIZE));
   return { version: bytes.readUInt32LE(FILE_MAGIC.length), seed };
 }
 
@@ -63,7 +63,7 @@ export function seal(frame: Buffer, kind: number): Buffer {
   FRAME_MAGIC.copy(frame);
   frame.writeUInt32LE(kind, 4);
   frame.writeUInt32LE(frame.length - FRAME_HEADER_SIZE, 8);
-  frame.writeUInt32LE(sumOf(frame, 0, frame.length), 12);
+  frame.writeUInt32LE(checksum(frame, 0, frame.length), 12);
   return frame;
 }
 
@@ -74,39 +74,39 @@ export function frameEnd(bytes: Buffer, at: number): number {
   const length = bytes.readUInt32LE(at + 8);
   const end = at + FRAME_HEADER_SIZE + length;
   if (end > bytes.length || length % 8 !== 0) return -1;
-  return bytes.readUInt32LE(at + 12) === sumOf(bytes, at, end) ? end : -1;
+  return bytes.readUInt32LE(at + 12) === checksum(bytes, at, end) ? end : -1;
 }
 
-function sumOf(bytes: Buffer, at: number, end: number): number {
+function checksum(bytes: Buffer, at: number, end: number): number {
   return crc32(bytes.subarray(at + FRAME_HEADER_SIZE, end), crc32(bytes.subarray(at + 4, at + 12)));
 }
 
-const LENGTHS_AT = KEY_SIZE;
-const ID_AT = LENGTHS_AT + 8;
-const TEXT_AT = ID_AT + 16;
+const LENGTHS_OFFSET = KEY_SIZE;
+const ID_OFFSET = LENGTHS_OFFSET + 8;
+const METADATA_OFFSET = ID_OFFSET + 16;
 
 /** Encodes the reply for a key. */
-export function replyFrame(words: Uint32Array, expiresAt: number, answer: Message): Buffer {
-  const metadata = Buffer.from(JSON.stringify([...answer.metadata]));
-  const { payload } = answer;
-  const length = (TEXT_AT + metadata.length + payload.length + 7) & ~7;
+export function replyFrame(words: Uint32Array, expiresAt: number, storedReply: Message): Buffer {
+  const metadata = Buffer.from(JSON.stringify([...storedReply.metadata]));
+  const { payload } = storedReply;
+  const length = (METADATA_OFFSET + metadata.length + payload.length + 7) & ~7;
   const frame = Buffer.alloc(FRAME_HEADER_SIZE + length);
   const body = frame.subarray(FRAME_HEADER_SIZE);
   for (let i = 0; i < 4; i++) body.writeUInt32LE(words[i]!, 4 * i);
   body.writeDoubleLE(expiresAt, 16);
-  body.writeUInt32LE(metadata.length, LENGTHS_AT);
-  body.writeUInt32LE(payload.length, LENGTHS_AT + 4);
-  body.set(idToBytes(answer.id), ID_AT);
-  body.set(metadata, TEXT_AT);
-  body.set(payload, TEXT_AT + metadata.length);
-  return seal(frame, Kind.answer);
+  body.writeUInt32LE(metadata.length, LENGTHS_OFFSET);
+  body.writeUInt32LE(payload.length, LENGTHS_OFFSET + 4);
+  body.set(idToBytes(storedReply.id), ID_OFFSET);
+  body.set(metadata, METADATA_OFFSET);
+  body.set(payload, METADATA_OFFSET + metadata.length);
+  return seal(frame, FrameKind.reply);
 }
 
 /** Decodes the body of a reply frame. */
 export function readReply(body: Buffer): Message {
-  const size = body.readUInt32LE(LENGTHS_AT);
-  const metadata = JSON.parse(body.toString("utf8", TEXT_AT, TEXT_AT + size)) as [string, string][];
-  const from = TEXT_AT + size;
-  const payload = Buffer.from(body.subarray(from, from + body.readUInt32LE(LENGTHS_AT + 4)));
-  return new Message(payload, new Map(metadata), idFromBytes(body.subarray(ID_AT, TEXT_AT)));
+  const size = body.readUInt32LE(LENGTHS_OFFSET);
+  const metadata = JSON.parse(body.toString("utf8", METADATA_OFFSET, METADATA_OFFSET + size)) as [string, string][];
+  const from = METADATA_OFFSET + size;
+  const payload = Buffer.from(body.subarray(from, from + body.readUInt32LE(LENGTHS_OFFSET + 4)));
+  return new Message(payload, new Map(metadata), idFromBytes(body.subarray(ID_OFFSET, METADATA_OFFSET)));
 }

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { fileName, listFiles } from "./folder.ts";
 import { HEADER_SIZE } from "./frame.ts";
-import { readFileOf } from "./log.ts";
-import { rejectForeign } from "./open.ts";
-import { eachKey, type Range, type Scan, scan } from "./scan.ts";
+import { readSegment } from "./log.ts";
+import { checkHeader } from "./open.ts";
+import { forEachKey, type Range, type Scan, scan } from "./scan.ts";
 
 /** The result of checking one segment. */
 export interface FileReport {
@@ -27,12 +27,12 @@ export async function inspectFolder(folder: string, now: number): Promise<readon
   const reports: FileReport[] = [];
   let seed: Buffer | undefined;
   for (const number of numbers) {
-    const bytes = await readFileOf(folder, number);
-    const found = scan(bytes);
+    const bytes = await readSegment(folder, number);
+    const scanned = scan(bytes);
     const file = join(folder, fileName(number));
-    rejectForeign(found, seed, file, folder);
-    seed ??= found.header?.seed;
-    reports.push(reportOf(file, bytes, found, now));
+    checkHeader(scanned, seed, file, folder);
+    seed ??= scanned.header?.seed;
+    reports.push(reportOf(file, bytes, scanned, now));
   }
   return reports;
 }
@@ -40,8 +40,8 @@ export async function inspectFolder(folder: string, now: number): Promise<readon
 function reportOf(file: string, bytes: Buffer, { frames, damaged, unfinished, header }: Scan, now: number): FileReport {
   let keys = 0;
   let expired = 0;
-  eachKey(bytes, frames, (_, expiresAt, answer) => {
-    if (answer) return;
+  forEachKey(bytes, frames, (_, expiresAt, storedReply) => {
+    if (storedReply) return;
     if (expiresAt > now) keys++;
     else expired++;
   });

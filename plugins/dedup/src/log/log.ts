@@ -2,7 +2,7 @@ import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Message } from "@mqb/core/plugin";
 import { describeError } from "@mqb/core/plugin";
-import { errors } from "../errors.ts";
+import { closedError, errors } from "../errors.ts";
 import { fileName, syncFolder, writeAll } from "./folder.ts";
 import { FRAME_HEADER_SIZE, frameEnd, headerOf, readReply } from "./frame.ts";
 
@@ -38,11 +38,11 @@ export interface LogOptions {
   readonly release: () => Promise<void>;
 }
 
-interface Job {
+interface PendingAppend {
   readonly frames: readonly Buffer[];
   readonly expiresAt: number;
-  done(written: StoredReply): void;
-  fail(error: unknown): void;
+  resolve(written: StoredReply): void;
+  reject(error: unknown): void;
 }
 
 /**
@@ -52,32 +52,32 @@ interface Job {
 export class Log {
   /** Every append waits for an fsync. */
   durable = false;
-  private readonly o: LogOptions;
+  private readonly options: LogOptions;
   private active: { readonly segment: Segment; readonly file: FileHandle } | undefined;
   private isAppendable: boolean;
-  private jobs: Job[] = [];
-  private working: Promise<void> | undefined;
+  private appends: PendingAppend[] = [];
+  private flushing: Promise<void> | undefined;
   private cancelSync: (() => void) | undefined;
   private syncing: Promise<void> | undefined;
   private failure: unknown;
   private closed = false;
 
   constructor(options: LogOptions) {
-    this.o = options;
+    this.options = options;
     this.isAppendable = options.isAppendable;
   }
 
   /** Appends frames whose keys expire by `expiresAt`, and resolves with the position of the first. */
   append(frames: readonly Buffer[], expiresAt: number): Promise<StoredReply> {
-    if (this.closed) return Promise.reject(errors.CLOSED({}));
-    return new Promise((done, fail) => {
-      this.jobs.push({ frames, expiresAt, done, fail });
-      this.working ??= this.work();
+    if (this.closed) return Promise.reject(closedError());
+    return new Promise((resolve, reject) => {
+      this.appends.push({ frames, expiresAt, resolve, reject });
+      this.flushing ??= this.flush();
     });
   }
 
   /** Reads a stored reply, or returns undefined if its segment was deleted. */
-  async answer({ segment, from, to }: StoredReply): Promise<Message | undefined> {
+  async readReply({ segment, from, to }: StoredReply): Promise<Message | undefined> {
     let bytes: Buffer;
     try {
       const file = await open(this.path(segment), "r");
@@ -89,7 +89,7 @@ export class Log {
       }
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw errors.IO({ path: this.o.folder, action: "read" }, { cause });
+      throw errors.IO({ path: this.options.folder, action: "read" }, { cause });
     }
     return frameEnd(bytes, 0) < 0 ? undefined : readReply(bytes.subarray(FRAME_HEADER_SIZE));
   }
@@ -98,7 +98,7 @@ export class Log {
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
-    await this.working;
+    await this.flushing;
     const isDirty = this.cancelSync !== undefined;
     this.cancelSync?.();
     this.cancelSync = undefined;
@@ -107,30 +107,30 @@ export class Log {
       if (isDirty) await this.active?.file.datasync();
       await this.active?.file.close();
     } catch (error) {
-      this.o.log.warn(`the keys in ${this.o.folder} may not all be on the disk: ${describeError(error)}`);
+      this.options.log.warn(`the keys in ${this.options.folder} may not all be on the disk: ${describeError(error)}`);
     } finally {
-      await this.o.release();
+      await this.options.release();
     }
   }
 
-  private async work(): Promise<void> {
-    while (this.jobs.length > 0) {
-      const jobs = this.jobs;
-      this.jobs = [];
+  private async flush(): Promise<void> {
+    while (this.appends.length > 0) {
+      const appends = this.appends;
+      this.appends = [];
       try {
-        await this.write(jobs);
+        await this.write(appends);
       } catch (cause) {
-        const error = errors.IO({ path: this.o.folder, action: "stored" }, { cause });
-        for (const job of jobs) job.fail(error);
+        const error = errors.IO({ path: this.options.folder, action: "stored" }, { cause });
+        for (const append of appends) append.reject(error);
       }
     }
-    this.working = undefined;
+    this.flushing = undefined;
   }
 
-  private async write(jobs: readonly Job[]): Promise<void> {
+  private async write(appends: readonly PendingAppend[]): Promise<void> {
     if (this.failure !== undefined) throw this.failure;
     const { segment, file } = await this.writable();
-    const frames = jobs.flatMap((job) => job.frames);
+    const frames = appends.flatMap((append) => append.frames);
     try {
       await writeAll(file, frames, segment.size);
     } catch (error) {
@@ -139,19 +139,19 @@ export class Log {
       throw error;
     }
     if (this.durable) await this.sync(file);
-    else this.syncLater();
+    else this.scheduleSync();
     if (this.failure !== undefined) throw this.failure;
-    for (const job of jobs) {
+    for (const append of appends) {
       const from = segment.size;
-      for (const frame of job.frames) segment.size += frame.length;
-      segment.expiresAt = Math.max(segment.expiresAt, job.expiresAt);
-      job.done({ segment: segment.number, from, to: segment.size });
+      for (const frame of append.frames) segment.size += frame.length;
+      segment.expiresAt = Math.max(segment.expiresAt, append.expiresAt);
+      append.resolve({ segment: segment.number, from, to: segment.size });
     }
   }
 
   /** Returns the last segment, or a new one if it is full. */
   private async writable(): Promise<{ readonly segment: Segment; readonly file: FileHandle }> {
-    const { segments } = this.o;
+    const { segments } = this.options;
     const last = segments.at(-1);
     if (this.active && this.active.segment.size < SEGMENT_BYTES) return this.active;
     if (!this.active && this.isAppendable && last && last.size < SEGMENT_BYTES) {
@@ -165,12 +165,12 @@ export class Log {
       await file.close();
     }
     this.isAppendable = true;
-    const header = headerOf(this.o.seed);
+    const header = headerOf(this.options.seed);
     const segment: Segment = { number: (last?.number ?? 0) + 1, size: header.length, expiresAt: 0 };
     const file = await open(this.path(segment.number), "wx", 0o600);
     await writeAll(file, [header], 0);
     await file.sync();
-    await syncFolder(this.o.folder);
+    await syncFolder(this.options.folder);
     segments.push(segment);
     this.active = { segment, file };
     await this.removeExpired();
@@ -178,7 +178,7 @@ export class Log {
   }
 
   private async removeExpired(): Promise<void> {
-    const { segments, clock } = this.o;
+    const { segments, clock } = this.options;
     const now = clock.now();
     for (const segment of segments.slice(0, -1)) {
       if (segment.expiresAt > now) continue;
@@ -187,8 +187,8 @@ export class Log {
     }
   }
 
-  private syncLater(): void {
-    this.cancelSync ??= this.o.clock.timer(SYNC_MS, () => {
+  private scheduleSync(): void {
+    this.cancelSync ??= this.options.clock.timer(SYNC_MS, () => {
       this.cancelSync = undefined;
       if (this.active) this.syncing = this.sync(this.active.file);
     });
@@ -200,17 +200,19 @@ export class Log {
     } catch (error) {
       // After a failed fsync the kernel may have discarded the data, so no later write can be trusted.
       this.failure = error;
-      this.o.log.error(`the keys in ${this.o.folder} cannot be written to the disk: ${describeError(error)}`);
+      this.options.log.error(
+        `the keys in ${this.options.folder} cannot be written to the disk: ${describeError(error)}`,
+      );
     }
   }
 
   private path(number: number): string {
-    return join(this.o.folder, fileName(number));
+    return join(this.options.folder, fileName(number));
   }
 }
 
 /** Reads a whole segment. */
-export async function readFileOf(folder: string, number: number): Promise<Buffer> {
+export async function readSegment(folder: string, number: number): Promise<Buffer> {
   try {
     return await readFile(join(folder, fileName(number)));
   } catch (cause) {

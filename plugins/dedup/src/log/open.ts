@@ -5,10 +5,10 @@ import type { Clock, Logger } from "@mqb/core/plugin";
 import { acquireFileLock, type FileLockResult } from "@mqb/state";
 import { errors } from "../errors.ts";
 import { Table } from "../table/table.ts";
-import { fileName, listFiles, makeFolder, removeLeftovers, syncFolder, writeAll } from "./folder.ts";
-import { HEADER_SIZE, headerOf, KEY_SIZE, Kind, keysFrame, seal, VERSION } from "./frame.ts";
-import { Log, readFileOf, type Segment, type StoredReply } from "./log.ts";
-import { eachKey, type Scan, scan } from "./scan.ts";
+import { createFolder, fileName, listFiles, removeTemporaryFiles, syncFolder, writeAll } from "./folder.ts";
+import { FrameKind, HEADER_SIZE, headerOf, KEY_SIZE, keysFrame, seal, VERSION } from "./frame.ts";
+import { Log, readSegment, type Segment, type StoredReply } from "./log.ts";
+import { forEachKey, type Scan, scan } from "./scan.ts";
 
 export interface OpenedFolder {
   readonly table: Table<StoredReply>;
@@ -28,7 +28,7 @@ export interface FolderContext {
 
 const LOCK_WAIT_MS = 2_000;
 /** Compact when expired keys take this many bytes. */
-const COMPACT_FROM = 1024 * 1024;
+const COMPACT_THRESHOLD_BYTES = 1024 * 1024;
 
 /** Loads the keys of a folder and opens it for writing. Corrupt ranges are skipped with a warning. */
 export async function openFolder(folder: string, context: FolderContext): Promise<OpenedFolder> {
@@ -37,35 +37,35 @@ export async function openFolder(folder: string, context: FolderContext): Promis
     return { table: loaded.table, seed: loaded.seed ?? randomBytes(16), log: undefined };
   }
   await listFiles(folder);
-  await makeFolder(folder);
-  const held = await lockFolder(folder, context.lockWaitMs);
+  await createFolder(folder);
+  const lock = await lockFolder(folder, context.lockWaitMs);
   try {
-    await removeLeftovers(folder);
+    await removeTemporaryFiles(folder);
     let loaded = await load(folder, context);
-    if (loaded.expired * 2 > loaded.keys && loaded.keys * KEY_SIZE > COMPACT_FROM && loaded.isIntact) {
+    if (loaded.expired * 2 > loaded.keys && loaded.keys * KEY_SIZE > COMPACT_THRESHOLD_BYTES && loaded.isIntact) {
       await compact(folder, loaded, context.clock.now());
       loaded = await load(folder, context);
     }
     const seed = loaded.seed ?? randomBytes(16);
     const { segments, isAppendable, table } = loaded;
-    const log = new Log({ folder, seed, ...context, segments, isAppendable, release: held.release });
+    const log = new Log({ folder, seed, ...context, segments, isAppendable, release: lock.release });
     return { table, seed, log };
   } catch (error) {
-    await held.release();
+    await lock.release();
     throw error;
   }
 }
 
 /** Locks a folder. Throws a `config` error that names the current holder. */
 export async function lockFolder(folder: string, waitMs = LOCK_WAIT_MS): Promise<{ release(): Promise<void> }> {
-  let held: FileLockResult;
+  let lock: FileLockResult;
   try {
-    held = await acquireFileLock(join(folder, "dedup"), waitMs);
+    lock = await acquireFileLock(join(folder, "dedup"), waitMs);
   } catch (cause) {
     throw errors.IO({ path: folder, action: "stored" }, { cause });
   }
-  if ("holder" in held) throw errors.LOCKED({ path: folder, holder: held.holder });
-  return held;
+  if ("holder" in lock) throw errors.LOCKED({ path: folder, holder: lock.holder });
+  return lock;
 }
 
 interface Loaded {
@@ -91,10 +91,10 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
   let expired = 0;
   const numbers = (await listFiles(folder)) ?? [];
   for (const number of numbers) {
-    const bytes = await readFileOf(folder, number);
-    const found = scan(bytes);
+    const bytes = await readSegment(folder, number);
+    const scanned = scan(bytes);
     const file = join(folder, fileName(number));
-    if (!found.header) {
+    if (!scanned.header) {
       // A crash occurred between creating the file and writing its header.
       if (bytes.length < HEADER_SIZE && number === numbers.at(-1)) {
         if (!readOnly) await rm(file, { force: true });
@@ -105,10 +105,10 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
       isIntact = false;
       continue;
     }
-    rejectForeign(found, seed, file, folder);
-    seed ??= found.header.seed;
+    checkHeader(scanned, seed, file, folder);
+    seed ??= scanned.header.seed;
     const segment: Segment = { number, size: bytes.length, expiresAt: 0 };
-    eachKey(bytes, found.frames, (words, expiresAt, answer) => {
+    forEachKey(bytes, scanned.frames, (words, expiresAt, storedReply) => {
       segment.expiresAt = Math.max(segment.expiresAt, expiresAt);
       keys++;
       if (expiresAt <= now) {
@@ -116,11 +116,11 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
         return;
       }
       const entry = table.load(words, expiresAt);
-      if (answer) table.replies.set(entry, { segment: number, ...answer });
+      if (storedReply) table.replies.set(entry, { segment: number, ...storedReply });
     });
-    tell(found, file, folder, number === numbers.at(-1), log);
-    if (found.damaged.length > 0) isIntact = false;
-    if (!found.unfinished) clean = segment;
+    warnOfDamage(scanned, file, folder, number === numbers.at(-1), log);
+    if (scanned.damaged.length > 0) isIntact = false;
+    if (!scanned.unfinished) clean = segment;
     if (segment.expiresAt <= now && number !== numbers.at(-1) && !readOnly) await rm(file, { force: true });
     else segments.push(segment);
   }
@@ -135,13 +135,13 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
   };
 }
 
-export function rejectForeign({ header }: Scan, seed: Uint8Array | undefined, file: string, path: string): void {
+export function checkHeader({ header }: Scan, seed: Uint8Array | undefined, file: string, path: string): void {
   if (!header) return;
   if (header.version !== VERSION) throw errors.VERSION({ file, version: header.version });
-  if (seed && !header.seed.equals(seed)) throw errors.SEEDS({ file, path });
+  if (seed && !header.seed.equals(seed)) throw errors.SEED_MISMATCH({ file, path });
 }
 
-function tell({ damaged, unfinished }: Scan, file: string, folder: string, isLast: boolean, log: Logger): void {
+function warnOfDamage({ damaged, unfinished }: Scan, file: string, folder: string, isLast: boolean, log: Logger): void {
   for (const { from, to } of damaged) {
     log.warn(
       `${file} is damaged from byte ${from} to ${to}, so the keys there are ignored; see mqb state repair ${folder}`,
@@ -161,7 +161,7 @@ async function compact(folder: string, { segments, seed }: Loaded, now: number):
     let at = HEADER_SIZE;
     await writeAll(file, [headerOf(seed!)], 0);
     for (const segment of segments) {
-      const frames = unexpiredFrames(await readFileOf(folder, segment.number), now);
+      const frames = unexpiredFrames(await readSegment(folder, segment.number), now);
       await writeAll(file, frames, at);
       at += frames.reduce((sum, frame) => sum + frame.length, 0);
     }
@@ -178,9 +178,9 @@ async function compact(folder: string, { segments, seed }: Loaded, now: number):
 function unexpiredFrames(bytes: Buffer, now: number): Buffer[] {
   const replies: Buffer[] = [];
   const kept: { readonly words: Uint32Array; readonly expiresAt: number }[] = [];
-  eachKey(bytes, scan(bytes).frames, (words, expiresAt, answer) => {
+  forEachKey(bytes, scan(bytes).frames, (words, expiresAt, storedReply) => {
     if (expiresAt <= now) return;
-    if (answer) replies.push(bytes.subarray(answer.from, answer.to));
+    if (storedReply) replies.push(bytes.subarray(storedReply.from, storedReply.to));
     else kept.push({ words: Uint32Array.from(words), expiresAt });
   });
   if (kept.length === 0) return replies;
@@ -189,5 +189,5 @@ function unexpiredFrames(bytes: Buffer, now: number): Buffer[] {
     frame.words.set(words, 6 * i);
     frame.doubles[3 * i + 2] = expiresAt;
   }
-  return [seal(frame.bytes, Kind.keys), ...replies];
+  return [seal(frame.bytes, FrameKind.keys), ...replies];
 }

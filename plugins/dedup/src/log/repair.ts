@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { errors } from "../errors.ts";
 import { fileName, listFiles, syncFolder, writeAll } from "./folder.ts";
 import { HEADER_SIZE, headerOf } from "./frame.ts";
-import { readFileOf } from "./log.ts";
-import { lockFolder, rejectForeign } from "./open.ts";
+import { readSegment } from "./log.ts";
+import { checkHeader, lockFolder } from "./open.ts";
 import { type Range, type Scan, scan } from "./scan.ts";
 
 /** The result of repairing one segment. */
@@ -25,20 +25,20 @@ export interface Repaired {
 export async function repairFolder(folder: string, lockWaitMs?: number): Promise<readonly Repaired[]> {
   const numbers = (await listFiles(folder)) ?? [];
   if (numbers.length === 0) return [];
-  const held = await lockFolder(folder, lockWaitMs);
+  const lock = await lockFolder(folder, lockWaitMs);
   try {
-    const scans: { readonly number: number; readonly found: Scan }[] = [];
+    const scans: { readonly number: number; readonly scanned: Scan }[] = [];
     let seed: Buffer | undefined;
     for (const number of numbers) {
-      const found = scan(await readFileOf(folder, number));
-      rejectForeign(found, seed, join(folder, fileName(number)), folder);
-      seed ??= found.header?.seed;
-      scans.push({ number, found });
+      const scanned = scan(await readSegment(folder, number));
+      checkHeader(scanned, seed, join(folder, fileName(number)), folder);
+      seed ??= scanned.header?.seed;
+      scans.push({ number, scanned });
     }
     const repaired: Repaired[] = [];
-    for (const { number, found } of scans) {
-      if (found.header && found.damaged.length === 0 && !found.unfinished) continue;
-      repaired.push(await repairFile(folder, number, found, seed));
+    for (const { number, scanned } of scans) {
+      if (scanned.header && scanned.damaged.length === 0 && !scanned.unfinished) continue;
+      repaired.push(await repairFile(folder, number, scanned, seed));
     }
     return repaired;
   } catch (error) {
@@ -46,26 +46,28 @@ export async function repairFolder(folder: string, lockWaitMs?: number): Promise
       ? errors.IO({ path: folder, action: "repaired" }, { cause: error })
       : error;
   } finally {
-    await held.release();
+    await lock.release();
   }
 }
 
-async function repairFile(folder: string, number: number, found: Scan, seed: Buffer | undefined): Promise<Repaired> {
+async function repairFile(folder: string, number: number, scanned: Scan, seed: Buffer | undefined): Promise<Repaired> {
   const file = join(folder, fileName(number));
   const kept = await unusedName(`${file}.damaged`);
-  const whole = sizeOf(found.frames);
+  const validBytes = sizeOf(scanned.frames);
   // The hashes are useless without the seed.
-  const usable = seed !== undefined && whole > 0;
-  const bytes = usable ? HEADER_SIZE + whole : 0;
+  const usable = seed !== undefined && validBytes > 0;
+  const bytes = usable ? HEADER_SIZE + validBytes : 0;
   if (!usable) await rename(file, kept);
   else {
-    await write(`${file}.tmp`, headerOf(seed), await readFileOf(folder, number), found.frames);
+    await write(`${file}.tmp`, headerOf(seed), await readSegment(folder, number), scanned.frames);
     // Link instead of renaming, so that the segment never disappears.
     await link(file, kept).catch(() => copyFile(file, kept, constants.COPYFILE_EXCL));
     await rename(`${file}.tmp`, file);
   }
   await syncFolder(folder);
-  const lost = usable ? sizeOf(found.damaged) + (found.unfinished ? sizeOf([found.unfinished]) : 0) : found.size;
+  const lost = usable
+    ? sizeOf(scanned.damaged) + (scanned.unfinished ? sizeOf([scanned.unfinished]) : 0)
+    : scanned.size;
   return { file, kept, lost, bytes };
 }
 
@@ -87,10 +89,10 @@ function sizeOf(ranges: readonly Range[]): number {
 async function unusedName(path: string): Promise<string> {
   for (let n = 0; ; n++) {
     const name = n === 0 ? path : `${path}-${n}`;
-    const taken = await stat(name).then(
+    const exists = await stat(name).then(
       () => true,
       () => false,
     );
-    if (!taken) return name;
+    if (!exists) return name;
   }
 }

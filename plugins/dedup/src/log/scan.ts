@@ -1,4 +1,4 @@
-import { FRAME_HEADER_SIZE, FRAME_MAGIC, frameEnd, HEADER_SIZE, KEY_SIZE, Kind, readHeader } from "./frame.ts";
+import { FRAME_HEADER_SIZE, FRAME_MAGIC, FrameKind, frameEnd, HEADER_SIZE, KEY_SIZE, readHeader } from "./frame.ts";
 
 /** A byte range. */
 export interface Range {
@@ -51,10 +51,10 @@ function nextFrame(bytes: Buffer, from: number): number {
 }
 
 /** Visits every key of the valid frames. `words` is valid only during the call. */
-export function eachKey(
+export function forEachKey(
   bytes: Buffer,
   frames: readonly Range[],
-  visit: (words: Uint32Array, expiresAt: number, answer: Range | undefined) => void,
+  visit: (words: Uint32Array, expiresAt: number, storedReply: Range | undefined) => void,
 ): void {
   const aligned = bytes.byteOffset % 8 === 0 ? bytes : Buffer.from(Uint8Array.from(bytes).buffer);
   const all = new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.length >> 2);
@@ -63,12 +63,12 @@ export function eachKey(
   for (const frame of frames) {
     const kind = all[(frame.from + 4) >> 2]!;
     const body = frame.from + FRAME_HEADER_SIZE;
-    const end = kind === Kind.keys ? frame.to : kind === Kind.answer ? body + KEY_SIZE : body;
-    const answer = kind === Kind.answer ? frame : undefined;
+    const end = kind === FrameKind.keys ? frame.to : kind === FrameKind.reply ? body + KEY_SIZE : body;
+    const storedReply = kind === FrameKind.reply ? frame : undefined;
     for (let at = body; at + KEY_SIZE <= end; at += KEY_SIZE) {
       const from = at >> 2;
       for (let i = 0; i < 4; i++) words[i] = all[from + i]!;
-      visit(words, doubles[(at + 16) >> 3]!, answer);
+      visit(words, doubles[(at + 16) >> 3]!, storedReply);
     }
   }
 }

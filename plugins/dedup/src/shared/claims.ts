@@ -13,11 +13,11 @@ export interface Claim {
   /** When the reservation expires. */
   until: number;
   /** Serializes the operations on this claim. */
-  turn: Promise<unknown>;
+  mutex: Promise<unknown>;
 }
 
 /** The state of a key in the store. */
-type Known = "seen" | "claimed" | "nothing";
+type KeyState = "seen" | "claimed" | "absent";
 
 /** Keys in a store shared with other processes: reserved while a message is in flight, then stored. */
 export class Claims {
@@ -30,34 +30,34 @@ export class Claims {
   }
 
   /** Reserves the free keys and returns the state of the others. */
-  async take(keys: readonly string[]): Promise<{ claim: Claim; others: ReadonlyMap<string, Known> }> {
+  async reserve(keys: readonly string[]): Promise<{ claim: Claim; others: ReadonlyMap<string, KeyState> }> {
     const until = this.clock.now() + CLAIM_MS;
     const results = await this.store.putMany(
       keys.map((key) => ({ key, value: CLAIMED, expectedVersion: null, expiresAt: until })),
     );
-    const own: string[] = [];
+    const reservedKeys: string[] = [];
     const versions: string[] = [];
-    const others = new Map<string, Known>();
+    const others = new Map<string, KeyState>();
     for (let i = 0; i < keys.length; i++) {
       const result = results[i]!;
       if (result.type === "written") {
-        own.push(keys[i]!);
+        reservedKeys.push(keys[i]!);
         versions.push(result.version);
-      } else others.set(keys[i]!, knownOf(result.current));
+      } else others.set(keys[i]!, stateOf(result.current));
     }
-    return { claim: { keys: own, versions, until, turn: Promise.resolve() }, others };
+    return { claim: { keys: reservedKeys, versions, until, mutex: Promise.resolve() }, others };
   }
 
-  async look(keys: readonly string[]): Promise<ReadonlyMap<string, Known>> {
+  async getStates(keys: readonly string[]): Promise<ReadonlyMap<string, KeyState>> {
     const found = await this.store.getMany(keys);
-    return new Map(keys.map((key, i) => [key, knownOf(found[i])]));
+    return new Map(keys.map((key, i) => [key, stateOf(found[i])]));
   }
 
   /** Extends a reservation. Returns how many keys were taken over. */
   renew(claim: Claim): Promise<number> {
-    return this.inTurn(claim, async () => {
+    return this.serialize(claim, async () => {
       const until = this.clock.now() + CLAIM_MS;
-      const held = heldOf(claim);
+      const held = heldIndices(claim);
       const results = await this.store.putMany(held.map((i) => write(claim, i, CLAIMED, until)));
       let lost = 0;
       for (const [n, i] of held.entries()) {
@@ -72,14 +72,14 @@ export class Claims {
 
   /** Stores the accepted keys and releases the others. Returns how many were taken over. */
   settle(claim: Claim, failed: Uint8Array | undefined, expiresAt: number): Promise<number> {
-    return this.inTurn(claim, async () => {
-      const held = heldOf(claim);
-      const gone = claim.versions.length - held.length;
+    return this.serialize(claim, async () => {
+      const held = heldIndices(claim);
+      const lost = claim.versions.length - held.length;
       const accepted = failed ? held.filter((i) => failed[i] !== 1) : held;
       const writes = accepted.map((i) => write(claim, i, SEEN, expiresAt));
       if (failed) for (const i of held) if (failed[i] === 1) writes.push(write(claim, i, SEEN, 0));
       const results = writes.length > 0 ? await this.store.putMany(writes) : [];
-      return gone + results.filter((result) => result.type === "conflict").length;
+      return lost + results.filter((result) => result.type === "conflict").length;
     });
   }
 
@@ -87,14 +87,14 @@ export class Claims {
     return this.store.close();
   }
 
-  private inTurn<T>(claim: Claim, work: () => Promise<T>): Promise<T> {
-    const turn = claim.turn.then(work);
-    claim.turn = turn.catch(() => {});
-    return turn;
+  private serialize<T>(claim: Claim, work: () => Promise<T>): Promise<T> {
+    const result = claim.mutex.then(work);
+    claim.mutex = result.catch(() => {});
+    return result;
   }
 }
 
-function heldOf({ versions }: Claim): number[] {
+function heldIndices({ versions }: Claim): number[] {
   const held: number[] = [];
   for (let i = 0; i < versions.length; i++) if (versions[i] !== undefined) held.push(i);
   return held;
@@ -105,7 +105,7 @@ function write(claim: Claim, at: number, value: Uint8Array, expiresAt: number): 
   return { key: claim.keys[at]!, value, expectedVersion: claim.versions[at]!, expiresAt };
 }
 
-function knownOf(entry: StateEntry | undefined): Known {
-  if (!entry) return "nothing";
+function stateOf(entry: StateEntry | undefined): KeyState {
+  if (!entry) return "absent";
   return Buffer.from(entry.value).equals(CLAIMED) ? "claimed" : "seen";
 }

@@ -9,37 +9,37 @@ import {
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import type { DeduplicationContext } from "../consumer.ts";
-import { errors } from "../errors.ts";
+import { closedError, errors, storeUnavailable } from "../errors.ts";
 import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";
-import type { KeyTexts } from "./key-texts.ts";
+import type { KeyEncoder } from "./key-encoder.ts";
 
 const RENEW_MS = 1500;
 const POLL_MS = 100;
 /** The timeout for releasing keys on close. */
-const FREE_MS = 500;
+const RELEASE_TIMEOUT_MS = 500;
 /** How long a duplicate waits for the first message's result before it is nacked. */
 const MAX_WAIT_MS = 5 * 60_000;
 
 interface SharedOptions {
   readonly claims: Claims;
-  readonly keys: KeyTexts;
+  readonly keys: KeyEncoder;
   readonly ttlMs: number;
 }
 
 /** A delivery in flight in this process, whose duplicates wait for it. */
-interface Flight {
+interface InFlight {
   readonly claim: Claim;
-  readonly places: ReadonlyMap<string, number>;
+  readonly indexByKey: ReadonlyMap<string, number>;
   /** Resolves when its keys are settled, with 1 for each message that failed. */
   readonly settled: Promise<Uint8Array | undefined>;
   readonly settle: (failed: Uint8Array | undefined) => void;
 }
 
-interface Waiting {
+interface Duplicate {
   readonly at: number;
   readonly key: string;
   /** Undefined if another process holds the key. */
-  readonly flight: Flight | undefined;
+  readonly inFlight: InFlight | undefined;
 }
 
 /**
@@ -49,9 +49,9 @@ interface Waiting {
 export class SharedDeduplicator implements Consumer {
   readonly status?: () => EndpointStatus;
   private readonly inner: Consumer;
-  private readonly o: SharedOptions;
+  private readonly options: SharedOptions;
   private readonly context: DeduplicationContext;
-  private readonly flights = new Set<Flight>();
+  private readonly deliveries = new Set<InFlight>();
   private readonly closing = new AbortController();
   private cancelRenewal: (() => void) | undefined;
   private closed: Promise<void> | undefined;
@@ -60,19 +60,19 @@ export class SharedDeduplicator implements Consumer {
 
   constructor(inner: Consumer, options: SharedOptions, context: DeduplicationContext) {
     this.inner = inner;
-    this.o = options;
+    this.options = options;
     this.context = context;
     if (inner.status) this.status = () => inner.status!();
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.lastError !== undefined) throw errors.STORE_GONE({}, { cause: this.lastError });
+    if (this.lastError !== undefined) throw storeUnavailable(this.lastError);
     const delivery = await this.inner.receive(max, signal);
     if (delivery.batch.length === 0) return delivery;
     try {
-      return await this.sifted(delivery);
+      return await this.classify(delivery);
     } catch (error) {
-      return this.returned(delivery, error);
+      return this.nackAll(delivery, error);
     }
   }
 
@@ -84,129 +84,133 @@ export class SharedDeduplicator implements Consumer {
   private async end(): Promise<void> {
     this.closing.abort();
     this.cancelRenewal?.();
-    await this.free([...this.flights]);
+    await this.releaseAll([...this.deliveries]);
     try {
       await this.inner.close();
     } finally {
-      await this.o.claims.close();
+      await this.options.claims.close();
     }
   }
 
   /** Best effort, because unreleased keys expire after five seconds. */
-  private async free(flights: readonly Flight[]): Promise<void> {
+  private async releaseAll(deliveries: readonly InFlight[]): Promise<void> {
     const freed = new AbortController();
-    const all = flights.map(async (flight) => {
-      const failed = new Uint8Array(flight.claim.keys.length).fill(1);
-      await this.o.claims.settle(flight.claim, failed, 0).catch(() => {});
-      this.land(flight, failed);
+    const all = deliveries.map(async (inFlight) => {
+      const failed = new Uint8Array(inFlight.claim.keys.length).fill(1);
+      await this.options.claims.settle(inFlight.claim, failed, 0).catch(() => {});
+      this.finish(inFlight, failed);
     });
-    await Promise.race([Promise.all(all), sleep(this.context.clock, FREE_MS, freed.signal)]);
+    await Promise.race([Promise.all(all), sleep(this.context.clock, RELEASE_TIMEOUT_MS, freed.signal)]);
     freed.abort();
-    for (const flight of this.flights) this.land(flight, new Uint8Array(flight.claim.keys.length).fill(1));
+    for (const inFlight of this.deliveries) this.finish(inFlight, new Uint8Array(inFlight.claim.keys.length).fill(1));
   }
 
   /** Nacks the whole delivery in commit order, then makes the route reconnect. */
-  private returned(delivery: Delivery, error: unknown): Delivery {
+  private nackAll(delivery: Delivery, error: unknown): Delivery {
     this.lastError = error;
     const { length } = delivery.batch;
     this.count("nacked", length);
     // Not a failure of the messages, which a source might count toward a delivery limit.
-    const dispositions = new Array<Disposition>(length).fill(nack(errors.STORE_GONE({}, { cause: error })));
+    const dispositions = new Array<Disposition>(length).fill(nack(storeUnavailable(error)));
     return {
       batch: delivery.batch.select(new Uint32Array(0)),
       commit: () => delivery.commit(dispositions),
     };
   }
 
-  private async sifted(delivery: Delivery): Promise<Delivery> {
+  private async classify(delivery: Delivery): Promise<Delivery> {
     const { batch } = delivery;
-    const { claims, keys } = this.o;
-    const texts = keys.of(batch);
-    if (keys.keyless > 0) this.warnOfKeyless(keys.keyless, batch.length);
-    const firsts = new Map<string, number>();
+    const { claims, keys } = this.options;
+    const encodedKeys = keys.encode(batch);
+    if (keys.keyless > 0) this.warnMissingKeys(keys.keyless, batch.length);
+    const firstIndex = new Map<string, number>();
     // Snapshot the deliveries in flight, because they can settle during the store request.
-    const before = new Map<string, Flight>();
-    for (const [at, key] of texts.entries()) {
-      if (firsts.has(key) || before.has(key)) continue;
-      const holder = this.flightOf(key);
-      if (holder) before.set(key, holder);
-      else firsts.set(key, at);
+    const before = new Map<string, InFlight>();
+    for (const [at, key] of encodedKeys.entries()) {
+      if (firstIndex.has(key) || before.has(key)) continue;
+      const reservation = this.findInFlight(key);
+      if (reservation) before.set(key, reservation);
+      else firstIndex.set(key, at);
     }
-    const { claim, others } = await claims.take([...firsts.keys()]);
-    const flight = this.begin(claim);
+    const { claim, others } = await claims.reserve([...firstIndex.keys()]);
+    const inFlight = this.begin(claim);
     const kept: number[] = [];
-    const waiting: Waiting[] = [];
-    for (const [at, key] of texts.entries()) {
-      const isFirst = firsts.get(key) === at;
-      if (isFirst && flight.places.has(key)) kept.push(at);
-      else if (!others.has(key)) waiting.push({ at, key, flight: before.get(key) ?? flight });
+    const waiting: Duplicate[] = [];
+    for (const [at, key] of encodedKeys.entries()) {
+      const isFirst = firstIndex.get(key) === at;
+      if (isFirst && inFlight.indexByKey.has(key)) kept.push(at);
+      else if (!others.has(key)) waiting.push({ at, key, inFlight: before.get(key) ?? inFlight });
       // Also wait for a key that was just released: its message will be redelivered.
-      else if (others.get(key) !== "seen") waiting.push({ at, key, flight: undefined });
+      else if (others.get(key) !== "seen") waiting.push({ at, key, inFlight: undefined });
     }
     this.count("deduplicated", batch.length - kept.length - waiting.length);
-    const commit = (own?: readonly Disposition[]): Promise<void> => this.commit(delivery, flight, kept, waiting, own);
+    const commit = (keptDispositions?: readonly Disposition[]): Promise<void> =>
+      this.commit(delivery, inFlight, kept, waiting, keptDispositions);
     const unsafeRecycle = (): void => delivery.unsafeRecycle?.();
     if (kept.length === batch.length) return { batch, commit, unsafeRecycle };
-    const rest = batch.select(Uint32Array.from(kept));
-    return { batch: rest, commit, unsafeRecycle };
+    const selected = batch.select(Uint32Array.from(kept));
+    return { batch: selected, commit, unsafeRecycle };
   }
 
   private async commit(
     delivery: Delivery,
-    flight: Flight,
+    inFlight: InFlight,
     kept: readonly number[],
-    waiting: readonly Waiting[],
-    own: readonly Disposition[] | undefined,
+    waiting: readonly Duplicate[],
+    keptDispositions: readonly Disposition[] | undefined,
   ): Promise<void> {
-    if (this.closing.signal.aborted) throw errors.CLOSED({});
-    const failed = own?.some(isNack) ? Uint8Array.from(own, (one) => (isNack(one) ? 1 : 0)) : undefined;
+    if (this.closing.signal.aborted) throw closedError();
+    const failed = keptDispositions?.some(isNack)
+      ? Uint8Array.from(keptDispositions, (one) => (isNack(one) ? 1 : 0))
+      : undefined;
     // The claim's keys are in the order of the kept messages.
-    const expiresAt = this.context.clock.now() + this.o.ttlMs;
+    const expiresAt = this.context.clock.now() + this.options.ttlMs;
     try {
-      const taken = flight.claim.keys.length > 0 ? await this.o.claims.settle(flight.claim, failed, expiresAt) : 0;
-      if (taken > 0) this.warnOfTaken(taken);
-      this.land(flight, failed);
+      const takenOver =
+        inFlight.claim.keys.length > 0 ? await this.options.claims.settle(inFlight.claim, failed, expiresAt) : 0;
+      if (takenOver > 0) this.warnTakenOver(takenOver);
+      this.finish(inFlight, failed);
     } catch (error) {
-      this.land(flight, new Uint8Array(flight.claim.keys.length).fill(1));
-      throw errors.STORE_GONE({}, { cause: error });
+      this.finish(inFlight, new Uint8Array(inFlight.claim.keys.length).fill(1));
+      throw storeUnavailable(error);
     }
-    if (this.closing.signal.aborted) throw errors.CLOSED({});
-    if (kept.length === delivery.batch.length) return await delivery.commit(own);
+    if (this.closing.signal.aborted) throw closedError();
+    if (kept.length === delivery.batch.length) return await delivery.commit(keptDispositions);
     const dispositions = new Array<Disposition>(delivery.batch.length).fill(ACK);
-    for (let i = 0; own && i < kept.length; i++) dispositions[kept[i]!] = own[i]!;
-    if (waiting.length > 0) await this.decide(waiting, dispositions);
-    if (this.closing.signal.aborted) throw errors.CLOSED({});
+    for (let i = 0; keptDispositions && i < kept.length; i++) dispositions[kept[i]!] = keptDispositions[i]!;
+    if (waiting.length > 0) await this.resolveDuplicates(waiting, dispositions);
+    if (this.closing.signal.aborted) throw closedError();
     await delivery.commit(dispositions.every((one) => one === ACK) ? undefined : dispositions);
   }
 
-  private begin(claim: Claim): Flight {
+  private begin(claim: Claim): InFlight {
     let settle!: (failed: Uint8Array | undefined) => void;
     const settled = new Promise<Uint8Array | undefined>((resolve) => {
       settle = resolve;
     });
-    const flight = { claim, places: new Map(claim.keys.map((key, i) => [key, i])), settled, settle };
-    this.flights.add(flight);
-    this.schedule();
-    return flight;
+    const inFlight = { claim, indexByKey: new Map(claim.keys.map((key, i) => [key, i])), settled, settle };
+    this.deliveries.add(inFlight);
+    this.scheduleRenewal();
+    return inFlight;
   }
 
-  private land(flight: Flight, failed: Uint8Array | undefined): void {
-    this.flights.delete(flight);
-    flight.settle(failed);
+  private finish(inFlight: InFlight, failed: Uint8Array | undefined): void {
+    this.deliveries.delete(inFlight);
+    inFlight.settle(failed);
   }
 
-  private flightOf(key: string): Flight | undefined {
-    for (const flight of this.flights) if (flight.places.has(key)) return flight;
+  private findInFlight(key: string): InFlight | undefined {
+    for (const inFlight of this.deliveries) if (inFlight.indexByKey.has(key)) return inFlight;
     return undefined;
   }
 
   /** Waits for the first messages, and nacks the duplicates of those that failed. */
-  private async decide(waiting: readonly Waiting[], dispositions: Disposition[]): Promise<void> {
-    const elsewhere = new Set(waiting.filter(({ flight }) => !flight).map(({ key }) => key));
-    const seen = elsewhere.size > 0 ? await this.seenElsewhere(elsewhere) : elsewhere;
+  private async resolveDuplicates(waiting: readonly Duplicate[], dispositions: Disposition[]): Promise<void> {
+    const remoteKeys = new Set(waiting.filter(({ inFlight }) => !inFlight).map(({ key }) => key));
+    const seen = remoteKeys.size > 0 ? await this.waitForOtherProcesses(remoteKeys) : remoteKeys;
     let deduplicated = 0;
-    for (const { at, key, flight } of waiting) {
-      const accepted = flight ? (await flight.settled)?.[flight.places.get(key)!] !== 1 : seen.has(key);
+    for (const { at, key, inFlight } of waiting) {
+      const accepted = inFlight ? (await inFlight.settled)?.[inFlight.indexByKey.get(key)!] !== 1 : seen.has(key);
       if (accepted) deduplicated++;
       else dispositions[at] = nack(errors.FIRST_FAILED({}));
     }
@@ -216,42 +220,42 @@ export class SharedDeduplicator implements Consumer {
   }
 
   /** Returns the keys that another process has completed. */
-  private async seenElsewhere(keys: ReadonlySet<string>): Promise<Set<string>> {
+  private async waitForOtherProcesses(keys: ReadonlySet<string>): Promise<Set<string>> {
     const { clock } = this.context;
     const end = clock.monotonic() + MAX_WAIT_MS;
     const seen = new Set<string>();
     let open = [...keys];
     while (open.length > 0 && clock.monotonic() < end) {
-      const known = await this.o.claims.look(open);
-      for (const key of open) if (known.get(key) === "seen") seen.add(key);
-      open = open.filter((key) => known.get(key) === "claimed");
+      const states = await this.options.claims.getStates(open);
+      for (const key of open) if (states.get(key) === "seen") seen.add(key);
+      open = open.filter((key) => states.get(key) === "claimed");
       if (open.length > 0 && !(await sleep(clock, POLL_MS, this.closing.signal))) break;
     }
     return seen;
   }
 
   /** Renews the reservations while deliveries are in flight. */
-  private schedule(): void {
+  private scheduleRenewal(): void {
     this.cancelRenewal ??= this.context.clock.timer(RENEW_MS, () => {
       this.cancelRenewal = undefined;
-      for (const flight of this.flights) this.renew(flight);
-      if (this.flights.size > 0) this.schedule();
+      for (const inFlight of this.deliveries) this.renew(inFlight);
+      if (this.deliveries.size > 0) this.scheduleRenewal();
     });
   }
 
-  private renew({ claim }: Flight): void {
+  private renew({ claim }: InFlight): void {
     if (claim.keys.length === 0 || claim.until - this.context.clock.now() > CLAIM_MS - RENEW_MS / 2) return;
-    this.o.claims.renew(claim).then(
-      (taken) => taken > 0 && this.warnOfTaken(taken),
+    this.options.claims.renew(claim).then(
+      (takenOver) => takenOver > 0 && this.warnTakenOver(takenOver),
       (error: unknown) => this.context.log.warn("failed to renew deduplication key leases", { error }),
     );
   }
 
-  private count(what: "deduplicated" | "nacked", messages: number): void {
+  private count(outcome: "deduplicated" | "nacked", messages: number): void {
     if (messages === 0) return;
     const { accounting, below, log, route } = this.context;
-    if (what === "deduplicated") {
-      accounting.settle(what, messages);
+    if (outcome === "deduplicated") {
+      accounting.settle(outcome, messages);
       return;
     }
     const redelivers = below.redelivery !== "none";
@@ -259,7 +263,7 @@ export class SharedDeduplicator implements Consumer {
     if (!redelivers) log.warn(`${messages} message(s) are lost: the source does not redeliver`, { route });
   }
 
-  private warnOfTaken(count: number): void {
+  private warnTakenOver(count: number): void {
     const { log, route } = this.context;
     log.warn(
       `${count} key(s) were not renewed for ${CLAIM_MS / 1000} s and were taken over: their messages may be delivered twice`,
@@ -268,9 +272,9 @@ export class SharedDeduplicator implements Consumer {
   }
 
   /** Warns once per route, then logs at debug level. */
-  private warnOfKeyless(count: number, of: number): void {
+  private warnMissingKeys(count: number, total: number): void {
     const { log, route, session } = this.context;
-    const text = `${count} of ${of} messages lack a value of the deduplication key, so their message id is used`;
+    const text = `${count} of ${total} messages lack a value of the deduplication key, so their message id is used`;
     if (session.get("keyless")) log.debug(text, { route });
     else log.warn(text, { route });
     session.set("keyless", true);

@@ -12,7 +12,7 @@ export const EXPIRY = 2;
 export class Chunk {
   /** An entry's hash starts at its index times `ENTRY_WORDS`. */
   readonly words: Uint32Array;
-  /** The expiry: Unix milliseconds if accepted, -(holder + 1) if in flight, or 0 if unused. */
+  /** The expiry: Unix milliseconds if accepted, -(reservation + 1) if in flight, or 0 if unused. */
   readonly doubles: Float64Array;
 
   constructor() {

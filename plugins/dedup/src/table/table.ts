@@ -1,11 +1,11 @@
 import { CHUNK_BITS, CHUNK_MASK, CHUNK_SIZE, Chunk, ENTRY_DOUBLES, ENTRY_WORDS, EXPIRY } from "./chunk.ts";
-import { Index } from "./index.ts";
+import { Index } from "./hash-index.ts";
 
 /** The result of `reserve`. */
-export const Found = { nothing: 0, accepted: 1, inFlight: 2 } as const;
+export const ReserveResult = { reserved: 0, accepted: 1, inFlight: 2 } as const;
 
 /** Entry numbers run from 1 to below this value, then wrap around. */
-const NUMBERS = 2 ** 32 - 1;
+const MAX_ENTRY = 2 ** 32 - 1;
 
 /**
  * The 128-bit hashes of accepted and in-flight keys, in about 40 bytes per key and without per-key objects. Entries are
@@ -16,9 +16,9 @@ export class Table<Reply = unknown> {
   maxKeys: number;
   /** The number of keys, including expired ones that were not removed yet. */
   size = 0;
-  /** The entry that the last `reserve` found, and its holder if it is in flight. */
-  foundNumber = 0;
-  foundHolder = 0;
+  /** The entry that the last `reserve` found, and its reservation if it is in flight. */
+  foundEntry = 0;
+  foundReservation = 0;
   /** Replies by entry number, removed with their entry. */
   readonly replies = new Map<number, Reply>();
   /** Called when an entry is evicted before it expires. */
@@ -35,32 +35,32 @@ export class Table<Reply = unknown> {
 
   /** Returns the next entry number, and guarantees that the next `count` are consecutive. */
   begin(count: number): number {
-    if (this.next + count >= NUMBERS) this.next = 1;
+    if (this.next + count >= MAX_ENTRY) this.next = 1;
     return this.next;
   }
 
   /**
-   * Reserves the key at word offset `from` for a holder unless it is known. Returns a `Found` value; `nothing` means
+   * Reserves the key at word offset `from` for a reservation unless it is known. Returns a `ReserveResult` value; `reserved` means
    * that an entry was created.
    */
-  reserve(words: Uint32Array, now: number, holder: number, from = 0): number {
+  reserve(words: Uint32Array, now: number, reservation: number, from = 0): number {
     const number = this.index.find(words, from);
     if (number > 0) {
       const chunk = this.chunks[number >>> CHUNK_BITS]!;
       const expiry = chunk.doubles[expiryAt(number)]!;
       if (expiry < 0) {
-        this.foundNumber = number;
-        this.foundHolder = -expiry - 1;
-        return Found.inFlight;
+        this.foundEntry = number;
+        this.foundReservation = -expiry - 1;
+        return ReserveResult.inFlight;
       }
       if (expiry > now) {
-        this.foundNumber = number;
-        return Found.accepted;
+        this.foundEntry = number;
+        return ReserveResult.accepted;
       }
-      if (expiry > 0) this.end(chunk, number);
+      if (expiry > 0) this.remove(chunk, number);
     }
-    this.index.set(words, from, this.add(words, from, -(holder + 1)));
-    return Found.nothing;
+    this.index.set(words, from, this.add(words, from, -(reservation + 1)));
+    return ReserveResult.reserved;
   }
 
   /** Marks an entry as accepted until `expiresAt`, in Unix milliseconds. */
@@ -73,7 +73,7 @@ export class Table<Reply = unknown> {
     const { index, key } = this;
     this.copyKey(number, key, 0);
     if (index.find(key, 0) === number) index.remove();
-    this.end(this.chunks[number >>> CHUNK_BITS]!, number);
+    this.remove(this.chunks[number >>> CHUNK_BITS]!, number);
     // Reclaim released entries, so that they do not accumulate after a long-lived key.
     while (this.next !== this.head && this.next > 1 && this.expiryOf(this.next - 1) === 0) this.next--;
   }
@@ -106,10 +106,10 @@ export class Table<Reply = unknown> {
   copyEntries(number: number, count: number, into: Uint32Array, at: number): void {
     for (let done = 0; done < count; ) {
       const location = (number + done) & CHUNK_MASK;
-      const some = Math.min(count - done, CHUNK_SIZE - location);
+      const length = Math.min(count - done, CHUNK_SIZE - location);
       const { words } = this.chunks[(number + done) >>> CHUNK_BITS]!;
-      into.set(words.subarray(ENTRY_WORDS * location, ENTRY_WORDS * (location + some)), at + ENTRY_WORDS * done);
-      done += some;
+      into.set(words.subarray(ENTRY_WORDS * location, ENTRY_WORDS * (location + length)), at + ENTRY_WORDS * done);
+      done += length;
     }
   }
 
@@ -122,11 +122,11 @@ export class Table<Reply = unknown> {
       if (expiry < 0 || (expiry > now && this.size <= this.maxKeys)) return;
       if (chunk && expiry > 0) {
         if (expiry > now) this.onEvicted?.();
-        this.end(chunk, number);
+        this.remove(chunk, number);
       }
       if ((number & CHUNK_MASK) === CHUNK_MASK) this.chunks[number >>> CHUNK_BITS] = undefined;
       this.head = chunk ? number + 1 : (number | CHUNK_MASK) + 1;
-      if (this.head >= NUMBERS) this.head = 1;
+      if (this.head >= MAX_ENTRY) this.head = 1;
     }
   }
 
@@ -141,7 +141,7 @@ export class Table<Reply = unknown> {
     return number;
   }
 
-  private end(chunk: Chunk, number: number): void {
+  private remove(chunk: Chunk, number: number): void {
     chunk.doubles[expiryAt(number)] = 0;
     this.size--;
     if (this.replies.size > 0) this.replies.delete(number);

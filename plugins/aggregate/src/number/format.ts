@@ -3,20 +3,20 @@ import type { Output } from "../output.ts";
 import { compare, digitsOf, type Exact } from "./exact.ts";
 
 /** Formats a number as mq-bridge does (`20.0`, `1e+16`) if that is exact, otherwise with all digits. */
-export function exactText(value: Exact): string {
+export function formatExact(value: Exact): string {
   if (!(value instanceof Decimal)) return doubleText(value);
   const digits = digitsOf(value);
   const double = Number(digits);
   return Number.isFinite(double) && compare(double, value) === 0 ? doubleText(double) : digits;
 }
 
-/** Writes `exactText`. */
+/** Writes `formatExact`. */
 export function writeExact(value: Exact, out: Output): void {
   if (typeof value === "number") writeDouble(value, out);
-  else out.text(exactText(value));
+  else out.text(formatExact(value));
 }
 
-const MAX_STATE_LENGTH = 2 ** 31 - 1;
+const MAX_INT32 = 2 ** 31 - 1;
 const MINUS = 45;
 const POINT = 46;
 const ZERO = 48;
@@ -25,14 +25,14 @@ const ZERO = 48;
 export function writeDouble(value: number, out: Output): void {
   const hundredths = Math.round(value * 100);
   const size = Math.abs(hundredths);
-  if (hundredths / 100 !== value || size > MAX_STATE_LENGTH || (size === 0 && Object.is(value, -0))) {
+  if (hundredths / 100 !== value || size > MAX_INT32 || (size === 0 && Object.is(value, -0))) {
     out.text(Number.isFinite(value) ? doubleText(value) : "null");
     return;
   }
   if (hundredths < 0) out.byte(MINUS);
   const whole = (size / 100) | 0;
   const fraction = size - whole * 100;
-  out.whole(whole);
+  out.integer(whole);
   out.byte(POINT);
   out.byte(ZERO + ((fraction / 10) | 0));
   if (fraction % 10 !== 0) out.byte(ZERO + (fraction % 10));

@@ -3,10 +3,10 @@ import type { Builtin, Slots, Step } from "../builtin/builtin.ts";
 import { errors } from "../errors.ts";
 import type { FieldReader } from "../field-reader.ts";
 import { type Exact, isBounded, readExact, toDouble } from "../number/exact.ts";
-import { exactText } from "../number/text.ts";
+import { formatExact } from "../number/format.ts";
 import type { Output } from "../output.ts";
 import type { Paths } from "../paths.ts";
-import type { Kind } from "./kind.ts";
+import type { Reducer } from "./reducer.ts";
 
 interface Field {
   readonly builtin: Builtin;
@@ -15,13 +15,13 @@ interface Field {
   /** The slot of its payload field, or -1. */
   readonly slot: number;
   /** The JSON that precedes its result. */
-  readonly opening: Buffer;
+  readonly prefix: Buffer;
 }
 
 const CLOSE = 0x7d;
 
 /** Named built-in aggregates. The state is one array of numbers in field order, followed by the newest time. */
-export class FieldsKind implements Kind<Slots> {
+export class FieldsReducer implements Reducer<Slots> {
   readonly timed: boolean;
   reason = "";
   late = false;
@@ -41,7 +41,7 @@ export class FieldsKind implements Kind<Slots> {
       .sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
       .map(([name, builtin], index): Field => {
         const slot = builtin.path ? paths.slot(builtin.path) : -1;
-        const field = { builtin, at, slot, opening: openingOf(name, index) };
+        const field = { builtin, at, slot, prefix: prefixOf(name, index) };
         at += builtin.slots;
         return field;
       });
@@ -50,39 +50,39 @@ export class FieldsKind implements Kind<Slots> {
     this.values = new Array<Exact>(this.fields.length).fill(0);
   }
 
-  fold(reading: FieldReader, before: Slots | undefined, time: number): Slots | undefined {
+  update(reader: FieldReader, before: Slots | undefined, time: number): Slots | undefined {
     const { fields, values, size, step } = this;
     for (let i = 0; i < fields.length; i++) {
       const { slot } = fields[i]!;
       if (slot < 0) continue;
-      const value = reading.number(slot);
-      if (value === undefined) return this.cannot(`the field ${reading.name(slot)} is missing or not a number`);
+      const value = reader.number(slot);
+      if (value === undefined) return this.fail(`the field ${reader.name(slot)} is missing or not a number`);
       values[i] = value;
     }
     const slots = before ? before.slice() : new Array<Exact>(size).fill(0);
     step.first = before === undefined;
     step.late = false;
     step.distance = 0;
-    if (this.timed) slots[size] = this.turn(reading, before?.[size] as number | undefined, time);
+    if (this.timed) slots[size] = this.advanceTime(reader, before?.[size] as number | undefined, time);
     this.late = step.late;
     for (let i = 0; i < fields.length; i++) {
       const { builtin, at } = fields[i]!;
-      builtin.fold(slots, at, values[i]!, step);
+      builtin.update(slots, at, values[i]!, step);
     }
     for (let i = 0; i < size; i++) {
-      if (!isBounded(slots[i]!)) return this.cannot("a result is too large for a number");
+      if (!isBounded(slots[i]!)) return this.fail("a result is too large for a number");
     }
     return slots;
   }
 
-  show(_reading: FieldReader, slots: Slots, time: number | undefined, out: Output): boolean {
+  writeResult(_reading: FieldReader, slots: Slots, time: number | undefined, out: Output): boolean {
     const newest = this.timed ? (slots[this.size] as number | undefined) : undefined;
     const seconds = time === undefined || newest === undefined ? 0 : time - newest;
     const { fields } = this;
     for (let i = 0; i < fields.length; i++) {
-      const { builtin, at, opening } = fields[i]!;
-      out.copy(opening, 0, opening.length);
-      builtin.show(slots, at, seconds, out);
+      const { builtin, at, prefix } = fields[i]!;
+      out.copy(prefix, 0, prefix.length);
+      builtin.writeResult(slots, at, seconds, out);
     }
     out.byte(CLOSE);
     return true;
@@ -115,11 +115,11 @@ export class FieldsKind implements Kind<Slots> {
   }
 
   save(slots: Slots): string {
-    return `[${slots.map(exactText).join(",")}]`;
+    return `[${slots.map(formatExact).join(",")}]`;
   }
 
   /** Updates `step` for the message and returns the newest time. */
-  private turn(reading: FieldReader, newest: number | undefined, time: number): number {
+  private advanceTime(reader: FieldReader, newest: number | undefined, time: number): number {
     if (newest === undefined) return time;
     const { step } = this;
     if (time >= newest) {
@@ -128,18 +128,18 @@ export class FieldsKind implements Kind<Slots> {
     }
     // Setting the clock back must not make messages late.
     if (!this.ordered) return newest;
-    if (reading.overwrites()) return time;
+    if (reader.overwrites()) return time;
     step.late = true;
     step.distance = newest - time;
     return newest;
   }
 
-  private cannot(reason: string): undefined {
+  private fail(reason: string): undefined {
     this.reason = reason;
     return undefined;
   }
 }
 
-function openingOf(name: string, index: number): Buffer {
+function prefixOf(name: string, index: number): Buffer {
   return Buffer.from(`${index === 0 ? "{" : ","}${JSON.stringify(name)}:`);
 }

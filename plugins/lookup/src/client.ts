@@ -1,24 +1,31 @@
-import { ACCEPTED, type Clock, type EndpointStatus, type MessageBatch, type Publisher } from "@mqb/core/plugin";
+import {
+  ACCEPTED,
+  type Clock,
+  type EndpointStatus,
+  type MessageBatch,
+  type MqbError,
+  type Outcome,
+  type Publisher,
+} from "@mqb/core/plugin";
 import type { JsonPath } from "@mqb/json";
-import { type ResultOrFailure, isFailure, NOTHING, Outcomes } from "./result.ts";
+import { errors as commonErrors } from "@mqb/sdk";
 import type { ResultCache } from "./cache.ts";
 import { errors } from "./errors.ts";
-import type { FoundFields } from "./fields.ts";
-import type { Keys } from "./key.ts";
-import type { Requests } from "./request.ts";
-import { sendWithTimeout } from "./send-with-timeout.ts";
-import { Semaphore } from "./semaphore.ts";
+import type { LocatedFields } from "./fields.ts";
+import type { CacheKey } from "./key.ts";
+import type { RequestBuilder } from "./request.ts";
+import { isFailure, NOT_FOUND, OutcomeParser, type ResultOrFailure } from "./result.ts";
 
-export interface SourceSetup {
+export interface LookupClientOptions {
   readonly publisher: Publisher;
   /** The config path, for errors. */
   readonly path: string;
-  readonly requests: Requests;
+  readonly requests: RequestBuilder;
   /** The endpoint handles a whole batch in one request. */
   readonly batchedReplies: boolean;
   readonly concurrency: number;
   readonly timeoutMs: number | undefined;
-  readonly cache: { readonly results: ResultCache; readonly keys: Keys } | null | undefined;
+  readonly cache: { readonly results: ResultCache; readonly keys: CacheKey } | null | undefined;
   readonly isDryRun: boolean;
   readonly clock: Clock;
 }
@@ -27,9 +34,9 @@ export interface SourceSetup {
 export interface LookupBatch {
   readonly batch: MessageBatch;
   readonly positions: Uint32Array;
-  /** The located payload fields. The key's fields start at `keysFrom`. */
-  readonly found: FoundFields;
-  readonly keysFrom: number;
+  /** The located payload fields. The key's fields start at `keyOffset`. */
+  readonly found: LocatedFields;
+  readonly keyOffset: number;
 }
 
 /** Requests in flight. */
@@ -40,17 +47,17 @@ interface PendingRequests {
 }
 
 /** The endpoint of one lookup. */
-export class Source {
-  readonly setup: SourceSetup;
-  private readonly slots: Semaphore;
-  private readonly outcomes: Outcomes;
+export class LookupClient {
+  readonly setup: LookupClientOptions;
+  private readonly semaphore: Semaphore;
+  private readonly outcomes: OutcomeParser;
   /** The pending request and result index of each key. */
   private readonly inFlight = new Map<string, { readonly pendingRequests: PendingRequests; readonly at: number }>();
 
-  constructor(setup: SourceSetup) {
+  constructor(setup: LookupClientOptions) {
     this.setup = setup;
-    this.slots = new Semaphore(setup.concurrency);
-    this.outcomes = new Outcomes(setup.path, setup.isDryRun);
+    this.semaphore = new Semaphore(setup.concurrency);
+    this.outcomes = new OutcomeParser(setup.path, setup.isDryRun);
   }
 
   /** The payload fields of the cache key. */
@@ -76,22 +83,22 @@ export class Source {
 
   /** Sends requests only for keys that are neither cached nor pending. */
   private async queryCached(
-    { batch, positions, found, keysFrom }: LookupBatch,
-    { results: cache, keys }: NonNullable<SourceSetup["cache"]>,
+    { batch, positions, found, keyOffset }: LookupBatch,
+    { results: cache, keys }: NonNullable<LookupClientOptions["cache"]>,
     signal: AbortSignal,
   ): Promise<readonly ResultOrFailure[]> {
     const { clock } = this.setup;
     const results = new Array<ResultOrFailure>(positions.length);
-    const lookupBatch: number[] = [];
+    const misses: number[] = [];
     const requestedKeys: (string | undefined)[] = [];
     const joined: { readonly into: number; readonly pendingRequests: PendingRequests; readonly at: number }[] = [];
     const { pendingRequests, finish } = startRequests();
     const now = clock.monotonic();
     for (let i = 0; i < positions.length; i++) {
-      const key = keys.of(found, keysFrom, positions[i]!);
-      const known = key === undefined ? undefined : cache.get(key, now);
-      if (known) {
-        results[i] = known;
+      const key = keys.of(found, keyOffset, positions[i]!);
+      const cached = key === undefined ? undefined : cache.get(key, now);
+      if (cached) {
+        results[i] = cached;
         continue;
       }
       const other = key === undefined ? undefined : this.inFlight.get(key);
@@ -99,24 +106,24 @@ export class Source {
         joined.push({ into: i, ...other });
         continue;
       }
-      if (key !== undefined) this.inFlight.set(key, { pendingRequests, at: lookupBatch.length });
-      lookupBatch.push(i);
+      if (key !== undefined) this.inFlight.set(key, { pendingRequests, at: misses.length });
+      misses.push(i);
       requestedKeys.push(key);
     }
-    const got = await this.request(
+    const fetched = await this.request(
       batch,
-      Uint32Array.from(lookupBatch, (i) => positions[i]!),
+      Uint32Array.from(misses, (i) => positions[i]!),
       signal,
     );
-    const then = clock.monotonic();
-    got.forEach((answer, at) => {
-      results[lookupBatch[at]!] = answer;
+    const fetchedAt = clock.monotonic();
+    fetched.forEach((result, at) => {
+      results[misses[at]!] = result;
       const key = requestedKeys[at];
       if (key === undefined) return;
       this.inFlight.delete(key);
-      if (!isFailure(answer)) cache.put(key, answer, then);
+      if (!isFailure(result)) cache.put(key, result, fetchedAt);
     });
-    finish(got);
+    finish(fetched);
     for (const { into, pendingRequests: other, at } of joined) {
       if (other !== pendingRequests) await other.done;
       results[into] = other.results[at]!;
@@ -134,7 +141,7 @@ export class Source {
     const results = await this.requestAll(batch, addressable, signal);
     if (addressable.length === positions.length) return results;
     let next = 0;
-    return Array.from(positions, (at) => (addressable[next] === at ? results[next++]! : NOTHING));
+    return Array.from(positions, (at) => (addressable[next] === at ? results[next++]! : NOT_FOUND));
   }
 
   private async requestAll(
@@ -145,7 +152,7 @@ export class Source {
     if (positions.length === 0) return [];
     let requests: MessageBatch;
     try {
-      requests = this.setup.requests.make(batch, positions);
+      requests = this.setup.requests.build(batch, positions);
     } catch (error) {
       if (positions.length === 1) return [{ error }];
       // Isolate the messages whose request cannot be rendered.
@@ -163,10 +170,10 @@ export class Source {
     const work = async (): Promise<void> => {
       while (next < requests.length) {
         const at = next++;
-        await this.slots.take();
-        const [answer] = await this.send(requests.select(Uint32Array.of(at)), signal);
-        this.slots.give();
-        results[at] = answer!;
+        await this.semaphore.acquire();
+        const [result] = await this.send(requests.select(Uint32Array.of(at)), signal);
+        this.semaphore.release();
+        results[at] = result!;
       }
     };
     await Promise.all(Array.from({ length: Math.min(this.setup.concurrency, requests.length) }, work));
@@ -179,15 +186,15 @@ export class Source {
       clock,
       ms,
       signal,
-      late: () => errors.TIMEOUT({ path, ms: ms! }),
-      aborted: () => errors.GIVEN_UP({ path }),
+      timeoutError: () => errors.TIMEOUT({ path, ms: ms! }),
+      abortError: () => commonErrors.ABORTED({ target: path }),
     });
     const { length } = requests;
     const all = (error: unknown): ResultOrFailure[] => new Array<ResultOrFailure>(length).fill({ error });
     if ("error" in sent) return all(sent.error);
     const { outcomes } = sent;
     if (!outcomes) return new Array<ResultOrFailure>(length).fill(this.outcomes.read(ACCEPTED));
-    if (outcomes.length !== length) return all(errors.OUTCOMES({ path, lookupBatch: length, got: outcomes.length }));
+    if (outcomes.length !== length) return all(errors.OUTCOMES({ path, sent: length, got: outcomes.length }));
     return outcomes.map((outcome) => this.outcomes.read(outcome));
   }
 }
@@ -206,4 +213,69 @@ function startRequests(): {
     resolve();
   };
   return { pendingRequests, finish };
+}
+
+/** A FIFO semaphore. */
+class Semaphore {
+  private free: number;
+  private readonly waiting: (() => void)[] = [];
+
+  constructor(count: number) {
+    this.free = count;
+  }
+
+  /** Resolves when a permit is free. Returns undefined if one is free now. */
+  acquire(): Promise<void> | undefined {
+    if (this.free > 0) {
+      this.free--;
+      return undefined;
+    }
+    return new Promise((resolve) => this.waiting.push(resolve));
+  }
+
+  release(): void {
+    const next = this.waiting.shift();
+    if (next) next();
+    else this.free++;
+  }
+}
+
+export interface SendLimits {
+  readonly clock: Clock;
+  /** Undefined means no timeout. */
+  readonly ms: number | undefined;
+  /** Ends the wait even if the endpoint ignores it. */
+  readonly signal: AbortSignal;
+  readonly timeoutError: () => MqbError;
+  readonly abortError: () => MqbError;
+}
+
+/** The outcomes, or one error for all requests. */
+export type Sent = { readonly outcomes: readonly Outcome[] | undefined } | { readonly error: unknown };
+
+/** Sends with a timeout. Never rejects. */
+function sendWithTimeout(publisher: Publisher, batch: MessageBatch, limits: SendLimits): Promise<Sent> {
+  const { clock, ms, signal, timeoutError, abortError } = limits;
+  if (signal.aborted) return Promise.resolve({ error: abortError() });
+  return new Promise((resolve) => {
+    const sending = ms === undefined ? undefined : new AbortController();
+    let cancel = (): void => {};
+    const settle = (sent: Sent): void => {
+      cancel();
+      signal.removeEventListener("abort", stop);
+      resolve(sent);
+    };
+    const end = (error: MqbError): void => {
+      sending?.abort(error);
+      settle({ error });
+    };
+    const stop = (): void => end(abortError());
+    if (ms !== undefined) cancel = clock.timer(ms, () => end(timeoutError()));
+    signal.addEventListener("abort", stop, { once: true });
+    const send = async () => publisher.send(batch, sending?.signal ?? signal);
+    send().then(
+      (outcomes) => settle({ outcomes }),
+      (error: unknown) => settle({ error }),
+    );
+  });
 }

@@ -1,10 +1,10 @@
 import type { JsonPath } from "@mqb/json";
 import { add, compare, type Exact, toDouble } from "../number/exact.ts";
-import { writeDouble, writeExact } from "../number/text.ts";
+import { writeDouble, writeExact } from "../number/format.ts";
 import type { Output } from "../output.ts";
 import type { Builtin, Slots, Step } from "./builtin.ts";
 
-const MAX_STATE_LENGTH = 2 ** 31 - 1;
+const MAX_INT32 = 2 ** 31 - 1;
 
 /** The number of messages. */
 export class Count implements Builtin {
@@ -13,13 +13,13 @@ export class Count implements Builtin {
   readonly exact = false;
   readonly timed = false;
 
-  fold(slots: Slots, at: number): void {
+  update(slots: Slots, at: number): void {
     slots[at] = (slots[at] as number) + 1;
   }
 
-  show(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
     const count = slots[at] as number;
-    if (count <= MAX_STATE_LENGTH) out.whole(count);
+    if (count <= MAX_INT32) out.integer(count);
     else out.text(String(count));
   }
 }
@@ -30,18 +30,18 @@ export class Selected implements Builtin {
   readonly path: JsonPath;
   readonly exact = true;
   readonly timed = false;
-  private readonly choose: (before: Exact, value: Exact, step: Step) => Exact;
+  private readonly select: (before: Exact, value: Exact, step: Step) => Exact;
 
-  constructor(path: JsonPath, choose: (before: Exact, value: Exact, step: Step) => Exact) {
+  constructor(path: JsonPath, select: (before: Exact, value: Exact, step: Step) => Exact) {
     this.path = path;
-    this.choose = choose;
+    this.select = select;
   }
 
-  fold(slots: Slots, at: number, value: Exact, step: Step): void {
-    slots[at] = step.first ? value : this.choose(slots[at]!, value, step);
+  update(slots: Slots, at: number, value: Exact, step: Step): void {
+    slots[at] = step.first ? value : this.select(slots[at]!, value, step);
   }
 
-  show(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
     writeExact(slots[at]!, out);
   }
 }
@@ -57,18 +57,18 @@ export class Sum implements Builtin {
     this.path = path;
   }
 
-  fold(slots: Slots, at: number, value: Exact): void {
+  update(slots: Slots, at: number, value: Exact): void {
     slots[at] = add(slots[at]!, value);
   }
 
-  show(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
     writeExact(slots[at]!, out);
   }
 }
 
-export const least = (before: Exact, value: Exact): Exact => (compare(value, before) < 0 ? value : before);
-export const greatest = (before: Exact, value: Exact): Exact => (compare(value, before) > 0 ? value : before);
-export const newest = (before: Exact, value: Exact, step: Step): Exact => (step.late ? before : value);
+export const minimum = (before: Exact, value: Exact): Exact => (compare(value, before) < 0 ? value : before);
+export const maximum = (before: Exact, value: Exact): Exact => (compare(value, before) > 0 ? value : before);
+export const latest = (before: Exact, value: Exact, step: Step): Exact => (step.late ? before : value);
 
 /** The arithmetic mean of an exact sum. */
 export class Mean implements Builtin {
@@ -81,12 +81,12 @@ export class Mean implements Builtin {
     this.path = path;
   }
 
-  fold(slots: Slots, at: number, value: Exact): void {
+  update(slots: Slots, at: number, value: Exact): void {
     slots[at] = add(slots[at]!, value);
     slots[at + 1] = add(slots[at + 1]!, 1);
   }
 
-  show(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
     writeDouble(toDouble(slots[at]!) / toDouble(slots[at + 1]!), out);
   }
 }

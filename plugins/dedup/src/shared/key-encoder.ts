@@ -1,27 +1,27 @@
 import { createHash } from "node:crypto";
 import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
-import { Origin } from "../key/hash.ts";
+import { KeyKind } from "../key/hash.ts";
 import { KeyReader } from "../key/reader.ts";
-import type { Env, KeyText as WrittenKey } from "../key/template.ts";
+import type { Env, KeyConfig } from "../key/template.ts";
 
 /** The width of mq-bridge's key column. */
 const MAX_LENGTH = 255;
 
 /** Computes keys in mq-bridge's database format: the key's bytes in hex. */
-export class KeyTexts {
+export class KeyEncoder {
   /** How many messages of the last batch lacked a value and used their id. */
   keyless = 0;
   private readonly reader: KeyReader;
   private last = "";
 
-  constructor(key: WrittenKey | undefined, env: Env) {
-    const hash = (bytes: Uint8Array, start: number, end: number, origin: number): void => {
-      this.last = textOf(asBuffer(bytes).subarray(start, end), origin);
+  constructor(key: KeyConfig | undefined, env: Env) {
+    const hash = (bytes: Uint8Array, start: number, end: number, keyKind: number): void => {
+      this.last = textOf(asBuffer(bytes).subarray(start, end), keyKind);
     };
     this.reader = new KeyReader(key, { hash }, env);
   }
 
-  of(batch: MessageBatch): string[] {
+  encode(batch: MessageBatch): string[] {
     this.keyless = 0;
     this.reader.begin(batch);
     return Array.from({ length: batch.length }, (_, at) => {
@@ -31,10 +31,10 @@ export class KeyTexts {
   }
 }
 
-function textOf(bytes: Buffer, origin: number): string {
-  if (origin === Origin.id) return bytes.toString("latin1").replaceAll("-", "");
+function textOf(bytes: Buffer, keyKind: number): string {
+  if (keyKind === KeyKind.id) return bytes.toString("latin1").replaceAll("-", "");
   // The prefixes are not hex, so these cannot collide with other keys.
-  if (origin === Origin.list) return `list:${hashOf(bytes)}`;
+  if (keyKind === KeyKind.list) return `list:${hashOf(bytes)}`;
   return 2 * bytes.length <= MAX_LENGTH ? bytes.toString("hex") : `long:${hashOf(bytes)}`;
 }
 

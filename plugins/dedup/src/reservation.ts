@@ -1,5 +1,5 @@
 /** The new messages of one delivery, from receipt to commit. Their duplicates wait for it to settle. */
-export class Holder {
+export class Reservation {
   readonly id: number;
   /** The number of its first entry. The others are consecutive. */
   readonly first: number;

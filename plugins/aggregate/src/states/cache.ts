@@ -1,8 +1,8 @@
 import type { CachedState } from "./cached-state.ts";
 
 /** A bounded cache of one entry's states. */
-export class Table {
-  private readonly held = new Map<string, CachedState>();
+export class StateCache {
+  private readonly cached = new Map<string, CachedState>();
   private readonly max: number;
   private uses = 0;
 
@@ -12,18 +12,18 @@ export class Table {
   }
 
   find(key: string): CachedState | undefined {
-    const found = this.held.get(key);
-    if (found) found.used = ++this.uses;
+    const found = this.cached.get(key);
+    if (found) found.lastUse = ++this.uses;
     return found;
   }
 
-  add(key: string, held: CachedState): void {
-    held.used = ++this.uses;
-    this.held.set(key, held);
+  add(key: string, cached: CachedState): void {
+    cached.lastUse = ++this.uses;
+    this.cached.set(key, cached);
   }
 
   clear(): void {
-    this.held.clear();
+    this.cached.clear();
   }
 
   /**
@@ -31,15 +31,16 @@ export class Table {
    * batches. Returns the number evicted.
    */
   shrink(): number {
-    const { size } = this.held;
+    const { size } = this.cached;
     if (size <= this.max) return 0;
     const uses = new Float64Array(size);
     let count = 0;
-    for (const { used } of this.held.values()) uses[count++] = used;
+    for (const { lastUse } of this.cached.values()) uses[count++] = lastUse;
     uses.sort();
     // Use counters are unique. At most `max` states remain, even after a batch with many new keys.
     const last = uses[Math.max(size >> 1, size - this.max) - 1]!;
-    for (const [key, { used, unsaved }] of this.held) if (used <= last && unsaved === 0) this.held.delete(key);
-    return size - this.held.size;
+    for (const [key, { lastUse, unsaved }] of this.cached)
+      if (lastUse <= last && unsaved === 0) this.cached.delete(key);
+    return size - this.cached.size;
   }
 }

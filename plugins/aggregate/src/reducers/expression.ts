@@ -2,7 +2,7 @@ import { type Computation, describeError, type ExpressionCompiler } from "@mqb/c
 import { errors } from "../errors.ts";
 import type { FieldReader } from "../field-reader.ts";
 import type { Output } from "../output.ts";
-import type { Kind } from "./kind.ts";
+import type { Reducer } from "./reducer.ts";
 
 /** Stops a state that grows with every message before it exhausts memory. */
 const MAX_STATE_LENGTH = 1024 * 1024;
@@ -11,15 +11,15 @@ const MAX_STATE_LENGTH = 1024 * 1024;
 const MAX_STATE_DEPTH = 500;
 
 /** A state computed by an expression. Null is a valid state. */
-export class ExpressionKind implements Kind {
+export class ExpressionReducer implements Reducer {
   readonly timed = false;
   readonly late = false;
   reason = "";
   private readonly into: string;
-  private readonly update: Computation;
+  private readonly computation: Computation;
   private readonly output: Computation | undefined;
   private readonly hidden: boolean;
-  private readonly given: unknown[] = [null];
+  private readonly variables: unknown[] = [null];
 
   /** With `hidden`, messages do not carry the new state. Throws compilation errors. */
   constructor(
@@ -31,19 +31,19 @@ export class ExpressionKind implements Kind {
   ) {
     this.into = into;
     this.hidden = hidden || output !== undefined;
-    this.update = compiler.computation(expression, STATE);
+    this.computation = compiler.computation(expression, STATE);
     this.output = output === undefined ? undefined : compiler.computation(output, STATE);
   }
 
-  fold(reading: FieldReader, before: unknown): unknown {
-    const state = this.compute(this.update, reading, before ?? null);
+  update(reader: FieldReader, before: unknown): unknown {
+    const state = this.compute(this.computation, reader, before ?? null);
     if (state === undefined || !this.hidden) return state;
-    return this.bounded(this.update.write(state, true)) === undefined ? undefined : state;
+    return this.checkLimits(this.computation.write(state, true)) === undefined ? undefined : state;
   }
 
-  show(reading: FieldReader, state: unknown, _time: number | undefined, out: Output): boolean {
-    const shown = this.output ? this.compute(this.output, reading, state) : state;
-    const text = shown === undefined ? undefined : this.bounded(this.update.write(shown));
+  writeResult(reader: FieldReader, state: unknown, _time: number | undefined, out: Output): boolean {
+    const result = this.output ? this.compute(this.output, reader, state) : state;
+    const text = result === undefined ? undefined : this.checkLimits(this.computation.write(result));
     if (text === undefined) return false;
     out.text(text);
     return true;
@@ -51,33 +51,33 @@ export class ExpressionKind implements Kind {
 
   load(json: Uint8Array): unknown {
     try {
-      return this.update.read(json);
+      return this.computation.read(json);
     } catch (cause) {
       throw errors.STATE({ into: this.into, reason: "it is not JSON that an expression can read" }, { cause });
     }
   }
 
   save(state: unknown): string {
-    return this.update.write(state, true);
+    return this.computation.write(state, true);
   }
 
   private compute(computation: Computation, { batch, index }: FieldReader, state: unknown): unknown {
-    this.given[0] = state;
+    this.variables[0] = state;
     try {
-      return computation.compute(batch, index, this.given) ?? null;
+      return computation.compute(batch, index, this.variables) ?? null;
     } catch (error) {
-      return this.cannot(`the expression fails: ${describeError(error)}`);
+      return this.fail(`the expression fails: ${describeError(error)}`);
     }
   }
 
-  private bounded(text: string): string | undefined {
-    if (text.length > MAX_STATE_LENGTH) return this.cannot("the state has grown too large");
+  private checkLimits(text: string): string | undefined {
+    if (text.length > MAX_STATE_LENGTH) return this.fail("the state has grown too large");
     return text.length > MAX_STATE_DEPTH && depthOf(text) > MAX_STATE_DEPTH
-      ? this.cannot("the state nests too deep")
+      ? this.fail("the state nests too deep")
       : text;
   }
 
-  private cannot(reason: string): undefined {
+  private fail(reason: string): undefined {
     this.reason = reason;
     return undefined;
   }
@@ -87,13 +87,13 @@ const STATE = ["state"];
 
 /** The nesting depth of a JSON document. */
 function depthOf(json: string): number {
-  let [depth, deepest, inText] = [0, 0, false];
+  let [depth, deepest, inString] = [0, 0, false];
   for (let at = 0; at < json.length; at++) {
     const char = json[at];
-    if (inText) {
+    if (inString) {
       if (char === "\\") at++;
-      else if (char === '"') inText = false;
-    } else if (char === '"') inText = true;
+      else if (char === '"') inString = false;
+    } else if (char === '"') inString = true;
     else if (char === "[" || char === "{") deepest = Math.max(deepest, ++depth);
     else if (char === "]" || char === "}") depth--;
   }

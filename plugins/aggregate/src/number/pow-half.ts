@@ -1,18 +1,18 @@
 /**
- * Returns 0.5 ** `times`, for `times` ≥ 0. `Math.pow` is off by one ulp for a tenth of its arguments, which would make
+ * Returns 0.5 ** `exponent`, for `exponent` ≥ 0. `Math.pow` is off by one ulp for a tenth of its arguments, which would make
  * states differ from those of mq-bridge.
  */
-export function halved(times: number): number {
-  const whole = Math.floor(times);
+export function powHalf(exponent: number): number {
+  const whole = Math.floor(exponent);
   if (whole >= HALVES.length) return 0;
-  const part = times - whole;
-  const step = Math.floor(part * STEPS);
+  const fraction = exponent - whole;
+  const step = Math.floor(fraction * STEPS);
   // This subtraction is exact.
-  const rest = part - step / STEPS;
+  const rest = fraction - step / STEPS;
   const z = -rest * Math.LN2;
-  const grown = z * (1 + (z / 2) * (1 + (z / 3) * (1 + (z / 4) * (1 + z / 5))));
+  const expm1 = z * (1 + (z / 2) * (1 + (z / 3) * (1 + (z / 4) * (1 + z / 5))));
   const high = HIGH[step]!;
-  return (high + (high * grown + LOW[step]!)) * HALVES[whole]!;
+  return (high + (high * expm1 + LOW[step]!)) * HALVES[whole]!;
 }
 
 const STEPS = 256;

@@ -5,7 +5,7 @@ const SHARDS = 1 << SHARD_BITS;
 const MIN_SLOTS = 64;
 /** Markers for an unused slot and a deleted key. No entry has these numbers. */
 const EMPTY = 0;
-const GONE = 2 ** 32 - 1;
+const TOMBSTONE = 2 ** 32 - 1;
 
 /**
  * Sharded hash tables from keys to entry numbers; sharding keeps each resize short. A slot also holds the key's second
@@ -38,10 +38,10 @@ export class Index {
         this.slot = free >= 0 ? free : slot;
         return 0;
       }
-      const chunk = number === GONE ? undefined : this.chunkOf(number);
+      const chunk = number === TOMBSTONE ? undefined : this.chunkOf(number);
       if (chunk === undefined) {
         if (free < 0) free = slot;
-      } else if (slots[slot + 1] === tag && isAt(chunk, number, words, from)) {
+      } else if (slots[slot + 1] === tag && keyEquals(chunk, number, words, from)) {
         this.slot = slot;
         return number;
       }
@@ -60,7 +60,7 @@ export class Index {
 
   /** Removes the key of the last `find`. */
   remove(): void {
-    this.shard.slots[this.slot] = GONE;
+    this.shard.slots[this.slot] = TOMBSTONE;
   }
 
   /** Rehashes a shard without its deleted keys, to a load factor below one half. */
@@ -69,7 +69,7 @@ export class Index {
     let count = 0;
     for (let at = 0; at < old.length; at += 2) {
       const number = old[at]!;
-      if (number === EMPTY || number === GONE || !this.chunkOf(number)) old[at] = EMPTY;
+      if (number === EMPTY || number === TOMBSTONE || !this.chunkOf(number)) old[at] = EMPTY;
       else count++;
     }
     let size = MIN_SLOTS;
@@ -95,7 +95,7 @@ interface Shard {
   used: number;
 }
 
-function isAt(chunk: Chunk, number: number, key: Uint32Array, from: number): boolean {
+function keyEquals(chunk: Chunk, number: number, key: Uint32Array, from: number): boolean {
   const { words } = chunk;
   const at = ENTRY_WORDS * (number & CHUNK_MASK);
   return (
