@@ -1,6 +1,6 @@
 // `pnpm test:chaos`; see README.md.
 import { parseArgs } from "node:util";
-import { type CampaignResult, runCampaign } from "./src/campaign.ts";
+import { type ChaosResult, runChaosTest } from "./src/chaos-test.ts";
 import { pairs } from "./src/pairs/index.ts";
 import { EVENT_KINDS, type EventKind } from "./src/plan.ts";
 import { report } from "./src/report.ts";
@@ -10,12 +10,12 @@ const SHORT = 8;
 const LONG = 200;
 const USAGE = `usage: pnpm test:chaos [PAIR…] [--rounds ${SHORT} | --long] [--minutes N] [--seed N] [--events LIST] [--fault NAME] [--keep]
 
-  --long   ${LONG} rounds a pair
-  --minutes of a pair: no round begins after that, and the ledger says how many there were
-  --seed   repeats the rounds of an earlier campaign; without it one is chosen, and printed
-  --events only these happen, separated by commas: ${EVENT_KINDS.join(", ")}
-  --fault  puts a fault of tests/chaos/faults into each route, which the campaign has to find: commits-early
-  --keep   keeps the folders
+  --long   ${LONG} rounds per pair
+  --minutes time limit per pair; no round starts after it
+  --seed   repeat the rounds of an earlier run; by default a seed is chosen and printed
+  --events comma-separated events to inject: ${EVENT_KINDS.join(", ")}
+  --fault  add a bug from tests/chaos/faults to each route, which the test must detect: commits-early
+  --keep   keep the working directories
   pairs    ${pairs.map(({ name }) => name).join(" ")}`;
 
 const { values, positionals } = parseArgs({
@@ -40,20 +40,20 @@ const rounds = Number(values.rounds ?? (values.long ? LONG : SHORT));
 const minutes = Number(values.minutes ?? Number.POSITIVE_INFINITY);
 const seed = Number(values.seed ?? Date.now() % 1_000_000);
 if (values.help || unknown.length > 0 || !(rounds >= 1) || !(minutes > 0) || !Number.isSafeInteger(seed)) {
-  console.error(unknown.length > 0 ? `not known: ${unknown.join(", ")}\n\n${USAGE}` : USAGE);
+  console.error(unknown.length > 0 ? `unknown: ${unknown.join(", ")}\n\n${USAGE}` : USAGE);
   process.exit(values.help ? 0 : 2);
 }
 
 const { fault, keep } = values;
-const results: CampaignResult[] = [];
-let leftOut = false;
+const results: ChaosResult[] = [];
+let skipped = false;
 for (const pair of pairs.filter(({ name }) => positionals.length === 0 || positionals.includes(name))) {
   const log = (line: string): void => console.error(`${pair.name}: ${line}`);
   const missing: string[] = [];
-  for (const name of pair.needs) if (!(await isInstalled(name))) missing.push(name);
+  for (const name of pair.services) if (!(await isInstalled(name))) missing.push(name);
   if (missing.length > 0) {
-    log(`left out: run scripts/services install ${missing.join(" ")}`);
-    leftOut = true;
+    log(`skipped: run scripts/services install ${missing.join(" ")}`);
+    skipped = true;
     continue;
   }
   log(`seed ${seed}, ${rounds} rounds`);
@@ -66,12 +66,13 @@ for (const pair of pairs.filter(({ name }) => positionals.length === 0 || positi
     ...(fault !== undefined && { fault }),
     ...(events && { events }),
   };
-  results.push(await runCampaign(pair, options));
+  results.push(await runChaosTest(pair, options));
 }
 console.log(report(results));
 // An injected fault must be detected in every pair.
-const isBroken = ({ faults }: CampaignResult): boolean => faults.length > 0;
-const isFound = ({ tally, hits }: CampaignResult): boolean => tally.lost > 0 && hits > 0;
-const isAsExpected = fault === undefined ? !results.some(isBroken) : results.every(isFound);
+const hasFailed = ({ failures }: ChaosResult): boolean => failures.length > 0;
+const detectedLoss = ({ rowCounts, eventsUnderLoad }: ChaosResult): boolean =>
+  rowCounts.lost > 0 && eventsUnderLoad > 0;
+const isAsExpected = fault === undefined ? !results.some(hasFailed) : results.every(detectedLoss);
 // A missing server is a failure only in CI. Exits at once, because killed processes can leave handles open.
-process.exit(isAsExpected && !(leftOut && process.env["CI"]) ? 0 : 1);
+process.exit(isAsExpected && !(skipped && process.env["CI"]) ? 0 : 1);

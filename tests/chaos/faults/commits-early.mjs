@@ -2,10 +2,10 @@
 // loss.
 import { API_VERSION, defineMiddleware, definePlugin } from "@mqb/core/plugin";
 
-const ANYTHING = {
+const ANY_CONFIG = {
   "~standard": {
     version: /** @type {const} */ (1),
-    vendor: "campaign",
+    vendor: "chaos",
     validate: (/** @type {unknown} */ value) => ({ value }),
     jsonSchema: { input: () => ({}) },
   },
@@ -16,8 +16,8 @@ export default definePlugin({
   apiVersion: API_VERSION,
   middlewares: {
     commits_early: defineMiddleware({
-      description: "Settles too early.",
-      schema: ANYTHING,
+      description: "Commits before the sink has accepted the batch.",
+      schema: ANY_CONFIG,
       input: (inner) => ({
         ...(inner.status && { status: inner.status.bind(inner) }),
         close: () => inner.close(),

@@ -1,11 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { FaultProxy } from "@mqb/testkit";
-import type { Faults } from "./pairs/pair.ts";
+import type { MqbProcess } from "./mqb-process.ts";
+import type { FaultInjectors } from "./pairs/pair.ts";
 import { EVENT_KINDS, type EventKind, type PlannedEvent } from "./plan.ts";
-import type { Product } from "./product.ts";
 
 /** The events that these fault injectors support. */
-export function eventKinds(faults: Faults): readonly EventKind[] {
+export function eventKinds(faults: FaultInjectors): readonly EventKind[] {
   const can = (kind: EventKind): boolean => {
     if (kind.endsWith("source")) return faults.source !== undefined;
     if (kind.endsWith("sink")) return faults.sink !== undefined;
@@ -16,38 +16,38 @@ export function eventKinds(faults: Faults): readonly EventKind[] {
 }
 
 /** Injects an event and resolves once it has ended. */
-export async function happen(event: PlannedEvent, product: Product, faults: Faults): Promise<void> {
-  const { kind, lastsMs, chance } = event;
+export async function injectEvent(event: PlannedEvent, mqb: MqbProcess, faults: FaultInjectors): Promise<void> {
+  const { kind, durationMs, chance } = event;
   const proxy = kind.endsWith("source") ? faults.source : faults.sink;
   switch (kind) {
     case "kill":
-      return product.kill();
+      return mqb.kill();
     case "terminate":
-      return product.terminate();
+      return mqb.terminate();
     case "clock jump":
-      return product.jump();
-    case "cut source":
-    case "cut sink":
+      return mqb.jumpClock();
+    case "disconnect source":
+    case "disconnect sink":
       return proxy!.disconnect();
     case "stall source":
     case "stall sink":
-      return stall(proxy!, lastsMs, chance);
+      return stall(proxy!, durationMs, chance);
     case "refuse source":
     case "refuse sink":
-      return refuse(proxy!, lastsMs, chance);
+      return refuse(proxy!, durationMs, chance);
     case "restart server":
       return faults.servers[Math.floor(chance * faults.servers.length)]!.restart();
     case "kill server":
       return faults.servers[Math.floor(chance * faults.servers.length)]!.kill();
     case "state disk full":
       faults.stateDisk!.fill();
-      await wait(lastsMs);
+      await wait(durationMs);
       return faults.stateDisk!.free();
   }
 }
 
 /** Clears all injected faults. */
-export async function settle({ source, sink, stateDisk }: Faults): Promise<void> {
+export async function clearFaults({ source, sink, stateDisk }: FaultInjectors): Promise<void> {
   stateDisk?.free();
   for (const proxy of [source, sink]) {
     proxy?.resume();
@@ -56,16 +56,16 @@ export async function settle({ source, sink, stateDisk }: Faults): Promise<void>
 }
 
 /** Half of the stalls end with a disconnect. */
-async function stall(proxy: FaultProxy, lastsMs: number, chance: number): Promise<void> {
+async function stall(proxy: FaultProxy, durationMs: number, chance: number): Promise<void> {
   proxy.stall();
-  await wait(lastsMs);
+  await wait(durationMs);
   if (chance < 0.5) proxy.disconnect();
   proxy.resume();
 }
 
-async function refuse(proxy: FaultProxy, lastsMs: number, chance: number): Promise<void> {
+async function refuse(proxy: FaultProxy, durationMs: number, chance: number): Promise<void> {
   await proxy.refuse(chance < 0.5 ? "refused" : "reset");
   proxy.disconnect();
-  await wait(lastsMs);
+  await wait(durationMs);
   await proxy.accept();
 }

@@ -4,8 +4,8 @@ import { integer, pick, type Random, randomFrom } from "@mqb/testkit";
 export const EVENT_KINDS = [
   "kill",
   "terminate",
-  "cut source",
-  "cut sink",
+  "disconnect source",
+  "disconnect sink",
   "stall source",
   "stall sink",
   "refuse source",
@@ -21,9 +21,9 @@ export type EventKind = (typeof EVENT_KINDS)[number];
 export interface PlannedEvent {
   readonly kind: EventKind;
   /** Delay after rows start to flow. */
-  readonly afterMs: number;
+  readonly delayMs: number;
   /** Duration of a stall or outage. */
-  readonly lastsMs: number;
+  readonly durationMs: number;
   /** A random number from 0 to 1 for other choices. */
   readonly chance: number;
 }
@@ -50,8 +50,8 @@ export function plan(seed: number, rounds: number, kinds: readonly EventKind[]):
 function event(random: Random, kinds: readonly EventKind[]): PlannedEvent {
   return {
     kind: pick(random, kinds),
-    afterMs: integer(random, 0, 100),
-    lastsMs: integer(random, 50, 600),
+    delayMs: integer(random, 0, 100),
+    durationMs: integer(random, 50, 600),
     chance: random(),
   };
 }

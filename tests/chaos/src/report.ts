@@ -1,22 +1,46 @@
-import type { CampaignResult } from "./campaign.ts";
+import type { ChaosResult } from "./chaos-test.ts";
 
-const HEAD = ["pair", "seed", "rounds", "rows", "lost", "twice", "may", "foreign", "reordered", "reconnects", "s", ""];
+const COLUMNS = [
+  "pair",
+  "seed",
+  "rounds",
+  "rows",
+  "lost",
+  "duplicates",
+  "allowed",
+  "corrupt",
+  "reordered",
+  "reconnects",
+  "seconds",
+  "result",
+];
 
 /** Formats the results as a Markdown table, followed by the failures. */
-export function report(results: readonly CampaignResult[]): string {
-  const rows = results.map(({ pair, seed, rounds, tally, bound, reconnects, faults, seconds }) => [
-    ...[pair, seed, rounds, tally.rows, tally.lost, tally.doubled, bound, tally.foreign, tally.reordered, reconnects],
-    ...[Math.round(seconds), faults.length === 0 ? "held" : "BROKEN"],
+export function report(results: readonly ChaosResult[]): string {
+  const rows = results.map(({ pair, seed, rounds, rowCounts, maxDuplicates, reconnects, failures, seconds }) => [
+    ...[
+      pair,
+      seed,
+      rounds,
+      rowCounts.rows,
+      rowCounts.lost,
+      rowCounts.duplicates,
+      maxDuplicates,
+      rowCounts.corrupt,
+      rowCounts.reordered,
+      reconnects,
+    ],
+    ...[Math.round(seconds), failures.length === 0 ? "passed" : "FAILED"],
   ]);
-  const lines = [HEAD, HEAD.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  const events = results.map(({ pair, events, hits }) => {
+  const lines = [COLUMNS, COLUMNS.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
+  const events = results.map(({ pair, events, eventsUnderLoad }) => {
     const counts = Object.entries(events).map(([kind, count]) => `${kind} ${count}`);
-    return `${pair}: ${counts.join(", ")}; ${hits} while rows were moving`;
+    return `${pair}: ${counts.join(", ")}; ${eventsUnderLoad} with rows in flight`;
   });
-  const broken = results.flatMap(({ pair, seed, rounds, faults }) =>
-    faults.length === 0
+  const details = results.flatMap(({ pair, seed, rounds, failures }) =>
+    failures.length === 0
       ? []
-      : ["", `${pair} with --seed ${seed} --rounds ${rounds}:`, ...faults.map((one) => `  ${one}`)],
+      : ["", `${pair} with --seed ${seed} --rounds ${rounds}:`, ...failures.map((failure) => `  ${failure}`)],
   );
-  return [...lines, "", ...events, ...broken].join("\n");
+  return [...lines, "", ...events, ...details].join("\n");
 }

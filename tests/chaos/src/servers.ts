@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { type Address, FaultProxy, type FaultProxyOptions } from "@mqb/testkit";
-import type { World } from "./pairs/pair.ts";
+import type { TestContext } from "./pairs/pair.ts";
 
 const SCRIPTS = new URL("../../../scripts/", import.meta.url);
 const SERVICES = fileURLToPath(new URL("services", SCRIPTS));
@@ -29,11 +29,11 @@ export class PrivateServer {
   }
 
   /** Starts the server in the run's directory. Rejects if it is not installed. */
-  static async start(name: string, { folder, defer }: World): Promise<PrivateServer> {
+  static async start(name: string, { directory, defer }: TestContext): Promise<PrivateServer> {
     const ports = await portsOf(name);
     const env: NodeJS.ProcessEnv = {
       ...process.env,
-      MQB_SERVICES_DIR: join(folder, "services"),
+      MQB_SERVICES_DIR: join(directory, "services"),
       MQB_SERVICES_WAIT: "600",
     };
     for (const [role, port] of Object.entries(ports)) env[variable(name, role)] = String(port);
@@ -75,14 +75,18 @@ export class PrivateServer {
 }
 
 export async function isInstalled(name: string): Promise<boolean> {
-  const asked = promisify(execFile)(SERVICES, ["status", name]);
+  const status = promisify(execFile)(SERVICES, ["status", name]);
   // The command also fails for a server that is installed but stopped.
-  const { stdout } = await asked.catch((error: { stdout?: string }) => ({ stdout: error.stdout ?? "missing" }));
+  const { stdout } = await status.catch((error: { stdout?: string }) => ({ stdout: error.stdout ?? "missing" }));
   return !stdout.includes("missing");
 }
 
 /** Creates a proxy that is closed during cleanup. */
-export async function proxyTo(target: Address, { defer }: World, options: FaultProxyOptions = {}): Promise<FaultProxy> {
+export async function proxyTo(
+  target: Address,
+  { defer }: TestContext,
+  options: FaultProxyOptions = {},
+): Promise<FaultProxy> {
   const proxy = await FaultProxy.to(target, options);
   defer(() => proxy.close());
   return proxy;

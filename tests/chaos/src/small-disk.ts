@@ -15,7 +15,7 @@ export class SmallDisk {
   /** Returns undefined if mounting fails; it requires root on Linux. */
   static mount(path: string, mebibytes: number): SmallDisk | undefined {
     mkdirSync(path, { recursive: true });
-    const done = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${mebibytes}m`, "mqb-campaign", path]);
+    const done = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${mebibytes}m`, "mqb-chaos", path]);
     return done.status === 0 ? new SmallDisk(path) : undefined;
   }
 

@@ -1,20 +1,20 @@
 import { type QueueAttributeName, SQS } from "@aws-sdk/client-sqs";
 import { eventually } from "@mqb/testkit";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { type Pair, pluginFolder } from "./pair.ts";
+import { type Pair, pluginDirectory } from "./pair.ts";
 
 const REGION = "us-east-1";
 
 export const sqsToSqs: Pair = {
   name: "sqs-sqs",
-  needs: ["elasticmq-spare"],
-  async open(world) {
-    const server = await PrivateServer.start("elasticmq-spare", world);
-    const [source, sink] = [await proxyTo(server.address, world), await proxyTo(server.address, world)];
+  services: ["elasticmq-spare"],
+  async open(context) {
+    const server = await PrivateServer.start("elasticmq-spare", context);
+    const [source, sink] = [await proxyTo(server.address, context), await proxyTo(server.address, context)];
     const url = ({ address }: Pick<typeof source, "address">) => `http://${address.host}:${address.port}`;
     const credentials = { accessKeyId: "test-access-key", secretAccessKey: "test-secret-key" };
     const sqs = new SQS({ endpoint: url(server), region: REGION, credentials });
-    world.defer(() => sqs.destroy());
+    context.defer(() => sqs.destroy());
     const create = async (QueueName: string) => (await sqs.createQueue({ QueueName })).QueueUrl!;
     const [input, output] = [await create("in"), await create("out")];
     const count = async (QueueUrl: string): Promise<number> => {
@@ -28,11 +28,11 @@ export const sqsToSqs: Pair = {
     const login = { region: REGION, access_key: credentials.accessKeyId, secret_key: credentials.secretAccessKey };
     const arrived: string[] = [];
     return {
-      plugins: [pluginFolder("aws")],
+      plugins: [pluginDirectory("aws")],
       input: { aws: { ...login, endpoint_url: url(source), queue_url: input, visibility_timeout_seconds: 5 } },
       output: { aws: { ...login, endpoint_url: url(sink), queue_url: output } },
       concurrency: 2,
-      share: 0.2,
+      rowScale: 0.2,
       source: {
         async append(rows) {
           await eventually(async () => (await count(input)) >= 0, "the restored queue", 60_000);
@@ -45,7 +45,7 @@ export const sqsToSqs: Pair = {
       },
       sink: {
         progress: () => count(output),
-        async arrivals() {
+        async readAll() {
           for (;;) {
             const request = { QueueUrl: output, MaxNumberOfMessages: 10, VisibilityTimeout: 3600 };
             const { Messages = [] } = await sqs.receiveMessage(request);
@@ -56,7 +56,7 @@ export const sqsToSqs: Pair = {
       },
       faults: { source, sink, servers: [server] },
       order: "none",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };

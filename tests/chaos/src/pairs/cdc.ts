@@ -1,81 +1,82 @@
 import { join } from "node:path";
 import pg from "pg";
-import { fileSink } from "../ends/file.ts";
-import { hostPort, KafkaTopic, kafkaProxy } from "../ends/kafka.ts";
-import { PostgresDatabase } from "../ends/postgres.ts";
+import { fileSink } from "../clients/file.ts";
+import { hostPort, KafkaTopic, kafkaProxy } from "../clients/kafka.ts";
+import { PostgresDatabase } from "../clients/postgres.ts";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { type Pair, pluginFolder, type SourceEnd, type World } from "./pair.ts";
+import { type Pair, pluginDirectory, type SourceClient, type TestContext } from "./pair.ts";
 
 /** Inserts are slower than appends to a file. */
-const SHARE = 0.4;
+const ROW_SCALE = 0.4;
 /** Rows per transaction. A killed process reads its current transaction again. */
-const TOGETHER = 10;
+const ROWS_PER_TRANSACTION = 10;
 
 export const postgresCdcToFile: Pair = {
   name: "postgres-cdc-file",
-  needs: ["postgres"],
-  async open(world) {
-    const { server, source, end, input } = await changes(world);
-    const path = join(world.folder, "out.jsonl");
+  services: ["postgres"],
+  async open(context) {
+    const { server, source, end, input } = await changes(context);
+    const path = join(context.directory, "out.jsonl");
     return {
-      plugins: [pluginFolder("postgres")],
+      plugins: [pluginDirectory("postgres")],
       input,
       output: { file: { path, format: "raw" } },
       concurrency: 1,
-      share: SHARE,
+      rowScale: ROW_SCALE,
       source: end,
       sink: fileSink(path),
       faults: { source, servers: [server] },
       order: "all",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
 
 export const postgresCdcToKafka: Pair = {
   name: "postgres-cdc-kafka",
-  needs: ["postgres", "kafka"],
-  async open(world) {
-    const { server, source, end, input } = await changes(world);
-    const kafka = await PrivateServer.start("kafka", world);
-    const topic = await KafkaTopic.create(kafka, "rows", 1, world);
-    const sink = await kafkaProxy(kafka, world);
+  services: ["postgres", "kafka"],
+  async open(context) {
+    const { server, source, end, input } = await changes(context);
+    const kafka = await PrivateServer.start("kafka", context);
+    const topic = await KafkaTopic.create(kafka, "rows", 1, context);
+    const sink = await kafkaProxy(kafka, context);
     return {
-      plugins: [pluginFolder("postgres"), pluginFolder("kafka")],
+      plugins: [pluginDirectory("postgres"), pluginDirectory("kafka")],
       input,
       output: { kafka: { url: hostPort(sink.address), topic: topic.name } },
       concurrency: 1,
-      share: SHARE,
+      rowScale: ROW_SCALE,
       source: end,
       sink: topic.sink,
       faults: { source, sink, servers: [server, kafka] },
       order: "all",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
 
 /** A table whose changes are captured from its first row. */
-async function changes(world: World): Promise<Changes> {
-  const server = await PrivateServer.start("postgres", world);
-  const database = await PostgresDatabase.on(server, world);
-  const { source: whole } = await database.records("rows");
+async function changes(context: TestContext): Promise<Changes> {
+  const server = await PrivateServer.start("postgres", context);
+  const database = await PostgresDatabase.on(server, context);
+  const { source: whole } = await database.createTable("rows");
   const client = new pg.Client({ connectionString: database.url.href });
   await client.connect();
-  await client.query("CREATE PUBLICATION campaign FOR TABLE rows");
-  await client.query("SELECT pg_create_logical_replication_slot('campaign', 'pgoutput')");
+  await client.query("CREATE PUBLICATION chaos FOR TABLE rows");
+  await client.query("SELECT pg_create_logical_replication_slot('chaos', 'pgoutput')");
   await client.end();
-  const source = await proxyTo(server.address, world);
+  const source = await proxyTo(server.address, context);
   const cdc = {
-    url: database.through(source.address),
-    publication: "campaign",
-    slot_name: "campaign",
+    url: database.urlVia(source.address),
+    publication: "chaos",
+    slot_name: "chaos",
     status_interval_ms: 1000,
-    checkpoint_store: `file://${join(world.folder, "tables.json")}`,
+    checkpoint_store: `file://${join(context.directory, "tables.json")}`,
   };
-  const end: SourceEnd = {
+  const end: SourceClient = {
     async append(rows) {
-      for (let at = 0; at < rows.length; at += TOGETHER) await whole.append(rows.slice(at, at + TOGETHER));
+      for (let at = 0; at < rows.length; at += ROWS_PER_TRANSACTION)
+        await whole.append(rows.slice(at, at + ROWS_PER_TRANSACTION));
     },
   };
   return { server, source, end, input: { postgres_cdc: cdc } };
@@ -84,6 +85,6 @@ async function changes(world: World): Promise<Changes> {
 interface Changes {
   readonly server: PrivateServer;
   readonly source: Awaited<ReturnType<typeof proxyTo>>;
-  readonly end: SourceEnd;
+  readonly end: SourceClient;
   readonly input: object;
 }

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { BROKER_SHARE, type Pair, pluginFolder } from "./pair.ts";
+import { BROKER_ROW_SCALE, type Pair, pluginDirectory } from "./pair.ts";
 
 export const clickhouseToClickhouse: Pair = {
   name: "clickhouse-clickhouse",
-  needs: ["clickhouse"],
-  async open(world) {
-    const server = await PrivateServer.start("clickhouse", world);
-    const [source, sink] = [await proxyTo(server.address, world), await proxyTo(server.address, world)];
+  services: ["clickhouse"],
+  async open(context) {
+    const server = await PrivateServer.start("clickhouse", context);
+    const [source, sink] = [await proxyTo(server.address, context), await proxyTo(server.address, context)];
     const { origin, username, password } = new URL((await server.variables()).get("MQB_TEST_CLICKHOUSE_URL")!);
     async function sql(query: string, body = ""): Promise<string> {
       const headers = { "X-ClickHouse-User": username, "X-ClickHouse-Key": password, Connection: "close" };
@@ -23,21 +23,21 @@ export const clickhouseToClickhouse: Pair = {
       password,
       table,
     });
-    const checkpoint = { cursor_id: "chaos", checkpoint_store: `file://${join(world.folder, "cursors.json")}` };
+    const checkpoint = { cursor_id: "chaos", checkpoint_store: `file://${join(context.directory, "cursors.json")}` };
     return {
-      plugins: [pluginFolder("clickhouse")],
+      plugins: [pluginDirectory("clickhouse")],
       input: { clickhouse: { ...endpoint(source, "source"), cursor_column: "n", ...checkpoint } },
       output: { clickhouse: endpoint(sink, "sink") },
       concurrency: 1,
-      share: BROKER_SHARE,
+      rowScale: BROKER_ROW_SCALE,
       source: { append: async (rows) => void (await sql("INSERT INTO source FORMAT JSONEachRow", rows.join("\n"))) },
       sink: {
         progress: () => sql("SELECT count() FROM sink").then(Number, () => -1),
-        arrivals: async () => (await sql("SELECT * FROM sink FORMAT JSONEachRow")).split("\n").slice(0, -1),
+        readAll: async () => (await sql("SELECT * FROM sink FORMAT JSONEachRow")).split("\n").slice(0, -1),
       },
       faults: { source, sink, servers: [server] },
       order: "none",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };

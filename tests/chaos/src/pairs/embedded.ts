@@ -1,22 +1,22 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BROKER_SHARE, type Pair, pluginFolder } from "./pair.ts";
+import { BROKER_ROW_SCALE, type Pair, pluginDirectory } from "./pair.ts";
 
 export const spoolToSpool: Pair = {
   name: "spool-spool",
-  needs: [],
-  async open(world) {
-    const [from, to] = [join(world.folder, "from"), join(world.folder, "to")];
+  services: [],
+  async open(context) {
+    const [from, to] = [join(context.directory, "from"), join(context.directory, "to")];
     for (const path of [from, to]) mkdirSync(path);
     const chunks = () => readdirSync(to).filter((name) => name.endsWith(".bin"));
     let sequence = 0;
     return {
-      plugins: [pluginFolder("dir-spool")],
+      plugins: [pluginDirectory("dir-spool")],
       input: { dir_spool: { path: from } },
       output: { dir_spool: { path: to } },
       concurrency: 2,
-      share: BROKER_SHARE,
+      rowScale: BROKER_ROW_SCALE,
       source: {
         async append(rows) {
           for (const row of rows) {
@@ -28,14 +28,14 @@ export const spoolToSpool: Pair = {
       },
       sink: {
         progress: async () => chunks().length,
-        arrivals: async () =>
+        readAll: async () =>
           chunks()
             .sort()
             .map((name) => readFileSync(join(to, name), "utf8")),
       },
       faults: { servers: [] },
       order: "all",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
@@ -62,23 +62,23 @@ function sled(path: string, command: "append" | "count" | "read", input = ""): s
 
 export const sledToSled: Pair = {
   name: "sled-sled",
-  needs: [],
-  async open(world) {
-    const [from, to] = [join(world.folder, "from"), join(world.folder, "to")];
+  services: [],
+  async open(context) {
+    const [from, to] = [join(context.directory, "from"), join(context.directory, "to")];
     for (const path of [from, to]) mkdirSync(path);
     return {
-      plugins: [pluginFolder("sled")],
+      plugins: [pluginDirectory("sled")],
       input: { sled: { path: from, delete_after_read: true } },
       output: { sled: { path: to } },
       concurrency: 2,
       source: { append: async (rows) => void sled(from, "append", rows.join("\n")) },
       sink: {
         progress: async () => Number(sled(to, "count")),
-        arrivals: async () => sled(to, "read").split("\n"),
+        readAll: async () => sled(to, "read").split("\n"),
       },
       faults: { servers: [] },
       order: "all",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };

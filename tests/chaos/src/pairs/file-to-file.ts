@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { fileSink, fileSource, positionedInput } from "../ends/file.ts";
+import { fileSink, fileSource, positionedInput } from "../clients/file.ts";
 import { SmallDisk } from "../small-disk.ts";
 import type { Pair } from "./pair.ts";
 
@@ -7,10 +7,10 @@ const DISK_MEBIBYTES = 64;
 
 export const fileToFile: Pair = {
   name: "file-file",
-  needs: [],
-  async open(world) {
-    const input = join(world.folder, "in.jsonl");
-    const output = join(world.folder, "out.jsonl");
+  services: [],
+  async open(context) {
+    const input = join(context.directory, "in.jsonl");
+    const output = join(context.directory, "out.jsonl");
     return {
       plugins: [],
       input: positionedInput(input),
@@ -20,7 +20,7 @@ export const fileToFile: Pair = {
       sink: fileSink(output),
       faults: { servers: [] },
       order: "all",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
@@ -29,15 +29,15 @@ export const fileToFile: Pair = {
  * Adds a deduplication log on a disk that is intermittently full; an existing checkpoint would need no more space. A
  * kill duplicates rows that were written but not yet recorded.
  */
-export const fileToFileOnce: Pair = {
+export const fileToFileDedup: Pair = {
   ...fileToFile,
   name: "file-dedup-file",
-  async open(world) {
-    const disk = SmallDisk.mount(join(world.folder, "state"), DISK_MEBIBYTES);
-    world.defer(() => disk?.unmount());
-    const store = `file://${join(world.folder, "state", "keys")}`;
+  async open(context) {
+    const disk = SmallDisk.mount(join(context.directory, "state"), DISK_MEBIBYTES);
+    context.defer(() => disk?.unmount());
+    const store = `file://${join(context.directory, "state", "keys")}`;
     return {
-      ...(await fileToFile.open(world)),
+      ...(await fileToFile.open(context)),
       inputMiddlewares: [{ deduplication: { store, ttl_seconds: 86_400, key: "${payload:n}" } }],
       faults: { servers: [], ...(disk && { stateDisk: disk }) },
     };

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Client, credentials, Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import protobuf from "protobufjs";
 import { freePort, proxyTo } from "../servers.ts";
-import { type Pair, pluginFolder, type World } from "./pair.ts";
+import { type Pair, pluginDirectory, type TestContext } from "./pair.ts";
 
 const { root } = protobuf.parse(`syntax = "proto3";
   message BridgeMessage { bytes payload = 1; string id = 2; }
@@ -27,31 +27,31 @@ const PARALLEL_CALLS = 32;
 /** A plain client publishes to a Bridge server route, which forwards to a plain Bridge server. */
 export const grpcToGrpc: Pair = {
   name: "grpc-grpc",
-  needs: [],
-  async open(world) {
+  services: [],
+  async open(context) {
     const rows: string[] = [];
     const listenPort = await freePort();
-    const source = await proxyTo({ host: "127.0.0.1", port: listenPort }, world);
-    const sink = await proxyTo({ host: "127.0.0.1", port: await collectInto(rows, world) }, world);
-    const publisher = startPublisher(source.address.port, world);
+    const source = await proxyTo({ host: "127.0.0.1", port: listenPort }, context);
+    const sink = await proxyTo({ host: "127.0.0.1", port: await collectInto(rows, context) }, context);
+    const publisher = startPublisher(source.address.port, context);
     return {
-      plugins: [pluginFolder("grpc")],
+      plugins: [pluginDirectory("grpc")],
       input: { grpc: { url: `127.0.0.1:${listenPort}`, server_mode: true } },
       output: { grpc: { url: `http://127.0.0.1:${sink.address.port}` } },
       concurrency: 2,
-      share: 0.25,
+      rowScale: 0.25,
       source: publisher,
-      sink: { progress: async () => rows.length, arrivals: async () => rows },
+      sink: { progress: async () => rows.length, readAll: async () => rows },
       faults: { source, sink, servers: [] },
       order: "none",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
 
-function collectInto(rows: string[], world: World): Promise<number> {
+function collectInto(rows: string[], context: TestContext): Promise<number> {
   const server = new Server();
-  world.defer(() => server.forceShutdown());
+  context.defer(() => server.forceShutdown());
   const collect = (call: ServerDuplexStream<Request, Response>): void => {
     call.on("end", () => call.end());
     call.on("data", ({ id, payload }: Request) => {
@@ -68,13 +68,13 @@ function collectInto(rows: string[], world: World): Promise<number> {
 }
 
 /** Publishes each row until it is acked. */
-function startPublisher(port: number, world: World) {
+function startPublisher(port: number, context: TestContext) {
   const backoff = { "grpc.initial_reconnect_backoff_ms": 50, "grpc.max_reconnect_backoff_ms": 200 };
   const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure(), backoff);
   const queue: string[] = [];
   let workers = 0;
   let closed = false;
-  world.defer(() => {
+  context.defer(() => {
     closed = true;
     client.close();
   });

@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { type Pair, pluginFolder } from "./pair.ts";
+import { type Pair, pluginDirectory } from "./pair.ts";
 
 export const meilisearchToMeilisearch: Pair = {
   name: "meilisearch-meilisearch",
-  needs: ["meilisearch"],
-  async open(world) {
-    const server = await PrivateServer.start("meilisearch", world);
-    const [source, sink] = [await proxyTo(server.address, world), await proxyTo(server.address, world)];
+  services: ["meilisearch"],
+  async open(context) {
+    const server = await PrivateServer.start("meilisearch", context);
+    const [source, sink] = [await proxyTo(server.address, context), await proxyTo(server.address, context)];
     const variables = await server.variables();
     const key = variables.get("MQB_TEST_MEILISEARCH_KEY")!;
     async function call<T>(path: string, body?: string): Promise<T> {
@@ -36,14 +36,14 @@ export const meilisearchToMeilisearch: Pair = {
     });
     const documents = (limit: number) =>
       call<{ results: unknown[]; total: number }>(`/indexes/sink/documents?limit=${limit}`);
-    const checkpoint = { cursor_id: "chaos", checkpoint_store: `file://${join(world.folder, "cursors.json")}` };
+    const checkpoint = { cursor_id: "chaos", checkpoint_store: `file://${join(context.directory, "cursors.json")}` };
     return {
-      plugins: [pluginFolder("http-bulk")],
+      plugins: [pluginDirectory("http-bulk")],
       input: { meilisearch: { ...endpoint(source, "source"), polling_interval_ms: 50, ...checkpoint } },
       output: { meilisearch: endpoint(sink, "sink") },
       concurrency: 1,
       // Indexing is slow.
-      share: 0.2,
+      rowScale: 0.2,
       source: { append: (rows) => task("/indexes/source/documents", `[${rows.join()}]`) },
       sink: {
         progress: () =>
@@ -51,11 +51,11 @@ export const meilisearchToMeilisearch: Pair = {
             ({ total }) => total,
             () => -1,
           ),
-        arrivals: async () => (await documents(10_000_000)).results.map((row) => JSON.stringify(row)),
+        readAll: async () => (await documents(10_000_000)).results.map((row) => JSON.stringify(row)),
       },
       faults: { source, sink, servers: [server] },
       order: "none",
-      mayDouble: false,
+      allowsDuplicates: false,
     };
   },
 };

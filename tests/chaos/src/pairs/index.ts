@@ -3,11 +3,11 @@ import { sqsToSqs } from "./aws.ts";
 import { postgresCdcToFile, postgresCdcToKafka } from "./cdc.ts";
 import { clickhouseToClickhouse } from "./clickhouse.ts";
 import { sledToSled, spoolToSpool } from "./embedded.ts";
-import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
+import { fileToFile, fileToFileDedup } from "./file-to-file.ts";
 import { grpcToGrpc } from "./grpc.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
 import { meilisearchToMeilisearch } from "./http-bulk.ts";
-import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
+import { fileToKafka, kafkaToKafka, kafkaToKafkaTransactional } from "./kafka.ts";
 import { mongodbPairs } from "./mongodb.ts";
 import { mqttPairs } from "./mqtt.ts";
 import { mysqlCdcToFile } from "./mysql-cdc.ts";
@@ -19,8 +19,8 @@ import { fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite } 
 import { fileToZeromq } from "./zeromq.ts";
 
 export const pairs: readonly Pair[] = [
-  ...[fileToFile, fileToFileOnce],
-  ...[fileToKafka, kafkaToKafka, kafkaToKafkaOnce],
+  ...[fileToFile, fileToFileDedup],
+  ...[fileToKafka, kafkaToKafka, kafkaToKafkaTransactional],
   ...[kafkaToNats, natsToKafka, natsToFile],
   redisToRedis,
   kafkaToS3,

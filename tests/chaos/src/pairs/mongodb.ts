@@ -1,26 +1,26 @@
 import { MongoClient } from "mongodb";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { BROKER_SHARE, type Pair, pluginFolder } from "./pair.ts";
+import { BROKER_ROW_SCALE, type Pair, pluginDirectory } from "./pair.ts";
 
 function mongodbPair(name: string, input: object): Pair {
   return {
     name,
-    needs: ["mongodb-spare"],
-    async open(world) {
-      const server = await PrivateServer.start("mongodb-spare", world);
-      const [source, sink] = [await proxyTo(server.address, world), await proxyTo(server.address, world)];
+    services: ["mongodb-spare"],
+    async open(context) {
+      const server = await PrivateServer.start("mongodb-spare", context);
+      const [source, sink] = [await proxyTo(server.address, context), await proxyTo(server.address, context)];
       const url = ({ address }: Pick<typeof source, "address">) =>
         `mongodb://${address.host}:${address.port}/?directConnection=true`;
       const client = new MongoClient(url(server), { w: "majority", serverSelectionTimeoutMS: 600_000 });
-      world.defer(() => client.close());
+      context.defer(() => client.close());
       const db = client.db("chaos");
       const isCapture = "cursor_id" in input;
       return {
-        plugins: [pluginFolder("mongodb")],
+        plugins: [pluginDirectory("mongodb")],
         input: { mongodb: { url: url(source), database: "chaos", collection: "in", ...input } },
         output: { mongodb: { url: url(sink), database: "chaos", collection: "out", format: "raw" } },
         concurrency: 2,
-        share: BROKER_SHARE,
+        rowScale: BROKER_ROW_SCALE,
         source: {
           async append(rows) {
             if (rows.length > 0) await db.collection("in").insertMany(rows.map((row) => ({ row })));
@@ -33,7 +33,7 @@ function mongodbPair(name: string, input: object): Pair {
               .collection("out")
               .countDocuments()
               .catch(() => -1),
-          arrivals: () =>
+          readAll: () =>
             db
               .collection<{ row: string }>("out")
               .find()
@@ -43,7 +43,7 @@ function mongodbPair(name: string, input: object): Pair {
         faults: { source, sink, servers: [server] },
         order: "none",
         // The documents keep their `_id`.
-        mayDouble: false,
+        allowsDuplicates: false,
       };
     },
   };

@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { fileSink } from "../ends/file.ts";
-import { hostPort } from "../ends/kafka.ts";
+import { fileSink } from "../clients/file.ts";
+import { hostPort } from "../clients/kafka.ts";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { type Pair, pluginFolder } from "./pair.ts";
+import { type Pair, pluginDirectory } from "./pair.ts";
 
 const TOPIC = "rows";
 const CLIENT_ID = "chaos";
@@ -12,25 +12,25 @@ const CLIENT_ID = "chaos";
 function mqttToFile(name: string, qos: 1 | 2): Pair {
   return {
     name,
-    needs: ["mosquitto-spare"],
-    async open(world) {
-      const server = await PrivateServer.start("mosquitto-spare", world);
+    services: ["mosquitto-spare"],
+    async open(context) {
+      const server = await PrivateServer.start("mosquitto-spare", context);
       const bin = (await server.variables()).get("MQB_TEST_MQTT_BIN")!;
       const common = ["-h", "127.0.0.1", "-p", `${server.address.port}`, "-V", "5", "-q", `${qos}`, "-t", TOPIC];
       const run = (tool: string, ...args: string[]) => promisify(execFile)(join(bin, tool), [...common, ...args]);
       // The broker queues messages only for an existing subscription.
       await run("mosquitto_sub", "-c", "-i", CLIENT_ID, "-E");
-      const source = await proxyTo(server.address, world);
-      const output = join(world.folder, "out.jsonl");
+      const source = await proxyTo(server.address, context);
+      const output = join(context.directory, "out.jsonl");
       const sink = fileSink(output);
       let total = 0;
       return {
-        plugins: [pluginFolder("mqtt")],
+        plugins: [pluginDirectory("mqtt")],
         input: { mqtt: { url: `mqtt://${hostPort(source.address)}`, topic: TOPIC, client_id: CLIENT_ID, qos } },
         output: { file: { path: output, format: "raw" } },
         concurrency: 1,
         // The server rewrites its whole database after each change.
-        share: 0.2,
+        rowScale: 0.2,
         source: {
           async append(rows) {
             const publishing = run("mosquitto_pub", "-l");
@@ -39,12 +39,12 @@ function mqttToFile(name: string, qos: 1 | 2): Pair {
             total += rows.length;
           },
           // MQTT has no backlog query. If rows are lost, the run ends when nothing moves any more.
-          isEmpty: async () => (await sink.progress()) > 0 && new Set(await sink.arrivals()).size >= total,
+          isEmpty: async () => (await sink.progress()) > 0 && new Set(await sink.readAll()).size >= total,
         },
         sink,
         faults: { source, servers: [server] },
         order: "all",
-        mayDouble: true,
+        allowsDuplicates: true,
       };
     },
   };

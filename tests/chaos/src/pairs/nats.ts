@@ -1,76 +1,76 @@
 import { join } from "node:path";
-import { fileSink } from "../ends/file.ts";
-import { GROUP, hostPort, KafkaTopic, kafkaProxy } from "../ends/kafka.ts";
-import { NatsStream } from "../ends/nats.ts";
+import { fileSink } from "../clients/file.ts";
+import { GROUP, hostPort, KafkaTopic, kafkaProxy } from "../clients/kafka.ts";
+import { NatsStream } from "../clients/nats.ts";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { BROKER_SHARE, type Pair, pluginFolder } from "./pair.ts";
+import { BROKER_ROW_SCALE, type Pair, pluginDirectory } from "./pair.ts";
 
 export const natsToFile: Pair = {
   name: "nats-file",
-  needs: ["nats"],
-  async open(world) {
-    const server = await PrivateServer.start("nats", world);
+  services: ["nats"],
+  async open(context) {
+    const server = await PrivateServer.start("nats", context);
     const stream = await NatsStream.create(server, "rows");
-    const source = await proxyTo(server.address, world);
-    const output = join(world.folder, "out.jsonl");
+    const source = await proxyTo(server.address, context);
+    const output = join(context.directory, "out.jsonl");
     return {
-      plugins: [pluginFolder("nats")],
+      plugins: [pluginDirectory("nats")],
       input: { nats: { url: `nats://${hostPort(source.address)}`, stream: stream.name, subject: stream.subject } },
       output: { file: { path: output, format: "raw" } },
       concurrency: 1,
-      share: BROKER_SHARE,
+      rowScale: BROKER_ROW_SCALE,
       source: stream.source,
       sink: fileSink(output),
       faults: { source, servers: [server] },
       // In-flight messages are redelivered after newer ones.
       order: "none",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
 
 export const kafkaToNats: Pair = {
   name: "kafka-nats",
-  needs: ["kafka", "nats"],
-  async open(world) {
-    const [kafka, nats] = [await PrivateServer.start("kafka", world), await PrivateServer.start("nats", world)];
-    const topic = await KafkaTopic.create(kafka, "rows", 3, world);
+  services: ["kafka", "nats"],
+  async open(context) {
+    const [kafka, nats] = [await PrivateServer.start("kafka", context), await PrivateServer.start("nats", context)];
+    const topic = await KafkaTopic.create(kafka, "rows", 3, context);
     const stream = await NatsStream.create(nats, "rows");
-    const [source, sink] = [await kafkaProxy(kafka, world), await proxyTo(nats.address, world)];
+    const [source, sink] = [await kafkaProxy(kafka, context), await proxyTo(nats.address, context)];
     return {
-      plugins: [pluginFolder("kafka"), pluginFolder("nats")],
+      plugins: [pluginDirectory("kafka"), pluginDirectory("nats")],
       input: { kafka: { url: hostPort(source.address), topic: topic.name, ...GROUP } },
       output: { nats: { url: `nats://${hostPort(sink.address)}`, stream: stream.name, subject: stream.subject } },
       concurrency: 1,
-      share: BROKER_SHARE,
+      rowScale: BROKER_ROW_SCALE,
       source: topic.source,
       sink: stream.sink,
       faults: { source, sink, servers: [kafka, nats] },
       order: "key",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
 
 export const natsToKafka: Pair = {
   name: "nats-kafka",
-  needs: ["kafka", "nats"],
-  async open(world) {
-    const [kafka, nats] = [await PrivateServer.start("kafka", world), await PrivateServer.start("nats", world)];
-    const topic = await KafkaTopic.create(kafka, "rows", 3, world);
+  services: ["kafka", "nats"],
+  async open(context) {
+    const [kafka, nats] = [await PrivateServer.start("kafka", context), await PrivateServer.start("nats", context)];
+    const topic = await KafkaTopic.create(kafka, "rows", 3, context);
     const stream = await NatsStream.create(nats, "rows");
-    const [source, sink] = [await proxyTo(nats.address, world), await kafkaProxy(kafka, world)];
+    const [source, sink] = [await proxyTo(nats.address, context), await kafkaProxy(kafka, context)];
     return {
-      plugins: [pluginFolder("kafka"), pluginFolder("nats")],
+      plugins: [pluginDirectory("kafka"), pluginDirectory("nats")],
       input: { nats: { url: `nats://${hostPort(source.address)}`, stream: stream.name, subject: stream.subject } },
       output: { kafka: { url: hostPort(sink.address), topic: topic.name } },
       concurrency: 2,
-      share: BROKER_SHARE,
+      rowScale: BROKER_ROW_SCALE,
       source: stream.source,
       sink: topic.sink,
       faults: { source, sink, servers: [kafka, nats] },
       order: "none",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };

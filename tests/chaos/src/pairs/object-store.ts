@@ -1,24 +1,24 @@
 import { S3 } from "@aws-sdk/client-s3";
-import { GROUP, hostPort, KafkaTopic, kafkaProxy } from "../ends/kafka.ts";
+import { GROUP, hostPort, KafkaTopic, kafkaProxy } from "../clients/kafka.ts";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { BROKER_SHARE, type Pair, pluginFolder } from "./pair.ts";
+import { BROKER_ROW_SCALE, type Pair, pluginDirectory } from "./pair.ts";
 
-const Bucket = "campaign";
+const Bucket = "chaos";
 
 /** Objects are named by source position, so no record may be stored twice. */
 export const kafkaToS3: Pair = {
   name: "kafka-s3",
-  needs: ["kafka", "minio"],
-  async open(world) {
-    const kafka = await PrivateServer.start("kafka", world);
-    const minio = await PrivateServer.start("minio", world);
-    const topic = await KafkaTopic.create(kafka, "rows", 3, world);
-    const [source, sink] = [await kafkaProxy(kafka, world), await proxyTo(minio.address, world)];
+  services: ["kafka", "minio"],
+  async open(context) {
+    const kafka = await PrivateServer.start("kafka", context);
+    const minio = await PrivateServer.start("minio", context);
+    const topic = await KafkaTopic.create(kafka, "rows", 3, context);
+    const [source, sink] = [await kafkaProxy(kafka, context), await proxyTo(minio.address, context)];
     const { origin, username, password } = new URL((await minio.variables()).get("MQB_TEST_MINIO_URL")!);
     // The command inherits the credentials.
     Object.assign(process.env, { AWS_ACCESS_KEY_ID: username, AWS_SECRET_ACCESS_KEY: password });
     const s3 = new S3({ endpoint: origin, region: "us-east-1", forcePathStyle: true });
-    world.defer(() => s3.destroy());
+    context.defer(() => s3.destroy());
     await s3.createBucket({ Bucket });
     const keys = async (): Promise<string[]> => {
       const found: string[] = [];
@@ -30,15 +30,15 @@ export const kafkaToS3: Pair = {
     };
     const endpoint = `http://${hostPort(sink.address)}`;
     return {
-      plugins: [pluginFolder("kafka"), pluginFolder("object-store")],
+      plugins: [pluginDirectory("kafka"), pluginDirectory("object-store")],
       input: { kafka: { url: hostPort(source.address), topic: topic.name, ...GROUP } },
       output: { object_store: { url: `s3://${Bucket}/rows`, endpoint, format: "raw", name_by: "source_position" } },
       concurrency: 4,
-      share: BROKER_SHARE,
+      rowScale: BROKER_ROW_SCALE,
       source: topic.source,
       sink: {
         progress: async () => (await keys()).length,
-        async arrivals() {
+        async readAll() {
           const rows: string[] = [];
           for (const Key of await keys()) {
             const text = await (await s3.getObject({ Bucket, Key })).Body!.transformToString();
@@ -49,7 +49,7 @@ export const kafkaToS3: Pair = {
       },
       faults: { source, sink, servers: [minio] },
       order: "key",
-      mayDouble: false,
+      allowsDuplicates: false,
     };
   },
 };

@@ -1,14 +1,14 @@
 import { fileURLToPath } from "node:url";
 import type { FaultProxy } from "@mqb/testkit";
-import type { Order } from "../ledger.ts";
 import type { PrivateServer } from "../servers.ts";
 import type { SmallDisk } from "../small-disk.ts";
+import type { Order } from "../verify.ts";
 
 /** The fraction of a round's rows for broker pairs, large enough that rows are in flight at the event. */
-export const BROKER_SHARE = 0.4;
+export const BROKER_ROW_SCALE = 0.4;
 
 /** Writes rows with a client that is independent of mqb. */
-export interface SourceEnd {
+export interface SourceClient {
   /** Resolves when each row is stored exactly once, or is queued for sending. */
   append(rows: readonly string[]): Promise<void>;
   /** Whether all rows were consumed, for sources that cannot be drained. */
@@ -16,15 +16,15 @@ export interface SourceEnd {
 }
 
 /** Reads rows with a client that is independent of mqb. */
-export interface SinkEnd {
+export interface SinkClient {
   /** A number that increases as rows arrive. It is polled, so it must be cheap. */
   progress(): Promise<number>;
   /** All delivered rows, in order. */
-  arrivals(): Promise<Iterable<string>>;
+  readAll(): Promise<Iterable<string>>;
 }
 
 /** The available fault injectors. */
-export interface Faults {
+export interface FaultInjectors {
   /** The proxy between mqb and the source. */
   readonly source?: FaultProxy;
   /** The proxy between mqb and the sink. */
@@ -45,33 +45,33 @@ export interface OpenPair {
   /** The route's `concurrency`. */
   readonly concurrency: number;
   /** The fraction of the planned rows to use, for slow pairs. Default: 1. */
-  readonly share?: number;
-  readonly source: SourceEnd;
-  readonly sink: SinkEnd;
-  readonly faults: Faults;
+  readonly rowScale?: number;
+  readonly source: SourceClient;
+  readonly sink: SinkClient;
+  readonly faults: FaultInjectors;
   readonly order: Order;
   /** False if the pair guarantees no duplicates. */
-  readonly mayDouble: boolean;
+  readonly allowsDuplicates: boolean;
   /** Duplicates caused by the test's own source retries or missing sink responses. */
-  doubledByEnds?(): number;
+  externalDuplicates?(): number;
 }
 
 /** The environment of a run. */
-export interface World {
+export interface TestContext {
   /** A temporary directory. */
-  readonly folder: string;
+  readonly directory: string;
   /** Registers a cleanup. Cleanups run in reverse order, even if setup fails. */
-  defer(undo: () => unknown): void;
+  defer(cleanup: () => unknown): void;
 }
 
 export interface Pair {
   readonly name: string;
   /** Required servers, as named by `scripts/services`. */
-  readonly needs: readonly string[];
-  open(world: World): Promise<OpenPair>;
+  readonly services: readonly string[];
+  open(context: TestContext): Promise<OpenPair>;
 }
 
 /** The directory of a built plugin in this repository. */
-export function pluginFolder(name: string): string {
+export function pluginDirectory(name: string): string {
   return fileURLToPath(new URL(`../../../../plugins/${name}`, import.meta.url));
 }

@@ -1,36 +1,36 @@
 import { join } from "node:path";
-import { fileSink, fileSource, positionedInput } from "../ends/file.ts";
-import { hostPort, KafkaTopic, kafkaProxy } from "../ends/kafka.ts";
-import { PostgresDatabase } from "../ends/postgres.ts";
-import { sqliteRecords } from "../ends/sqlite.ts";
+import { fileSink, fileSource, positionedInput } from "../clients/file.ts";
+import { hostPort, KafkaTopic, kafkaProxy } from "../clients/kafka.ts";
+import { PostgresDatabase } from "../clients/postgres.ts";
+import { sqliteRecords } from "../clients/sqlite.ts";
 import { PrivateServer, proxyTo } from "../servers.ts";
-import { competitors } from "./competitors.ts";
-import { type Pair, pluginFolder } from "./pair.ts";
+import { competingConsumers } from "./competing-consumers.ts";
+import { type Pair, pluginDirectory } from "./pair.ts";
 
 /** Inserts are slower than appends to a file. */
-const SHARE = 0.4;
+const ROW_SCALE = 0.4;
 
 /** The upsert makes redeliveries idempotent. */
 export const fileToPostgres: Pair = {
   name: "file-postgres",
-  needs: ["postgres"],
-  async open(world) {
-    const server = await PrivateServer.start("postgres", world);
-    const database = await PostgresDatabase.on(server, world);
-    const { sink: end } = await database.records("rows");
-    const sink = await proxyTo(server.address, world);
-    const input = join(world.folder, "in.jsonl");
+  services: ["postgres"],
+  async open(context) {
+    const server = await PrivateServer.start("postgres", context);
+    const database = await PostgresDatabase.on(server, context);
+    const { sink: end } = await database.createTable("rows");
+    const sink = await proxyTo(server.address, context);
+    const input = join(context.directory, "in.jsonl");
     return {
-      plugins: [pluginFolder("postgres")],
+      plugins: [pluginDirectory("postgres")],
       input: positionedInput(input),
-      output: { sqlx: { url: database.through(sink.address), table: "rows", columns: "auto", key: "n" } },
+      output: { sqlx: { url: database.urlVia(sink.address), table: "rows", columns: "auto", key: "n" } },
       concurrency: 2,
-      share: SHARE,
+      rowScale: ROW_SCALE,
       source: fileSource(input),
       sink: end,
       faults: { sink, servers: [server] },
       order: "none",
-      mayDouble: false,
+      allowsDuplicates: false,
     };
   },
 };
@@ -38,25 +38,25 @@ export const fileToPostgres: Pair = {
 /** Four processes consume one table, and all of them are killed intermittently. */
 export const postgresQueueToFile: Pair = {
   name: "postgres-queue-file",
-  needs: ["postgres"],
-  async open(world) {
-    const server = await PrivateServer.start("postgres", world);
-    const database = await PostgresDatabase.on(server, world);
+  services: ["postgres"],
+  async open(context) {
+    const server = await PrivateServer.start("postgres", context);
+    const database = await PostgresDatabase.on(server, context);
     const queue = await database.queue("jobs");
-    const source = await proxyTo(server.address, world);
-    const output = { file: { path: join(world.folder, "out.jsonl"), format: "raw" } };
-    const input = { sqlx: { url: database.through(source.address), table: "jobs", delete_after_read: true } };
-    const plugins = [pluginFolder("postgres")];
-    const others = competitors({ count: 3, plugins, input, output }, world);
+    const source = await proxyTo(server.address, context);
+    const output = { file: { path: join(context.directory, "out.jsonl"), format: "raw" } };
+    const input = { sqlx: { url: database.urlVia(source.address), table: "jobs", delete_after_read: true } };
+    const plugins = [pluginDirectory("postgres")];
+    const others = competingConsumers({ count: 3, plugins, input, output }, context);
     return {
       plugins,
       input,
       output,
       concurrency: 1,
-      share: SHARE,
+      rowScale: ROW_SCALE,
       source: {
         append: async (rows) => {
-          await others.disturb();
+          await others.restartNext();
           await queue.append(rows);
         },
         isEmpty: queue.isEmpty!,
@@ -64,33 +64,36 @@ export const postgresQueueToFile: Pair = {
       sink: fileSink(output.file.path),
       faults: { source, servers: [server] },
       order: "none",
-      mayDouble: true,
-      doubledByEnds: () => others.mayDouble(),
+      allowsDuplicates: true,
+      externalDuplicates: () => others.maxDuplicates(),
     };
   },
 };
 
 export const postgresToKafka: Pair = {
   name: "postgres-kafka",
-  needs: ["postgres", "kafka"],
-  async open(world) {
-    const [postgres, kafka] = [await PrivateServer.start("postgres", world), await PrivateServer.start("kafka", world)];
-    const database = await PostgresDatabase.on(postgres, world);
-    const { source: end } = await database.records("rows");
-    const topic = await KafkaTopic.create(kafka, "rows", 1, world);
-    const [source, sink] = [await proxyTo(postgres.address, world), await kafkaProxy(kafka, world)];
-    const url = database.through(source.address);
+  services: ["postgres", "kafka"],
+  async open(context) {
+    const [postgres, kafka] = [
+      await PrivateServer.start("postgres", context),
+      await PrivateServer.start("kafka", context),
+    ];
+    const database = await PostgresDatabase.on(postgres, context);
+    const { source: end } = await database.createTable("rows");
+    const topic = await KafkaTopic.create(kafka, "rows", 1, context);
+    const [source, sink] = [await proxyTo(postgres.address, context), await kafkaProxy(kafka, context)];
+    const url = database.urlVia(source.address);
     return {
-      plugins: [pluginFolder("postgres"), pluginFolder("kafka")],
-      input: { sqlx: { url, table: "rows", cursor_column: "n", cursor_id: "campaign", cursor_safety: "snapshot" } },
+      plugins: [pluginDirectory("postgres"), pluginDirectory("kafka")],
+      input: { sqlx: { url, table: "rows", cursor_column: "n", cursor_id: "chaos", cursor_safety: "snapshot" } },
       output: { kafka: { url: hostPort(sink.address), topic: topic.name } },
       concurrency: 1,
-      share: SHARE,
+      rowScale: ROW_SCALE,
       source: end,
       sink: topic.sink,
       faults: { source, sink, servers: [postgres, kafka] },
       order: "all",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };
@@ -98,22 +101,22 @@ export const postgresToKafka: Pair = {
 /** The checkpoint is in the source database, and the sink stores each row once. */
 export const sqliteToSqlite: Pair = {
   name: "sqlite-sqlite",
-  needs: [],
-  async open(world) {
-    const [from, to] = [join(world.folder, "from.db"), join(world.folder, "to.db")];
+  services: [],
+  async open(context) {
+    const [from, to] = [join(context.directory, "from.db"), join(context.directory, "to.db")];
     const { source } = await sqliteRecords(from);
     const { sink } = await sqliteRecords(to);
     return {
-      plugins: [pluginFolder("sqlite")],
-      input: { sqlx: { url: `sqlite://${from}`, table: "rows", cursor_column: "n", cursor_id: "campaign" } },
+      plugins: [pluginDirectory("sqlite")],
+      input: { sqlx: { url: `sqlite://${from}`, table: "rows", cursor_column: "n", cursor_id: "chaos" } },
       output: { sqlx: { url: `sqlite://${to}`, table: "rows", columns: "auto", key: "n" } },
       concurrency: 2,
-      share: SHARE,
+      rowScale: ROW_SCALE,
       source,
       sink,
       faults: { servers: [] },
       order: "none",
-      mayDouble: false,
+      allowsDuplicates: false,
     };
   },
 };

@@ -1,17 +1,17 @@
 import { join } from "node:path";
 import { Router } from "zeromq";
-import { fileSource, positionedInput } from "../ends/file.ts";
+import { fileSource, positionedInput } from "../clients/file.ts";
 import { proxyTo } from "../servers.ts";
-import { BROKER_SHARE, type Pair, pluginFolder } from "./pair.ts";
+import { BROKER_ROW_SCALE, type Pair, pluginDirectory } from "./pair.ts";
 
 /** `req` is the only socket type that confirms delivery. */
 export const fileToZeromq: Pair = {
   name: "file-zeromq",
-  needs: [],
-  async open(world) {
+  services: [],
+  async open(context) {
     const peer = new Router({ linger: 0 });
     await peer.bind("tcp://127.0.0.1:*");
-    world.defer(() => peer.close());
+    context.defer(() => peer.close());
     const arrived: string[] = [];
     const serve = async (): Promise<void> => {
       for await (const frames of peer) {
@@ -20,20 +20,20 @@ export const fileToZeromq: Pair = {
       }
     };
     void serve();
-    const sink = await proxyTo({ host: "127.0.0.1", port: Number(new URL(peer.lastEndpoint!).port) }, world);
+    const sink = await proxyTo({ host: "127.0.0.1", port: Number(new URL(peer.lastEndpoint!).port) }, context);
     const url = `tcp://${sink.address.host}:${sink.address.port}`;
-    const input = join(world.folder, "in.jsonl");
+    const input = join(context.directory, "in.jsonl");
     return {
-      plugins: [pluginFolder("zeromq")],
+      plugins: [pluginDirectory("zeromq")],
       input: positionedInput(input),
       output: { zeromq: { url, socket_type: "req", format: "raw", request_timeout_ms: 2000 } },
       concurrency: 1,
-      share: BROKER_SHARE,
+      rowScale: BROKER_ROW_SCALE,
       source: fileSource(input),
-      sink: { progress: async () => arrived.length, arrivals: async () => arrived },
+      sink: { progress: async () => arrived.length, readAll: async () => arrived },
       faults: { sink, servers: [] },
       order: "all",
-      mayDouble: true,
+      allowsDuplicates: true,
     };
   },
 };

@@ -1,6 +1,6 @@
-import { GROUP, hostPort, KafkaTopic } from "../ends/kafka.ts";
-import { NatsStream } from "../ends/nats.ts";
-import { pluginFolder, type World } from "../pairs/pair.ts";
+import { GROUP, hostPort, KafkaTopic } from "../clients/kafka.ts";
+import { NatsStream } from "../clients/nats.ts";
+import { pluginDirectory, type TestContext } from "../pairs/pair.ts";
 import { PrivateServer } from "../servers.ts";
 
 /** A private broker, with an endpoint that one route writes and another reads. */
@@ -9,31 +9,31 @@ export interface Broker {
   readonly plugins: readonly string[];
   readonly endpoint: object;
   /** Additional options for the input. */
-  readonly reading: object;
+  readonly inputOptions: object;
 }
 
 /** Short retention prevents the soak test from filling the disk. */
-const KEPT = { "retention.bytes": String(256 << 20), "segment.bytes": String(32 << 20) };
+const RETENTION = { "retention.bytes": String(256 << 20), "segment.bytes": String(32 << 20) };
 
-export const brokers: Readonly<Record<string, (world: World) => Promise<Broker>>> = {
-  async kafka(world) {
-    const server = await PrivateServer.start("kafka", world);
-    const topic = await KafkaTopic.create(server, "rows", 3, world, KEPT);
+export const brokers: Readonly<Record<string, (context: TestContext) => Promise<Broker>>> = {
+  async kafka(context) {
+    const server = await PrivateServer.start("kafka", context);
+    const topic = await KafkaTopic.create(server, "rows", 3, context, RETENTION);
     return {
       server,
-      plugins: [pluginFolder("kafka")],
+      plugins: [pluginDirectory("kafka")],
       endpoint: { kafka: { url: hostPort(server.address), topic: topic.name } },
-      reading: GROUP,
+      inputOptions: GROUP,
     };
   },
-  async nats(world) {
-    const server = await PrivateServer.start("nats", world);
+  async nats(context) {
+    const server = await PrivateServer.start("nats", context);
     const stream = await NatsStream.create(server, "rows", "workqueue");
     return {
       server,
-      plugins: [pluginFolder("nats")],
+      plugins: [pluginDirectory("nats")],
       endpoint: { nats: { url: `nats://${hostPort(server.address)}`, stream: stream.name, subject: stream.subject } },
-      reading: {},
+      inputOptions: {},
     };
   },
 };

@@ -1,30 +1,36 @@
+import { thirds } from "./growth.ts";
 import type { SoakResult } from "./soak.ts";
-import { thirds } from "./verdict.ts";
 
-const HEAD = ["broker", "minutes", "rows/s at most", "rows/s", "restarts", "rows", "lost", "twice", "foreign"];
-const MORE = ["reconnects", "CPU", ""];
+const ROW_COLUMNS = ["broker", "minutes", "max rows/s", "rows/s", "restarts", "rows", "lost", "duplicates", "corrupt"];
+const PROCESS_COLUMNS = ["reconnects", "CPU", "result"];
 const MEBIBYTE = 1 << 20;
 
 /** Two Markdown tables: row counts, and resource usage in each third of the run. */
 export function soakReport(results: readonly SoakResult[]): string {
-  const rows = results.map((one) => [
-    ...[one.broker, (one.seconds / 60).toFixed(1), Math.round(one.most), Math.round(one.rate), one.restarts],
-    ...[one.rows, one.lost, one.twice, one.foreign, one.reconnects],
-    ...[`${(100 * one.cpu).toFixed(0)} %`, one.faults.length === 0 ? "held" : "BROKEN"],
+  const rows = results.map((result) => [
+    ...[
+      result.broker,
+      (result.seconds / 60).toFixed(1),
+      Math.round(result.maxRate),
+      Math.round(result.rate),
+      result.restarts,
+    ],
+    ...[result.rows, result.lost, result.duplicates, result.corrupt, result.reconnects],
+    ...[`${(100 * result.cpu).toFixed(0)} %`, result.failures.length === 0 ? "passed" : "FAILED"],
   ]);
-  const held = results.flatMap(({ broker, samples }) =>
-    thirds(samples).map(({ what, means }) => {
-      const isCount = what === "handles" || what === "fds";
+  const usage = results.flatMap(({ broker, samples }) =>
+    thirds(samples).map(({ metric, means }) => {
+      const isCount = metric === "handles" || metric === "fds";
       const shown = means.map((mean) => (isCount ? mean.toFixed(1) : `${(mean / MEBIBYTE).toFixed(1)} MiB`));
-      return [broker, what, ...shown];
+      return [broker, metric, ...shown];
     }),
   );
-  const faults = results.flatMap(({ broker, faults }) => faults.map((one) => `${broker}: ${one}`));
+  const failures = results.flatMap((result) => result.failures.map((failure) => `${result.broker}: ${failure}`));
   return [
-    ...table([...HEAD, ...MORE], rows),
+    ...table([...ROW_COLUMNS, ...PROCESS_COLUMNS], rows),
     "",
-    ...table(["broker", "mean of", "first third", "second third", "last third"], held),
-    ...(faults.length > 0 ? ["", ...faults] : []),
+    ...table(["broker", "mean of", "first third", "second third", "last third"], usage),
+    ...(failures.length > 0 ? ["", ...failures] : []),
   ].join("\n");
 }
 

@@ -1,12 +1,12 @@
 import { constants, openSync } from "node:fs";
 import { appendFile } from "node:fs/promises";
 import { Socket } from "node:net";
-import { rowNumber, rowText } from "../ledger.ts";
+import { rowNumber, rowText } from "../verify.ts";
 
 const TICK_MS = 50;
-const AT_ONCE = 500;
+const CHUNK_ROWS = 500;
 /** Maximum rows in flight at an unlimited rate. */
-const AHEAD = 100_000;
+const MAX_IN_FLIGHT = 100_000;
 
 /** Appends rows to a file at a given rate. */
 export class RowWriter {
@@ -23,7 +23,7 @@ export class RowWriter {
   }
 
   /** Sets the rate in rows per second. Infinity matches the output rate. */
-  async pace(rate: number): Promise<void> {
+  async setRate(rate: number): Promise<void> {
     await this.pause();
     this.stopped = false;
     this.writing = this.write(rate);
@@ -40,9 +40,13 @@ export class RowWriter {
     while (!this.stopped) {
       const now = performance.now();
       // Limits the burst after a scheduling delay.
-      due = Math.min(due + ((now - last) / 1000) * rate, Math.max(rate, AT_ONCE), AHEAD + this.reader.rows - this.rows);
+      due = Math.min(
+        due + ((now - last) / 1000) * rate,
+        Math.max(rate, CHUNK_ROWS),
+        MAX_IN_FLIGHT + this.reader.rows - this.rows,
+      );
       last = now;
-      for (; due >= 1; due -= Math.min(due, AT_ONCE)) await this.append(Math.min(Math.floor(due), AT_ONCE));
+      for (; due >= 1; due -= Math.min(due, CHUNK_ROWS)) await this.append(Math.min(Math.floor(due), CHUNK_ROWS));
       await new Promise((resolve) => setTimeout(resolve, TICK_MS));
     }
   }
@@ -59,8 +63,8 @@ export class RowWriter {
 export class RowReader {
   /** Distinct rows. */
   rows = 0;
-  twice = 0;
-  foreign = 0;
+  duplicates = 0;
+  corrupt = 0;
   private seen = new Uint8Array(1 << 20);
   private readonly pipe: Socket;
 
@@ -71,7 +75,7 @@ export class RowReader {
     this.pipe.setEncoding("utf8").on("data", (text: string) => {
       const lines = (rest + text).split("\n");
       rest = lines.pop()!;
-      for (const line of lines) this.take(line);
+      for (const line of lines) this.count(line);
     });
   }
 
@@ -79,18 +83,18 @@ export class RowReader {
     this.pipe.destroy();
   }
 
-  private take(line: string): void {
+  private count(line: string): void {
     const n = rowNumber(line);
     if (n === undefined) {
-      this.foreign += 1;
+      this.corrupt += 1;
       return;
     }
     if (n >= this.seen.length) {
-      const more = new Uint8Array(2 * Math.max(n, this.seen.length));
-      more.set(this.seen);
-      this.seen = more;
+      const grown = new Uint8Array(2 * Math.max(n, this.seen.length));
+      grown.set(this.seen);
+      this.seen = grown;
     }
-    if (this.seen[n] === 1) this.twice += 1;
+    if (this.seen[n] === 1) this.duplicates += 1;
     else this.rows += 1;
     this.seen[n] = 1;
   }

@@ -3,15 +3,15 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { within } from "@mqb/testkit";
 
-const READ_MS = 180_000;
+const READ_TIMEOUT_MS = 180_000;
 
-export interface ConsoleReading {
+export interface ConsoleConsumerOptions {
   /** The directory with Kafka's jars. */
   readonly library: string;
   readonly broker: string;
   readonly topic: string;
   /** The sentinel value at the end of each partition. */
-  readonly last: string;
+  readonly sentinel: string;
   readonly partitions: number;
 }
 
@@ -19,7 +19,13 @@ export interface ConsoleReading {
  * Reads the committed values of a topic with Kafka's console consumer. Rejects if a sentinel does not arrive, which
  * indicates an open transaction.
  */
-export async function readConsole({ library, broker, topic, last, partitions }: ConsoleReading): Promise<string[]> {
+export async function readConsole({
+  library,
+  broker,
+  topic,
+  sentinel,
+  partitions,
+}: ConsoleConsumerOptions): Promise<string[]> {
   const consumer = spawn(
     "java",
     [
@@ -29,19 +35,19 @@ export async function readConsole({ library, broker, topic, last, partitions }: 
     ],
     { stdio: ["ignore", "pipe", "pipe"] },
   );
-  let complaint = "";
-  consumer.stderr.setEncoding("utf8").on("data", (text: string) => (complaint += text));
+  let stderr = "";
+  consumer.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
   const lines: string[] = [];
   let left = partitions;
   const reading = async (): Promise<string[]> => {
     for await (const line of createInterface({ input: consumer.stdout })) {
-      if (line !== last) lines.push(line);
+      if (line !== sentinel) lines.push(line);
       else if (--left === 0) return lines;
     }
-    throw new Error(`the console consumer ended too early: ${complaint}`);
+    throw new Error(`the console consumer ended too early: ${stderr}`);
   };
   try {
-    return await within(reading(), `the last record of each partition of ${topic}`, READ_MS);
+    return await within(reading(), `the last record of each partition of ${topic}`, READ_TIMEOUT_MS);
   } finally {
     consumer.kill("SIGKILL");
   }

@@ -7,14 +7,14 @@ import { type ProcessEnd, type RunningProcess, runProcess, within } from "@mqb/t
 const ROOT = new URL("../../../", import.meta.url);
 const CLI = fileURLToPath(new URL("apps/cli/dist/mqb.cjs", ROOT));
 const CLOCK = pathToFileURL(fileURLToPath(new URL("clock.mjs", import.meta.url))).href;
-const START_MS = 180_000;
+const STARTUP_TIMEOUT_MS = 180_000;
 /** Twice the shutdown grace period, to allow for a loaded machine. */
-const END_MS = 20_000;
-const LOOK_MS = 250;
+const SHUTDOWN_TIMEOUT_MS = 20_000;
+const POLL_INTERVAL_MS = 250;
 
 export interface Setup {
   /** The working directory, which also holds the configuration. */
-  readonly folder: string;
+  readonly directory: string;
   /** Plugin directories or files to list in the configuration. */
   readonly plugins: readonly string[];
   /** Builds the route. `draining` selects how it is throttled. */
@@ -22,11 +22,11 @@ export interface Setup {
 }
 
 /** The built `mqb` command, running in a child process that is restarted repeatedly. */
-export class Product {
+export class MqbProcess {
   /** Total reconnects, counted from the logs. */
   reconnects = 0;
   /** Unexpected exits and failed shutdowns. */
-  readonly complaints: string[] = [];
+  readonly failures: string[] = [];
   private readonly setup: Setup;
   private running: RunningProcess | undefined;
 
@@ -38,16 +38,16 @@ export class Product {
   async start(): Promise<void> {
     const { running } = this;
     if (running && !(await hasEnded(running))) return;
-    if (running) await this.endedByItself(running);
+    if (running) await this.onUnexpectedExit(running);
     this.running = this.spawn(false);
-    await within(this.running.line(/at_(?:least|most)_once|effectively_once/), "the start of mqb", START_MS);
+    await within(this.running.line(/at_(?:least|most)_once|effectively_once/), "the start of mqb", STARTUP_TIMEOUT_MS);
   }
 
   async kill(): Promise<void> {
     const { running } = this;
     if (!running) return;
     this.running = undefined;
-    this.tell(running, await running.kill("SIGKILL"));
+    this.recordExit(running, await running.kill("SIGKILL"));
   }
 
   /** Sends SIGTERM and expects a prompt, successful exit. */
@@ -55,31 +55,31 @@ export class Product {
     const { running } = this;
     if (!running) return;
     this.running = undefined;
-    const began = performance.now();
+    const startedAt = performance.now();
     const end = await running.kill("SIGTERM");
-    const took = performance.now() - began;
-    if (end.code !== 0) this.complain(running, `mqb exited with ${end.code ?? end.signal} after SIGTERM`);
-    if (took > END_MS) this.complain(running, `the shutdown took ${Math.round(took)} ms`);
-    this.tell(running, end);
+    const elapsedMs = performance.now() - startedAt;
+    if (end.code !== 0) this.recordFailure(running, `mqb exited with ${end.code ?? end.signal} after SIGTERM`);
+    if (elapsedMs > SHUTDOWN_TIMEOUT_MS) this.recordFailure(running, `the shutdown took ${Math.round(elapsedMs)} ms`);
+    this.recordExit(running, end);
   }
 
-  /** Runs until every source is empty or `standsStill` reports a stall. */
-  async drain(standsStill: () => Promise<boolean>): Promise<void> {
+  /** Runs until every source is empty or `isStalled` reports a stall. */
+  async drain(isStalled: () => Promise<boolean>): Promise<void> {
     await this.terminate();
     const running = this.spawn(true);
     while (!(await hasEnded(running))) {
-      await Promise.race([running.ended, wait(LOOK_MS)]);
-      if (!(await standsStill())) continue;
-      this.complain(running, "the drain stalled");
-      return this.tell(running, await running.kill());
+      await Promise.race([running.ended, wait(POLL_INTERVAL_MS)]);
+      if (!(await isStalled())) continue;
+      this.recordFailure(running, "the drain stalled");
+      return this.recordExit(running, await running.kill());
     }
     const end = await running.ended;
-    if (end.code !== 0) this.complain(running, `the drain ended with ${end.code ?? end.signal}`);
-    this.tell(running, end);
+    if (end.code !== 0) this.recordFailure(running, `the drain ended with ${end.code ?? end.signal}`);
+    this.recordExit(running, end);
   }
 
   /** Moves the wall clock of the process. Monotonic clocks are unaffected. */
-  async jump(): Promise<void> {
+  async jumpClock(): Promise<void> {
     const { running } = this;
     // The next start detects an unexpected exit.
     if (running?.pid !== undefined && !(await hasEnded(running))) process.kill(running.pid, "SIGUSR2");
@@ -90,34 +90,34 @@ export class Product {
   }
 
   private spawn(draining: boolean): RunningProcess {
-    const { folder, plugins, route } = this.setup;
-    const config = join(folder, "mqb.json");
-    writeFileSync(config, JSON.stringify({ plugins, routes: { campaign: route(draining) } }, null, 2));
+    const { directory, plugins, route } = this.setup;
+    const config = join(directory, "mqb.json");
+    writeFileSync(config, JSON.stringify({ plugins, routes: { chaos: route(draining) } }, null, 2));
     const flags = draining ? ["--drain"] : [];
     return runProcess({
       args: ["--import", CLOCK, CLI, "run", "-c", config, "--no-metrics", "--no-ui", ...flags],
-      cwd: folder,
+      cwd: directory,
       // Reconnects are counted from the log.
       env: { NO_COLOR: "1", RUST_LOG: undefined },
     });
   }
 
-  private async endedByItself(running: RunningProcess): Promise<void> {
+  private async onUnexpectedExit(running: RunningProcess): Promise<void> {
     const end = await running.ended;
     this.running = undefined;
-    this.complain(running, `mqb exited unexpectedly with ${end.code ?? end.signal}`);
-    this.tell(running, end);
+    this.recordFailure(running, `mqb exited unexpectedly with ${end.code ?? end.signal}`);
+    this.recordExit(running, end);
   }
 
-  private complain(running: RunningProcess, what: string): void {
-    this.complaints.push(
-      `${what}\n${`${running.stdout}${running.stderr}`.trimEnd().split("\n").slice(-15).join("\n")}`,
+  private recordFailure(running: RunningProcess, reason: string): void {
+    this.failures.push(
+      `${reason}\n${`${running.stdout}${running.stderr}`.trimEnd().split("\n").slice(-15).join("\n")}`,
     );
   }
 
-  private tell(running: RunningProcess, { code, signal }: ProcessEnd): void {
+  private recordExit(running: RunningProcess, { code, signal }: ProcessEnd): void {
     const text = `${running.stdout}${running.stderr}--- ended with ${code ?? signal}\n`;
-    appendFileSync(join(this.setup.folder, "product.log"), text);
+    appendFileSync(join(this.setup.directory, "mqb.log"), text);
     this.reconnects += text.match(/next try in \d+ ms/g)?.length ?? 0;
   }
 }

@@ -2,18 +2,18 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Address, type Random, randomFrom } from "@mqb/testkit";
-import type { SinkEnd } from "../pairs/pair.ts";
+import type { SinkClient } from "../pairs/pair.ts";
 
 /** Failure modes and their frequency. */
-const MOODS = [
-  ["busy", 0.02],
-  ["broken", 0.02],
-  ["resets before", 0.005],
-  ["resets after", 0.005],
-  ["hangs after", 0.001],
+const FAILURE_MODES = [
+  ["throttle", 0.02],
+  ["server error", 0.02],
+  ["reset before storing", 0.005],
+  ["reset after storing", 0.005],
+  ["hang after storing", 0.001],
 ] as const;
 
-type Mood = (typeof MOODS)[number][0];
+type FailureMode = (typeof FAILURE_MODES)[number][0];
 
 /**
  * An HTTP server that stores requests and intermittently responds with 429 or 500, resets the connection, or hangs. A
@@ -21,14 +21,14 @@ type Mood = (typeof MOODS)[number][0];
  */
 export class FlakyServer {
   /** Rows stored without a response. */
-  unanswered = 0;
+  unacknowledged = 0;
   private readonly rows: string[] = [];
   private readonly random: Random;
   private readonly server: Server;
 
   private constructor(seed: number) {
     this.random = randomFrom(seed);
-    this.server = createServer((request, response) => void this.take(request, response));
+    this.server = createServer((request, response) => void this.handle(request, response));
   }
 
   static async listen(seed: number): Promise<FlakyServer> {
@@ -42,9 +42,9 @@ export class FlakyServer {
     return { host: "127.0.0.1", port: (this.server.address() as AddressInfo).port };
   }
 
-  readonly sink: SinkEnd = {
+  readonly sink: SinkClient = {
     progress: async () => this.rows.length,
-    arrivals: async () => this.rows,
+    readAll: async () => this.rows,
   };
 
   async close(): Promise<void> {
@@ -52,7 +52,7 @@ export class FlakyServer {
     this.server.close();
   }
 
-  private async take(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const chunks: Buffer[] = [];
     try {
       for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
@@ -60,29 +60,29 @@ export class FlakyServer {
       // The client disconnected during the request.
       return;
     }
-    const mood = this.mood();
-    if (mood === "resets before") return request.socket.resetAndDestroy() as unknown as undefined;
-    if (mood === "busy" || mood === "broken") {
-      response.writeHead(mood === "busy" ? 429 : 500).end();
+    const mode = this.pickFailureMode();
+    if (mode === "reset before storing") return request.socket.resetAndDestroy() as unknown as undefined;
+    if (mode === "throttle" || mode === "server error") {
+      response.writeHead(mode === "throttle" ? 429 : 500).end();
       return;
     }
     this.rows.push(Buffer.concat(chunks).toString());
-    if (mood === undefined) {
+    if (mode === undefined) {
       response.on("close", () => {
-        if (!response.writableFinished) this.unanswered++;
+        if (!response.writableFinished) this.unacknowledged++;
       });
       response.writeHead(200).end();
       return;
     }
-    this.unanswered++;
-    if (mood === "resets after") request.socket.resetAndDestroy();
+    this.unacknowledged++;
+    if (mode === "reset after storing") request.socket.resetAndDestroy();
   }
 
-  private mood(): Mood | undefined {
-    let drawn = this.random();
-    for (const [mood, share] of MOODS) {
-      if (drawn < share) return mood;
-      drawn -= share;
+  private pickFailureMode(): FailureMode | undefined {
+    let roll = this.random();
+    for (const [mode, probability] of FAILURE_MODES) {
+      if (roll < probability) return mode;
+      roll -= probability;
     }
     return undefined;
   }

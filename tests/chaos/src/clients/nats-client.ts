@@ -3,12 +3,12 @@ import { connect, type Socket } from "node:net";
 import type { Address } from "@mqb/testkit";
 
 const CRLF = "\r\n";
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 /** A minimal NATS request/reply client, independent of any library. */
 export class NatsClient {
   private readonly socket: Socket;
-  private readonly inbox = `_INBOX.campaign.${Math.random().toString(36).slice(2)}`;
+  private readonly inbox = `_INBOX.chaos.${Math.random().toString(36).slice(2)}`;
   private readonly waiting = new Map<string, (payload: Buffer) => void>();
   private received: Buffer = Buffer.alloc(0);
   private requests = 0;
@@ -16,7 +16,7 @@ export class NatsClient {
   private constructor(socket: Socket) {
     this.socket = socket;
     socket.on("error", () => {});
-    socket.on("data", (chunk: Buffer) => this.take(chunk));
+    socket.on("data", (chunk: Buffer) => this.onData(chunk));
     socket.write(`CONNECT {"verbose":false,"headers":true,"no_responders":true}${CRLF}SUB ${this.inbox}.* 1${CRLF}`);
   }
 
@@ -37,10 +37,10 @@ export class NatsClient {
       const timer = setTimeout(() => {
         this.waiting.delete(id);
         reject(new Error(`no NATS reply on ${subject}`));
-      }, ANSWER_MS);
-      this.waiting.set(id, (answer) => {
+      }, RESPONSE_TIMEOUT_MS);
+      this.waiting.set(id, (response) => {
         clearTimeout(timer);
-        resolve(answer);
+        resolve(response);
       });
       this.socket.write(`${verb} ${subject} ${this.inbox}.${id} ${sizes}${CRLF}${head}`);
       this.socket.write(body);
@@ -50,20 +50,20 @@ export class NatsClient {
 
   /** Sends a JetStream API request. Rejects with the API's error. */
   async api(name: string, body: object = {}): Promise<Record<string, unknown>> {
-    const answer = JSON.parse(String(await this.request(`$JS.API.${name}`, JSON.stringify(body)))) as Record<
+    const response = JSON.parse(String(await this.request(`$JS.API.${name}`, JSON.stringify(body)))) as Record<
       string,
       unknown
     >;
-    const error = answer["error"] as { description?: string } | undefined;
+    const error = response["error"] as { description?: string } | undefined;
     if (error) throw new Error(`${name}: ${error.description}`);
-    return answer;
+    return response;
   }
 
   close(): void {
     this.socket.destroy();
   }
 
-  private take(chunk: Buffer): void {
+  private onData(chunk: Buffer): void {
     this.received = Buffer.concat([this.received, chunk]);
     for (;;) {
       const end = this.received.indexOf(CRLF);
@@ -75,7 +75,7 @@ export class NatsClient {
         const size = Number(words.at(-1));
         if (this.received.length < next + size + 2) return;
         const head = words[0] === "HMSG" ? Number(words.at(-2)) : 0;
-        this.answer(words[1]!, Buffer.from(this.received.subarray(next + head, next + size)));
+        this.dispatch(words[1]!, Buffer.from(this.received.subarray(next + head, next + size)));
         next += size + 2;
       } else if (words[0] === "PING") {
         this.socket.write(`PONG${CRLF}`);
@@ -84,7 +84,7 @@ export class NatsClient {
     }
   }
 
-  private answer(subject: string, payload: Buffer): void {
+  private dispatch(subject: string, payload: Buffer): void {
     const id = subject.slice(this.inbox.length + 1);
     const settle = this.waiting.get(id);
     this.waiting.delete(id);

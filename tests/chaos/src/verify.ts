@@ -7,14 +7,14 @@ export const KEYS = 7;
 export type Order = "all" | "key" | "none";
 
 /** The result of comparing the sink with the source. Each repeat of a row counts as one duplicate. */
-export interface Tally {
+export interface RowCounts {
   readonly rows: number;
   readonly lost: number;
-  readonly doubled: number;
+  readonly duplicates: number;
   /** The first and last duplicated row, which identify the rounds to inspect. */
-  readonly doubledRows?: readonly [number, number];
+  readonly duplicateRange?: readonly [number, number];
   /** Lines that are corrupt or were never written. */
-  readonly foreign: number;
+  readonly corrupt: number;
   /** Rows whose first delivery is out of order. */
   readonly reordered: number;
   /** A few examples of each violation, for the report. */
@@ -40,34 +40,34 @@ export function rowNumber(text: string): number | undefined {
 }
 
 /** Compares the delivered rows, in order, with rows 0 to `rows` - 1. */
-export function judge(rows: number, arrivals: Iterable<string>, order: Order): Tally {
-  const times = new Uint32Array(rows);
-  const youngest = new Map<string, number>();
+export function verifyRows(rows: number, readAll: Iterable<string>, order: Order): RowCounts {
+  const deliveries = new Uint32Array(rows);
+  const highest = new Map<string, number>();
   const examples: string[] = [];
-  const count = { foreign: 0, reordered: 0 };
-  const note = (kind: keyof typeof count, what: string): void => {
-    if (++count[kind] <= EXAMPLES) examples.push(`${kind}: ${what}`);
+  const count = { corrupt: 0, reordered: 0 };
+  const note = (kind: keyof typeof count, detail: string): void => {
+    if (++count[kind] <= EXAMPLES) examples.push(`${kind}: ${detail}`);
   };
-  for (const text of arrivals) {
+  for (const text of readAll) {
     const n = rowNumber(text);
     if (n === undefined || n >= rows) {
-      note("foreign", JSON.stringify(text.slice(0, 80)));
+      note("corrupt", JSON.stringify(text.slice(0, 80)));
       continue;
     }
-    if (times[n]!++ > 0 || order === "none") continue;
-    const lane = order === "all" ? "" : keyOf(n);
-    const last = youngest.get(lane) ?? -1;
-    if (n < last) note("reordered", `${n} behind ${last}`);
-    else youngest.set(lane, n);
+    if (deliveries[n]!++ > 0 || order === "none") continue;
+    const group = order === "all" ? "" : keyOf(n);
+    const last = highest.get(group) ?? -1;
+    if (n < last) note("reordered", `${n} after ${last}`);
+    else highest.set(group, n);
   }
   let lost = 0;
-  let doubled = 0;
-  let doubledRows: [number, number] | undefined;
-  for (const [n, seen] of times.entries()) {
-    if (seen === 0 && ++lost <= EXAMPLES) examples.push(`lost: ${n}`);
-    if (seen < 2) continue;
-    doubled += seen - 1;
-    doubledRows = [doubledRows?.[0] ?? n, n];
+  let duplicates = 0;
+  let duplicateRange: [number, number] | undefined;
+  for (const [n, times] of deliveries.entries()) {
+    if (times === 0 && ++lost <= EXAMPLES) examples.push(`lost: ${n}`);
+    if (times < 2) continue;
+    duplicates += times - 1;
+    duplicateRange = [duplicateRange?.[0] ?? n, n];
   }
-  return { rows, lost, doubled, ...(doubledRows && { doubledRows }), ...count, examples };
+  return { rows, lost, duplicates, ...(duplicateRange && { duplicateRange }), ...count, examples };
 }

@@ -1,6 +1,6 @@
 import { type AMQPChannel, AMQPClient } from "@cloudamqp/amqp-client";
 import type { Address } from "@mqb/testkit";
-import type { SinkEnd, SourceEnd } from "../pairs/pair.ts";
+import type { SinkClient, SourceClient } from "../pairs/pair.ts";
 import type { PrivateServer } from "../servers.ts";
 
 export function amqpUrl({ host, port }: Address): string {
@@ -23,7 +23,7 @@ export class AmqpQueue {
     return queue;
   }
 
-  readonly source: SourceEnd = {
+  readonly source: SourceClient = {
     append: (rows) =>
       this.withChannel(async (channel) => {
         await channel.confirmSelect();
@@ -31,10 +31,10 @@ export class AmqpQueue {
       }),
   };
 
-  readonly sink: SinkEnd = {
+  readonly sink: SinkClient = {
     // The server may be restarting.
     progress: () => this.withChannel((channel) => this.count(channel)).catch(() => -1),
-    arrivals: () =>
+    readAll: () =>
       this.withChannel(async (channel) => {
         const rows: string[] = [];
         const count = await this.count(channel);

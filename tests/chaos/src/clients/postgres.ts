@@ -1,13 +1,13 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import pg from "pg";
-import type { SinkEnd, SourceEnd, World } from "../pairs/pair.ts";
+import type { SinkClient, SourceClient, TestContext } from "../pairs/pair.ts";
 import type { PrivateServer } from "../servers.ts";
 
 /** One column per field of a row. */
 const RECORD = "n bigint PRIMARY KEY, key text NOT NULL, text text NOT NULL";
 const QUEUE = "id bigserial PRIMARY KEY, payload bytea NOT NULL, locked_until timestamptz, created_at timestamptz";
-const TRIES = 30;
+const MAX_ATTEMPTS = 30;
 
 /** A database on a private server, written with `pg` and read with psql. */
 export class PostgresDatabase {
@@ -18,17 +18,17 @@ export class PostgresDatabase {
     this.url = url;
   }
 
-  static async on(server: PrivateServer, world: World): Promise<PostgresDatabase> {
+  static async on(server: PrivateServer, context: TestContext): Promise<PostgresDatabase> {
     const variables = await server.variables();
     const url = new URL([...variables].find(([name]) => name.endsWith("_URL"))![1]);
     url.port = String(server.address.port);
     const database = new PostgresDatabase(url);
-    world.defer(() => database.client?.end().catch(() => {}));
+    context.defer(() => database.client?.end().catch(() => {}));
     return database;
   }
 
   /** The URL that mqb connects to. */
-  through({ host, port }: { readonly host: string; readonly port: number }): string {
+  urlVia({ host, port }: { readonly host: string; readonly port: number }): string {
     const url = new URL(this.url);
     url.hostname = host;
     url.port = String(port);
@@ -36,19 +36,19 @@ export class PostgresDatabase {
   }
 
   /** Creates a table with one column per field. */
-  async records(name: string): Promise<{ readonly source: SourceEnd; readonly sink: SinkEnd }> {
+  async createTable(name: string): Promise<{ readonly source: SourceClient; readonly sink: SinkClient }> {
     await this.run(`CREATE TABLE ${name} (${RECORD})`);
     const insert = `INSERT INTO ${name} SELECT * FROM json_populate_recordset(NULL::${name}, $1::json) ON CONFLICT DO NOTHING`;
     return {
       source: { append: async (rows) => void (await this.run(insert, [`[${rows.join(",")}]`])) },
       sink: {
         progress: () => this.number(`SELECT coalesce(max(n), -1) FROM ${name}`),
-        arrivals: async () => this.lines(`SELECT '{"n":'||n||',"key":"'||key||'","text":"'||text||'"}' FROM ${name}`),
+        readAll: async () => this.lines(`SELECT '{"n":'||n||',"key":"'||key||'","text":"'||text||'"}' FROM ${name}`),
       },
     };
   }
 
-  async queue(name: string): Promise<SourceEnd> {
+  async queue(name: string): Promise<SourceClient> {
     await this.run(`CREATE TABLE ${name} (${QUEUE})`);
     return {
       append: async (rows) =>
@@ -62,12 +62,12 @@ export class PostgresDatabase {
 
   /** Retries across server restarts, so a statement may run twice. */
   private async run(text: string, values: unknown[] = []): Promise<pg.QueryResult> {
-    for (let tries = 1; ; tries++) {
+    for (let attempt = 1; ; attempt++) {
       try {
         return await (await this.connected()).query(text, values);
       } catch (error) {
         this.client = undefined;
-        if (tries === TRIES) throw error;
+        if (attempt === MAX_ATTEMPTS) throw error;
         await new Promise((resolve) => setTimeout(resolve, 200));
       }
     }

@@ -1,16 +1,16 @@
 import { execFile } from "node:child_process";
 import { statSync } from "node:fs";
 import { promisify } from "node:util";
-import type { SinkEnd, SourceEnd } from "../pairs/pair.ts";
+import type { SinkClient, SourceClient } from "../pairs/pair.ts";
 
 /** Uses Python's SQLite client, which is independent of mqb's. */
 const PROGRAM = `
 import json, sqlite3, sys
 db = sqlite3.connect(sys.argv[1], timeout=60)
-what = sys.argv[2]
-if what == "make":
+command = sys.argv[2]
+if command == "create":
     db.execute("CREATE TABLE rows (n INTEGER PRIMARY KEY, key TEXT NOT NULL, text TEXT NOT NULL)")
-elif what == "fill":
+elif command == "append":
     rows = [json.loads(line) for line in sys.stdin.read().split("\\n") if line]
     db.executemany("INSERT INTO rows VALUES (:n, :key, :text)", rows)
 else:
@@ -19,23 +19,25 @@ else:
 db.commit()
 `;
 
-async function python(path: string, what: string, input = ""): Promise<string> {
-  const running = promisify(execFile)("python3", ["-c", PROGRAM, path, what], { maxBuffer: 2 ** 30 });
+async function python(path: string, command: string, input = ""): Promise<string> {
+  const running = promisify(execFile)("python3", ["-c", PROGRAM, path, command], { maxBuffer: 2 ** 30 });
   running.child.stdin!.end(input);
   return (await running).stdout;
 }
 
 /** A database file with a column for each field of a row. */
-export async function sqliteRecords(path: string): Promise<{ readonly source: SourceEnd; readonly sink: SinkEnd }> {
-  await python(path, "make");
+export async function sqliteRecords(
+  path: string,
+): Promise<{ readonly source: SourceClient; readonly sink: SinkClient }> {
+  await python(path, "create");
   return {
-    source: { append: async (rows) => void (await python(path, "fill", rows.join("\n"))) },
+    source: { append: async (rows) => void (await python(path, "append", rows.join("\n"))) },
     sink: {
       // Each transaction modifies the file.
       async progress() {
         return statSync(path).mtimeMs;
       },
-      async arrivals() {
+      async readAll() {
         const lines = (await python(path, "read")).split("\n");
         lines.pop();
         return lines;

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import type { SinkEnd, SourceEnd } from "../pairs/pair.ts";
+import type { SinkClient, SourceClient } from "../pairs/pair.ts";
 
-export function fileSource(path: string): SourceEnd {
+export function fileSource(path: string): SourceClient {
   writeFileSync(path, "");
   return {
     async append(rows) {
@@ -10,12 +10,12 @@ export function fileSource(path: string): SourceEnd {
   };
 }
 
-export function fileSink(path: string): SinkEnd {
+export function fileSink(path: string): SinkClient {
   return {
     async progress() {
       return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     },
-    async arrivals() {
+    async readAll() {
       const lines = readFileSync(path, "utf8").split("\n");
       // The final line break leaves an empty element.
       if (lines.at(-1) === "") lines.pop();
@@ -26,5 +26,5 @@ export function fileSink(path: string): SinkEnd {
 
 /** A file source that resumes from its stored position. */
 export function positionedInput(path: string): object {
-  return { file: { path, format: "raw", mode: "group_subscribe", group_id: "campaign" } };
+  return { file: { path, format: "raw", mode: "group_subscribe", group_id: "chaos" } };
 }

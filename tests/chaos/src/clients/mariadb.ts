@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { setTimeout as wait } from "node:timers/promises";
-import type { SourceEnd } from "../pairs/pair.ts";
+import type { SourceClient } from "../pairs/pair.ts";
 import type { PrivateServer } from "../servers.ts";
 
 /** One column per field of a row. */
 const RECORD = "`n` bigint PRIMARY KEY, `key` varchar(16) NOT NULL, `text` varchar(255) NOT NULL";
-const TRIES = 30;
-const PAUSE_MS = 200;
+const MAX_ATTEMPTS = 30;
+const RETRY_DELAY_MS = 200;
 
 interface Row {
   readonly n: number;
@@ -30,23 +30,23 @@ export class MariadbDatabase {
   }
 
   /** The URL that mqb connects to. */
-  through({ host, port }: { readonly host: string; readonly port: number }): string {
+  urlVia({ host, port }: { readonly host: string; readonly port: number }): string {
     const url = new URL(this.url);
     url.hostname = host;
     url.port = String(port);
     return url.href;
   }
 
-  /** Creates a table with one column per field. `together` is the number of rows per transaction. */
-  async records(name: string, together: number): Promise<SourceEnd> {
+  /** Creates a table with one column per field. `rowsPerTransaction` is the number of rows per transaction. */
+  async createTable(name: string, rowsPerTransaction: number): Promise<SourceClient> {
     await this.run(`CREATE TABLE \`${name}\` (${RECORD}) ENGINE=InnoDB;`);
     return {
       append: async (rows) => {
         let statements = "";
         // A retry skips rows that are already inserted, so they appear once in the binary log.
-        for (let at = 0; at < rows.length; at += together)
+        for (let at = 0; at < rows.length; at += rowsPerTransaction)
           statements += `INSERT IGNORE INTO \`${name}\` VALUES ${rows
-            .slice(at, at + together)
+            .slice(at, at + rowsPerTransaction)
             .map(values)
             .join(",")};\n`;
         await this.run(statements);
@@ -56,12 +56,12 @@ export class MariadbDatabase {
 
   /** Retries across server restarts. */
   private async run(statements: string): Promise<void> {
-    for (let tries = 1; ; tries++) {
+    for (let attempt = 1; ; attempt++) {
       try {
         return await this.client(statements);
       } catch (error) {
-        if (tries === TRIES) throw error;
-        await wait(PAUSE_MS);
+        if (attempt === MAX_ATTEMPTS) throw error;
+        await wait(RETRY_DELAY_MS);
       }
     }
   }
@@ -73,10 +73,12 @@ export class MariadbDatabase {
     const env = { ...process.env, MYSQL_PWD: decodeURIComponent(url.password) };
     return new Promise((resolve, reject) => {
       const child = spawn("mariadb", args, { env, stdio: ["pipe", "ignore", "pipe"] });
-      let said = "";
-      child.stderr.on("data", (chunk: Buffer) => (said += chunk));
+      let output = "";
+      child.stderr.on("data", (chunk: Buffer) => (output += chunk));
       child.on("error", reject);
-      child.on("close", (code) => (code === 0 ? resolve() : reject(new Error(`mariadb ended with ${code}: ${said}`))));
+      child.on("close", (code) =>
+        code === 0 ? resolve() : reject(new Error(`mariadb ended with ${code}: ${output}`)),
+      );
       // The exit code reports the cause of a broken pipe.
       child.stdin.on("error", () => {});
       child.stdin.end(statements);

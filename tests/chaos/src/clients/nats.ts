@@ -1,10 +1,10 @@
-import type { SinkEnd, SourceEnd } from "../pairs/pair.ts";
+import type { SinkClient, SourceClient } from "../pairs/pair.ts";
 import type { PrivateServer } from "../servers.ts";
 import { NatsClient } from "./nats-client.ts";
 
-const AT_ONCE = 200;
-const TRIES = 30;
-const PAUSE_MS = 200;
+const CONCURRENCY = 200;
+const MAX_ATTEMPTS = 30;
+const RETRY_DELAY_MS = 200;
 
 interface StreamState {
   readonly messages: number;
@@ -41,14 +41,14 @@ export class NatsStream {
     return stream;
   }
 
-  readonly source: SourceEnd = {
+  readonly source: SourceClient = {
     append: (rows) =>
       this.with(async (client) => {
         // The message id deduplicates a retry after a lost ack.
         const put = (row: string) => client.request(this.subject, row, `Nats-Msg-Id: ${row.slice(0, 20)}`);
-        for (let at = 0; at < rows.length; at += AT_ONCE) {
-          for (const answer of await Promise.all(rows.slice(at, at + AT_ONCE).map(put))) {
-            const { error } = JSON.parse(String(answer)) as { error?: { description: string } };
+        for (let at = 0; at < rows.length; at += CONCURRENCY) {
+          for (const response of await Promise.all(rows.slice(at, at + CONCURRENCY).map(put))) {
+            const { error } = JSON.parse(String(response)) as { error?: { description: string } };
             if (error) throw new Error(error.description);
           }
         }
@@ -60,7 +60,7 @@ export class NatsStream {
       }),
   };
 
-  readonly sink: SinkEnd = {
+  readonly sink: SinkClient = {
     progress: async () => {
       try {
         return await this.once(async (client) => (await this.state(client)).messages);
@@ -69,12 +69,12 @@ export class NatsStream {
         return -1;
       }
     },
-    arrivals: () =>
+    readAll: () =>
       this.with(async (client) => {
         const { first_seq, last_seq } = await this.state(client);
         const rows: string[] = [];
-        for (let from = first_seq; from <= last_seq; from += AT_ONCE) {
-          const count = Math.min(AT_ONCE, last_seq - from + 1);
+        for (let from = first_seq; from <= last_seq; from += CONCURRENCY) {
+          const count = Math.min(CONCURRENCY, last_seq - from + 1);
           const got = Array.from({ length: count }, (_, i) =>
             client.api(`STREAM.MSG.GET.${this.name}`, { seq: from + i }),
           );
@@ -92,12 +92,12 @@ export class NatsStream {
 
   /** Retries until the server responds, because it may be restarting. */
   private async with<T>(work: (client: NatsClient) => Promise<T>): Promise<T> {
-    for (let tries = 1; ; tries++) {
+    for (let attempt = 1; ; attempt++) {
       try {
         return await this.once(work);
       } catch (error) {
-        if (tries >= TRIES) throw error;
-        await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+        if (attempt >= MAX_ATTEMPTS) throw error;
+        await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
       }
     }
   }

@@ -1,18 +1,18 @@
 import { Agent, request } from "node:http";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Address } from "@mqb/testkit";
-import type { SourceEnd } from "../pairs/pair.ts";
+import type { SourceClient } from "../pairs/pair.ts";
 
-const AT_ONCE = 16;
-const ANSWER_MS = 5000;
-const PAUSE_MS = 20;
+const CONCURRENCY = 16;
+const RESPONSE_TIMEOUT_MS = 5000;
+const RETRY_DELAY_MS = 20;
 
 /** Posts each row until it receives a success response. */
 export class HttpPoster {
   /** Attempts with an unknown outcome. */
-  unclear = 0;
+  indeterminate = 0;
   private readonly target: Address;
-  private readonly agent = new Agent({ keepAlive: true, maxSockets: AT_ONCE });
+  private readonly agent = new Agent({ keepAlive: true, maxSockets: CONCURRENCY });
   private readonly rows: string[] = [];
   private working = 0;
   private closed = false;
@@ -21,10 +21,10 @@ export class HttpPoster {
     this.target = target;
   }
 
-  readonly source: SourceEnd = {
+  readonly source: SourceClient = {
     append: async (rows) => {
       this.rows.push(...rows);
-      while (this.working < AT_ONCE) {
+      while (this.working < CONCURRENCY) {
         this.working++;
         void this.work();
       }
@@ -39,7 +39,7 @@ export class HttpPoster {
 
   private async work(): Promise<void> {
     for (let row = this.rows.shift(); row !== undefined; row = this.rows.shift()) {
-      while (!this.closed && !(await this.post(row))) await wait(PAUSE_MS);
+      while (!this.closed && !(await this.post(row))) await wait(RETRY_DELAY_MS);
     }
     this.working--;
   }
@@ -48,16 +48,16 @@ export class HttpPoster {
     return new Promise((resolve) => {
       let sent = false;
       const failed = (): void => {
-        if (sent) this.unclear++;
+        if (sent) this.indeterminate++;
         resolve(false);
       };
       const call = request(
-        { ...this.target, method: "POST", path: "/rows", agent: this.agent, timeout: ANSWER_MS },
-        (answer) => {
-          answer.resume();
-          answer.on("error", failed);
-          answer.on("end", () => {
-            const { statusCode = 0 } = answer;
+        { ...this.target, method: "POST", path: "/rows", agent: this.agent, timeout: RESPONSE_TIMEOUT_MS },
+        (response) => {
+          response.resume();
+          response.on("error", failed);
+          response.on("end", () => {
+            const { statusCode = 0 } = response;
             if (statusCode >= 200 && statusCode < 300) resolve(true);
             else failed();
           });
@@ -67,7 +67,7 @@ export class HttpPoster {
         if (!socket.connecting) sent = true;
         else socket.once("connect", () => (sent = true));
       });
-      call.on("timeout", () => call.destroy(new Error("no answer")));
+      call.on("timeout", () => call.destroy(new Error("response timeout")));
       call.on("error", failed);
       call.end(row);
     });
