@@ -15,7 +15,7 @@ const MINIMUM_NODE = [20, 19];
  */
 export function bootstrap({ build = true } = {}) {
   checkNode();
-  const env = toolEnvironment(bringPnpm());
+  const env = toolEnvironment(installPnpm());
   if (!isInstalled()) {
     run("pnpm", ["install", "--frozen-lockfile", "--prefer-offline", "--config.confirmModulesPurge=false"], env);
   }
@@ -69,7 +69,7 @@ function checkNode() {
 }
 
 /** Installs the pnpm version of `packageManager` in the clone's cache, because other versions do not run. */
-function bringPnpm() {
+function installPnpm() {
   const { packageManager } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const version = /^pnpm@([^+]+)/.exec(packageManager)?.[1];
   if (!version) throw new Error(`package.json: packageManager is ${packageManager}, expected pnpm@VERSION`);

@@ -4,9 +4,9 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { bootstrap, run } from "./bootstrap.mjs";
-import { compareFigures, compareRows, FIGURES_QUERY, figuresOf } from "./demo/agree.mjs";
 import { writeOrders } from "./demo/orders.mjs";
-import { csvRecords, jsonLines, reasons, sorted } from "./demo/read.mjs";
+import { classifyRecords, countReasons, csvRecords, jsonLines } from "./demo/read.mjs";
+import { compareRows, compareTotals, computeTotals, TOTALS_QUERY } from "./demo/verify.mjs";
 import { root } from "./workspace.mjs";
 
 const { values } = parseArgs({ options: { rows: { type: "string", default: "200000" } } });
@@ -14,7 +14,7 @@ const rows = Number(values.rows);
 const example = join(root, "examples/csv-into-sqlite");
 const folder = "demo-data/csv-into-sqlite";
 /** @param {string} name */
-const at = (name) => join(root, folder, name);
+const dataPath = (name) => join(root, folder, name);
 
 try {
   await main();
@@ -30,59 +30,60 @@ async function main() {
   run(process.execPath, ["./mqb", "--version"], env);
   env["MQB_NO_BUILD"] = "1";
 
-  step(`Making ${folder}/orders.csv, and a table for it`);
-  rmSync(at("."), { recursive: true, force: true });
-  mkdirSync(at("out"), { recursive: true });
-  for (const name of ["mqb.yaml", "back.yaml"]) copyFileSync(join(example, name), at(name));
-  writeOrders(at("orders.csv"), rows);
+  step(`Generating ${folder}/orders.csv and creating the table`);
+  rmSync(dataPath("."), { recursive: true, force: true });
+  mkdirSync(dataPath("out"), { recursive: true });
+  for (const name of ["mqb.yaml", "export.yaml"]) copyFileSync(join(example, name), dataPath(name));
+  writeOrders(dataPath("orders.csv"), rows);
   const { createTable, openDatabase } = await import("../examples/csv-into-sqlite/create.mjs");
-  createTable(at("out/orders.db"));
-  print(readFileSync(at("orders.csv"), "utf8").slice(0, 1000).split("\n").slice(0, 4));
+  createTable(dataPath("out/orders.db"));
+  print(readFileSync(dataPath("orders.csv"), "utf8").slice(0, 1000).split("\n").slice(0, 4));
 
   step(`CSV -> filter -> types -> SQLite: cd ${folder}; ../../mqb run -c mqb.yaml`);
   const loadSeconds = timed(() => mqb("mqb.yaml", env));
-  step(`SQLite -> JSON lines: ../../mqb run -c back.yaml`);
-  const backSeconds = timed(() => mqb("back.yaml", env));
+  step(`SQLite -> JSON lines: ../../mqb run -c export.yaml`);
+  const exportSeconds = timed(() => mqb("export.yaml", env));
 
-  step("What has become of the rows, read without mqb");
-  const { kept, ...fates } = sorted(csvRecords(at("orders.csv")));
-  const letters = reasons(at("out/refused.jsonl"));
-  const database = openDatabase(at("out/orders.db"));
-  const statement = database.prepare(FIGURES_QUERY);
+  step("Verifying the rows independently of mqb");
+  const { accepted, ...expected } = classifyRecords(csvRecords(dataPath("orders.csv")));
+  const deadLetters = countReasons(dataPath("out/rejected.jsonl"));
+  const database = openDatabase(dataPath("out/orders.db"));
+  const statement = database.prepare(TOTALS_QUERY);
   statement.setReadBigInts(true);
   const table = { ...statement.get() };
   database.close();
-  const came = jsonLines(at("out/orders.jsonl"));
-  const megabytes = (statSync(at("orders.csv")).size / 1e6).toFixed(1);
+  const exported = jsonLines(dataPath("out/orders.jsonl"));
+  const megabytes = (statSync(dataPath("orders.csv")).size / 1e6).toFixed(1);
   print([
-    line("rows in the CSV file", fates.rows, `${megabytes} MB`),
-    line("filtered", fates.filtered, "orders of the test account"),
-    line("dead letters", fates.refused, "in out/refused.jsonl, each with its reason:"),
-    ...[...letters].map(
+    line("rows in the CSV file", expected.rows, `${megabytes} MB`),
+    line("filtered", expected.filtered, "orders of the test account"),
+    line("dead letters", expected.rejected, "in out/rejected.jsonl, each with its reason:"),
+    ...[...deadLetters].map(
       ([reason, count]) => `  ${number(count).padStart(10)}  ${reason.replace(/^non-retryable error: /, "")}`,
     ),
-    line("rows in the table", table.rows, `after ${loadSeconds} s, the start of the process included`),
-    line("JSON lines", came.length, `after ${backSeconds} s`),
+    line("rows in the table", table.rows, `in ${loadSeconds} s, including process startup`),
+    line("JSON lines", exported.length, `in ${exportSeconds} s`),
   ]);
 
-  const [before, after] = [figuresOf(kept), figuresOf(came)];
+  const [before, after] = [computeTotals(accepted), computeTotals(exported)];
   print([
     "",
     `sum of the amounts    CSV ${money(before.cents)}, table ${money(table.cents)}, JSON ${money(after.cents)}`,
-    `last id, of 54 bits   CSV ${kept.at(-1)?.id}, JSON ${came.at(-1)?.id}`,
+    `last id (54 bits)     CSV ${accepted.at(-1)?.id}, JSON ${exported.at(-1)?.id}`,
     `no coupon: NULL       CSV ${number(before.noCoupon)}, table ${number(table.noCoupon)}, JSON ${number(after.noCoupon)}`,
-    `no note: empty text   CSV ${number(before.emptyNotes)}, table ${number(table.emptyNotes)}, JSON ${number(after.emptyNotes)}`,
+    `no note: empty string CSV ${number(before.emptyNotes)}, table ${number(table.emptyNotes)}, JSON ${number(after.emptyNotes)}`,
   ]);
-  const dead = [...letters.values()].reduce((sum, count) => sum + count, 0);
-  if (dead !== fates.refused) throw new Error(`${dead} dead letters, and there should be ${fates.refused}`);
-  compareFigures(before, table, "the table");
-  compareRows(kept, came);
-  print(["", `They agree, row by row and field by field. Look around in ${folder}; mqb.yaml says how.`]);
+  const deadLetterCount = [...deadLetters.values()].reduce((sum, count) => sum + count, 0);
+  if (deadLetterCount !== expected.rejected)
+    throw new Error(`${deadLetterCount} dead letters, expected ${expected.rejected}`);
+  compareTotals(before, table, "the table");
+  compareRows(accepted, exported);
+  print(["", `Every row and field matches. The data and the configuration (mqb.yaml) are in ${folder}.`]);
 }
 
 /** @param {string} config @param {NodeJS.ProcessEnv} env */
 function mqb(config, env) {
-  run(process.execPath, [join(root, "mqb"), "run", "-c", config, "--no-metrics"], env, at("."));
+  run(process.execPath, [join(root, "mqb"), "run", "-c", config, "--no-metrics"], env, dataPath("."));
 }
 
 /** @param {() => void} work */

@@ -7,17 +7,17 @@ import { root, workspacePackages } from "./workspace.mjs";
 /** The name of each template, which occurs nowhere else in it. */
 const TEMPLATE_NAMES = { connector: "pigeonhole", middleware: "postmark" };
 const PARTS = { connector: "endpoints", middleware: "middlewares" };
-const LEFT_OUT = new Set(["node_modules", "dist", ".turbo"]);
+const EXCLUDED = new Set(["node_modules", "dist", ".turbo"]);
 
 const [kind = "", name = "", ...rest] = process.argv.slice(2);
 try {
-  make();
+  scaffold();
 } catch (error) {
   process.stderr.write(`new: ${/** @type {Error} */ (error).message}\n`);
   process.exitCode = 1;
 }
 
-function make() {
+function scaffold() {
   if ((kind !== "connector" && kind !== "middleware") || rest.length > 0) {
     throw new Error("usage: `npm run new connector NAME` or `npm run new middleware NAME`");
   }
@@ -26,10 +26,10 @@ function make() {
   }
   const folder = `plugins/${name}`;
   const packages = workspacePackages();
-  const taken = packages.find((found) => found.folder === folder || found.name === `@mqb/${name}`);
-  if (taken || existsSync(join(root, folder))) throw new Error(`${taken?.folder ?? folder} already exists`);
-  const rival = packages.find(({ manifest }) => manifest.mqb?.[PARTS[kind]]?.includes(keyOf(name)));
-  if (rival) throw new Error(`${rival.name} already provides \`${keyOf(name)}\``);
+  const existing = packages.find((found) => found.folder === folder || found.name === `@mqb/${name}`);
+  if (existing || existsSync(join(root, folder))) throw new Error(`${existing?.folder ?? folder} already exists`);
+  const conflicting = packages.find(({ manifest }) => manifest.mqb?.[PARTS[kind]]?.includes(keyOf(name)));
+  if (conflicting) throw new Error(`${conflicting.name} already provides \`${keyOf(name)}\``);
 
   const env = bootstrap({ build: false });
   const rename = renamer(TEMPLATE_NAMES[kind], name);
@@ -96,7 +96,7 @@ function published(text) {
  */
 function filesIn(folder, inner = "") {
   return readdirSync(join(root, folder, inner))
-    .filter((entry) => !LEFT_OUT.has(entry))
+    .filter((entry) => !EXCLUDED.has(entry))
     .flatMap((entry) => {
       const path = inner === "" ? entry : `${inner}/${entry}`;
       return statSync(join(root, folder, path)).isDirectory() ? filesIn(folder, path) : [path];

@@ -57,10 +57,10 @@ try {
     for (const { name, manifest } of connectors) {
       shell(`rm -f package*.json && npm init --yes && npm install --package-lock-only --prefer-offline ${name}`);
       const { packages } = JSON.parse(readFileSync(join(directory, "package-lock.json"), "utf8"));
-      const foreign = clients.filter(
+      const unrelated = clients.filter(
         (client) => `node_modules/${client}` in packages && !manifest.dependencies?.[client],
       );
-      assert.deepEqual(foreign, [], `${name} installs ${foreign.join(", ")}`);
+      assert.deepEqual(unrelated, [], `${name} installs ${unrelated.join(", ")}`);
     }
   });
 } finally {

@@ -1,4 +1,4 @@
-// Makes the table, with SQLite of Node itself or of the package that brings it for Node 20.
+// Creates the table with node:sqlite, or with an equivalent package on older versions of Node.js.
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 
@@ -7,15 +7,15 @@ const require = createRequire(new URL("../../plugins/sqlite/package.json", impor
 /** @param {string} path */
 export function openDatabase(path) {
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  const own = major > 22 || (major === 22 && minor >= 16);
-  const { DatabaseSync } = require(own ? "node:sqlite" : "@photostructure/sqlite");
+  const hasBuiltIn = major > 22 || (major === 22 && minor >= 16);
+  const { DatabaseSync } = require(hasBuiltIn ? "node:sqlite" : "@photostructure/sqlite");
   return new DatabaseSync(path);
 }
 
 /** @param {string} path */
 export function createTable(path) {
   const database = openDatabase(path);
-  // Its writers do not wait for its readers, and less for the disk.
+  // In WAL mode, readers do not block writers and commits need fewer fsyncs.
   database.exec("PRAGMA journal_mode = WAL");
   database.exec(
     "CREATE TABLE orders (id INTEGER PRIMARY KEY, ordered_at TEXT, customer TEXT, amount NUMERIC, paid INTEGER, coupon TEXT, note TEXT)",

@@ -21,4 +21,4 @@ routes:
                 amount: { type: number }
                 paid: { type: boolean }
                 coupon: { type: [string, "null"] }
-        - dlq: { endpoint: { file: { path: out/refused.jsonl, format: json } } }
+        - dlq: { endpoint: { file: { path: out/rejected.jsonl, format: json } } }

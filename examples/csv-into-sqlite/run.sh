@@ -3,6 +3,6 @@ rm -rf out
 mkdir out
 node create.mjs
 mqb run --config mqb.yaml
-mqb run --config back.yaml
+mqb run --config export.yaml
 # Dead letters contain the whole message, so they can be fixed and replayed. Extract only the reasons here.
-sed -E 's/.*"mq_bridge.dlq.error":"([^"]*)".*/\1/' out/refused.jsonl > out/reasons.txt
+sed -E 's/.*"mq_bridge.dlq.error":"([^"]*)".*/\1/' out/rejected.jsonl > out/reasons.txt

@@ -24,7 +24,7 @@ const handler = handlerByKind({
 });
 
 /** A source and a middleware defined as functions. */
-function ownRegistry(): CodeRegistry {
+function customRegistry(): CodeRegistry {
   const registry = createCodeRegistry([standard]);
   registry.registerEndpoint<{ readonly upTo: number }>("counter", (_route, { upTo }) => {
     let next = 1;
@@ -39,12 +39,13 @@ function ownRegistry(): CodeRegistry {
     };
   });
   registry.registerMiddleware<{ readonly above: number }>("large", (_route, { above }) => ({
-    onReceive: (messages) => messages.map((one) => ((one.json() as { amount: number }).amount > above ? one : null)),
+    onReceive: (messages) =>
+      messages.map((message) => ((message.json() as { amount: number }).amount > above ? message : null)),
   }));
   return registry;
 }
 
-const bridge = createBridge({ registry: ownRegistry() });
+const bridge = createBridge({ registry: customRegistry() });
 
 /** A route from the counter, through the handler, into a topic. */
 async function runRoute(): Promise<void> {
@@ -71,20 +72,20 @@ async function readTopic(): Promise<void> {
 }
 
 /** A route that replies, and a request to it. */
-async function ask(): Promise<void> {
+async function requestReply(): Promise<void> {
   const route = bridge.route(
-    "answers",
-    { input: { memory: { topic: "questions" } }, output: { response: {} } },
+    "responder",
+    { input: { memory: { topic: "requests" } }, output: { response: {} } },
     { handler },
   );
   await route.start();
-  await using sender = await openSender(bridge, { memory: { topic: "questions", request_reply: true } });
-  const answer = await sender.request(jsonMessage({ id: "o9", amount: 10 }, { kind: "order" }));
-  console.log(`answer: ${answer.text()}`);
+  await using sender = await openSender(bridge, { memory: { topic: "requests", request_reply: true } });
+  const response = await sender.request(jsonMessage({ id: "o9", amount: 10 }, { kind: "order" }));
+  console.log(`response: ${response.text()}`);
   await sender.send(jsonMessage("are you there?", { kind: "ping" }));
   await route.stop();
 }
 
 await runRoute();
 await readTopic();
-await ask();
+await requestReply();

@@ -33,13 +33,13 @@ const client = bridge.route("client", {
   output: {
     request: {
       to: { http: { url: `http://${address}/greet` }, middlewares: [{ cookie_jar: {} }] },
-      forward_to: { file: { path: "out/answers.txt", format: "raw" } },
+      forward_to: { file: { path: "out/responses.txt", format: "raw" } },
     },
   },
 });
 await client.start();
 const { accounting } = await client.done;
-console.log(`${accounting.received} asked, ${accounting.delivered} answered, ${sessions} session`);
+console.log(`${accounting.received} requests, ${accounting.delivered} responses, ${sessions} session`);
 
 const anonymous = await fetch(`http://${address}/greet`, { method: "POST", body: "" });
 console.log(`without a name: ${anonymous.status} ${await anonymous.text()}`);

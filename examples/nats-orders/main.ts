@@ -8,27 +8,27 @@ const bridge = createBridge({ registry: createRegistry([standard, file, nats]) }
 
 // The stream is created if it is missing. Beyond its limit it discards the oldest messages.
 const orders = { url, stream: "example_orders", subject: "example_orders.new" };
-const put = bridge.route("put", {
+const publish = bridge.route("publish", {
   exit_on_empty: true,
   input: { file: { path: "orders.jsonl", format: "raw" } },
   output: { nats: { ...orders, stream_max_messages: 10_000 } },
 });
-await put.start();
-console.log(`${(await put.done).accounting.delivered} orders are in the stream`);
+await publish.start();
+console.log(`${(await publish.done).accounting.delivered} orders are in the stream`);
 
 // A responder on core NATS, which stores nothing.
 const prices = { url, subject: "example.prices", no_jetstream: true };
-const answers = bridge.route(
-  "answers",
+const responder = bridge.route(
+  "responder",
   { input: { nats: { ...prices, stream: "prices" } }, output: { response: {} } },
   {
-    handler(question) {
-      const { item, count } = question.json() as { readonly item: string; readonly count: number };
-      return question.with({ payload: Buffer.from(JSON.stringify({ item, cents: count * item.length * 10 })) });
+    handler(request) {
+      const { item, count } = request.json() as { readonly item: string; readonly count: number };
+      return request.with({ payload: Buffer.from(JSON.stringify({ item, cents: count * item.length * 10 })) });
     },
   },
 );
-await answers.start();
+await responder.start();
 
 // Each order becomes a request, and is acknowledged when its reply is in the file.
 const price = bridge.route("price", {
@@ -44,4 +44,4 @@ const price = bridge.route("price", {
 });
 await price.start();
 console.log(`${(await price.done).accounting.delivered} orders have a price`);
-await answers.stop();
+await responder.stop();

@@ -18,6 +18,6 @@ routes:
         - timeout: { timeout_ms: 5000 }
         - retry: { max_attempts: 3, initial_interval_ms: 10 }
         - dlq:
-            endpoint: { file: { path: out/refused.jsonl, format: raw } }
+            endpoint: { file: { path: out/rejected.jsonl, format: raw } }
             # More dead letters than this fail the route.
             stop_after: 10

@@ -7,7 +7,7 @@ interface Reading {
   readonly celsius?: number;
 }
 
-// The types of both plugins are known here: a misspelt option is an error in the editor.
+// The types of both plugins are known here: a misspelled option is an error in the editor.
 const { routes } = defineConfig({
   routes: {
     convert: {

@@ -6,7 +6,7 @@ import websocket from "@mqb/websocket";
 const bridge = createBridge({ registry: createRegistry([standard, file, websocket]) });
 
 // Clients connect to /prices and send one price per frame.
-const texts: string[] = [];
+const frames: string[] = [];
 const listener = bridge.route(
   "listener",
   {
@@ -16,8 +16,8 @@ const listener = bridge.route(
   },
   {
     handler(message) {
-      texts.push(`${message.metadata.get("ws_message_type")} on ${message.metadata.get("ws_path")}`);
-      if (texts.length === 4) stopped.resolve();
+      frames.push(`${message.metadata.get("ws_message_type")} on ${message.metadata.get("ws_path")}`);
+      if (frames.length === 4) stopped.resolve();
       return message;
     },
   },
@@ -35,7 +35,7 @@ await feed.start();
 console.log(`the feed has ${(await feed.done).outcome}`);
 await stopped.promise;
 await listener.stop();
-for (const text of texts) console.log(text);
+for (const text of frames) console.log(text);
 
 function resolvable(): { readonly promise: Promise<void>; readonly resolve: () => void } {
   let resolve = (): void => {};

@@ -1,4 +1,4 @@
-# Two routes that meet in a topic in memory. Both end when there is nothing left to read.
+# Two routes connected by an in-memory topic. Each exits when its input is drained.
 routes:
   collect:
     exit_on_empty: true

@@ -6,8 +6,8 @@ import { rows } from "../../bench/rows.mjs";
 /** Doubles cannot represent every integer above this. */
 const FIRST_ID = 2n ** 53n;
 /** Invalid rows occur only before this row. */
-const SPOILT = 2000;
-const PIECE = 1 << 18;
+const INVALID_ROWS_END = 2000;
+const CHUNK_SIZE = 1 << 18;
 
 /**
  * Writes a CSV file of `count` orders.
@@ -20,7 +20,7 @@ export function writeOrders(path, count) {
   let text = "id,ordered_at,customer,amount,paid,coupon,note\n";
   for (let n = 1; n <= count; n++) {
     text += order(n, source.next().value);
-    if (text.length < PIECE && n < count) continue;
+    if (text.length < CHUNK_SIZE && n < count) continue;
     writeSync(file, text);
     text = "";
   }
@@ -36,8 +36,8 @@ function order(n, [, amount = "", time = "", customer = "", note = ""]) {
     String(FIRST_ID + BigInt(n)),
     time,
     n % 50 === 0 ? "test account" : customer,
-    written(n, amount),
-    n < SPOILT && n % 100 === 7 ? "yes" : String(n % 3 > 0),
+    amountField(n, amount),
+    n < INVALID_ROWS_END && n % 100 === 7 ? "yes" : String(n % 3 > 0),
     n % 5 === 0 ? "SPRING" : "",
     note,
   ];
@@ -48,9 +48,9 @@ function order(n, [, amount = "", time = "", customer = "", note = ""]) {
  * @param {number} n
  * @param {string} amount
  */
-function written(n, amount) {
-  if (n < SPOILT && n % 100 === 3) return "a lot";
-  if (n < SPOILT && n % 200 === 5) return "";
+function amountField(n, amount) {
+  if (n < INVALID_ROWS_END && n % 100 === 3) return "a lot";
+  if (n < INVALID_ROWS_END && n % 200 === 5) return "";
   // Sixteen digits, the precision limit of a double.
   return n % 500 === 1 ? `123456789${amount.padStart(8, "0").slice(-8)}` : amount;
 }

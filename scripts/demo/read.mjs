@@ -37,22 +37,22 @@ export function* csvRecords(path) {
  * Computes the expected outcome of each record, independently of the pipeline.
  * @param {Iterable<string[]>} records
  */
-export function sorted(records) {
+export function classifyRecords(records) {
   /** @type {Order[]} */
-  const kept = [];
+  const accepted = [];
   let rows = 0;
   let filtered = 0;
-  let refused = 0;
+  let rejected = 0;
   for (const [id = "", ordered_at = "", customer = "", amount = "", paid = "", coupon = "", note = ""] of records) {
     rows++;
     if (customer === "test account") filtered++;
-    else if (!/^\d+\.\d\d$/.test(amount) || !/^(true|false)$/.test(paid)) refused++;
+    else if (!/^\d+\.\d\d$/.test(amount) || !/^(true|false)$/.test(paid)) rejected++;
     else {
-      const whole = { cents: BigInt(amount.replace(".", "")), paid: paid === "true", coupon: coupon || null };
-      kept.push({ id, ordered_at, customer, ...whole, note });
+      const typed = { cents: BigInt(amount.replace(".", "")), paid: paid === "true", coupon: coupon || null };
+      accepted.push({ id, ordered_at, customer, ...typed, note });
     }
   }
-  return { rows, filtered, refused, kept };
+  return { rows, filtered, rejected, accepted };
 }
 
 /**
@@ -73,7 +73,7 @@ export function jsonLines(path) {
  * @param {string} path
  * @returns {Map<string, number>}
  */
-export function reasons(path) {
+export function countReasons(path) {
   const counts = new Map();
   for (const line of linesOf(path)) {
     const reason = JSON.parse(line).metadata["mq_bridge.dlq.error"];
@@ -94,6 +94,6 @@ function linesOf(path) {
  * @param {string} amount with no more than two decimals
  */
 function centsOf(amount) {
-  const [whole = "", decimals = ""] = amount.split(".");
-  return decimals.length <= 2 ? BigInt(whole + decimals.padEnd(2, "0")) : -1n;
+  const [typed = "", decimals = ""] = amount.split(".");
+  return decimals.length <= 2 ? BigInt(typed + decimals.padEnd(2, "0")) : -1n;
 }

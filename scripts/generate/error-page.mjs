@@ -1,10 +1,10 @@
 const KINDS = {
-  retryable: "the message may go through later: `retry` sends it again, without `retry` it goes back to the source",
+  retryable: "a later attempt may succeed: `retry` resends the message; without `retry` it is nacked",
   permanent:
     "retrying cannot help: the message goes to the `dlq`, or is logged, counted and dropped; from a source, the error fails the route",
-  connection: "the other side is out of reach: never dead-lettered, the route reconnects",
+  connection: "the external system is unavailable: the route reconnects, and the message is never dead-lettered",
   config: "the configuration is invalid: the route does not start",
-  end: "the source is finished permanently",
+  end: "the source has reached the end of its input",
 };
 
 /**
@@ -25,12 +25,12 @@ what the route does with it:
 ${kinds.join("\n")}
 
 ${sections.join("\n")}
-## Problems of a configuration
+## Configuration problems
 
 A check lists all that it finds, each with its place in the document; errors keep the route from starting, warnings do
 not.
 
-| Code | What is wrong |
+| Code | Meaning |
 | --- | --- |
 ${problems.map(([name, meaning]) => `| ${name} | ${meaning.replaceAll("|", "\\|")} |`).join("\n")}
 `;

@@ -79,23 +79,26 @@ function sourceFiles(folder) {
 
 /**
  * @param {unknown} value
- * @returns {value is Record<string, Maker>}
+ * @returns {value is Record<string, ErrorFactory>}
  */
 function isTable(value) {
   if (typeof value !== "object" || value === null) return false;
-  const makers = Object.values(value);
-  return makers.length > 0 && makers.every((maker) => typeof maker === "function" && typeof maker.code === "string");
+  const factories = Object.values(value);
+  return (
+    factories.length > 0 &&
+    factories.every((factory) => typeof factory === "function" && typeof factory.code === "string")
+  );
 }
 
-/** @typedef {((params: unknown) => { message: string, hint?: string }) & { code: string, kind: string }} Maker */
+/** @typedef {((params: unknown) => { message: string, hint?: string }) & { code: string, kind: string }} ErrorFactory */
 
 /**
- * @param {Maker} make
+ * @param {ErrorFactory} create
  * @returns {ErrorEntry}
  */
-function entry(make) {
-  const { message, hint } = make(placeholder());
+function entry(create) {
+  const { message, hint } = create(placeholder());
   // Omit a hint that consists only of parameters.
-  const says = hint === undefined || /^(<[\w.]+>)+$/.test(`${hint}`) ? {} : { hint: `${hint}` };
-  return { code: make.code, kind: make.kind, message: `${message}`, ...says };
+  const optionalHint = hint === undefined || /^(<[\w.]+>)+$/.test(`${hint}`) ? {} : { hint: `${hint}` };
+  return { code: create.code, kind: create.kind, message: `${message}`, ...optionalHint };
 }

@@ -6,7 +6,7 @@
  */
 export function optionsTable(schema) {
   const rows = [...optionRows(schema, "", schema, [])];
-  if (rows.length === 0) return wholeForm(schema);
+  if (rows.length === 0) return describeWithoutOptions(schema);
   const table = ["| Option | Type | Default | Description |", "| --- | --- | --- | --- |", ...rows].join("\n");
   return `${shortForms(schema)}${table}\n`;
 }
@@ -33,8 +33,8 @@ function* optionRows(node, path, root, above) {
     const option = { ...resolve(value, root), ...value };
     const where = join(path, name);
     const required = schema["required"]?.includes(name) === true && !("default" in option);
-    const standard = "default" in option ? code(JSON.stringify(option["default"])) : required ? "required" : "";
-    yield `| ${code(where)} | ${typeOf(option, root)} | ${standard} | ${explain(option)} |`;
+    const defaultCell = "default" in option ? code(JSON.stringify(option["default"])) : required ? "required" : "";
+    yield `| ${code(where)} | ${typeOf(option, root)} | ${defaultCell} | ${explain(option)} |`;
     yield* optionRows(value, where, root, inside);
   }
 }
@@ -50,7 +50,7 @@ function explain(option) {
   if (aliases.length > 0) parts.push(`Also spelled ${aliases.map(code).join(", ")}.`);
   if (examples.length > 0)
     parts.push(`Example: ${examples.map((/** @type {unknown} */ one) => code(text(one))).join(", ")}.`);
-  if (option["secret"] === true) parts.push("Secret: shown nowhere.");
+  if (option["secret"] === true) parts.push("Secret: redacted in all output.");
   if (option["deprecated"] === true) parts.push("Deprecated.");
   return cell(
     parts
@@ -68,7 +68,8 @@ function explain(option) {
 function typeOf(node, root) {
   const schema = resolve(node, root);
   if ("const" in schema) return code(JSON.stringify(schema["const"]));
-  if (schema["enum"]) return schema["enum"].map((/** @type {unknown} */ one) => code(JSON.stringify(one))).join(", ");
+  if (schema["enum"])
+    return schema["enum"].map((/** @type {unknown} */ value) => code(JSON.stringify(value))).join(", ");
   const parts = alternatives(schema).filter((part) => part !== schema);
   if (schema["x-mqb-endpoint"]) return "endpoint";
   if (parts.length > 0) return oneOf(parts.map((part) => typeOf(part, root)));
@@ -80,8 +81,8 @@ function typeOf(node, root) {
  * @param {string[]} types
  */
 function oneOf(types) {
-  const said = [...new Set(types)].filter((type, _, all) => type !== "null" || all.length === 1);
-  return said.join(" or ");
+  const names = [...new Set(types)].filter((type, _, all) => type !== "null" || all.length === 1);
+  return names.join(" or ");
 }
 
 /**
@@ -102,24 +103,24 @@ function typeName(type, schema, root) {
 
 /** @param {Schema} schema */
 function range(schema) {
-  const least = schema["minimum"] ?? schema["exclusiveMinimum"];
-  const most = schema["maximum"] ?? schema["exclusiveMaximum"];
-  const from = typeof least === "number" && least > Number.MIN_SAFE_INTEGER;
-  const to = typeof most === "number" && most < Number.MAX_SAFE_INTEGER;
+  const min = schema["minimum"] ?? schema["exclusiveMinimum"];
+  const max = schema["maximum"] ?? schema["exclusiveMaximum"];
+  const from = typeof min === "number" && min > Number.MIN_SAFE_INTEGER;
+  const to = typeof max === "number" && max < Number.MAX_SAFE_INTEGER;
   const above = schema["exclusiveMinimum"] === undefined ? "at least" : "above";
-  if (from && to) return `, ${least} to ${most}`;
-  if (from) return `, ${above} ${least}`;
-  return to ? `, at most ${most}` : "";
+  if (from && to) return `, ${min} to ${max}`;
+  if (from) return `, ${above} ${min}`;
+  return to ? `, at most ${max}` : "";
 }
 
 /**
  * Describes a configuration that has no options.
  * @param {Schema} schema
  */
-function wholeForm(schema) {
+function describeWithoutOptions(schema) {
   const type = typeOf(schema, schema);
   if (type === "object" || type === "any") return "It takes no options.\n";
-  return `It is written as ${type}${schema["description"] ? `: ${schema["description"]}` : ""}.\n`;
+  return `Type: ${type}${schema["description"] ? ` (${schema["description"]})` : ""}.\n`;
 }
 
 /**
@@ -133,7 +134,7 @@ function shortForms(schema) {
     const note = part["description"] ? `: ${sentence(part["description"])}` : "";
     return `- ${typeOf(part, schema)}${note}`;
   });
-  return `It is written as one of:\n\n${described.join("\n")}\n- object, with these options\n\n`;
+  return `One of:\n\n${described.join("\n")}\n- object, with these options\n\n`;
 }
 
 /**

@@ -6,13 +6,13 @@
  */
 export function placeholder(name = "") {
   const shown = name === "" ? "…" : `<${name}>`;
-  return new Proxy(function stands() {}, {
+  return new Proxy(function target() {}, {
     get(_target, key) {
       if (key === Symbol.toPrimitive) return (/** @type {string} */ hint) => (hint === "number" ? Number.NaN : shown);
       if (key === Symbol.iterator) return () => [placeholder(name)][Symbol.iterator]();
       if (key === "toString" || key === "toJSON") return () => shown;
       if (key === "map")
-        return (/** @type {(one: unknown) => unknown} */ fn) => listOf(fn(placeholder(singular(name))));
+        return (/** @type {(item: unknown) => unknown} */ fn) => listOf(fn(placeholder(singular(name))));
       if (key === "join") return () => `${shown}, …`;
       if (key === "length" || key === "size") return count;
       if (typeof key === "symbol") return undefined;
@@ -33,9 +33,9 @@ const METHODS = new Set(
 /** A number that is neither 0 nor 1. */
 const count = { [Symbol.toPrimitive]: (/** @type {string} */ hint) => (hint === "number" ? 2 : "N") };
 
-/** @param {unknown} one */
-function listOf(one) {
-  return { join: (/** @type {string} */ separator = ",") => `${one}${separator}…`, toString: () => `${one},…` };
+/** @param {unknown} item */
+function listOf(item) {
+  return { join: (/** @type {string} */ separator = ",") => `${item}${separator}…`, toString: () => `${item},…` };
 }
 
 /** @param {string} name */

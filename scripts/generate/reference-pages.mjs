@@ -101,9 +101,11 @@ function row(kind, [key, value], { name, manifest }) {
  * @param {string} level
  */
 function sections(schema, level) {
-  const endpoints = Object.entries(schema.endpoints).map(([key, one]) => section(`Endpoint \`${key}\``, one, level));
-  const middlewares = Object.entries(schema.middlewares).map(([key, one]) =>
-    section(`Middleware \`${key}\``, one, level),
+  const endpoints = Object.entries(schema.endpoints).map(([key, definition]) =>
+    section(`Endpoint \`${key}\``, definition, level),
+  );
+  const middlewares = Object.entries(schema.middlewares).map(([key, definition]) =>
+    section(`Middleware \`${key}\``, definition, level),
   );
   return [...endpoints, ...middlewares].join("\n");
 }

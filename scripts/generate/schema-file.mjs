@@ -8,8 +8,8 @@ export function schemaFile(packageName, plugin) {
   return {
     package: packageName,
     apiVersion: plugin.apiVersion,
-    endpoints: mapValues(plugin.endpoints, (endpoint) => described(packageName, endpoint)),
-    middlewares: mapValues(plugin.middlewares, (middleware) => described(packageName, middleware)),
+    endpoints: mapValues(plugin.endpoints, (endpoint) => describeDefinition(packageName, endpoint)),
+    middlewares: mapValues(plugin.middlewares, (middleware) => describeDefinition(packageName, middleware)),
     stores: mapValues(plugin.stores, ({ description, durable }) => ({ description, durable })),
     schemes: mapValues(plugin.schemes, ({ endpoint }) => ({ endpoint })),
     ...(plugin.expressions ? { expressions: true } : {}),
@@ -20,7 +20,7 @@ export function schemaFile(packageName, plugin) {
  * @param {string} packageName
  * @param {import("../../packages/core/src/plugin.ts").EndpointDefinition | import("../../packages/core/src/plugin.ts").MiddlewareDefinition} definition
  */
-function described(packageName, definition) {
+function describeDefinition(packageName, definition) {
   const schema = definition.schema["~standard"].jsonSchema?.input({ target: "draft-2020-12" });
   if (!schema)
     throw new Error(`${packageName}: a schema that does not implement Standard JSON Schema has no reference`);

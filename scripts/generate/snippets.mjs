@@ -20,9 +20,9 @@ export function withSnippets(page) {
 export function fillSnippets(text, readFile) {
   return text.replace(/^```(\w+) ([\w./-]+\/[\w.-]+)(?:#(\w+))?\n[\s\S]*?^```$/gm, (_block, language, file, name) => {
     const source = readFile(file);
-    if (source === undefined) throw new Error(`shows ${file}, which is not there`);
+    if (source === undefined) throw new Error(`shows ${file}, which does not exist`);
     const shown = name === undefined ? source : declaration(source, name);
-    if (shown === undefined) throw new Error(`shows ${name} of ${file}, which is not there`);
+    if (shown === undefined) throw new Error(`shows ${name} of ${file}, which does not exist`);
     return `\`\`\`${language} ${file}${name === undefined ? "" : `#${name}`}\n${shown.trimEnd()}\n\`\`\``;
   });
 }

@@ -1,18 +1,18 @@
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 export default {
   name: "chromium",
-  about: "Headless Chromium, which Playwright controls through the DevTools protocol",
+  description: "Headless Chromium, which Playwright controls through the DevTools protocol",
   packages: ["chromium"],
   user: "nobody",
   ports: { main: 29222 },
   isInstalled: () => existsSync("/usr/bin/chromium"),
-  start(means) {
-    const profile = join(means.data, "profile");
+  start(runtime) {
+    const profile = join(runtime.data, "profile");
     rmSync(profile, { recursive: true, force: true });
-    return means.spawn([
+    return runtime.spawn([
       "chromium",
       "--headless",
       // Containers lack the user namespaces and shared memory that Chromium expects.
@@ -23,13 +23,13 @@ export default {
       "--disable-component-update",
       "--no-proxy-server",
       `--user-data-dir=${profile}`,
-      `--remote-debugging-port=${means.ports["main"]}`,
+      `--remote-debugging-port=${runtime.ports["main"]}`,
       "about:blank",
     ]);
   },
-  async ready(means) {
-    const url = `http://127.0.0.1:${means.ports["main"]}/json/version`;
+  async ready(runtime) {
+    const url = `http://127.0.0.1:${runtime.ports["main"]}/json/version`;
     await (await fetch(url, { signal: AbortSignal.timeout(2000) })).json();
   },
-  env: (means) => ({ MQB_TEST_CHROMIUM_URL: `http://127.0.0.1:${means.ports["main"]}` }),
+  env: (runtime) => ({ MQB_TEST_CHROMIUM_URL: `http://127.0.0.1:${runtime.ports["main"]}` }),
 };

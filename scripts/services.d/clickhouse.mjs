@@ -2,60 +2,62 @@ import { execFile } from "node:child_process";
 import { copyFileSync, existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { withLock } from "../services-frame/lock.mjs";
+import { withLock } from "../services-lib/lock.mjs";
 
 const CHDB_VERSION = "26.9.0";
 const LOGIN = "mqb:test-password";
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const main = {
   name: "clickhouse",
-  about: "The embedded ClickHouse engine (chdb) behind a test HTTP front, with a password and TLS",
+  description: "The embedded ClickHouse engine (chdb) behind a test HTTP front, with a password and TLS",
   ports: { main: 28123, tls: 28443 },
   conda: ["python=3.12", "pip"],
-  isInstalled: (means) => existsSync(engine(means)),
-  install: (means) =>
-    withLock(`${engine(means)}.lock`, 3600, async () => {
-      if (existsSync(engine(means))) return;
-      const partial = `${engine(means)}.partial`;
+  isInstalled: (runtime) => existsSync(engine(runtime)),
+  install: (runtime) =>
+    withLock(`${engine(runtime)}.lock`, 3600, async () => {
+      if (existsSync(engine(runtime))) return;
+      const partial = `${engine(runtime)}.partial`;
       rmSync(partial, { recursive: true, force: true });
       const pip = ["-m", "pip", "install", "--quiet", "--no-deps", "--no-compile", "--target", partial];
-      // Unlike `means.run`, this keeps the caller's pip configuration.
-      await promisify(execFile)(join(means.prefix, "bin", "python"), [...pip, `chdb-core==${CHDB_VERSION}`]);
-      renameSync(partial, engine(means));
+      // Unlike `runtime.run`, this keeps the caller's pip configuration.
+      await promisify(execFile)(join(runtime.prefix, "bin", "python"), [...pip, `chdb-core==${CHDB_VERSION}`]);
+      renameSync(partial, engine(runtime));
     }),
-  async start(means) {
-    const { certificate, key } = await means.certificates();
+  async start(runtime) {
+    const { certificate, key } = await runtime.certificates();
     // The server's user may be unable to read the repository.
-    const front = join(means.data, "front.py");
+    const front = join(runtime.data, "front.py");
     copyFileSync(new URL("clickhouse-front.py", import.meta.url), front);
-    means.give(front);
-    const ports = [`${means.ports["main"]}`, `${means.ports["tls"]}`];
-    await means.spawn(["python", front, LOGIN, ...ports, certificate, key], { env: { PYTHONPATH: engine(means) } });
+    runtime.chown(front);
+    const ports = [`${runtime.ports["main"]}`, `${runtime.ports["tls"]}`];
+    await runtime.spawn(["python", front, LOGIN, ...ports, certificate, key], { env: { PYTHONPATH: engine(runtime) } });
   },
-  async ready(means) {
-    const response = await fetch(`http://127.0.0.1:${means.ports["main"]}/ping`, { signal: AbortSignal.timeout(2000) });
+  async ready(runtime) {
+    const response = await fetch(`http://127.0.0.1:${runtime.ports["main"]}/ping`, {
+      signal: AbortSignal.timeout(2000),
+    });
     if ((await response.text()) !== "Ok.\n") throw new Error(`responded with status ${response.status}`);
   },
-  env: (means) => ({
-    MQB_TEST_CLICKHOUSE_URL: `http://${LOGIN}@127.0.0.1:${means.ports["main"]}`,
-    MQB_TEST_CLICKHOUSE_TLS_URL: `https://${LOGIN}@localhost:${means.ports["tls"]}`,
-    MQB_TEST_CA_FILE: means.ca,
+  env: (runtime) => ({
+    MQB_TEST_CLICKHOUSE_URL: `http://${LOGIN}@127.0.0.1:${runtime.ports["main"]}`,
+    MQB_TEST_CLICKHOUSE_TLS_URL: `https://${LOGIN}@localhost:${runtime.ports["tls"]}`,
+    MQB_TEST_CA_FILE: runtime.ca,
   }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const spare = {
   ...main,
   name: "clickhouse-spare",
-  about: "A second ClickHouse engine, for tests that stop, kill and restart it",
+  description: "A second ClickHouse engine, for tests that stop, kill and restart it",
   ports: { main: 28124, tls: 28444 },
-  env: (means) => ({ MQB_TEST_CLICKHOUSE_SPARE_URL: `http://${LOGIN}@127.0.0.1:${means.ports["main"]}` }),
+  env: (runtime) => ({ MQB_TEST_CLICKHOUSE_SPARE_URL: `http://${LOGIN}@127.0.0.1:${runtime.ports["main"]}` }),
 };
 
 export default [main, spare];
 
-/** @param {import("../services-frame/server.mjs").Means} means */
-function engine(means) {
-  return join(means.prefix, `chdb-core-${CHDB_VERSION}`);
+/** @param {import("../services-lib/server.mjs").Runtime} runtime */
+function engine(runtime) {
+  return join(runtime.prefix, `chdb-core-${CHDB_VERSION}`);
 }

@@ -23,57 +23,57 @@ export default [
  * @param {string} name
  * @param {number} port
  * @param {boolean} persistent
- * @param {string} about
- * @returns {import("../services-frame/server.mjs").Server}
+ * @param {string} description
+ * @returns {import("../services-lib/server.mjs").Server}
  */
-function elasticmq(name, port, persistent, about) {
+function elasticmq(name, port, persistent, description) {
   return {
     name,
-    about,
+    description,
     packages: ["default-jre-headless", "maven"],
     ports: { main: port },
     waitSeconds: 120,
     isInstalled: () => existsSync(LIBRARY),
     install,
-    start(means) {
-      const settings = join(means.data, "elasticmq.conf");
+    start(runtime) {
+      const settings = join(runtime.data, "elasticmq.conf");
       const lines = [
         'include classpath("reference.conf")',
-        `node-address { protocol = http, host = "127.0.0.1", port = ${means.ports["main"]}, context-path = "" }`,
-        `rest-sqs { bind-hostname = "127.0.0.1", bind-port = ${means.ports["main"]}, sqs-limits = strict }`,
+        `node-address { protocol = http, host = "127.0.0.1", port = ${runtime.ports["main"]}, context-path = "" }`,
+        `rest-sqs { bind-hostname = "127.0.0.1", bind-port = ${runtime.ports["main"]}, sqs-limits = strict }`,
         "rest-stats.enabled = false",
         "aws { region = us-east-1, accountId = 000000000000 }",
-        `messages-storage { enabled = ${persistent}, uri = "jdbc:h2:${means.data}/messages;WRITE_DELAY=0" }`,
+        `messages-storage { enabled = ${persistent}, uri = "jdbc:h2:${runtime.data}/messages;WRITE_DELAY=0" }`,
       ];
       writeFileSync(settings, `${lines.join("\n")}\n`);
       const flags = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", `-Dconfig.file=${settings}`];
-      return means.spawn(["java", ...flags, "-cp", `${LIBRARY}/*`, "org.elasticmq.server.Main"]);
+      return runtime.spawn(["java", ...flags, "-cp", `${LIBRARY}/*`, "org.elasticmq.server.Main"]);
     },
     // A persistent server responds shortly before it has restored its queues.
-    async ready(means) {
-      const url = `http://127.0.0.1:${means.ports["main"]}/?Action=ListQueues`;
+    async ready(runtime) {
+      const url = `http://127.0.0.1:${runtime.ports["main"]}/?Action=ListQueues`;
       const response = await fetch(url, { signal: AbortSignal.timeout(5000) });
       if (!response.ok) throw new Error(`responded with ${response.status}`);
     },
-    env: (means) => ({
-      [`MQB_TEST_${name.toUpperCase().replace("-", "_")}_URL`]: `http://127.0.0.1:${means.ports["main"]}`,
+    env: (runtime) => ({
+      [`MQB_TEST_${name.toUpperCase().replace("-", "_")}_URL`]: `http://127.0.0.1:${runtime.ports["main"]}`,
     }),
   };
 }
 
-/** @param {import("../services-frame/server.mjs").Means} means */
-async function install(means) {
+/** @param {import("../services-lib/server.mjs").Runtime} runtime */
+async function install(runtime) {
   if (existsSync(LIBRARY)) return;
-  const draft = `${LIBRARY}.${process.pid}`;
-  mkdirSync(draft, { recursive: true });
+  const staging = `${LIBRARY}.${process.pid}`;
+  mkdirSync(staging, { recursive: true });
   try {
-    writeFileSync(join(draft, "pom.xml"), POM);
+    writeFileSync(join(staging, "pom.xml"), POM);
     const copy = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
     const env = /** @type {Record<string, string>} */ (process.env);
-    const command = ["mvn", "-B", "-q", "-f", join(draft, "pom.xml"), copy, `-DoutputDirectory=${draft}`];
-    await means.run(command, { env, asRoot: true });
-    if (!existsSync(LIBRARY)) renameSync(draft, LIBRARY);
+    const command = ["mvn", "-B", "-q", "-f", join(staging, "pom.xml"), copy, `-DoutputDirectory=${staging}`];
+    await runtime.run(command, { env, asRoot: true });
+    if (!existsSync(LIBRARY)) renameSync(staging, LIBRARY);
   } finally {
-    rmSync(draft, { recursive: true, force: true });
+    rmSync(staging, { recursive: true, force: true });
   }
 }

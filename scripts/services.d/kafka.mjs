@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { ask } from "../services-frame/probe.mjs";
+import { probe } from "../services-lib/probe.mjs";
 
 const KAFKA = "4.4.0";
 const SLF4J = "1.7.36";
@@ -29,32 +29,32 @@ const LIBRARY = join(
   `kafka-${createHash("sha256").update(POM).digest("hex").slice(0, 12)}`,
 );
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const kafka = {
   ...common(),
   name: "kafka",
-  about: "Apache Kafka, one node: open, SASL, TLS, SASL over TLS, TLS with client certificates",
+  description: "Apache Kafka, one node: open, SASL, TLS, SASL over TLS, TLS with client certificates",
   ports: { main: 28092, controller: 28093, sasl: 28094, tls: 28095, "sasl-tls": 28096, mtls: 28097 },
-  env: (means) => ({
-    MQB_TEST_KAFKA_URL: address(means, "main"),
-    MQB_TEST_KAFKA_SASL_URL: address(means, "sasl"),
-    MQB_TEST_KAFKA_TLS_URL: address(means, "tls"),
-    MQB_TEST_KAFKA_SASL_TLS_URL: address(means, "sasl-tls"),
-    MQB_TEST_KAFKA_MTLS_URL: address(means, "mtls"),
+  env: (runtime) => ({
+    MQB_TEST_KAFKA_URL: address(runtime, "main"),
+    MQB_TEST_KAFKA_SASL_URL: address(runtime, "sasl"),
+    MQB_TEST_KAFKA_TLS_URL: address(runtime, "tls"),
+    MQB_TEST_KAFKA_SASL_TLS_URL: address(runtime, "sasl-tls"),
+    MQB_TEST_KAFKA_MTLS_URL: address(runtime, "mtls"),
     MQB_TEST_KAFKA_USER: USER,
     MQB_TEST_KAFKA_PASSWORD: PASSWORD,
     MQB_TEST_KAFKA_LIB: LIBRARY,
-    MQB_TEST_CA_FILE: means.ca,
+    MQB_TEST_CA_FILE: runtime.ca,
   }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const spare = {
   ...common(),
   name: "kafka-spare",
-  about: "A second Apache Kafka, for tests that stop, kill and restart it",
+  description: "A second Apache Kafka, for tests that stop, kill and restart it",
   ports: { main: 28192, controller: 28193, sasl: 28194, tls: 28195, "sasl-tls": 28196, mtls: 28197 },
-  env: (means) => ({ MQB_TEST_KAFKA_SPARE_URL: address(means, "main") }),
+  env: (runtime) => ({ MQB_TEST_KAFKA_SPARE_URL: address(runtime, "main") }),
 };
 
 const CLUSTER_CONTROLLER_PORT = 28290;
@@ -62,17 +62,17 @@ const CLUSTER_CONTROLLER_PORT = 28290;
 /**
  * A three-broker cluster: `up kafka-quorum kafka-broker-1 kafka-broker-2 kafka-broker-3`. Each node is a separate
  * service so that tests can kill and restart it.
- * @type {import("../services-frame/server.mjs").Server[]}
+ * @type {import("../services-lib/server.mjs").Server[]}
  */
 const cluster = [0, 1, 2, 3].map((node) => ({
   ...common(),
   name: node === 0 ? "kafka-quorum" : `kafka-broker-${node}`,
-  about: `${node === 0 ? "The controller" : `Broker ${node}`} of a three-broker Apache Kafka cluster`,
+  description: `${node === 0 ? "The controller" : `Broker ${node}`} of a three-broker Apache Kafka cluster`,
   ports: { main: CLUSTER_CONTROLLER_PORT + node },
-  start: (means) => launch(means, clusterSettings(means, node)),
+  start: (runtime) => launch(runtime, clusterSettings(runtime, node)),
   // ApiVersions: a broker responds once the controller has unfenced it.
-  ready: async (means) => void (await ask(means.ports["main"] ?? 0, request(18, 0), 10)),
-  env: (means) => (node === 0 ? {} : { [`MQB_TEST_KAFKA_BROKER_${node}_URL`]: address(means, "main") }),
+  ready: async (runtime) => void (await probe(runtime.ports["main"] ?? 0, request(18, 0), 10)),
+  env: (runtime) => (node === 0 ? {} : { [`MQB_TEST_KAFKA_BROKER_${node}_URL`]: address(runtime, "main") }),
 }));
 
 export default [kafka, spare, ...cluster];
@@ -89,59 +89,59 @@ function isInstalled() {
 
 /**
  * Downloads the jars from the configured Maven repository.
- * @param {import("../services-frame/server.mjs").Means} means
+ * @param {import("../services-lib/server.mjs").Runtime} runtime
  */
-async function install(means) {
+async function install(runtime) {
   if (isInstalled()) return;
-  const draft = `${LIBRARY}.${process.pid}`;
-  rmSync(draft, { recursive: true, force: true });
-  mkdirSync(draft, { recursive: true });
-  writeFileSync(join(draft, "pom.xml"), POM);
+  const staging = `${LIBRARY}.${process.pid}`;
+  rmSync(staging, { recursive: true, force: true });
+  mkdirSync(staging, { recursive: true });
+  writeFileSync(join(staging, "pom.xml"), POM);
   const copy = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
   const env = /** @type {Record<string, string>} */ (process.env);
-  await means.run(["mvn", "-B", "-q", "-f", join(draft, "pom.xml"), copy, `-DoutputDirectory=${draft}`], {
+  await runtime.run(["mvn", "-B", "-q", "-f", join(staging, "pom.xml"), copy, `-DoutputDirectory=${staging}`], {
     env,
     asRoot: true,
   });
-  if (!isInstalled()) renameSync(draft, LIBRARY);
-  else rmSync(draft, { recursive: true, force: true });
+  if (!isInstalled()) renameSync(staging, LIBRARY);
+  else rmSync(staging, { recursive: true, force: true });
 }
 
-/** @param {import("../services-frame/server.mjs").Means} means */
-async function start(means) {
-  await launch(means, await brokerSettings(means));
+/** @param {import("../services-lib/server.mjs").Runtime} runtime */
+async function start(runtime) {
+  await launch(runtime, await brokerSettings(runtime));
 }
 
 /**
- * @param {import("../services-frame/server.mjs").Means} means
+ * @param {import("../services-lib/server.mjs").Runtime} runtime
  * @param {Record<string, string | number>} properties
  */
-async function launch(means, properties) {
-  const settings = join(means.data, "server.properties");
+async function launch(runtime, properties) {
+  const settings = join(runtime.data, "server.properties");
   const lines = Object.entries(properties).map(([name, value]) => `${name}=${value}`);
   writeFileSync(settings, `${lines.join("\n")}\n`, { mode: 0o600 });
-  if (!existsSync(join(means.data, "formatted"))) {
-    rmSync(join(means.data, "logs"), { recursive: true, force: true });
+  if (!existsSync(join(runtime.data, "formatted"))) {
+    rmSync(join(runtime.data, "logs"), { recursive: true, force: true });
     const scram = [256, 512].map((bits) => `SCRAM-SHA-${bits}=[name=${USER},password=${PASSWORD}]`);
     const users = scram.flatMap((user) => ["--add-scram", user]);
-    await means.run([
+    await runtime.run([
       ...java("-Xmx256m", "-XX:TieredStopAtLevel=1"),
       ...["kafka.tools.StorageTool", "format", "-t", CLUSTER, "-c", settings, ...users],
     ]);
-    writeFileSync(join(means.data, "formatted"), "");
+    writeFileSync(join(runtime.data, "formatted"), "");
   }
   const extra = process.env["MQB_SERVICES_JAVA_OPTIONS"]?.split(" ").filter(Boolean) ?? [];
-  await means.spawn([...java("-Xmx512m", "-Xms256m", ...extra), "kafka.Kafka", settings]);
+  await runtime.spawn([...java("-Xmx512m", "-Xms256m", ...extra), "kafka.Kafka", settings]);
 }
 
 /**
  * Sends FindCoordinator v0 for an unused group, because the coordinator starts last. This also creates the offsets
  * topic.
- * @param {import("../services-frame/server.mjs").Means} means
+ * @param {import("../services-lib/server.mjs").Runtime} runtime
  */
-async function ready(means) {
-  const answer = await ask(means.ports["main"] ?? 0, request(10, 1, text("ready"), Buffer.from([0])), 14);
-  const code = answer.readInt16BE(12);
+async function ready(runtime) {
+  const response = await probe(runtime.ports["main"] ?? 0, request(10, 1, text("ready"), Buffer.from([0])), 14);
+  const code = response.readInt16BE(12);
   if (code !== 0) throw new Error(`the group coordinator is not ready: error ${code}`);
 }
 
@@ -172,30 +172,30 @@ function java(...options) {
   return ["java", ...options, "-XX:+UseSerialGC", "-Xshare:auto", ...quiet, "-cp", join(LIBRARY, "*")];
 }
 
-/** @param {import("../services-frame/server.mjs").Means} means */
-async function brokerSettings(means) {
-  const { ca, certificate, key } = await means.certificates();
-  const identity = join(means.data, "identity.pem");
+/** @param {import("../services-lib/server.mjs").Runtime} runtime */
+async function brokerSettings(runtime) {
+  const { ca, certificate, key } = await runtime.certificates();
+  const identity = join(runtime.data, "identity.pem");
   writeFileSync(identity, readFileSync(key, "utf8") + readFileSync(certificate, "utf8"), { mode: 0o600 });
   const listeners = [
-    `PLAINTEXT://${address(means, "main")}`,
-    `SASL_PLAINTEXT://${address(means, "sasl")}`,
-    `SSL://${address(means, "tls")}`,
-    `SASL_SSL://${address(means, "sasl-tls")}`,
-    `MTLS://${address(means, "mtls")}`,
+    `PLAINTEXT://${address(runtime, "main")}`,
+    `SASL_PLAINTEXT://${address(runtime, "sasl")}`,
+    `SSL://${address(runtime, "tls")}`,
+    `SASL_SSL://${address(runtime, "sasl-tls")}`,
+    `MTLS://${address(runtime, "mtls")}`,
   ].join(",");
   /** @type {Record<string, string | number>} */
   const settings = {
     "process.roles": "broker,controller",
     "node.id": 1,
-    "controller.quorum.voters": `1@${address(means, "controller")}`,
-    listeners: `${listeners},CONTROLLER://${address(means, "controller")}`,
+    "controller.quorum.voters": `1@${address(runtime, "controller")}`,
+    listeners: `${listeners},CONTROLLER://${address(runtime, "controller")}`,
     "advertised.listeners": listeners,
     "controller.listener.names": "CONTROLLER",
     "inter.broker.listener.name": "PLAINTEXT",
     "listener.security.protocol.map":
       "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL,MTLS:SSL",
-    "log.dirs": join(means.data, "logs"),
+    "log.dirs": join(runtime.data, "logs"),
     "num.partitions": 1,
     "default.replication.factor": 1,
     "min.insync.replicas": 1,
@@ -249,26 +249,26 @@ async function brokerSettings(means) {
 }
 
 /**
- * @param {import("../services-frame/server.mjs").Means} means
+ * @param {import("../services-lib/server.mjs").Runtime} runtime
  * @param {string} role
  */
-function address(means, role) {
-  return `127.0.0.1:${means.ports[role]}`;
+function address(runtime, role) {
+  return `127.0.0.1:${runtime.ports[role]}`;
 }
 
 /**
- * @param {import("../services-frame/server.mjs").Means} means
+ * @param {import("../services-lib/server.mjs").Runtime} runtime
  * @param {number} node 0 is the controller
  */
-function clusterSettings(means, node) {
+function clusterSettings(runtime, node) {
   const controllerPort = process.env["MQB_SERVICES_KAFKA_QUORUM_PORT"] || CLUSTER_CONTROLLER_PORT;
   return {
     "process.roles": node === 0 ? "controller" : "broker",
     "node.id": node,
     "controller.quorum.voters": `0@127.0.0.1:${controllerPort}`,
     "controller.listener.names": "CONTROLLER",
-    listeners: `${node === 0 ? "CONTROLLER" : "PLAINTEXT"}://${address(means, "main")}`,
-    "log.dirs": join(means.data, "logs"),
+    listeners: `${node === 0 ? "CONTROLLER" : "PLAINTEXT"}://${address(runtime, "main")}`,
+    "log.dirs": join(runtime.data, "logs"),
     "default.replication.factor": 3,
     "min.insync.replicas": 2,
     "offsets.topic.num.partitions": 3,

@@ -4,10 +4,10 @@ import { join } from "node:path";
 
 const TOKEN = "test-token";
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 export default {
   name: "kubernetes",
-  about: "The Kubernetes API server without nodes, and helm, kubectl, promtool and actionlint",
+  description: "The Kubernetes API server without nodes, and helm, kubectl, promtool and actionlint",
   conda: [
     "kubernetes-server=1.34.3",
     "kubernetes-client=1.34.3",
@@ -19,16 +19,16 @@ export default {
   ],
   user: "nobody",
   ports: { main: 26443, etcd: 26479, peer: 26480 },
-  async start(means) {
+  async start(runtime) {
     const write = (/** @type {string} */ name, /** @type {string | Buffer} */ content) => {
-      writeFileSync(join(means.data, name), content);
-      means.give(join(means.data, name));
+      writeFileSync(join(runtime.data, name), content);
+      runtime.chown(join(runtime.data, name));
     };
-    const { certificate, key } = await means.certificates();
+    const { certificate, key } = await runtime.certificates();
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
     write("signing.key", privateKey.export({ type: "sec1", format: "pem" }));
     write("tokens.csv", `${TOKEN},admin,1,system:masters\n`);
-    const cluster = { server: `https://localhost:${means.ports["main"]}`, "certificate-authority": means.ca };
+    const cluster = { server: `https://localhost:${runtime.ports["main"]}`, "certificate-authority": runtime.ca };
     write(
       "kubeconfig",
       JSON.stringify({
@@ -38,18 +38,18 @@ export default {
         "current-context": "test",
       }),
     );
-    const etcd = `http://127.0.0.1:${means.ports["etcd"]}`;
-    const peer = `--listen-peer-urls=http://127.0.0.1:${means.ports["peer"]}`;
-    await means.spawn(["etcd", `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`, peer], {
+    const etcd = `http://127.0.0.1:${runtime.ports["etcd"]}`;
+    const peer = `--listen-peer-urls=http://127.0.0.1:${runtime.ports["peer"]}`;
+    await runtime.spawn(["etcd", `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`, peer], {
       role: "etcd",
     });
-    await means.spawn([
+    await runtime.spawn([
       "kube-apiserver",
       `--etcd-servers=${etcd}`,
       "--bind-address=127.0.0.1",
       "--advertise-address=127.0.0.1",
       "--endpoint-reconciler-type=none",
-      `--secure-port=${means.ports["main"]}`,
+      `--secure-port=${runtime.ports["main"]}`,
       `--tls-cert-file=${certificate}`,
       `--tls-private-key-file=${key}`,
       "--token-auth-file=tokens.csv",
@@ -60,11 +60,11 @@ export default {
       "--service-cluster-ip-range=127.1.0.0/24",
     ]);
   },
-  async ready(means) {
-    await means.run(["kubectl", "--kubeconfig=kubeconfig", "get", "--raw=/readyz"]);
+  async ready(runtime) {
+    await runtime.run(["kubectl", "--kubeconfig=kubeconfig", "get", "--raw=/readyz"]);
   },
-  env: (means) => ({
-    MQB_TEST_KUBECONFIG: join(means.data, "kubeconfig"),
-    MQB_TEST_KUBERNETES_PREFIX: means.prefix,
+  env: (runtime) => ({
+    MQB_TEST_KUBECONFIG: join(runtime.data, "kubeconfig"),
+    MQB_TEST_KUBERNETES_PREFIX: runtime.prefix,
   }),
 };

@@ -3,7 +3,7 @@ import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { withLock } from "../services-frame/lock.mjs";
+import { withLock } from "../services-lib/lock.mjs";
 
 const KEY = "test-password";
 const CONVERTER = fileURLToPath(new URL("llama-convert.py", import.meta.url));
@@ -18,38 +18,39 @@ export default [
  * @param {string} model a Hugging Face repository
  * @param {number} port
  * @param {readonly string[]} options
- * @returns {import("../services-frame/server.mjs").Server}
+ * @returns {import("../services-lib/server.mjs").Server}
  */
 function server(role, model, port, options) {
-  /** @param {import("../services-frame/server.mjs").Means} means */
-  const file = (means) => join(means.prefix, `${model.replace("/", "--")}.gguf`);
-  /** @param {import("../services-frame/server.mjs").Means} means */
-  const origin = (means) => `http://127.0.0.1:${means.ports["main"]}`;
+  /** @param {import("../services-lib/server.mjs").Runtime} runtime */
+  const file = (runtime) => join(runtime.prefix, `${model.replace("/", "--")}.gguf`);
+  /** @param {import("../services-lib/server.mjs").Runtime} runtime */
+  const origin = (runtime) => `http://127.0.0.1:${runtime.ports["main"]}`;
   return {
     name: `llama-${role}`,
-    about: `The OpenAI API of llama.cpp with ${model} (nightly tests)`,
+    description: `The OpenAI API of llama.cpp with ${model} (nightly tests)`,
     conda: ["llama.cpp=9222=cpu*", "python=3.12", "pip"],
     user: "nobody",
     ports: { main: port },
-    isInstalled: (means) => existsSync(file(means)),
-    install: (means) =>
-      withLock(join(means.prefix, "models.lock"), 3600, async () => {
-        if (existsSync(file(means))) return;
-        // Unlike `means.run`, this keeps the caller's pip and Hugging Face configuration.
-        const python = (/** @type {string[]} */ ...args) => promisify(execFile)(join(means.prefix, "bin/python"), args);
+    isInstalled: (runtime) => existsSync(file(runtime)),
+    install: (runtime) =>
+      withLock(join(runtime.prefix, "models.lock"), 3600, async () => {
+        if (existsSync(file(runtime))) return;
+        // Unlike `runtime.run`, this keeps the caller's pip and Hugging Face configuration.
+        const python = (/** @type {string[]} */ ...args) =>
+          promisify(execFile)(join(runtime.prefix, "bin/python"), args);
         await python("-m", "pip", "install", "--quiet", "--no-compile", "gguf==0.17.1", "huggingface_hub==0.36.0");
-        await python(CONVERTER, model, `${file(means)}.partial`);
-        renameSync(`${file(means)}.partial`, file(means));
+        await python(CONVERTER, model, `${file(runtime)}.partial`);
+        renameSync(`${file(runtime)}.partial`, file(runtime));
       }),
-    start: (means) =>
-      means.spawn([
-        ...["llama-server", "--model", file(means), "--host", "127.0.0.1", "--port", `${means.ports["main"]}`],
+    start: (runtime) =>
+      runtime.spawn([
+        ...["llama-server", "--model", file(runtime), "--host", "127.0.0.1", "--port", `${runtime.ports["main"]}`],
         ...["--api-key", KEY, "--threads", "1", "--offline", "--no-webui", ...options],
       ]),
-    async ready(means) {
-      const response = await fetch(`${origin(means)}/health`, { signal: AbortSignal.timeout(2000) });
+    async ready(runtime) {
+      const response = await fetch(`${origin(runtime)}/health`, { signal: AbortSignal.timeout(2000) });
       if (!response.ok) throw new Error(await response.text());
     },
-    env: (means) => ({ [`MQB_TEST_LLAMA_${role.toUpperCase()}_URL`]: origin(means), MQB_TEST_LLAMA_KEY: KEY }),
+    env: (runtime) => ({ [`MQB_TEST_LLAMA_${role.toUpperCase()}_URL`]: origin(runtime), MQB_TEST_LLAMA_KEY: KEY }),
   };
 }

@@ -1,29 +1,29 @@
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ask } from "../services-frame/probe.mjs";
+import { probe } from "../services-lib/probe.mjs";
 
 const BINARY = "/usr/sbin/mariadbd";
 const USER = "mqb";
 const PASSWORD = "test-password";
 
-/** @typedef {import("../services-frame/server.mjs").Means} Means */
+/** @typedef {import("../services-lib/server.mjs").Runtime} Runtime */
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const main = {
   ...common(1),
   name: "mariadb",
-  about: "MariaDB with a binary log of rows, GTIDs and TLS",
+  description: "MariaDB with a binary log of rows, GTIDs and TLS",
   ports: { main: 23306 },
-  env: (means) => ({ MQB_TEST_MARIADB_URL: address(means), MQB_TEST_CA_FILE: means.ca }),
+  env: (runtime) => ({ MQB_TEST_MARIADB_URL: address(runtime), MQB_TEST_CA_FILE: runtime.ca }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const spare = {
   ...common(2),
   name: "mariadb-spare",
-  about: "A second MariaDB, for tests that stop, kill and restart it",
+  description: "A second MariaDB, for tests that stop, kill and restart it",
   ports: { main: 23307 },
-  env: (means) => ({ MQB_TEST_MARIADB_SPARE_URL: address(means) }),
+  env: (runtime) => ({ MQB_TEST_MARIADB_SPARE_URL: address(runtime) }),
 };
 
 export default [main, spare];
@@ -34,21 +34,21 @@ function common(serverId) {
     packages: ["mariadb-server", "openssl"],
     user: "mysql",
     isInstalled: () => existsSync(BINARY),
-    start: (/** @type {Means} */ means) => start(means, serverId),
+    start: (/** @type {Runtime} */ runtime) => start(runtime, serverId),
     ready,
   };
 }
 
 /**
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {number} serverId
  */
-async function start(means, serverId) {
-  const data = join(means.data, "data");
+async function start(runtime, serverId) {
+  const data = join(runtime.data, "data");
   if (!existsSync(data)) {
     // Removes the leftovers of an interrupted initialization.
     rmSync(`${data}.new`, { recursive: true, force: true });
-    await means.run([
+    await runtime.run([
       "mariadb-install-db",
       "--no-defaults",
       `--datadir=${data}.new`,
@@ -56,10 +56,10 @@ async function start(means, serverId) {
       "--skip-test-db",
       "--skip-name-resolve",
     ]);
-    await means.run(["mv", `${data}.new`, data]);
+    await runtime.run(["mv", `${data}.new`, data]);
   }
   // Runs before the port opens, so that clients can log in at once. Excluded from the binary log, which tests read.
-  const users = join(means.data, "users.sql");
+  const users = join(runtime.data, "users.sql");
   const statements = [
     "SET SESSION sql_log_bin=0",
     `CREATE USER IF NOT EXISTS '${USER}'@'%' IDENTIFIED BY '${PASSWORD}'`,
@@ -67,14 +67,14 @@ async function start(means, serverId) {
     "CREATE DATABASE IF NOT EXISTS mqb CHARACTER SET utf8mb4",
   ];
   writeFileSync(users, `${statements.join(";\n")};\n`, { mode: 0o600 });
-  means.give(users);
-  const { ca, certificate, key } = await means.certificates();
+  runtime.chown(users);
+  const { ca, certificate, key } = await runtime.certificates();
   const settings = {
     datadir: data,
-    port: means.ports["main"],
+    port: runtime.ports["main"],
     "bind-address": "127.0.0.1",
-    socket: join(means.data, "m.sock"),
-    "pid-file": join(means.data, "m.pid"),
+    socket: join(runtime.data, "m.sock"),
+    "pid-file": join(runtime.data, "m.pid"),
     "init-file": users,
     "server-id": serverId,
     "gtid-domain-id": serverId,
@@ -96,19 +96,19 @@ async function start(means, serverId) {
     "ssl-key": key,
   };
   const options = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
-  await means.spawn([BINARY, "--no-defaults", "--skip-name-resolve", ...options]);
+  await runtime.spawn([BINARY, "--no-defaults", "--skip-name-resolve", ...options]);
 }
 
 /**
  * The first packet contains the protocol version, or an error during startup.
- * @param {Means} means
+ * @param {Runtime} runtime
  */
-async function ready(means) {
-  const packet = await ask(means.ports["main"] ?? 0, "", 5);
+async function ready(runtime) {
+  const packet = await probe(runtime.ports["main"] ?? 0, "", 5);
   if (packet[4] !== 10) throw new Error("does not accept connections yet");
 }
 
-/** @param {Means} means */
-function address(means) {
-  return `mysql://${USER}:${PASSWORD}@127.0.0.1:${means.ports["main"]}/mqb`;
+/** @param {Runtime} runtime */
+function address(runtime) {
+  return `mysql://${USER}:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}/mqb`;
 }

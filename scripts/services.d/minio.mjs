@@ -9,10 +9,10 @@ export default [
 /**
  * @param {string} name
  * @param {number} port
- * @param {string} about
- * @returns {import("../services-frame/server.mjs").Server}
+ * @param {string} description
+ * @returns {import("../services-lib/server.mjs").Server}
  */
-function minio(name, port, about) {
+function minio(name, port, description) {
   const env = {
     MINIO_ROOT_USER: USER,
     MINIO_ROOT_PASSWORD: PASSWORD,
@@ -22,21 +22,24 @@ function minio(name, port, about) {
   };
   return {
     name,
-    about,
+    description,
     conda: ["minio-server=2025.01.20.14.49.07"],
     user: "nobody",
     ports: { main: port },
-    start: (means) =>
-      means.spawn(["minio", "server", "--quiet", "--address", `127.0.0.1:${means.ports["main"]}`, `${means.data}/d`], {
-        env,
-      }),
-    async ready(means) {
-      const url = `http://127.0.0.1:${means.ports["main"]}/minio/health/cluster`;
+    start: (runtime) =>
+      runtime.spawn(
+        ["minio", "server", "--quiet", "--address", `127.0.0.1:${runtime.ports["main"]}`, `${runtime.data}/d`],
+        {
+          env,
+        },
+      ),
+    async ready(runtime) {
+      const url = `http://127.0.0.1:${runtime.ports["main"]}/minio/health/cluster`;
       const response = await fetch(url, { signal: AbortSignal.timeout(2000) });
       if (!response.ok) throw new Error(`responded with ${response.status}`);
     },
-    env: (means) => ({
-      [`MQB_TEST_${name.toUpperCase().replace("-", "_")}_URL`]: `http://${USER}:${PASSWORD}@127.0.0.1:${means.ports["main"]}`,
+    env: (runtime) => ({
+      [`MQB_TEST_${name.toUpperCase().replace("-", "_")}_URL`]: `http://${USER}:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}`,
     }),
   };
 }

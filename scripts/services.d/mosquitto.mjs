@@ -1,9 +1,9 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ask } from "../services-frame/probe.mjs";
+import { probe } from "../services-lib/probe.mjs";
 
-/** @typedef {import("../services-frame/server.mjs").Means} Means */
-/** @typedef {import("../services-frame/server.mjs").Server} Server */
+/** @typedef {import("../services-lib/server.mjs").Runtime} Runtime */
+/** @typedef {import("../services-lib/server.mjs").Server} Server */
 
 const USER = "admin";
 const PASSWORD = "test-password";
@@ -12,74 +12,74 @@ const conda = ["mosquitto=2.0.20"];
 /** @type {Server} */
 const main = {
   name: "mosquitto",
-  about: "Mosquitto 2 with a password, an ACL file, and TLS on a second port",
+  description: "Mosquitto 2 with a password, an ACL file, and TLS on a second port",
   conda,
   user: "nobody",
   ports: { main: 21893, tls: 21894 },
-  async start(means) {
-    const { ca, certificate, key } = await means.certificates();
-    const [passwords, acl] = [join(means.data, "passwords"), join(means.data, "acl")];
+  async start(runtime) {
+    const { ca, certificate, key } = await runtime.certificates();
+    const [passwords, acl] = [join(runtime.data, "passwords"), join(runtime.data, "acl")];
     rmSync(passwords, { force: true });
-    await means.run(["mosquitto_passwd", "-b", "-c", passwords, USER, PASSWORD]);
+    await runtime.run(["mosquitto_passwd", "-b", "-c", passwords, USER, PASSWORD]);
     // To revoke a permission, a test adds a `topic deny` line and sends SIGHUP.
     writeFileSync(acl, `user ${USER}\ntopic readwrite #\ntopic readwrite $share/#\n`, { mode: 0o600 });
-    means.give(acl);
-    await start(means, [
+    runtime.chown(acl);
+    await start(runtime, [
       `password_file ${passwords}`,
       `acl_file ${acl}`,
-      `pid_file ${join(means.data, "pid")}`,
+      `pid_file ${join(runtime.data, "pid")}`,
       "max_packet_size 4194304",
-      `listener ${means.ports["main"]} 127.0.0.1`,
-      `listener ${means.ports["tls"]} 127.0.0.1`,
+      `listener ${runtime.ports["main"]} 127.0.0.1`,
+      `listener ${runtime.ports["tls"]} 127.0.0.1`,
       `cafile ${ca}`,
       `certfile ${certificate}`,
       `keyfile ${key}`,
     ]);
   },
   ready,
-  env: (means) => ({
-    MQB_TEST_MQTT_URL: `mqtt://127.0.0.1:${means.ports["main"]}`,
-    MQB_TEST_MQTT_TLS_URL: `mqtts://localhost:${means.ports["tls"]}`,
+  env: (runtime) => ({
+    MQB_TEST_MQTT_URL: `mqtt://127.0.0.1:${runtime.ports["main"]}`,
+    MQB_TEST_MQTT_TLS_URL: `mqtts://localhost:${runtime.ports["tls"]}`,
     MQB_TEST_MQTT_USERNAME: USER,
     MQB_TEST_MQTT_PASSWORD: PASSWORD,
-    MQB_TEST_MQTT_DATA: means.data,
-    MQB_TEST_MQTT_BIN: join(means.prefix, "bin"),
-    MQB_TEST_CA_FILE: means.ca,
+    MQB_TEST_MQTT_DATA: runtime.data,
+    MQB_TEST_MQTT_BIN: join(runtime.prefix, "bin"),
+    MQB_TEST_CA_FILE: runtime.ca,
   }),
 };
 
 /** @type {Server} */
 const spare = {
   name: "mosquitto-spare",
-  about: "A persistent Mosquitto without passwords, for tests that stop, kill and restart it",
+  description: "A persistent Mosquitto without passwords, for tests that stop, kill and restart it",
   conda,
   user: "nobody",
   ports: { main: 21895 },
-  start: (means) =>
-    start(means, [
+  start: (runtime) =>
+    start(runtime, [
       "allow_anonymous true",
       "persistence true",
-      `persistence_location ${means.data}/`,
+      `persistence_location ${runtime.data}/`,
       // Rewrites the database after every change, so keep queues short. By default a SIGKILL loses 30 minutes.
       "autosave_on_changes true",
       "autosave_interval 1",
-      `listener ${means.ports["main"]} 127.0.0.1`,
+      `listener ${runtime.ports["main"]} 127.0.0.1`,
     ]),
   ready,
-  env: (means) => ({
-    MQB_TEST_MQTT_SPARE_URL: `mqtt://127.0.0.1:${means.ports["main"]}`,
-    MQB_TEST_MQTT_BIN: join(means.prefix, "bin"),
+  env: (runtime) => ({
+    MQB_TEST_MQTT_SPARE_URL: `mqtt://127.0.0.1:${runtime.ports["main"]}`,
+    MQB_TEST_MQTT_BIN: join(runtime.prefix, "bin"),
   }),
 };
 
 export default [main, spare];
 
 /**
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {string[]} settings
  */
-function start(means, settings) {
-  const file = join(means.data, "mosquitto.conf");
+function start(runtime, settings) {
+  const file = join(runtime.data, "mosquitto.conf");
   const common = [
     // By default Mosquitto silently discards messages once 1,000 are queued for a subscriber.
     "max_queued_messages 0",
@@ -91,15 +91,15 @@ function start(means, settings) {
     "log_type notice",
   ];
   writeFileSync(file, [...common, ...settings, ""].join("\n"));
-  means.give(file);
-  return means.spawn(["mosquitto", "-c", file]);
+  runtime.chown(file);
+  return runtime.spawn(["mosquitto", "-c", file]);
 }
 
 /**
  * Sends an anonymous MQTT 3.1.1 CONNECT and expects a CONNACK, which may be a refusal.
- * @param {Means} means
+ * @param {Runtime} runtime
  */
-async function ready(means) {
-  const response = await ask(means.ports["main"] ?? 0, Buffer.from("100c00044d5154540402003c0000", "hex"), 4);
+async function ready(runtime) {
+  const response = await probe(runtime.ports["main"] ?? 0, Buffer.from("100c00044d5154540402003c0000", "hex"), 4);
   if (response[0] !== 0x20) throw new Error(`unexpected response ${response.toString("hex")}`);
 }

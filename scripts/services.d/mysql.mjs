@@ -1,6 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ask } from "../services-frame/probe.mjs";
+import { probe } from "../services-lib/probe.mjs";
 
 const USER = "mqb";
 const PASSWORD = "test-password";
@@ -11,37 +11,37 @@ export default [server("mysql9", "9.6.0", 23309), server("mysql8", "8.4.2", 2330
  * @param {string} name
  * @param {string} version
  * @param {number} port
- * @returns {import("../services-frame/server.mjs").Server}
+ * @returns {import("../services-lib/server.mjs").Server}
  */
 function server(name, version, port) {
   return {
     name,
-    about: `MySQL ${version} with a row-based binary log, GTIDs and TLS (nightly tests)`,
+    description: `MySQL ${version} with a row-based binary log, GTIDs and TLS (nightly tests)`,
     conda: [`mysql-server=${version}`],
     user: "nobody",
     ports: { main: port },
     start,
-    async ready(means) {
-      const greeting = await ask(means.ports["main"] ?? 0, "", 5);
+    async ready(runtime) {
+      const greeting = await probe(runtime.ports["main"] ?? 0, "", 5);
       if (greeting[4] !== 10) throw new Error("does not accept connections yet");
     },
-    env: (means) => ({
-      [`MQB_TEST_${name.toUpperCase()}_URL`]: `mysql://${USER}:${PASSWORD}@127.0.0.1:${means.ports["main"]}/mqb`,
-      MQB_TEST_CA_FILE: means.ca,
+    env: (runtime) => ({
+      [`MQB_TEST_${name.toUpperCase()}_URL`]: `mysql://${USER}:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}/mqb`,
+      MQB_TEST_CA_FILE: runtime.ca,
     }),
   };
 }
 
-/** @param {import("../services-frame/server.mjs").Means} means */
-async function start(means) {
-  const data = join(means.data, "data");
+/** @param {import("../services-lib/server.mjs").Runtime} runtime */
+async function start(runtime) {
+  const data = join(runtime.data, "data");
   if (!existsSync(data)) {
     // An interrupted initialization must not be mistaken for a data directory.
     rmSync(`${data}.new`, { recursive: true, force: true });
-    await means.run(["mysqld", "--no-defaults", "--initialize-insecure", `--datadir=${data}.new`]);
-    await means.run(["mv", `${data}.new`, data]);
+    await runtime.run(["mysqld", "--no-defaults", "--initialize-insecure", `--datadir=${data}.new`]);
+    await runtime.run(["mv", `${data}.new`, data]);
   }
-  const init = join(means.data, "init.sql");
+  const init = join(runtime.data, "init.sql");
   const statements = [
     "SET SESSION sql_log_bin=0",
     `CREATE USER IF NOT EXISTS '${USER}'@'%' IDENTIFIED BY '${PASSWORD}'`,
@@ -49,13 +49,13 @@ async function start(means) {
     "CREATE DATABASE IF NOT EXISTS mqb CHARACTER SET utf8mb4",
   ];
   writeFileSync(init, `${statements.join(";\n")};\n`, { mode: 0o600 });
-  means.give(init);
-  const { ca, certificate, key } = await means.certificates();
+  runtime.chown(init);
+  const { ca, certificate, key } = await runtime.certificates();
   const settings = {
     datadir: data,
-    port: means.ports["main"],
+    port: runtime.ports["main"],
     "bind-address": "127.0.0.1",
-    socket: join(means.data, "m.sock"),
+    socket: join(runtime.data, "m.sock"),
     mysqlx: "OFF",
     "init-file": init,
     "character-set-server": "utf8mb4",
@@ -70,5 +70,5 @@ async function start(means) {
     "ssl-key": key,
   };
   const options = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
-  await means.spawn(["mysqld", "--no-defaults", "--skip-name-resolve", ...options]);
+  await runtime.spawn(["mysqld", "--no-defaults", "--skip-name-resolve", ...options]);
 }

@@ -25,37 +25,38 @@ const BINARY = join(LIBRARY, "nats-server");
 /** Default locations of Go, if it is not on the PATH. */
 const GO_FOLDERS = ["/usr/local/go/bin", "/usr/lib/go/bin"];
 
-/** @typedef {import("../services-frame/server.mjs").Means} Means */
+/** @typedef {import("../services-lib/server.mjs").Runtime} Runtime */
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const open = {
   ...current(),
   name: "nats",
-  about: `nats-server ${VERSION} with JetStream, open`,
+  description: `nats-server ${VERSION} with JetStream, open`,
   ports: { main: 24222, monitor: 24322 },
-  start: (means) => run(means, BINARY, "main", "monitor", LARGE),
-  ready: (means) => healthy(means, "monitor"),
-  env: (means) => ({
-    MQB_TEST_NATS_URL: address(means, "main"),
-    MQB_TEST_NATS_MONITOR_URL: `http://127.0.0.1:${means.ports["monitor"]}`,
+  start: (runtime) => run(runtime, BINARY, "main", "monitor", LARGE),
+  ready: (runtime) => healthy(runtime, "monitor"),
+  env: (runtime) => ({
+    MQB_TEST_NATS_URL: address(runtime, "main"),
+    MQB_TEST_NATS_MONITOR_URL: `http://127.0.0.1:${runtime.ports["monitor"]}`,
     MQB_TEST_NATS_SERVER: BINARY,
   }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const spare = {
   ...open,
   name: "nats-spare",
-  about: "A second nats-server, for tests that stop, kill and restart it",
+  description: "A second nats-server, for tests that stop, kill and restart it",
   ports: { main: 24232, monitor: 24332 },
-  env: (means) => ({ MQB_TEST_NATS_SPARE_URL: address(means, "main") }),
+  env: (runtime) => ({ MQB_TEST_NATS_SPARE_URL: address(runtime, "main") }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
-const guarded = {
+/** @type {import("../services-lib/server.mjs").Server} */
+const secured = {
   ...current(),
   name: "nats-auth",
-  about: "nats-server with users (password or nkey), a token, TLS, TLS with client certificates: a process for each",
+  description:
+    "nats-server with users (password or nkey), a token, TLS, TLS with client certificates: a process for each",
   ports: {
     main: 24242,
     token: 24243,
@@ -66,44 +67,44 @@ const guarded = {
     "tls-monitor": 24344,
     "mtls-monitor": 24345,
   },
-  async start(means) {
-    const { ca, certificate, key } = await means.certificates();
+  async start(runtime) {
+    const { ca, certificate, key } = await runtime.certificates();
     const files = `cert_file: "${certificate}", key_file: "${key}"`;
     const users = `users: [{ user: "${USER}", password: "${PASSWORD}" }, { nkey: "${NKEY}" }]`;
-    await run(means, BINARY, "main", "main-monitor", `authorization { ${users} }`);
-    await run(means, BINARY, "token", "token-monitor", `authorization { token: "${TOKEN}" }`);
-    await run(means, BINARY, "tls", "tls-monitor", `tls { ${files} }`);
-    await run(means, BINARY, "mtls", "mtls-monitor", `tls { ${files}, ca_file: "${ca}", verify: true }`);
+    await run(runtime, BINARY, "main", "main-monitor", `authorization { ${users} }`);
+    await run(runtime, BINARY, "token", "token-monitor", `authorization { token: "${TOKEN}" }`);
+    await run(runtime, BINARY, "tls", "tls-monitor", `tls { ${files} }`);
+    await run(runtime, BINARY, "mtls", "mtls-monitor", `tls { ${files}, ca_file: "${ca}", verify: true }`);
   },
-  async ready(means) {
-    for (const role of ["main", "token", "tls", "mtls"]) await healthy(means, `${role}-monitor`);
+  async ready(runtime) {
+    for (const role of ["main", "token", "tls", "mtls"]) await healthy(runtime, `${role}-monitor`);
   },
-  env: (means) => ({
-    MQB_TEST_NATS_AUTH_URL: address(means, "main"),
+  env: (runtime) => ({
+    MQB_TEST_NATS_AUTH_URL: address(runtime, "main"),
     MQB_TEST_NATS_USER: USER,
     MQB_TEST_NATS_PASSWORD: PASSWORD,
     MQB_TEST_NATS_NKEY_SEED: NKEY_SEED,
-    MQB_TEST_NATS_TOKEN_URL: address(means, "token"),
+    MQB_TEST_NATS_TOKEN_URL: address(runtime, "token"),
     MQB_TEST_NATS_TOKEN: TOKEN,
-    MQB_TEST_NATS_TLS_URL: `tls://localhost:${means.ports["tls"]}`,
-    MQB_TEST_NATS_MTLS_URL: `tls://localhost:${means.ports["mtls"]}`,
-    MQB_TEST_CA_FILE: means.ca,
+    MQB_TEST_NATS_TLS_URL: `tls://localhost:${runtime.ports["tls"]}`,
+    MQB_TEST_NATS_MTLS_URL: `tls://localhost:${runtime.ports["mtls"]}`,
+    MQB_TEST_CA_FILE: runtime.ca,
   }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const old = {
   name: "nats-old",
-  about: "nats-server 2.9 of Debian, open",
+  description: "nats-server 2.9 of Debian, open",
   packages: ["nats-server"],
   ports: { main: 24252, monitor: 24352 },
   isInstalled: () => existsSync(OLD_BINARY),
-  start: (means) => run(means, OLD_BINARY, "main", "monitor", LARGE),
-  ready: (means) => healthy(means, "monitor"),
-  env: (means) => ({ MQB_TEST_NATS_OLD_URL: address(means, "main") }),
+  start: (runtime) => run(runtime, OLD_BINARY, "main", "monitor", LARGE),
+  ready: (runtime) => healthy(runtime, "monitor"),
+  env: (runtime) => ({ MQB_TEST_NATS_OLD_URL: address(runtime, "main") }),
 };
 
-export default [open, spare, guarded, old];
+export default [open, spare, secured, old];
 
 function current() {
   return { packages: ["openssl"], isInstalled: () => existsSync(BINARY), install: build };
@@ -111,62 +112,64 @@ function current() {
 
 /**
  * Builds the server using the configured Go module proxy.
- * @param {Means} means
+ * @param {Runtime} runtime
  */
-async function build(means) {
+async function build(runtime) {
   if (existsSync(BINARY)) return;
-  const draft = `${LIBRARY}.${process.pid}`;
+  const staging = `${LIBRARY}.${process.pid}`;
   const inherited = /** @type {Record<string, string>} */ (process.env);
   const path = [inherited["PATH"], ...GO_FOLDERS].filter(Boolean).join(":");
-  const env = { ...inherited, PATH: path, GOBIN: draft, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
+  const env = { ...inherited, PATH: path, GOBIN: staging, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
   try {
-    await means.run(["go", "install", "-buildvcs=false", `github.com/nats-io/nats-server/v2@v${VERSION}`], {
+    await runtime.run(["go", "install", "-buildvcs=false", `github.com/nats-io/nats-server/v2@v${VERSION}`], {
       env,
       asRoot: true,
     });
-    if (!existsSync(BINARY)) renameSync(draft, LIBRARY);
+    if (!existsSync(BINARY)) renameSync(staging, LIBRARY);
   } finally {
-    rmSync(draft, { recursive: true, force: true });
+    rmSync(staging, { recursive: true, force: true });
   }
 }
 
 /**
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {string} binary
  * @param {string} role
  * @param {string} monitor
  */
-async function run(means, binary, role, monitor, more = "") {
-  const store = join(means.data, role);
+async function run(runtime, binary, role, monitor, more = "") {
+  const store = join(runtime.data, role);
   mkdirSync(store, { recursive: true });
-  const file = join(means.data, `${role}.conf`);
+  const file = join(runtime.data, `${role}.conf`);
   // Acknowledged data is in the page cache, so it survives SIGKILL.
   const limits = "max_memory_store: 256MB, max_file_store: 8GB";
   const lines = [
-    `server_name: "mqb-${means.ports[role]}"`,
-    `listen: "127.0.0.1:${means.ports[role]}"`,
-    `http: "127.0.0.1:${means.ports[monitor]}"`,
+    `server_name: "mqb-${runtime.ports[role]}"`,
+    `listen: "127.0.0.1:${runtime.ports[role]}"`,
+    `http: "127.0.0.1:${runtime.ports[monitor]}"`,
     `jetstream { store_dir: "${store}", ${limits} }`,
     more,
   ];
   writeFileSync(file, `${lines.join("\n")}\n`, { mode: 0o600 });
-  await means.spawn([binary, "-c", file], { role });
+  await runtime.spawn([binary, "-c", file], { role });
 }
 
 /**
  * Succeeds once JetStream has recovered its streams.
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {string} monitor
  */
-async function healthy(means, monitor) {
-  const answer = await fetch(`http://127.0.0.1:${means.ports[monitor]}/healthz`, { signal: AbortSignal.timeout(2000) });
-  if (!answer.ok) throw new Error(`the health check returned ${answer.status}: ${await answer.text()}`);
+async function healthy(runtime, monitor) {
+  const response = await fetch(`http://127.0.0.1:${runtime.ports[monitor]}/healthz`, {
+    signal: AbortSignal.timeout(2000),
+  });
+  if (!response.ok) throw new Error(`the health check returned ${response.status}: ${await response.text()}`);
 }
 
 /**
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {string} role
  */
-function address(means, role) {
-  return `nats://127.0.0.1:${means.ports[role]}`;
+function address(runtime, role) {
+  return `nats://127.0.0.1:${runtime.ports[role]}`;
 }

@@ -47,40 +47,43 @@ public class Launcher extends Node {
   }
 }`;
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 export default {
   name: "opensearch",
-  about: "OpenSearch 2.19, one node without authentication (nightly tests)",
+  description: "OpenSearch 2.19, one node without authentication (nightly tests)",
   packages: ["default-jdk-headless", "maven"],
   ports: { main: 29200, transport: 29300 },
   waitSeconds: 120,
   isInstalled: () => existsSync(LIBRARY),
-  async install(means) {
+  async install(runtime) {
     if (existsSync(LIBRARY)) return;
-    const draft = `${LIBRARY}.${process.pid}`;
-    mkdirSync(draft, { recursive: true });
-    writeFileSync(join(draft, "pom.xml"), POM);
-    writeFileSync(join(draft, "Launcher.java"), LAUNCHER);
+    const staging = `${LIBRARY}.${process.pid}`;
+    mkdirSync(staging, { recursive: true });
+    writeFileSync(join(staging, "pom.xml"), POM);
+    writeFileSync(join(staging, "Launcher.java"), LAUNCHER);
     const options = { env: /** @type {Record<string, string>} */ (process.env), asRoot: true };
     const copy = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
-    await means.run(["mvn", "-B", "-q", "-f", join(draft, "pom.xml"), copy, `-DoutputDirectory=${draft}`], options);
-    await means.run(["javac", "-proc:none", "-cp", join(draft, "*"), join(draft, "Launcher.java")], options);
-    if (existsSync(LIBRARY)) rmSync(draft, { recursive: true });
-    else renameSync(draft, LIBRARY);
+    await runtime.run(
+      ["mvn", "-B", "-q", "-f", join(staging, "pom.xml"), copy, `-DoutputDirectory=${staging}`],
+      options,
+    );
+    await runtime.run(["javac", "-proc:none", "-cp", join(staging, "*"), join(staging, "Launcher.java")], options);
+    if (existsSync(LIBRARY)) rmSync(staging, { recursive: true });
+    else renameSync(staging, LIBRARY);
   },
-  async start(means) {
-    mkdirSync(join(means.data, "config"), { recursive: true });
-    await means.spawn([
+  async start(runtime) {
+    mkdirSync(join(runtime.data, "config"), { recursive: true });
+    await runtime.spawn([
       ...["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", `${join(LIBRARY, "*")}:${LIBRARY}`, "Launcher"],
-      ...[`path.home=${means.data}`, "discovery.type=single-node", "network.host=127.0.0.1"],
-      ...[`http.port=${means.ports["main"]}`, `transport.port=${means.ports["transport"]}`],
+      ...[`path.home=${runtime.data}`, "discovery.type=single-node", "network.host=127.0.0.1"],
+      ...[`http.port=${runtime.ports["main"]}`, `transport.port=${runtime.ports["transport"]}`],
       ...["http.type=netty4", "transport.type=netty4", "cluster.routing.allocation.disk.threshold_enabled=false"],
     ]);
   },
-  async ready(means) {
-    const url = `http://127.0.0.1:${means.ports["main"]}/_cluster/health?wait_for_status=yellow`;
+  async ready(runtime) {
+    const url = `http://127.0.0.1:${runtime.ports["main"]}/_cluster/health?wait_for_status=yellow`;
     const response = await fetch(url, { signal: AbortSignal.timeout(2000) });
     if (!response.ok) throw new Error(await response.text());
   },
-  env: (means) => ({ MQB_TEST_OPENSEARCH_URL: `http://127.0.0.1:${means.ports["main"]}` }),
+  env: (runtime) => ({ MQB_TEST_OPENSEARCH_URL: `http://127.0.0.1:${runtime.ports["main"]}` }),
 };

@@ -8,13 +8,13 @@ const VERSION = "0.165.0";
 const CACHE = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "mqb-services");
 const BINARY = join(CACHE, `otlp-receiver-${VERSION}`);
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const otlp = {
   name: "otlp",
-  about: `The OTLP/HTTP receiver of the OpenTelemetry Collector ${VERSION}; writes spans to a file`,
+  description: `The OTLP/HTTP receiver of the OpenTelemetry Collector ${VERSION}; writes spans to a file`,
   ports: { main: 24318 },
   isInstalled: () => existsSync(BINARY),
-  async install(means) {
+  async install(runtime) {
     if (existsSync(BINARY)) return;
     const build = `${BINARY}.${process.pid}`;
     mkdirSync(CACHE, { recursive: true });
@@ -23,15 +23,18 @@ const otlp = {
     const PATH = `${inherited["PATH"]}:/usr/local/go/bin:/usr/lib/go/bin`;
     const env = { ...inherited, PATH, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
     try {
-      await means.run(["go", "build", "-C", build, "-mod=mod", "-buildvcs=false", "-o", "out"], { env, asRoot: true });
+      await runtime.run(["go", "build", "-C", build, "-mod=mod", "-buildvcs=false", "-o", "out"], {
+        env,
+        asRoot: true,
+      });
       renameSync(join(build, "out"), BINARY);
     } finally {
       rmSync(build, { recursive: true, force: true });
     }
   },
-  start: (means) => means.spawn([BINARY, `127.0.0.1:${means.ports["main"]}`, join(means.data, "spans.jsonl")]),
-  async ready(means) {
-    const response = await fetch(`http://127.0.0.1:${means.ports["main"]}/v1/traces`, {
+  start: (runtime) => runtime.spawn([BINARY, `127.0.0.1:${runtime.ports["main"]}`, join(runtime.data, "spans.jsonl")]),
+  async ready(runtime) {
+    const response = await fetch(`http://127.0.0.1:${runtime.ports["main"]}/v1/traces`, {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: "{}",
@@ -39,9 +42,9 @@ const otlp = {
     });
     if (!response.ok) throw new Error(`an empty export failed with HTTP ${response.status}`);
   },
-  env: (means) => ({
-    MQB_TEST_OTLP_URL: `http://127.0.0.1:${means.ports["main"]}`,
-    MQB_TEST_OTLP_FILE: join(means.data, "spans.jsonl"),
+  env: (runtime) => ({
+    MQB_TEST_OTLP_URL: `http://127.0.0.1:${runtime.ports["main"]}`,
+    MQB_TEST_OTLP_FILE: join(runtime.data, "spans.jsonl"),
   }),
 };
 

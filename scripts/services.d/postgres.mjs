@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ask } from "../services-frame/probe.mjs";
+import { probe } from "../services-lib/probe.mjs";
 
-/** @typedef {import("../services-frame/server.mjs").Server} Server */
-/** @typedef {import("../services-frame/server.mjs").Means} Means */
+/** @typedef {import("../services-lib/server.mjs").Server} Server */
+/** @typedef {import("../services-lib/server.mjs").Runtime} Runtime */
 
 const USER = "mqb";
 const PASSWORD = "test-password";
@@ -25,108 +25,112 @@ export default [
   {
     ...debian,
     name: "postgres",
-    about: "PostgreSQL with logical decoding and TLS",
+    description: "PostgreSQL with logical decoding and TLS",
     ports: { main: PORT },
-    env: (means) => ({ MQB_TEST_POSTGRES_URL: url(means), MQB_TEST_CA_FILE: means.ca }),
+    env: (runtime) => ({ MQB_TEST_POSTGRES_URL: url(runtime), MQB_TEST_CA_FILE: runtime.ca }),
   },
   {
     ...debian,
     name: "postgres-spare",
-    about: "A second PostgreSQL, for tests that stop, kill and restart it",
+    description: "A second PostgreSQL, for tests that stop, kill and restart it",
     ports: { main: 25442 },
-    env: (means) => ({ MQB_TEST_POSTGRES_SPARE_URL: url(means) }),
+    env: (runtime) => ({ MQB_TEST_POSTGRES_SPARE_URL: url(runtime) }),
   },
   {
     ...version18,
     name: "postgres18",
-    about: "PostgreSQL 18 with pgvector, logical decoding and TLS",
+    description: "PostgreSQL 18 with pgvector, logical decoding and TLS",
     ports: { main: 25418 },
-    env: (means) => ({ MQB_TEST_POSTGRES18_URL: url(means), MQB_TEST_CA_FILE: means.ca }),
+    env: (runtime) => ({ MQB_TEST_POSTGRES18_URL: url(runtime), MQB_TEST_CA_FILE: runtime.ca }),
   },
   {
     ...version18,
     name: "postgres-standby",
-    about: "A PostgreSQL 18 primary and its streaming standby; wipe it after a promotion (nightly tests)",
+    description: "A PostgreSQL 18 primary and its streaming standby; wipe it after a promotion (nightly tests)",
     ports: { main: 25452, standby: 25453 },
     start: startPair,
-    env: (means) => ({
-      MQB_TEST_POSTGRES_PRIMARY_URL: url(means),
-      MQB_TEST_POSTGRES_STANDBY_URL: url(means, "standby"),
+    env: (runtime) => ({
+      MQB_TEST_POSTGRES_PRIMARY_URL: url(runtime),
+      MQB_TEST_POSTGRES_STANDBY_URL: url(runtime, "standby"),
     }),
   },
   {
     name: "pgbouncer",
-    about: "PgBouncer in front of the server postgres, in session and transaction mode",
+    description: "PgBouncer in front of the server postgres, in session and transaction mode",
     packages: ["pgbouncer"],
     user: "nobody",
     ports: { main: 26432, transaction: 26433 },
     isInstalled: () => existsSync("/usr/sbin/pgbouncer"),
     start: startPgBouncer,
     ready,
-    env: (means) => ({
-      MQB_TEST_PGBOUNCER_SESSION_URL: url(means),
-      MQB_TEST_PGBOUNCER_TRANSACTION_URL: url(means, "transaction"),
+    env: (runtime) => ({
+      MQB_TEST_PGBOUNCER_SESSION_URL: url(runtime),
+      MQB_TEST_PGBOUNCER_TRANSACTION_URL: url(runtime, "transaction"),
     }),
   },
 ];
 
-/** @param {Means} means */
-function url(means, role = "main") {
-  return `postgres://${USER}:${PASSWORD}@127.0.0.1:${means.ports[role]}/postgres`;
+/** @param {Runtime} runtime */
+function url(runtime, role = "main") {
+  return `postgres://${USER}:${PASSWORD}@127.0.0.1:${runtime.ports[role]}/postgres`;
 }
 
-/** @param {Means} means */
-async function startSingle(means) {
-  await spawnServer(means, await createCluster(means), "main", await tlsSettings(means));
+/** @param {Runtime} runtime */
+async function startSingle(runtime) {
+  await spawnServer(runtime, await createCluster(runtime), "main", await tlsSettings(runtime));
 }
 
-/** @param {Means} means */
-async function startPair(means) {
-  const primary = await createCluster(means);
-  const standby = join(means.data, "standby");
+/** @param {Runtime} runtime */
+async function startPair(runtime) {
+  const primary = await createCluster(runtime);
+  const standby = join(runtime.data, "standby");
   if (!existsSync(standby)) {
     // A copy of a cluster that has never run is a valid base backup.
     rmSync(`${standby}.new`, { recursive: true, force: true });
-    await means.run(["cp", "-a", primary, `${standby}.new`]);
-    await means.run(["touch", join(`${standby}.new`, "standby.signal")]);
-    await means.run(["mv", `${standby}.new`, standby]);
+    await runtime.run(["cp", "-a", primary, `${standby}.new`]);
+    await runtime.run(["touch", join(`${standby}.new`, "standby.signal")]);
+    await runtime.run(["mv", `${standby}.new`, standby]);
   }
   // Requesting the certificates again would rewrite them while the primary reads them.
-  const tls = await tlsSettings(means);
-  await spawnServer(means, primary, "main", tls);
-  await spawnServer(means, standby, "standby", { ...tls, primary_conninfo: url(means), hot_standby_feedback: "on" });
+  const tls = await tlsSettings(runtime);
+  await spawnServer(runtime, primary, "main", tls);
+  await spawnServer(runtime, standby, "standby", {
+    ...tls,
+    primary_conninfo: url(runtime),
+    hot_standby_feedback: "on",
+  });
 }
 
-/** @param {Means} means */
-async function tlsSettings(means) {
-  const { ca, certificate, key } = await means.certificates();
+/** @param {Runtime} runtime */
+async function tlsSettings(runtime) {
+  const { ca, certificate, key } = await runtime.certificates();
   return { ssl: "on", ssl_ca_file: ca, ssl_cert_file: certificate, ssl_key_file: key };
 }
 
-/** @param {Means} means */
-async function createCluster(means) {
-  const cluster = join(means.data, "cluster");
+/** @param {Runtime} runtime */
+async function createCluster(runtime) {
+  const cluster = join(runtime.data, "cluster");
   if (existsSync(join(cluster, "PG_VERSION"))) return cluster;
   // An interrupted initialization must not be mistaken for a cluster.
-  for (const left of [cluster, `${cluster}.new`]) rmSync(left, { recursive: true, force: true });
-  const access = ["--username", USER, "--pwfile", writeFile(means, "password", PASSWORD), "--auth", "scram-sha-256"];
+  for (const leftover of [cluster, `${cluster}.new`]) rmSync(leftover, { recursive: true, force: true });
+  const access = ["--username", USER, "--pwfile", writeFile(runtime, "password", PASSWORD), "--auth", "scram-sha-256"];
   const locale = ["-E", "UTF8", "--locale=C.UTF-8"];
-  await means.run([binary(means, "initdb"), "-D", `${cluster}.new`, ...access, ...locale, "--no-sync"]);
-  await means.run(["mv", `${cluster}.new`, cluster]);
+  await runtime.run([binary(runtime, "initdb"), "-D", `${cluster}.new`, ...access, ...locale, "--no-sync"]);
+  await runtime.run(["mv", `${cluster}.new`, cluster]);
   return cluster;
 }
 
 /**
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {string} cluster
  * @param {string} role
  * @param {Record<string, string>} more
  */
-async function spawnServer(means, cluster, role, more) {
+async function spawnServer(runtime, cluster, role, more) {
   // After a SIGKILL, the pid in this file may belong to another process.
   rmSync(join(cluster, "postmaster.pid"), { force: true });
   const settings = {
-    port: means.ports[role],
+    port: runtime.ports[role],
     listen_addresses: "127.0.0.1",
     unix_socket_directories: "",
     wal_level: "logical",
@@ -144,12 +148,12 @@ async function spawnServer(means, cluster, role, more) {
     ...more,
   };
   const options = Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
-  await means.spawn([binary(means, "postgres"), "-D", cluster, ...options], { role });
+  await runtime.spawn([binary(runtime, "postgres"), "-D", cluster, ...options], { role });
 }
 
-/** @param {Means} means */
-async function startPgBouncer(means) {
-  const users = writeFile(means, "users.txt", `"${USER}" "${PASSWORD}"`);
+/** @param {Runtime} runtime */
+async function startPgBouncer(runtime) {
+  const users = writeFile(runtime, "users.txt", `"${USER}" "${PASSWORD}"`);
   const modes = {
     main: { pool_mode: "session" },
     // Round robin exposes any dependence on the state of one server connection.
@@ -158,7 +162,7 @@ async function startPgBouncer(means) {
   for (const [role, mode] of Object.entries(modes)) {
     const settings = {
       listen_addr: "127.0.0.1",
-      listen_port: means.ports[role],
+      listen_port: runtime.ports[role],
       unix_socket_dir: "",
       auth_type: "scram-sha-256",
       auth_file: users,
@@ -170,15 +174,15 @@ async function startPgBouncer(means) {
       "[pgbouncer]",
       ...Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
     ];
-    await means.spawn(["/usr/sbin/pgbouncer", writeFile(means, `${role}.ini`, lines.join("\n"))], { role });
+    await runtime.spawn(["/usr/sbin/pgbouncer", writeFile(runtime, `${role}.ini`, lines.join("\n"))], { role });
   }
 }
 
-/** @param {Means} means */
-async function ready(means) {
-  for (const port of Object.values(means.ports)) {
+/** @param {Runtime} runtime */
+async function ready(runtime) {
+  for (const port of Object.values(runtime.ports)) {
     // A server that accepts connections requests the password; before that it responds with an error.
-    const [kind] = await ask(port, startup({ user: USER, database: "postgres" }));
+    const [kind] = await probe(port, startup({ user: USER, database: "postgres" }));
     if (kind !== "R".charCodeAt(0)) throw new Error("does not accept connections yet");
   }
 }
@@ -193,19 +197,19 @@ function startup(parameters) {
 }
 
 /**
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {string} name
  * @param {string} content
  */
-function writeFile(means, name, content) {
-  const path = join(means.data, name);
+function writeFile(runtime, name, content) {
+  const path = join(runtime.data, name);
   writeFileSync(path, `${content}\n`, { mode: 0o600 });
-  means.give(path);
+  runtime.chown(path);
   return path;
 }
 
 /**
- * @param {Means} means
+ * @param {Runtime} runtime
  * @param {string} name
  */
 function binary({ prefix }, name) {

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ask } from "../services-frame/probe.mjs";
+import { probe } from "../services-lib/probe.mjs";
 
-/** @typedef {import("../services-frame/server.mjs").Means} Means */
+/** @typedef {import("../services-lib/server.mjs").Runtime} Runtime */
 
 const PASSWORD = "test-password";
 const COOKIE = "mqb-test-cookie";
@@ -23,27 +23,27 @@ const DEFINITIONS = {
   ],
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const main = {
   ...common("rabbitmq"),
-  about: "RabbitMQ 4 with passwords, and with TLS on a second port",
+  description: "RabbitMQ 4 with passwords, and with TLS on a second port",
   ports: { main: 25672, tls: 25671, epmd: 25673, distribution: 25674 },
-  env: (means) => ({
-    MQB_TEST_RABBITMQ_URL: `amqp://mqb:${PASSWORD}@127.0.0.1:${means.ports["main"]}`,
-    MQB_TEST_RABBITMQ_TLS_URL: `amqps://mqb:${PASSWORD}@localhost:${means.ports["tls"]}`,
-    MQB_TEST_CA_FILE: means.ca,
+  env: (runtime) => ({
+    MQB_TEST_RABBITMQ_URL: `amqp://mqb:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}`,
+    MQB_TEST_RABBITMQ_TLS_URL: `amqps://mqb:${PASSWORD}@localhost:${runtime.ports["tls"]}`,
+    MQB_TEST_CA_FILE: runtime.ca,
   }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const spare = {
   ...common("rabbitmq-spare"),
-  about: "A second RabbitMQ, for tests that restart it or raise its memory alarm",
+  description: "A second RabbitMQ, for tests that restart it or raise its memory alarm",
   ports: { main: 25675, epmd: 25676, distribution: 25677 },
-  env: (means) => ({
-    MQB_TEST_RABBITMQ_SPARE_URL: `amqp://mqb:${PASSWORD}@127.0.0.1:${means.ports["main"]}`,
+  env: (runtime) => ({
+    MQB_TEST_RABBITMQ_SPARE_URL: `amqp://mqb:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}`,
     // Followed by `-a "MODULE FUNCTION [ARGUMENTS]"`, this command calls a function in the server.
-    MQB_TEST_RABBITMQ_SPARE_CALL: `${means.prefix}/lib/erlang/bin/erl_call -c ${COOKIE} -address 127.0.0.1:${means.ports["distribution"]}`,
+    MQB_TEST_RABBITMQ_SPARE_CALL: `${runtime.prefix}/lib/erlang/bin/erl_call -c ${COOKIE} -address 127.0.0.1:${runtime.ports["distribution"]}`,
   }),
 };
 
@@ -55,10 +55,10 @@ function common(name) {
     name,
     conda: ["rabbitmq-server=4.2.5"],
     waitSeconds: 120,
-    start: (/** @type {Means} */ means) => start(name, means),
-    async ready(/** @type {Means} */ means) {
+    start: (/** @type {Runtime} */ runtime) => start(name, runtime),
+    async ready(/** @type {Runtime} */ runtime) {
       // The listener opens after the definitions are loaded, and responds with a method frame.
-      const response = await ask(means.ports["main"] ?? 0, "AMQP\x00\x00\x09\x01");
+      const response = await probe(runtime.ports["main"] ?? 0, "AMQP\x00\x00\x09\x01");
       if (response[0] !== 1) throw new Error("the response is not connection.start");
     },
   };
@@ -66,14 +66,14 @@ function common(name) {
 
 /**
  * @param {string} name
- * @param {Means} means
+ * @param {Runtime} runtime
  */
-async function start(name, means) {
-  const { data, ports } = means;
+async function start(name, runtime) {
+  const { data, ports } = runtime;
   const write = (/** @type {string} */ file, /** @type {string} */ content) => {
     const path = join(data, file);
     writeFileSync(path, content);
-    means.give(path);
+    runtime.chown(path);
     return path;
   };
   const settings = [
@@ -84,7 +84,7 @@ async function start(name, means) {
     "log.connection.level = error",
   ];
   if (ports["tls"]) {
-    const { ca, certificate, key } = await means.certificates();
+    const { ca, certificate, key } = await runtime.certificates();
     settings.push(
       `listeners.ssl.1 = 127.0.0.1:${ports["tls"]}`,
       `ssl_options.cacertfile = ${ca}`,
@@ -92,9 +92,9 @@ async function start(name, means) {
       `ssl_options.keyfile = ${key}`,
     );
   }
-  await means.spawn(["epmd", "-port", `${ports["epmd"]}`, "-address", "127.0.0.1"], { role: "epmd" });
+  await runtime.spawn(["epmd", "-port", `${ports["epmd"]}`, "-address", "127.0.0.1"], { role: "epmd" });
   const erlang = `-setcookie ${COOKIE} -start_epmd false -kernel inet_dist_use_interface {127,0,0,1}`;
-  await means.spawn([join(means.prefix, "lib/rabbitmq/sbin/rabbitmq-server")], {
+  await runtime.spawn([join(runtime.prefix, "lib/rabbitmq/sbin/rabbitmq-server")], {
     env: {
       ERL_EPMD_PORT: `${ports["epmd"]}`,
       ERL_EPMD_ADDRESS: "127.0.0.1",

@@ -1,48 +1,48 @@
-import { ask } from "../services-frame/probe.mjs";
+import { probe } from "../services-lib/probe.mjs";
 
 const PASSWORD = "test-password";
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const open = {
   ...common(),
   name: "redis",
-  about: "Redis 8, without a password",
+  description: "Redis 8, without a password",
   ports: { main: 26379 },
-  start: (means) => means.spawn([...command(means), "--port", `${means.ports["main"]}`]),
-  ready: (means) => ping(means.ports["main"] ?? 0, "PING\r\n"),
-  env: (means) => ({ MQB_TEST_REDIS_URL: `redis://127.0.0.1:${means.ports["main"]}` }),
+  start: (runtime) => runtime.spawn([...command(runtime), "--port", `${runtime.ports["main"]}`]),
+  ready: (runtime) => ping(runtime.ports["main"] ?? 0, "PING\r\n"),
+  env: (runtime) => ({ MQB_TEST_REDIS_URL: `redis://127.0.0.1:${runtime.ports["main"]}` }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
-const guarded = {
+/** @type {import("../services-lib/server.mjs").Server} */
+const secured = {
   ...common(),
   name: "redis-auth",
-  about: "Redis with a password, and with TLS on a second port",
+  description: "Redis with a password, and with TLS on a second port",
   ports: { main: 26380, tls: 26381 },
-  async start(means) {
-    const { ca, certificate, key } = await means.certificates();
-    const ports = ["--port", `${means.ports["main"]}`, "--tls-port", `${means.ports["tls"]}`];
+  async start(runtime) {
+    const { ca, certificate, key } = await runtime.certificates();
+    const ports = ["--port", `${runtime.ports["main"]}`, "--tls-port", `${runtime.ports["tls"]}`];
     const tls = ["--tls-ca-cert-file", ca, "--tls-cert-file", certificate, "--tls-key-file", key];
-    await means.spawn([...command(means), ...ports, ...tls, "--tls-auth-clients", "no", "--requirepass", PASSWORD]);
+    await runtime.spawn([...command(runtime), ...ports, ...tls, "--tls-auth-clients", "no", "--requirepass", PASSWORD]);
   },
-  ready: (means) => ping(means.ports["main"] ?? 0, `AUTH ${PASSWORD}\r\nPING\r\n`, "+OK\r\n"),
-  env: (means) => ({
-    MQB_TEST_REDIS_AUTH_URL: `redis://:${PASSWORD}@127.0.0.1:${means.ports["main"]}`,
-    MQB_TEST_REDIS_TLS_URL: `rediss://:${PASSWORD}@localhost:${means.ports["tls"]}`,
-    MQB_TEST_CA_FILE: means.ca,
+  ready: (runtime) => ping(runtime.ports["main"] ?? 0, `AUTH ${PASSWORD}\r\nPING\r\n`, "+OK\r\n"),
+  env: (runtime) => ({
+    MQB_TEST_REDIS_AUTH_URL: `redis://:${PASSWORD}@127.0.0.1:${runtime.ports["main"]}`,
+    MQB_TEST_REDIS_TLS_URL: `rediss://:${PASSWORD}@localhost:${runtime.ports["tls"]}`,
+    MQB_TEST_CA_FILE: runtime.ca,
   }),
 };
 
-/** @type {import("../services-frame/server.mjs").Server} */
+/** @type {import("../services-lib/server.mjs").Server} */
 const spare = {
   ...open,
   name: "redis-spare",
-  about: "A second Redis, for tests that stop, kill and restart it",
+  description: "A second Redis, for tests that stop, kill and restart it",
   ports: { main: 26382 },
-  env: (means) => ({ MQB_TEST_REDIS_SPARE_URL: `redis://127.0.0.1:${means.ports["main"]}` }),
+  env: (runtime) => ({ MQB_TEST_REDIS_SPARE_URL: `redis://127.0.0.1:${runtime.ports["main"]}` }),
 };
 
-export default [open, guarded, spare];
+export default [open, secured, spare];
 
 function common() {
   return { conda: ["redis-server=8.8.0"], user: "nobody" };
@@ -51,20 +51,20 @@ function common() {
 /**
  * The append-only file survives a SIGKILL. With `everysec`, a slow fsync would postpone writes that were already confirmed.
  * Snapshots are off, because Redis rejects writes after one has failed.
- * @param {import("../services-frame/server.mjs").Means} means
+ * @param {import("../services-lib/server.mjs").Runtime} runtime
  */
-function command(means) {
-  const files = ["--dir", means.data, "--save", "", "--appendonly", "yes", "--appendfsync", "no", "--logfile", ""];
+function command(runtime) {
+  const files = ["--dir", runtime.data, "--save", "", "--appendonly", "yes", "--appendfsync", "no", "--logfile", ""];
   return ["redis-server", "--bind", "127.0.0.1", "--daemonize", "no", "--enable-debug-command", "local", ...files];
 }
 
 /**
  * Redis responds with -LOADING while it loads its data.
  * @param {number} port
- * @param {string} question
+ * @param {string} request
  */
-async function ping(port, question, before = "") {
+async function ping(port, request, before = "") {
   const expected = `${before}+PONG\r\n`;
-  const answer = (await ask(port, question, expected.length)).toString("latin1");
-  if (answer !== expected) throw new Error(`answered ${JSON.stringify(answer)}`);
+  const response = (await probe(port, request, expected.length)).toString("latin1");
+  if (response !== expected) throw new Error(`unexpected response ${JSON.stringify(response)}`);
 }

@@ -9,20 +9,18 @@ const page = configurationPage(schema);
 const section = (title: string): string => page.split(`## ${title}`)[1]!.split("\n## ")[0]!;
 
 it.each(Object.keys(schema.$defs.route.properties))(
-  "the option %s of a route has a row, without a word of variables",
+  "the option %s of a route has a row, that does not mention variables",
   (name) => {
-    const row = new RegExp(`^\\| \`${name}\` \\| (.+?) \\| (.*?) \\| \\S.* \\|$`, "m").exec(
-      section("Options of a route"),
-    );
+    const row = new RegExp(`^\\| \`${name}\` \\| (.+?) \\| (.*?) \\| \\S.* \\|$`, "m").exec(section("Route options"));
     expect(row?.[1]).toBeDefined();
     expect(row![1]).not.toMatch(/any|null|variable/);
   },
 );
 
 it.each(Object.keys(schema.$defs.document.properties))("the key %s of the top level has a row", (name) => {
-  expect(section("Keys of the top level")).toContain(`| \`${name}\` |`);
+  expect(section("Top-level keys")).toContain(`| \`${name}\` |`);
 });
 
 it("an option has its range and its default", () => {
-  expect(section("Options of a route")).toContain("| `concurrency` | integer, 1 to 1000000 | `1` |");
+  expect(section("Route options")).toContain("| `concurrency` | integer, 1 to 1000000 | `1` |");
 });

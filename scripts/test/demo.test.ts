@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { compareFigures, compareRows, figuresOf } from "../demo/agree.mjs";
 import { writeOrders } from "../demo/orders.mjs";
-import { csvRecords, jsonLines, type Order, sorted } from "../demo/read.mjs";
+import { classifyRecords, csvRecords, jsonLines, type Order } from "../demo/read.mjs";
+import { compareRows, compareTotals, computeTotals } from "../demo/verify.mjs";
 
 let folder: string;
 beforeEach(() => {
@@ -21,27 +21,27 @@ const next: Order = { ...order, id: "9007199254740994" };
 describe("the demo's verification", () => {
   it("accepts unchanged rows", () => {
     expect(() => compareRows([order, next], [{ ...order }, { ...next }])).not.toThrow();
-    expect(() => compareFigures(figuresOf([order]), figuresOf([{ ...order }]), "it")).not.toThrow();
+    expect(() => compareTotals(computeTotals([order]), computeTotals([{ ...order }]), "it")).not.toThrow();
   });
 
   const wrong: Record<string, [Order[], RegExp]> = {
-    "a row that is lost": [[order], /order 9007199254740994 did not come back/],
-    "a row that came twice": [[order, next, next], /1 orders more/],
-    "rows out of their order": [[next, order], /id was 9007199254740993, and came back as 9007199254740994/],
+    "a lost row": [[order], /order 9007199254740994 is missing from the export/],
+    "a duplicate row": [[order, next, next], /1 extra orders/],
+    "reordered rows": [[next, order], /id was 9007199254740993, but was exported as 9007199254740994/],
     "an id that was rounded": [[{ ...order, id: "9007199254740992" }, next], /id was/],
-    "an amount that is a cent off": [[order, { ...next, cents: 12991n }], /cents was 12990, and came back as 12991/],
-    "an empty text for null": [[order, { ...next, coupon: "" }], /coupon was null/],
-    "null for an empty text": [[order, { ...next, note: null as unknown as string }], /note was/],
+    "an amount that is a cent off": [[order, { ...next, cents: 12991n }], /cents was 12990, but was exported as 12991/],
+    "an empty string for null": [[order, { ...next, coupon: "" }], /coupon was null/],
+    "null for an empty string": [[order, { ...next, note: null as unknown as string }], /note was/],
   };
-  it.each(Object.entries(wrong))("finds %s", (_, [after, words]) => {
-    expect(() => compareRows([order, next], after)).toThrow(words);
+  it.each(Object.entries(wrong))("finds %s", (_, [after, pattern]) => {
+    expect(() => compareRows([order, next], after)).toThrow(pattern);
   });
 
   it("detects a table total that differs", () => {
-    const figures = figuresOf([order, next]);
-    expect(figures).toEqual({ rows: 2n, cents: 25980n, ids: 3n, noCoupon: 2n, emptyNotes: 2n });
-    expect(() => compareFigures(figures, { ...figures, noCoupon: 1n }, "the table")).toThrow(
-      "the table: noCoupon is 1, and should be 2",
+    const totals = computeTotals([order, next]);
+    expect(totals).toEqual({ rows: 2n, cents: 25980n, ids: 3n, noCoupon: 2n, emptyNotes: 2n });
+    expect(() => compareTotals(totals, { ...totals, noCoupon: 1n }, "the table")).toThrow(
+      "the table: noCoupon is 1, expected 2",
     );
   });
 });
@@ -57,10 +57,10 @@ describe("the demo's readers", () => {
 
   it("classify each order into one of three outcomes", () => {
     writeOrders(join(folder, "orders.csv"), 250);
-    const { rows, filtered, refused, kept } = sorted(csvRecords(join(folder, "orders.csv")));
-    expect({ rows, filtered, refused }).toEqual({ rows: 250, filtered: 5, refused: 8 });
-    expect(kept).toHaveLength(250 - 5 - 8);
-    expect(kept.some(({ note }) => note.includes("\n"))).toBe(true);
+    const { rows, filtered, rejected, accepted } = classifyRecords(csvRecords(join(folder, "orders.csv")));
+    expect({ rows, filtered, rejected }).toEqual({ rows: 250, filtered: 5, rejected: 8 });
+    expect(accepted).toHaveLength(250 - 5 - 8);
+    expect(accepted.some(({ note }) => note.includes("\n"))).toBe(true);
   });
 
   it("preserve every digit of ids and amounts", () => {

@@ -6,7 +6,7 @@ import { problemCodeFiles, tableFiles } from "../generate/error-tables.mjs";
 import { placeholder } from "../generate/placeholder.mjs";
 import { root, workspacePackages } from "../workspace.mjs";
 
-type Maker = ((params: unknown) => Error) & { readonly code: string; readonly kind: string };
+type ErrorFactory = ((params: unknown) => Error) & { readonly code: string; readonly kind: string };
 
 const packages = workspacePackages().filter(
   ({ folder, manifest }) => manifest.private !== true && existsSync(join(root, folder, "src")),
@@ -18,11 +18,11 @@ const declared = await declaredErrors();
 const problems = await declaredProblems();
 
 describe("docs/reference/errors.md", () => {
-  it("has every error of every table with its kind, in order, and none in excess", () => {
+  it("has every error of every table with its kind, in order, and no others", () => {
     expect(documented).toEqual(declared.map(({ code, kind }) => ({ code, kind })));
   });
 
-  it("has every code of a configuration problem, and none in excess", () => {
+  it("has every code of a configuration problem, and no others", () => {
     expect(documentedProblems).toEqual(problems);
   });
 
@@ -32,8 +32,8 @@ describe("docs/reference/errors.md", () => {
   });
 
   it("shows messages that are readable without their parameters", () => {
-    const unreadable = declared.filter((make) =>
-      /NaN|undefined|\[object|=>|(?<!\.)\bnull\b/.test(make(placeholder()).message),
+    const unreadable = declared.filter((create) =>
+      /NaN|undefined|\[object|=>|(?<!\.)\bnull\b/.test(create(placeholder()).message),
     );
     expect(unreadable.map(({ code }) => code)).toEqual([]);
   });
@@ -54,10 +54,10 @@ describe("the error codes in the sources", () => {
     const known = new Set([...declared.map(({ code }) => code), ...problems]);
     // The SDK's common codes have the bare prefix `MQB`, which environment variables share.
     const prefixes = [...known].flatMap((code) => /^MQB_[A-Z0-9]+_/.exec(code)?.[0] ?? []);
-    const strange = literals.filter(
+    const undeclared = literals.filter(
       ({ code }) => !known.has(code) && prefixes.some((prefix) => code.startsWith(prefix)),
     );
-    expect(strange).toEqual([]);
+    expect(undeclared).toEqual([]);
   });
 
   it("of problems are all in use", () => {
@@ -78,8 +78,8 @@ describe("the error codes in the sources", () => {
   });
 });
 
-async function declaredErrors(): Promise<Maker[]> {
-  const found: Maker[] = [];
+async function declaredErrors(): Promise<ErrorFactory[]> {
+  const found: ErrorFactory[] = [];
   for (const { folder } of packages) {
     for (const file of tableFiles(folder)) {
       const module: object = await import(pathToFileURL(join(root, folder, "src", file)).href);
@@ -102,9 +102,9 @@ async function declaredProblems(): Promise<string[]> {
   return found;
 }
 
-function isTable(value: unknown): value is Record<string, Maker> {
+function isTable(value: unknown): value is Record<string, ErrorFactory> {
   if (typeof value !== "object" || value === null) return false;
-  return Object.values(value).some((make) => typeof make === "function" && "code" in make);
+  return Object.values(value).some((create) => typeof create === "function" && "code" in create);
 }
 
 function sources(folder: string): { readonly path: string; readonly text: string }[] {

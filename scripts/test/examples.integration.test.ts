@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { bootstrap } from "../bootstrap.mjs";
 import { root } from "../workspace.mjs";
-import { ran } from "./workspace-copy.ts";
+import { capture } from "./workspace-copy.ts";
 
 const examples = readdirSync(join(root, "examples")).filter((name) =>
   existsSync(join(root, "examples", name, "run.sh")),
@@ -34,7 +34,7 @@ const NEEDS: Readonly<Record<string, readonly Need[]>> = {
 };
 
 /** Returns the environment of an example, or `undefined` if one of its servers is not running. */
-function needed(name: string): NodeJS.ProcessEnv | undefined {
+function exampleEnvironment(name: string): NodeJS.ProcessEnv | undefined {
   const env: NodeJS.ProcessEnv = { ORDERS_NAME: `orders-${randomUUID()}` };
   const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/);
   for (const [server, testVariable, exampleVariable] of NEEDS[name] ?? []) {
@@ -54,17 +54,17 @@ describe("the examples", () => {
     env["PATH"] = [root, env["PATH"]].join(delimiter);
   });
 
-  it.for(examples)("%s gives what it promises", async (name, context) => {
-    const more = needed(name);
-    if (!more) return context.skip(`needs ${NEEDS[name]!.map(([server]) => server).join(", ")}`);
+  it.for(examples)("%s produces its expected output", async (name, context) => {
+    const exampleEnv = exampleEnvironment(name);
+    if (!exampleEnv) return context.skip(`needs ${NEEDS[name]!.map(([server]) => server).join(", ")}`);
     const folder = join(root, "examples", name);
-    const { code, output } = await ran("sh", ["run.sh"], folder, { ...env, ...more });
+    const { code, output } = await capture("sh", ["run.sh"], folder, { ...env, ...exampleEnv });
     if (code !== 0) throw new Error(`run.sh ended with ${code}:\n${output}`);
-    const promised = readdirSync(join(folder, "expected"));
-    expect(promised).not.toEqual([]);
-    for (const file of promised) {
-      const given = file === "output" ? output : readFileSync(join(folder, "out", file), "utf8");
-      expect(given).toBe(readFileSync(join(folder, "expected", file), "utf8"));
+    const expectedFiles = readdirSync(join(folder, "expected"));
+    expect(expectedFiles).not.toEqual([]);
+    for (const file of expectedFiles) {
+      const actual = file === "output" ? output : readFileSync(join(folder, "out", file), "utf8");
+      expect(actual).toBe(readFileSync(join(folder, "expected", file), "utf8"));
     }
   });
 

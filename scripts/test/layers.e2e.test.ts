@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { bootstrap } from "../bootstrap.mjs";
 import { root } from "../workspace.mjs";
-import { ran } from "./workspace-copy.ts";
+import { capture } from "./workspace-copy.ts";
 
 const read = (file: string) => readFileSync(join(root, file), "utf8");
 
@@ -26,7 +26,7 @@ function checkLayers(files: Record<string, string>) {
   write(".dependency-cruiser.mjs", read(".dependency-cruiser.mjs"));
   for (const [path, content] of Object.entries(files)) write(path, content);
   const script = JSON.parse(read("package.json")).scripts["check:layers"];
-  return ran("sh", ["-c", script], workspace, { ...bootstrap({ build: false }), NO_COLOR: "1" });
+  return capture("sh", ["-c", script], workspace, { ...bootstrap({ build: false }), NO_COLOR: "1" });
 }
 
 it("accepts imports of lower layers, and imports in tests", async () => {

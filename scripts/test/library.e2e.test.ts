@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { expect, it, onTestFinished } from "vitest";
 import { root } from "../workspace.mjs";
-import { ran } from "./workspace-copy.ts";
+import { capture } from "./workspace-copy.ts";
 
 function scratch(): string {
   const folder = mkdtempSync(join(tmpdir(), "mqb-library-"));
@@ -40,7 +40,7 @@ it("the compiler names the wrong field of a route", async () => {
   writeFileSync(join(folder, "app.mts"), [head, ...ROUTES.map(([args]) => `bridge.route("r", ${args});`)].join("\n"));
   const compilerOptions = { strict: true, noEmit: true, skipLibCheck: true, module: "nodenext", types: [] };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["app.mts"] }));
-  const { output } = await ran(join(root, "node_modules/.bin/tsc"), ["--pretty", "false"], folder, process.env);
+  const { output } = await capture(join(root, "node_modules/.bin/tsc"), ["--pretty", "false"], folder, process.env);
   const errors = output.split(/^(?=\S)/m);
   const errorOf = (line: number) => errors.find((error) => error.startsWith(`app.mts(${line},`));
   expect([errorOf(1), ...ROUTES.map((_, index) => errorOf(index + 2))]).toEqual([
@@ -58,7 +58,7 @@ it.each(["esm", "cjs"] as const)(
     const define = format === "cjs" ? { "import.meta.url": "__filename" } : {};
     await build({ ...options, define, entryPoints: [join(example, "main.ts")] });
     copyFileSync(join(example, "orders.jsonl"), join(folder, "orders.jsonl"));
-    const result = await ran(process.execPath, [outfile, "--drain"], folder, { ORDERS: "order*.jsonl" });
+    const result = await capture(process.execPath, [outfile, "--drain"], folder, { ORDERS: "order*.jsonl" });
     expect(result).toMatchObject({ code: 0, output: "completed: 2 delivered, 1 dead-lettered\n" });
     const totals = (directory: string) => readFileSync(join(directory, "totals.jsonl"), "utf8");
     expect(totals(join(folder, "out"))).toBe(totals(join(example, "expected")));

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WorkspaceCopy } from "./workspace-copy.ts";
 
 /** The last has a name of two words, which is spelled differently as a package, a key, a class and a code. */
-const MADE = ["plugins/foo", "plugins/bar", "plugins/slow-mail"];
-const LONG = 480_000;
+const CREATED = ["plugins/foo", "plugins/bar", "plugins/slow-mail"];
+const TIMEOUT_MS = 480_000;
 
 describe("pnpm new connector foo && pnpm new middleware bar", () => {
   let copy: WorkspaceCopy;
@@ -22,23 +22,23 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
     await succeed("pnpm", "new", "connector", "foo");
     await succeed("pnpm", "new", "middleware", "bar");
     await succeed("pnpm", "new", "connector", "slow-mail");
-  }, LONG);
+  }, TIMEOUT_MS);
   afterAll(() => copy[Symbol.dispose]());
 
   it("leaves no name of the template behind", async () => {
-    const { code, output } = await copy.run("grep", "-rilE", "pigeonhole|postmark", ...MADE, "--include=*.*");
+    const { code, output } = await copy.run("grep", "-rilE", "pigeonhole|postmark", ...CREATED, "--include=*.*");
     expect({ code, output }).toEqual({ code: 1, output: "" });
   });
 
   it(
     "builds, tests included",
-    () => succeed("pnpm", "exec", "tsc", "-b", ...MADE.flatMap((it) => [it, `${it}/test`])),
-    LONG,
+    () => succeed("pnpm", "exec", "tsc", "-b", ...CREATED.flatMap((folder) => [folder, `${folder}/test`])),
+    TIMEOUT_MS,
   );
 
   it("lints and is formatted", async () => {
-    await succeed("pnpm", "exec", "biome", "ci", "--error-on-warnings", ...MADE);
-    await succeed("pnpm", "exec", "oxlint", "--type-aware", ...MADE);
+    await succeed("pnpm", "exec", "biome", "ci", "--error-on-warnings", ...CREATED);
+    await succeed("pnpm", "exec", "oxlint", "--type-aware", ...CREATED);
   });
 
   it(
@@ -48,10 +48,10 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
       expect(output).toMatch(/^[1-9]\d+ passed, 0 failed, 0 skipped$/m);
       await succeed("pnpm", "vitest", "run", "--project", "unit", "plugins/slow-mail");
     },
-    LONG,
+    TIMEOUT_MS,
   );
 
-  it("has everything generated that follows from it", async () => {
+  it("updates all generated files", async () => {
     await succeed("pnpm", "generate:check");
     expect(JSON.parse(text("plugins/slow-mail/package.json")).mqb).toMatchObject({ endpoints: ["slow_mail"] });
     expect(text("docs/reference/slow-mail.md")).toContain("Endpoint `slow_mail`");
@@ -65,17 +65,17 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
       for (const folder of ["plugins/foo", "plugins/bar"])
         await succeed("pnpm", "--dir", folder, "run", "check:package");
     },
-    LONG,
+    TIMEOUT_MS,
   );
 
-  const refused = [
+  const invalidNames = [
     ["foo", "plugins/foo already exists"],
     ["memory", "already provides `memory`"],
     ["Foo", "is not a valid package name"],
   ] as const;
-  it.each(refused)("refuses the name %s: %s", async (name, said) => {
+  it.each(invalidNames)("rejects the name %s: %s", async (name, message) => {
     const { code, output } = await copy.run("pnpm", "new", "connector", name);
-    expect({ code, output }).toEqual({ code: 1, output: expect.stringContaining(said) });
+    expect({ code, output }).toEqual({ code: 1, output: expect.stringContaining(message) });
     expect(existsSync(join(copy.folder, "plugins/memory"))).toBe(false);
   });
 });

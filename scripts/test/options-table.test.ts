@@ -17,7 +17,7 @@ describe("an options table", () => {
     expect(rows(schema)).toEqual([
       "| `path` | string | required | The file. Example: `a.csv`. |",
       "| `size` | integer, 1 to 9 | `4` | Also spelled `bytes`. |",
-      "| `password` | string |  | For the login. Secret: shown nowhere. |",
+      "| `password` | string |  | For the login. Secret: redacted in all output. |",
     ]);
   });
 
@@ -68,7 +68,7 @@ describe("an options table", () => {
     expect(optionsTable(schema)).toContain("- string: The path alone.\n- object, with these options\n\n| Option");
   });
 
-  it("does not mention null, which is the same as leaving an option out", () => {
+  it("does not mention null, which is equivalent to omitting an option", () => {
     expect(
       rows(object({ a: { type: ["integer", "null"] }, b: { anyOf: [{ type: "string" }, { type: "null" }] } })),
     ).toEqual(["| `a` | integer |  |  |", "| `b` | string |  |  |"]);
@@ -76,9 +76,9 @@ describe("an options table", () => {
 
   it("states that there are no options", () => {
     expect(optionsTable(object({}))).toBe("It takes no options.\n");
-    expect(optionsTable({ "x-mqb-endpoint": "input", description: "what is read" })).toBe(
-      "It is written as endpoint: what is read.\n",
+    expect(optionsTable({ "x-mqb-endpoint": "input", description: "the source" })).toBe(
+      "Type: endpoint (the source).\n",
     );
-    expect(optionsTable({ type: "string", description: "the name" })).toBe("It is written as string: the name.\n");
+    expect(optionsTable({ type: "string", description: "the name" })).toBe("Type: string (the name).\n");
   });
 });

@@ -11,7 +11,7 @@ interface Parameters {
 /** Messages as the error tables write them, with what the reference shows. */
 const shapes: readonly [string, (p: Parameters) => string, string][] = [
   ["a parameter", (p) => `no file "${p.path}"`, 'no file "<path>"'],
-  ["a method of a text or number", (p) => `${p.path.toUpperCase()} ${p.ms.toFixed(1)}`, "<path> <ms>"],
+  ["a method of a string or number", (p) => `${p.path.toUpperCase()} ${p.ms.toFixed(1)}`, "<path> <ms>"],
   ["a joined list", (p) => `there are: ${p.known.join(", ") || "none"}`, "there are: <known>, …"],
   [
     "a mapped list",

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { root } from "../workspace.mjs";
-import { ran } from "./workspace-copy.ts";
+import { capture } from "./workspace-copy.ts";
 
 const readme = readFileSync(join(root, "README.md"), "utf8");
 const commands = [...readme.matchAll(/^```sh\n(.*?)^```/gms)]
@@ -19,7 +19,7 @@ it("every command of the README works in the order given", async () => {
   for (const command of commands) {
     // Tests run in parallel, so they cannot share the default metrics port.
     const env = { ...process.env, MQB__METRICS_ADDR: "127.0.0.1:0" };
-    const { code, output } = await ran("sh", ["-c", command], folder, env);
+    const { code, output } = await capture("sh", ["-c", command], folder, env);
     expect({ command, code, output }).toEqual({ command, code: 0, output: expect.any(String) });
     printed += output;
   }
@@ -44,7 +44,7 @@ it("the commands of the getting started guide work", async () => {
   const blocks = [...guide.matchAll(/^```sh\n(?!npm install)(.*?)^```/gms)].map(([, block]) => block);
   const env = { ...process.env, PATH: `${root}:${process.env["PATH"]}`, MQB__METRICS_ADDR: "127.0.0.1:0" };
 
-  const { code, output } = await ran("sh", ["-ec", blocks.join("")], folder, env);
+  const { code, output } = await capture("sh", ["-ec", blocks.join("")], folder, env);
 
   expect({ code, output }).toEqual({ code: 0, output: expect.stringContaining('"customer":"Grace"') });
   expect(readFileSync(join(folder, "large.jsonl"), "utf8")).toBe('{"id":"2","customer":"Grace","total":"250.00"}\n');

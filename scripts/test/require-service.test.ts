@@ -7,8 +7,8 @@ const broken = async () => "it is not installed";
 
 describe("requireService", () => {
   it("lets the tests run when the server is usable", async () => {
-    const fault = await requireService("redis", async () => undefined, { MQB_TEST_REQUIRE: "redis" });
-    expect(fault).toBeUndefined();
+    const reason = await requireService("redis", async () => undefined, { MQB_TEST_REQUIRE: "redis" });
+    expect(reason).toBeUndefined();
   });
 
   it("skips with the reason and the remedy if the server is optional", async () => {
@@ -36,6 +36,6 @@ describe("reachable", () => {
     const url = `redis://127.0.0.1:${(server.address() as AddressInfo).port}`;
     expect(await reachable(url)()).toBeUndefined();
     await once(server.close(), "close");
-    expect(await reachable(url)()).toMatch(/nothing answers at 127\.0\.0\.1:\d+/);
+    expect(await reachable(url)()).toMatch(/cannot connect to 127\.0\.0\.1:\d+/);
   });
 });

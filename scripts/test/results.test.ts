@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { loadServers } from "../services-frame/servers.mjs";
+import { loadServers } from "../services-lib/servers.mjs";
 import { Results } from "../testing/results.mjs";
 import { groupByServers } from "../testing/turbo.mjs";
 import { workspacePackages } from "../workspace.mjs";

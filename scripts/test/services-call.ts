@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-export interface Called {
+export interface CallResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -15,7 +15,7 @@ export interface Called {
 export function servicesIn(folder: string, env: Readonly<Record<string, string>> = {}) {
   const script = fileURLToPath(new URL("../services", import.meta.url));
   return (...args: readonly string[]) =>
-    new Promise<Called>((resolve, reject) => {
+    new Promise<CallResult>((resolve, reject) => {
       const own = { ...process.env, MQB_SERVICES_DIR: folder, ...env };
       execFile(script, args, { env: own }, (error, stdout, stderr) => {
         const code = error === null ? 0 : error.code;

@@ -3,8 +3,8 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import redis from "../services.d/redis.mjs";
-import { isCondaInstalled } from "../services-frame/conda.mjs";
-import { ask } from "../services-frame/probe.mjs";
+import { isCondaInstalled } from "../services-lib/conda.mjs";
+import { probe } from "../services-lib/probe.mjs";
 import { requireService } from "./require-service.ts";
 import { freePort, scratchFolder, servicesIn } from "./services-call.ts";
 
@@ -19,7 +19,7 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
   let port = 0;
   let services = servicesIn(folder);
 
-  const talk = async (command: string, atLeast: number) => (await ask(port, `${command}\r\n`, atLeast)).toString();
+  const send = async (command: string, minBytes: number) => (await probe(port, `${command}\r\n`, minBytes)).toString();
   const pid = (): number => JSON.parse(readFileSync(record, "utf8")).processes[0].pid;
   const state = async () => /^redis +(\w+)/m.exec((await services("status", "redis")).stdout)?.[1];
 
@@ -35,21 +35,21 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
   it("rejects a port that is in use", async () => {
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(port, "127.0.0.1", resolve));
-    const called = await services("up", "redis");
+    const result = await services("up", "redis");
     await new Promise((resolve) => other.close(resolve));
-    expect(called).toMatchObject({ code: 1, stderr: `redis: port ${port} is taken by another process\n` });
+    expect(result).toMatchObject({ code: 1, stderr: `redis: port ${port} is in use by another process\n` });
   });
 
   it("returns from up when the server responds", async () => {
     expect(await services("up", "redis")).toMatchObject({ code: 0, stderr: "" });
-    expect(await talk("PING", 7)).toBe("+PONG\r\n");
+    expect(await send("PING", 7)).toBe("+PONG\r\n");
     expect(await state()).toBe("up");
     expect((await services("status", "redis")).code).toBe(0);
   });
 
-  it("is left alone by a second up", async () => {
+  it("is not restarted by a second up", async () => {
     const before = pid();
-    expect((await services("up", "redis")).stdout).toBe("redis: is up already\n");
+    expect((await services("up", "redis")).stdout).toBe("redis: already running\n");
     expect(pid()).toBe(before);
   });
 
@@ -59,30 +59,30 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
   });
 
   it("preserves data across a kill", async () => {
-    expect(await talk("SET kept yes", 5)).toBe("+OK\r\n");
-    expect(await services("kill", "redis")).toMatchObject({ code: 0, stdout: "redis: is killed\n" });
-    await expect(talk("PING", 7)).rejects.toThrow(/ECONNREFUSED/);
+    expect(await send("SET kept yes", 5)).toBe("+OK\r\n");
+    expect(await services("kill", "redis")).toMatchObject({ code: 0, stdout: "redis: killed\n" });
+    await expect(send("PING", 7)).rejects.toThrow(/ECONNREFUSED/);
     expect(await state()).toBe("down");
     expect((await services("up", "redis")).code).toBe(0);
-    expect(await talk("GET kept", 9)).toBe("$3\r\nyes\r\n");
+    expect(await send("GET kept", 9)).toBe("$3\r\nyes\r\n");
   });
 
-  it("notices a server that has died, and starts it again", async () => {
+  it("detects and restarts a crashed server", async () => {
     process.kill(pid(), "SIGKILL");
     await expect.poll(state, { interval: 20 }).toBe("dead");
     expect((await services("status")).code).toBe(1);
     expect((await services("up", "redis")).code).toBe(0);
-    expect(await talk("PING", 7)).toBe("+PONG\r\n");
+    expect(await send("PING", 7)).toBe("+PONG\r\n");
   });
 
   it("keeps its port open without responding while paused, and responds after resume", async () => {
     expect((await services("pause", "redis")).code).toBe(0);
-    await expect(talk("PING", 7)).rejects.toThrow(/silent/);
+    await expect(send("PING", 7)).rejects.toThrow(/did not respond/);
     expect(await state()).toBe("paused");
     expect((await services("status", "redis")).code).toBe(1);
-    expect((await services("up", "redis")).stderr).toMatch(/is paused: run resume first/);
+    expect((await services("up", "redis")).stderr).toMatch(/redis: paused: run resume first/);
     expect((await services("resume", "redis")).code).toBe(0);
-    expect(await talk("PING", 7)).toBe("+PONG\r\n");
+    expect(await send("PING", 7)).toBe("+PONG\r\n");
   });
 
   it("stops a paused server", async () => {
@@ -95,10 +95,10 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     const before = pid();
     expect((await services("restart", "redis")).code).toBe(0);
     expect(pid()).not.toBe(before);
-    expect(await talk("GET kept", 9)).toBe("$3\r\nyes\r\n");
+    expect(await send("GET kept", 9)).toBe("$3\r\nyes\r\n");
   });
 
-  it("starts one server when many calls come at once", async () => {
+  it("starts one server for concurrent calls", async () => {
     await services("down", "redis");
     const calls = await Promise.all([1, 2, 3].map(() => services("up", "redis")));
     expect(calls.map(({ code }) => code)).toEqual([0, 0, 0]);
@@ -107,8 +107,8 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
 
   it("is stopped by down, which is idempotent", async () => {
     expect((await services("down", "redis")).code).toBe(0);
-    await expect(talk("PING", 7)).rejects.toThrow(/ECONNREFUSED/);
-    expect(await services("down", "redis")).toMatchObject({ code: 0, stdout: "redis: is down already\n" });
+    await expect(send("PING", 7)).rejects.toThrow(/ECONNREFUSED/);
+    expect(await services("down", "redis")).toMatchObject({ code: 0, stdout: "redis: already stopped\n" });
     expect(await state()).toBe("down");
   });
 
@@ -123,16 +123,16 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     await services("down", "redis");
     const parts = join(folder, "data", "redis", "appendonlydir");
     writeFileSync(join(parts, "appendonly.aof.manifest"), "not a manifest\n");
-    const called = await services("up", "redis");
-    expect(called.code).toBe(1);
-    expect(called.stderr).toMatch(/redis: ended while it started\n[\s\S]*manifest/);
+    const result = await services("up", "redis");
+    expect(result.code).toBe(1);
+    expect(result.stderr).toMatch(/redis: exited during startup\n[\s\S]*manifest/);
     expect(await state()).toBe("down");
   });
 
   it("is empty after wipe", async () => {
-    expect((await services("wipe", "redis")).stdout).toBe("redis: is wiped\n");
+    expect((await services("wipe", "redis")).stdout).toBe("redis: wiped\n");
     expect(existsSync(join(folder, "data", "redis"))).toBe(false);
     expect((await services("up", "redis")).code).toBe(0);
-    expect(await talk("GET kept", 5)).toBe("$-1\r\n");
+    expect(await send("GET kept", 5)).toBe("$-1\r\n");
   });
 });

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { identify, isAlive, signal } from "../services-frame/processes.mjs";
+import { identify, isAlive, signal } from "../services-lib/processes.mjs";
 import { scratchFolder, servicesIn } from "./services-call.ts";
 
 const folder = scratchFolder();
@@ -15,45 +15,51 @@ const linux = process.platform === "linux";
 
 describe.skipIf(!linux)("scripts/services", () => {
   it("prints usage and exits with 2 without arguments", async () => {
-    const called = await services();
-    expect(called.code).toBe(2);
-    expect(called.stderr).toMatch(/usage: scripts\/services VERB NAME[\s\S]*\n {2}redis /);
+    const result = await services();
+    expect(result.code).toBe(2);
+    expect(result.stderr).toMatch(/usage: scripts\/services COMMAND NAME[\s\S]*\n {2}redis /);
   });
 
   it("rejects an unknown command or server", async () => {
-    expect(await services("start", "redis")).toMatchObject({ code: 2, stderr: expect.stringMatching(/verb: start/) });
+    expect(await services("start", "redis")).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/command: start/),
+    });
     expect(await services("up", "reddis")).toMatchObject({ code: 2, stderr: expect.stringMatching(/server: reddis/) });
-    expect(await services("wipe")).toMatchObject({ code: 2, stderr: expect.stringMatching(/wipe what/) });
+    expect(await services("wipe")).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/wipe requires a server name/),
+    });
   });
 
   it("rejects a port in the ephemeral range", async () => {
-    const called = await servicesIn(folder, { MQB_SERVICES_REDIS_PORT: "40000" })("env", "redis");
-    expect(called).toMatchObject({ code: 1, stderr: expect.stringMatching(/MQB_SERVICES_REDIS_PORT=40000: a port/) });
+    const result = await servicesIn(folder, { MQB_SERVICES_REDIS_PORT: "40000" })("env", "redis");
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringMatching(/MQB_SERVICES_REDIS_PORT=40000: a port/) });
   });
 
   it("never signals a process that reuses a server's pid", async () => {
-    const stranger = await spawnStranger();
-    const known = identify(stranger.pid ?? 0);
+    const unrelated = await spawnIdleProcess();
+    const known = identify(unrelated.pid ?? 0);
     const earlier = { ...known, start: `${Number(known?.start) - 1}` };
     mkdirSync(join(folder, "run"), { recursive: true });
     writeFileSync(join(folder, "run", "redis.json"), JSON.stringify({ processes: [earlier], ports: { main: 26379 } }));
 
     expect((await services("status")).stdout).toMatch(/^redis +dead/m);
-    expect((await services("pause", "redis")).stderr).toBe("redis: is not running\n");
+    expect((await services("pause", "redis")).stderr).toBe("redis: not running\n");
     expect((await services("kill", "redis")).code).toBe(0);
     expect((await services("status")).stdout).not.toMatch(/dead/);
 
-    expect(stranger.exitCode ?? stranger.signalCode).toBeNull();
-    stranger.kill("SIGKILL");
-    await once(stranger, "exit");
+    expect(unrelated.exitCode ?? unrelated.signalCode).toBeNull();
+    unrelated.kill("SIGKILL");
+    await once(unrelated, "exit");
   });
 });
 
 describe.skipIf(!linux)("processes", () => {
   it("distinguishes running from exited processes", async () => {
-    const child = await spawnStranger();
+    const child = await spawnIdleProcess();
     const known = identify(child.pid ?? 0);
-    if (known === undefined) throw new Error("the child does not run");
+    if (known === undefined) throw new Error("the child is not running");
     expect(isAlive(known)).toBe(true);
     expect(signal(known, "SIGKILL")).toBe(true);
     await once(child, "exit");
@@ -62,16 +68,16 @@ describe.skipIf(!linux)("processes", () => {
   });
 
   it("does not signal a process of another boot", async () => {
-    const child = await spawnStranger();
+    const child = await spawnIdleProcess();
     const known = identify(child.pid ?? 0);
-    if (known === undefined) throw new Error("the child does not run");
+    if (known === undefined) throw new Error("the child is not running");
     expect(signal({ ...known, boot: "another" }, "SIGKILL")).toBe(false);
     child.kill("SIGKILL");
     await once(child, "exit");
   });
 });
 
-async function spawnStranger(): Promise<ChildProcess> {
+async function spawnIdleProcess(): Promise<ChildProcess> {
   const child = spawn("sleep", ["600"], { stdio: "ignore" });
   await once(child, "spawn");
   return child;

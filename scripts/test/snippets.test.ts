@@ -34,7 +34,7 @@ describe("code in a guide", () => {
     expect(fill(text)).toBe(text);
   });
 
-  it("fails for a file or a name that is not there", () => {
+  it("fails for a file or a name that does not exist", () => {
     expect(() => fill(block("src/b.ts", ""))).toThrow("src/b.ts");
     expect(() => fill(block("src/a.ts#gone", ""))).toThrow("gone of src/a.ts");
   });

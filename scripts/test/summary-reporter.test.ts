@@ -5,20 +5,23 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { TestModule } from "vitest/node";
 import SummaryReporter from "../testing/summary-reporter.ts";
 
-const FAULT = { message: "a hook failed" };
+const HOOK_ERROR = { message: "a hook failed" };
 
 /** The parts of a finished test file that the reporter reads. */
-function testFile(states: readonly string[], faults: { file?: number; suites?: readonly number[] } = {}): TestModule {
-  const errors = (count = 0) => ({ errors: () => new Array(count).fill(FAULT) });
+function testFile(
+  states: readonly string[],
+  errorCounts: { file?: number; suites?: readonly number[] } = {},
+): TestModule {
+  const errors = (count = 0) => ({ errors: () => new Array(count).fill(HOOK_ERROR) });
   const module = { type: "module", relativeModuleId: "a.test.ts" };
   const named = { module, fullName: "it" };
   const wrong = { message: "it is wrong\nhere" };
   return {
     ...module,
-    ...errors(faults.file),
+    ...errors(errorCounts.file),
     children: {
       allTests: () => states.map((state) => ({ type: "test", ...named, result: () => ({ state, errors: [wrong] }) })),
-      allSuites: () => (faults.suites ?? []).map((count) => ({ type: "suite", ...named, ...errors(count) })),
+      allSuites: () => (errorCounts.suites ?? []).map((count) => ({ type: "suite", ...named, ...errors(count) })),
     },
   } as unknown as TestModule;
 }
@@ -39,7 +42,7 @@ describe("the closing line of a test run", () => {
   };
   const lineOf = (...run: Parameters<SummaryReporter["onTestRunEnd"]>): string => linesOf(...run).at(-1) ?? "";
 
-  it("adds up the tests of all files; what never ran counts as skipped", () => {
+  it("adds up the tests of all files; what never capture counts as skipped", () => {
     const files = [testFile(["passed", "failed", "skipped"]), testFile(["passed", "pending"])];
     expect(lineOf(files)).toBe("2 passed, 1 failed, 2 skipped");
   });
@@ -47,12 +50,12 @@ describe("the closing line of a test run", () => {
   it("counts a file that does not load, a hook that fails and an error outside of tests", () => {
     expect(lineOf([testFile([], { file: 2 })])).toBe("0 passed, 1 failed, 0 skipped");
     expect(lineOf([testFile(["skipped"], { suites: [0, 1] })])).toBe("0 passed, 1 failed, 1 skipped");
-    expect(lineOf([testFile(["passed"])], [FAULT])).toBe("1 passed, 1 failed, 0 skipped");
+    expect(lineOf([testFile(["passed"])], [HOOK_ERROR])).toBe("1 passed, 1 failed, 0 skipped");
   });
 
   it("follows one line per failure with its location and message", () => {
     const files = [testFile(["passed", "failed"]), testFile([], { file: 1, suites: [1] })];
-    expect(linesOf(files, [FAULT]).slice(0, -1)).toEqual([
+    expect(linesOf(files, [HOOK_ERROR]).slice(0, -1)).toEqual([
       "FAILED: outside of any test: a hook failed",
       "FAILED: a.test.ts > it: it is wrong",
       "FAILED: a.test.ts: a hook failed",

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../workspace.mjs";
-import { type Ran, ran } from "./workspace-copy.ts";
+import { type CommandResult, capture } from "./workspace-copy.ts";
 
 /** A project outside the workspace that installs packed packages with npm, as a user does. */
 export class ThirdPartyApp implements Disposable {
@@ -18,7 +18,11 @@ export class ThirdPartyApp implements Disposable {
   /** Runs a shell command and returns its output. Throws if it fails. */
   async sh(command: string): Promise<string> {
     const npm = { npm_config_prefer_offline: "true", npm_config_audit: "false", npm_config_fund: "false" };
-    const { code, output } = await ran("sh", ["-ec", command], this.folder, { ...process.env, ...npm, NO_COLOR: "1" });
+    const { code, output } = await capture("sh", ["-ec", command], this.folder, {
+      ...process.env,
+      ...npm,
+      NO_COLOR: "1",
+    });
     if (code !== 0) throw new Error(`${command} exited with ${code}:\n${output}`);
     return output;
   }
@@ -61,12 +65,12 @@ export class ThirdPartyApp implements Disposable {
   }
 
   /** The installed `mqb`. */
-  mqb(...args: readonly string[]): Promise<Ran> {
-    return ran(join(this.folder, "node_modules/.bin/mqb"), args, this.folder);
+  mqb(...args: readonly string[]): Promise<CommandResult> {
+    return capture(join(this.folder, "node_modules/.bin/mqb"), args, this.folder);
   }
 
-  node(...args: readonly string[]): Promise<Ran> {
-    return ran(process.execPath, args, this.folder);
+  node(...args: readonly string[]): Promise<CommandResult> {
+    return capture(process.execPath, args, this.folder);
   }
 
   [Symbol.dispose](): void {

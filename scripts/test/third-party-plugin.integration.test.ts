@@ -69,7 +69,7 @@ describe("plugins built outside the repository from the code blocks of the guide
   });
 });
 
-describe("a plugin of a third party, outside of the workspace", () => {
+describe("a third-party plugin outside the workspace", () => {
   it("is discovered through the dependencies and listed with its components", async () => {
     const { code, output } = await app.mqb("plugins");
     expect({ code, output }).toMatchObject({ code: 0, output: expect.stringContaining("mqb-plugin-example") });

@@ -5,14 +5,19 @@ import { join } from "node:path";
 import { bootstrap } from "../bootstrap.mjs";
 import { root } from "../workspace.mjs";
 
-export interface Ran {
+export interface CommandResult {
   readonly code: number | null;
   /** Interleaved stdout and stderr. */
   readonly output: string;
 }
 
 /** Runs a command and captures its output. */
-export function ran(command: string, args: readonly string[], cwd: string, env = process.env): Promise<Ran> {
+export function capture(
+  command: string,
+  args: readonly string[],
+  cwd: string,
+  env = process.env,
+): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"] });
     let output = "";
@@ -37,8 +42,8 @@ export class WorkspaceCopy implements Disposable {
     symlinkSync(join(root, ".cache"), join(this.folder, ".cache"));
   }
 
-  run(command: string, ...args: readonly string[]): Promise<Ran> {
-    return ran(command, args, this.folder, this.env);
+  run(command: string, ...args: readonly string[]): Promise<CommandResult> {
+    return capture(command, args, this.folder, this.env);
   }
 
   [Symbol.dispose](): void {

@@ -1,7 +1,7 @@
 // Processes are identified by pid, start time and boot id, so a reused pid is never signaled.
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 
 /** @typedef {{ role: string, pid: number, start: string, boot: string }} Process */
 /** @typedef {{ processes: Process[], ports: Record<string, number> }} RunRecord */
@@ -19,26 +19,26 @@ export function identify(pid, role = "main") {
   return { role, pid, start: stat.start, boot: bootId() };
 }
 
-/** @param {Process} known */
-export function isAlive(known) {
-  const now = identify(known.pid);
-  return now !== undefined && now.start === known.start && now.boot === known.boot;
+/** @param {Process} target */
+export function isAlive(target) {
+  const now = identify(target.pid);
+  return now !== undefined && now.start === target.start && now.boot === target.boot;
 }
 
-/** @param {Process} known */
-export function isStopped(known) {
-  return isAlive(known) && readStat(known.pid)?.state === "T";
+/** @param {Process} target */
+export function isStopped(target) {
+  return isAlive(target) && readStat(target.pid)?.state === "T";
 }
 
 /**
  * Sends the signal if the process is still running, and returns whether it was sent.
- * @param {Process} known
+ * @param {Process} target
  * @param {NodeJS.Signals} signal
  */
-export function signal(known, signal) {
-  if (!isAlive(known)) return false;
+export function signal(target, signal) {
+  if (!isAlive(target)) return false;
   try {
-    return process.kill(known.pid, signal);
+    return process.kill(target.pid, signal);
   } catch (cause) {
     if (/** @type {NodeJS.ErrnoException} */ (cause).code === "ESRCH") return false;
     throw cause;
@@ -47,11 +47,11 @@ export function signal(known, signal) {
 
 /**
  * The process and its descendants, parents before their children.
- * @param {Process} known
+ * @param {Process} target
  * @returns {Process[]}
  */
-export function family(known) {
-  if (!isAlive(known)) return [];
+export function processTree(target) {
+  if (!isAlive(target)) return [];
   /** @type {Map<number, number[]>} */
   const childrenOf = new Map();
   for (const entry of readdirSync("/proc")) {
@@ -59,10 +59,10 @@ export function family(known) {
     const stat = Number.isInteger(pid) ? readStat(pid) : undefined;
     if (stat !== undefined) childrenOf.set(stat.parent, [...(childrenOf.get(stat.parent) ?? []), pid]);
   }
-  const members = [known];
+  const members = [target];
   for (let i = 0; i < members.length; i += 1) {
     for (const pid of childrenOf.get(/** @type {Process} */ (members[i]).pid) ?? []) {
-      const child = identify(pid, known.role);
+      const child = identify(pid, target.role);
       if (child !== undefined) members.push(child);
     }
   }
@@ -74,11 +74,11 @@ export function family(known) {
  * @param {readonly Process[]} processes
  * @param {number} milliseconds
  */
-export async function gone(processes, milliseconds) {
+export async function waitForExit(processes, milliseconds) {
   const deadline = Date.now() + milliseconds;
   while (processes.some(isAlive)) {
     if (Date.now() >= deadline) return false;
-    await pause(10);
+    await delay(10);
   }
   return true;
 }

@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 
 /**
- * @typedef {object} Scratch
+ * @typedef {object} ScratchPaths
  * @property {string} root
  * @property {(name: string) => string} data    the server's own folder; `wipe` removes it
  * @property {(name: string) => string} log
- * @property {(name: string) => string} record  which processes run, see processes.mjs
+ * @property {(name: string) => string} record  the running processes; see processes.mjs
  * @property {(name: string) => string} lock
  * @property {string} certificates
  */
@@ -16,7 +16,7 @@ import { dirname, join, resolve } from "node:path";
 /**
  * Returns the paths without creating them.
  * @param {Readonly<Record<string, string | undefined>>} env
- * @returns {Scratch}
+ * @returns {ScratchPaths}
  */
 export function scratch(env) {
   const root = resolve(env["MQB_SERVICES_DIR"] || join(tmpdir(), "mqb-services"));
@@ -32,29 +32,29 @@ export function scratch(env) {
 
 /**
  * Creates the directories. Rejects a root that another user owns, who could otherwise redirect our writes.
- * @param {Scratch} places
+ * @param {ScratchPaths} paths
  */
-export function makeScratch(places) {
-  mkdirSync(places.root, { recursive: true });
-  const found = lstatSync(places.root);
+export function createScratch(paths) {
+  mkdirSync(paths.root, { recursive: true });
+  const found = lstatSync(paths.root);
   if (!found.isDirectory() || found.uid !== process.getuid?.()) {
-    throw new Error(`${places.root} is not a folder of the current user: remove it or set MQB_SERVICES_DIR`);
+    throw new Error(`${paths.root} is not a folder of the current user: remove it or set MQB_SERVICES_DIR`);
   }
   // Servers run as other users and need access regardless of the umask.
-  chmodSync(places.root, 0o755);
+  chmodSync(paths.root, 0o755);
   for (const name of ["data", "log", "run", "lock", "certificates"]) {
-    mkdirSync(join(places.root, name), { recursive: true });
-    chmodSync(join(places.root, name), 0o755);
+    mkdirSync(join(paths.root, name), { recursive: true });
+    chmodSync(join(paths.root, name), 0o755);
   }
 }
 
 /**
  * Throws when `user` cannot enter the scratch folder.
- * @param {Scratch} places
+ * @param {ScratchPaths} paths
  * @param {string} user
  */
-export function checkReachable(places, user) {
-  for (let folder = dirname(places.root); ; folder = dirname(folder)) {
+export function checkReachable(paths, user) {
+  for (let folder = dirname(paths.root); ; folder = dirname(folder)) {
     if ((statSync(folder).mode & 0o001) === 0) {
       throw new Error(
         `the server runs as the user ${user}, who cannot enter ${folder}: chmod o+x it or set MQB_SERVICES_DIR to another directory`,

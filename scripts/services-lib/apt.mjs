@@ -8,9 +8,9 @@ const OUR_POLICY = "#!/bin/sh\n# made by scripts/services while it installs pack
 /**
  * Installs missing Debian packages without starting their daemons. Requires root only if a package is missing.
  * @param {readonly string[]} packages
- * @param {(line: string) => void} say
+ * @param {(line: string) => void} log
  */
-export function installPackages(packages, say) {
+export function installPackages(packages, log) {
   const missing = [...new Set(packages)].filter((name) => !isInstalled(name));
   if (missing.length === 0) return;
   const list = missing.join(" ");
@@ -18,16 +18,16 @@ export function installPackages(packages, say) {
   if (process.getuid?.() !== 0) throw new Error(`installing ${list} needs root`);
   const restore = forbidDaemons();
   try {
-    let fresh = false;
+    let updated = false;
     if (missing.some((name) => !isKnown(name))) {
-      update(say);
-      fresh = true;
+      update(log);
+      updated = true;
     }
-    say(`installing ${list}`);
+    log(`installing ${list}`);
     let failure = tryInstall(missing);
-    if (failure !== undefined && !fresh) {
+    if (failure !== undefined && !updated) {
       // Outdated package lists refer to files that the mirrors have removed.
-      update(say);
+      update(log);
       failure = tryInstall(missing);
     }
     if (failure !== undefined) throw new Error(`apt-get could not install ${list}:\n${failure}`);
@@ -38,8 +38,8 @@ export function installPackages(packages, say) {
 
 /** @param {string} name */
 function isInstalled(name) {
-  const asked = spawnSync("dpkg-query", ["-W", "-f", "${db:Status-Status}", name], { encoding: "utf8" });
-  return asked.status === 0 && asked.stdout === "installed";
+  const result = spawnSync("dpkg-query", ["-W", "-f", "${db:Status-Status}", name], { encoding: "utf8" });
+  return result.status === 0 && result.stdout === "installed";
 }
 
 function isDebian() {
@@ -53,9 +53,9 @@ function isKnown(name) {
   return /Candidate: (?!\(none\))/.test(policy);
 }
 
-/** @param {(line: string) => void} say */
-function update(say) {
-  say("apt-get update");
+/** @param {(line: string) => void} log */
+function update(log) {
+  log("apt-get update");
   const failure = run(["update", "-qq"]);
   if (failure !== undefined) throw new Error(`apt-get update failed:\n${failure}`);
 }
@@ -70,13 +70,13 @@ function tryInstall(packages) {
  * @returns {string | undefined} undefined on success, otherwise the end of apt-get's output
  */
 function run(args) {
-  const done = spawnSync("apt-get", ["-o", "DPkg::Lock::Timeout=300", ...args], {
+  const result = spawnSync("apt-get", ["-o", "DPkg::Lock::Timeout=300", ...args], {
     encoding: "utf8",
     env: environment(),
     maxBuffer: 64 << 20,
   });
-  if (done.status === 0) return undefined;
-  return `${done.error?.message ?? ""}${done.stdout}${done.stderr}`.trim().split("\n").slice(-20).join("\n");
+  if (result.status === 0) return undefined;
+  return `${result.error?.message ?? ""}${result.stdout}${result.stderr}`.trim().split("\n").slice(-20).join("\n");
 }
 
 function environment() {

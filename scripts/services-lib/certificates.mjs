@@ -8,13 +8,13 @@ import { withLock } from "./lock.mjs";
 /**
  * Creates a CA and a server certificate for localhost, 127.0.0.1 and ::1, once per scratch directory and valid for ten
  * years. Clients trust its `ca.pem`.
- * @param {import("./scratch.mjs").Scratch} places
+ * @param {import("./scratch.mjs").ScratchPaths} paths
  * @returns {Promise<CertificateFiles>}
  */
-export async function certificates(places) {
-  const folder = join(places.certificates, "made");
-  await withLock(places.lock("certificates"), 60, async () => {
-    if (!existsSync(folder)) make(folder);
+export async function certificates(paths) {
+  const folder = join(paths.certificates, "made");
+  await withLock(paths.lock("certificates"), 60, async () => {
+    if (!existsSync(folder)) generate(folder);
   });
   return filesIn(folder);
 }
@@ -23,15 +23,15 @@ export async function certificates(places) {
  * Copies the files for one server. Only its user can read the key, as PostgreSQL requires.
  * @param {CertificateFiles} from
  * @param {string} folder
- * @param {(path: string) => void} give  makes the server's user the owner
+ * @param {(path: string) => void} chown  makes the server's user the owner
  * @returns {CertificateFiles}
  */
-export function copyCertificates(from, folder, give) {
+export function copyCertificates(from, folder, chown) {
   const to = filesIn(folder);
   mkdirSync(folder, { recursive: true });
-  for (const which of /** @type {const} */ (["ca", "certificate", "key"])) copyFileSync(from[which], to[which]);
+  for (const kind of /** @type {const} */ (["ca", "certificate", "key"])) copyFileSync(from[kind], to[kind]);
   chmodSync(to.key, 0o600);
-  for (const path of [folder, ...Object.values(to)]) give(path);
+  for (const path of [folder, ...Object.values(to)]) chown(path);
   return to;
 }
 
@@ -41,16 +41,16 @@ function filesIn(folder) {
 }
 
 /** @param {string} folder */
-function make(folder) {
-  const draft = `${folder}.draft`;
-  rmSync(draft, { recursive: true, force: true });
-  mkdirSync(draft);
+function generate(folder) {
+  const staging = `${folder}.staging`;
+  rmSync(staging, { recursive: true, force: true });
+  mkdirSync(staging);
   writeFileSync(
-    join(draft, "server.ext"),
+    join(staging, "server.ext"),
     "subjectAltName=DNS:localhost,IP:127.0.0.1,IP:::1\nextendedKeyUsage=serverAuth,clientAuth\nbasicConstraints=CA:FALSE\n",
   );
   const ec = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
-  const openssl = (/** @type {string[]} */ ...args) => execFileSync("openssl", args, { cwd: draft, stdio: "pipe" });
+  const openssl = (/** @type {string[]} */ ...args) => execFileSync("openssl", args, { cwd: staging, stdio: "pipe" });
   openssl(
     "req",
     "-x509",
@@ -69,5 +69,5 @@ function make(folder) {
     ...["x509", "-req", "-in", "server.csr", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-days", "3650"],
     ...["-extfile", "server.ext", "-out", "server.pem"],
   );
-  renameSync(draft, folder);
+  renameSync(staging, folder);
 }

@@ -2,32 +2,32 @@
 import { connect, createServer } from "node:net";
 
 /**
- * Sends `question` to a loopback port and resolves with at least `atLeast` bytes of the response. Rejects on a
+ * Sends `request` to a loopback port and resolves with at least `minBytes` bytes of the response. Rejects on a
  * connection failure, an early close, or after two idle seconds.
  * @param {number} port
- * @param {string | Uint8Array} question
- * @param {number} atLeast
+ * @param {string | Uint8Array} request
+ * @param {number} minBytes
  * @returns {Promise<Buffer>}
  */
-export function ask(port, question, atLeast = 1) {
+export function probe(port, request, minBytes = 1) {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: "127.0.0.1", port });
-    let answer = Buffer.alloc(0);
-    socket.setTimeout(2000, () => socket.destroy(new Error(`port ${port} is silent`)));
+    let response = Buffer.alloc(0);
+    socket.setTimeout(2000, () => socket.destroy(new Error(`port ${port} did not respond`)));
     socket.on("error", reject);
-    socket.on("close", () => reject(new Error(`port ${port} hung up`)));
-    socket.on("connect", () => socket.write(question));
+    socket.on("close", () => reject(new Error(`port ${port} closed the connection`)));
+    socket.on("connect", () => socket.write(request));
     socket.on("data", (bytes) => {
-      answer = Buffer.concat([answer, bytes]);
-      if (answer.length < atLeast) return;
-      resolve(answer);
+      response = Buffer.concat([response, bytes]);
+      if (response.length < minBytes) return;
+      resolve(response);
       socket.destroy();
     });
   });
 }
 
 /**
- * Whether a server could listen there now.
+ * Whether the port is available for listening.
  * @param {number} port
  * @returns {Promise<boolean>}
  */
