@@ -18,8 +18,8 @@ export function expressionSections({ functions, loops, methods }) {
 }
 
 /**
- * @param {readonly import("../../plugins/expression/src/reference.ts").ReferenceEntry[]} described
- * @param {string} before
+ * @param {readonly import("../../plugins/expression/src/reference.ts").ReferenceEntry[]} entries
+ * @param {string} prefix
  */
 function table(entries, prefix) {
   const rows = entries.map(

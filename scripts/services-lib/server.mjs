@@ -13,7 +13,7 @@ import { checkReachable } from "./scratch.mjs";
  * The default export of a file in services.d.
  * @typedef {object} Server
  * @property {string} name
- * @property {string} description             one line for the list of servers
+ * @property {string} description       one line for the list of servers
  * @property {Record<string, number>} ports  by role, the first one is `main`; all below 32768, outside the
  *   ephemeral range. MQB_SERVICES_<NAME>_PORT overrides `main`, MQB_SERVICES_<NAME>_<ROLE>_PORT another.
  * @property {readonly string[]} [packages]  Debian packages
