@@ -27,7 +27,7 @@ ${kinds.join("\n")}
 ${sections.join("\n")}
 ## Configuration problems
 
-A check lists all that it finds, each with its place in the document; errors keep the route from starting, warnings do
+Validation reports every problem with its location in the document. Errors prevent the route from starting; warnings do
 not.
 
 | Code | Meaning |
