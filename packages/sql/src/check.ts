@@ -1,14 +1,13 @@
 import { checkTls } from "@mqb/net";
 import { type CheckContext, type Diagnostic, isMqbError, type MqbError, parseTemplate } from "@mqb/sdk";
-import { captureOf, settingsOf } from "./changes.ts";
+import { captureOf, settingsOf } from "./changes/capture.ts";
 import { checkpointLocation } from "./checkpoint/checkpoint.ts";
-import type { SqlxConfig } from "./config.ts";
+import { keyNames, type SqlxConfig } from "./config.ts";
 import type { SqlDriver } from "./contract.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
-import { keyNames } from "./key.ts";
-import { lateRows } from "./late-rows.ts";
 import { isTemplated, writesColumns } from "./sink/mode.ts";
+import { lateCommitWarning } from "./source/cursor-warnings.ts";
 import { plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
 import { parseStatement, type Statement } from "./statement/parse.ts";
@@ -43,7 +42,7 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   report.diagnostics.push(...checkTls(config.tls, ["tls"], "client"));
   const driver = report.attempt("url", () => driverFor(config.url, context.service));
   const reason = driver?.validateUrl(config.url);
-  if (reason !== undefined) report.error("url", errors.URL({ field: "url", reason }));
+  if (reason !== undefined) report.error("url", errors.INVALID_OPTION({ field: "url", reason }));
   for (const option of (driver?.unused ?? []) as readonly Option[])
     if (config[option] != null) report.unused(option, driver!.dialect);
   // Without a pool, it is the lock timeout, which may be 0.
@@ -52,6 +51,11 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   if (context.side === "output") checkOutput(config, driver, report);
   else checkInput(config, driver, report, context.draining);
   return report.diagnostics;
+}
+
+/** Converts an error to a diagnostic for one option. */
+export function optionError(option: string, { code, message, hint }: MqbError): Diagnostic {
+  return { level: "error", path: [option], code, message, ...(hint !== undefined && { hint }) };
 }
 
 class Report {
@@ -63,7 +67,7 @@ class Report {
   }
 
   /** Returns the options that are set to something other than `false`. */
-  given(options: readonly Option[]): Option[] {
+  enabled(options: readonly Option[]): Option[] {
     return options.filter((option) => this.config[option] != null && this.config[option] !== false);
   }
 
@@ -78,20 +82,20 @@ class Report {
     }
   }
 
-  error(option: Option, { code, message, hint }: MqbError): void {
-    this.diagnostics.push({ level: "error", path: [option], code, message, ...(hint !== undefined && { hint }) });
+  error(option: Option, error: MqbError): void {
+    this.diagnostics.push(optionError(option, error));
   }
 
   needs(option: Option, needs: string, field: string = option): void {
-    this.error(option, errors.NEEDS({ field, needs }));
+    this.error(option, errors.OPTION_REQUIRED({ field, needs }));
   }
 
   conflict(option: Option, second: string, reason: string, first: string = option): void {
-    this.error(option, errors.TOGETHER({ first, second, reason }));
+    this.error(option, errors.OPTION_CONFLICT({ first, second, reason }));
   }
 
   unsupported(option: Option, reason: string, field: string = option): void {
-    this.error(option, errors.NOT_HERE({ field, reason }));
+    this.error(option, errors.UNSUPPORTED({ field, reason }));
   }
 
   unused(option: Option, cause: string): void {
@@ -114,7 +118,7 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
       report.conflict("columns", "insert_query", "both define what is written", `columns: ${columns}`);
     if (config.bulk_copy && keyNames(key).length > 0) report.conflict("bulk_copy", "key", "COPY cannot update rows");
   } else
-    for (const option of report.given(["key", "extra_column", "json_strings", "apply_changes"]))
+    for (const option of report.enabled(["key", "extra_column", "json_strings", "apply_changes"]))
       report.needs(option, "columns: auto");
   if (key != null && keyNames(key).length === 0) report.needs("key", "the name of a column");
 
@@ -133,7 +137,7 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
   if (config.bulk_copy && !writesColumns(config)) checkCopyStatement(statement, report);
 
   if (lookup == null) return;
-  for (const option of report.given(["insert_query", "columns", "auto_create_table", "bulk_copy"]))
+  for (const option of report.enabled(["insert_query", "columns", "auto_create_table", "bulk_copy"]))
     report.conflict(option, "lookup_query", "an output either writes or replies");
   const query = report.attempt("lookup_query", () => parseStatement(lookup, "lookup_query"));
   if (query) report.diagnostics.push(...checkLookup(query));
@@ -157,7 +161,7 @@ function checkInput(config: SqlxConfig, driver: SqlDriver | undefined, report: R
 }
 
 function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
-  for (const option of report.given(["slot_name", "create_publication"])) report.needs(option, "publication");
+  for (const option of report.enabled(["slot_name", "create_publication"])) report.needs(option, "publication");
   report.attempt("select_query", () => checkSelect(config, driver));
   report.attempt("query", () => checkedQuery(config));
   const isCursor = config.cursor_column != null;
@@ -167,7 +171,8 @@ function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, repo
       report.unsupported("timestamps", `${driver.dialect} has no type for times with a zone`);
   }
   if (isCursor) checkCursor(config, driver, report, draining);
-  else for (const option of report.given([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");
+  else
+    for (const option of report.enabled([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");
 }
 
 function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
@@ -188,8 +193,9 @@ function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: 
   }
   const path = ["cursor_column"];
   // A drain without a stored position has no later read that could miss a row.
-  const late = driver && (!draining || id != null) ? lateRows(config, driver) : undefined;
-  if (late) report.diagnostics.push({ level: "warning", path, code: "MQB_SQL_CURSOR_LOSES", message: late });
+  const lateCommit = driver && (!draining || id != null) ? lateCommitWarning(config, driver) : undefined;
+  if (lateCommit)
+    report.diagnostics.push({ level: "warning", path, code: "MQB_SQL_CURSOR_UNSAFE", message: lateCommit });
   if (id == null)
     report.diagnostics.push({
       level: "note",
@@ -202,12 +208,13 @@ function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: 
 
 function checkChanges(config: SqlxConfig, publication: string, driver: SqlDriver | undefined, report: Report): void {
   const reason = "changes come from a replication slot, which stores the position; postgres_cdc has more settings";
-  for (const option of report.given(TABLE_OPTIONS)) report.conflict(option, "publication", reason);
-  for (const option of report.given(POOL_AND_POLL_OPTIONS))
+  for (const option of report.enabled(TABLE_OPTIONS)) report.conflict(option, "publication", reason);
+  for (const option of report.enabled(POOL_AND_POLL_OPTIONS))
     report.unused(option, "publication: a slot is read on one connection");
-  const found = driver && report.attempt("publication", () => captureOf(driver).check(settingsOf(config, publication)));
+  const cdcDiagnostics =
+    driver && report.attempt("publication", () => captureOf(driver).check(settingsOf(config, publication)));
   // The CDC source validates the URL and TLS again.
   const keyOf = ({ level, path }: Diagnostic): string => JSON.stringify([level, path]);
-  const known = new Set(report.diagnostics.map(keyOf));
-  report.diagnostics.push(...(found ?? []).filter((diagnostic) => !known.has(keyOf(diagnostic))));
+  const reported = new Set(report.diagnostics.map(keyOf));
+  report.diagnostics.push(...(cdcDiagnostics ?? []).filter((diagnostic) => !reported.has(keyOf(diagnostic))));
 }

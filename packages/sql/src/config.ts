@@ -212,3 +212,11 @@ declare module "@mqb/core/plugin" {
     readonly sqlx: SqlxOptions;
   }
 }
+
+/** The columns of `key: "a, b"`. */
+export function keyNames(key: string | null | undefined): string[] {
+  return (key ?? "")
+    .split(",")
+    .map((name) => name.trim())
+    .filter((name) => name !== "");
+}

@@ -1,6 +1,7 @@
 import type {
   Checkpoint,
   CheckpointContext,
+  Clock,
   ColumnType,
   Consumer,
   Diagnostic,
@@ -9,11 +10,12 @@ import type {
   OpenContext,
   ProbeContext,
   ProbeResult,
+  StateStore,
 } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
-import type { OwnTables } from "./own-tables.ts";
+import type { CheckpointStorage } from "@mqb/sdk";
 import type { TableName } from "./table-name.ts";
 
 declare module "@mqb/core/plugin" {
@@ -35,7 +37,7 @@ export interface SqlDriver {
   /** Reports open transactions through `PreparedPages.writers`. */
   readonly reportsWriters: boolean;
   /** Only one transaction writes at a time, so generated values are committed in order. */
-  readonly oneWriter: boolean;
+  readonly singleWriter: boolean;
   /** Options of the endpoint that have no effect with this driver. */
   readonly unused: readonly string[];
   /** Explains why a URL is invalid. Does no I/O. */
@@ -120,13 +122,13 @@ export interface SqlDatabase {
   /** @param select PostgreSQL only: a custom claim statement, whose only parameter is the limit. */
   queue(table: TableName, select?: string): Promise<SqlQueue>;
   /** Runs a small statement, such as one for checkpoints or state. The placeholder is `?` in every dialect. */
-  execute(sql: string, values: readonly OwnValue[]): Promise<readonly (readonly OwnValue[])[]>;
+  execute(sql: string, values: readonly SqlValue[]): Promise<readonly (readonly SqlValue[])[]>;
   /** Supports `unnest(CAST(? AS text[]))` and data-modifying WITH clauses, as PostgreSQL does. */
-  readonly lists?: true;
+  readonly supportsArrays?: true;
   /** Runs several statements atomically. */
   transaction<T>(work: (execute: SqlDatabase["execute"]) => Promise<T>): Promise<T>;
   /** Replaces this package's checkpoint and state tables in a dialect that needs other statements. */
-  readonly own?: OwnTables;
+  readonly stateTables?: StateTables;
   close(): Promise<void>;
 }
 
@@ -148,7 +150,7 @@ export interface SchemaDialect {
 }
 
 /** Results contain strings for text and integers, and bytes for binary values. */
-export type OwnValue = string | Uint8Array | bigint | null;
+export type SqlValue = string | Uint8Array | bigint | null;
 
 export interface TableInfo {
   /** The quoted name, with its schema if one was given. */
@@ -316,7 +318,7 @@ export interface PreparedLookup {
   /** The driver replaces invalid UTF-8 in results with U+FFFD. */
   readonly replacesInvalidUtf8?: boolean;
   /** Runs the query for each parameter row, in order. Returns its first result as a JSON object, or `undefined`. */
-  ask(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<readonly (Buffer | undefined)[]>;
+  execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<readonly (Buffer | undefined)[]>;
 }
 
 export interface PageSource {
@@ -381,4 +383,22 @@ export interface Claim {
   readonly payloads: readonly Uint8Array[];
   /** Distinguishes this lease from a later one on the same rows. */
   readonly token: string;
+}
+
+/** The purpose of a state table. */
+export type TablePurpose = "positions" | "dedup" | "aggregate" | "entries";
+
+/**
+ * Implements the state tables for a dialect without ON CONFLICT or RETURNING. Stores use the database's pool, and
+ * closing a store closes the database.
+ */
+export interface StateTables {
+  /** Source positions. The first write creates the table. */
+  positions(table: string): CheckpointStorage;
+  store(purpose: TablePurpose, table: string, clock: Clock): SqlStateStore;
+}
+
+/** A state store in a table that `create` creates if necessary. */
+export interface SqlStateStore extends StateStore {
+  create(): Promise<unknown>;
 }

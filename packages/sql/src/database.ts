@@ -1,6 +1,7 @@
 import type { OpenContext, Shared, Side } from "@mqb/core/plugin";
+import type { TableDescription } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
-import type { ConnectSettings, SqlDatabase, SqlDriver } from "./contract.ts";
+import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";
 import { errors } from "./errors.ts";
 import type { TableName } from "./table-name.ts";
 
@@ -37,11 +38,6 @@ async function unshared(connect: () => Promise<SqlDatabase>): Promise<Shared<Sql
   return { value, release: () => (released ??= value.close()) };
 }
 
-/** The connection settings of a state store. */
-export function storeSettings(url: string): ConnectSettings {
-  return { ...settingsOf({ url }, "output"), maxConnections: 4 };
-}
-
 /** Returns a `describe` that throws a `config` error for a missing table. */
 export function requiringTable<T>(
   describe: (table: TableName, signal?: AbortSignal) => Promise<T | undefined>,
@@ -51,5 +47,21 @@ export function requiringTable<T>(
     const info = await describe(table, signal);
     if (!info) throw errors.NO_TABLE({ target: `${target} ${table.written}` });
     return info;
+  };
+}
+
+/** Converts the result of a driver's catalog query to the description that `Consumer.describe` returns. */
+export function toDescription(table: TableInfo, system: Dialect, name?: string): TableDescription {
+  return {
+    name,
+    columns: table.columns
+      .filter(({ neutral }) => neutral)
+      .map((column) => ({
+        name: column.name,
+        type: column.neutral!,
+        nullable: !column.notNull,
+        native: column.portableType === undefined ? undefined : { system, type: column.portableType },
+      })),
+    primaryKey: table.primaryKey ?? [],
   };
 }

@@ -2,12 +2,12 @@ import type { FindService } from "@mqb/core/plugin";
 import type { Dialect, SqlDriver } from "./contract.ts";
 import { errors } from "./errors.ts";
 
-interface Known {
+interface DriverPackage {
   readonly dialect: Dialect;
   readonly package: string;
 }
 
-const SCHEMES: Readonly<Record<string, Known>> = {
+const SCHEMES: Readonly<Record<string, DriverPackage>> = {
   postgres: { dialect: "postgres", package: "@mqb/postgres" },
   postgresql: { dialect: "postgres", package: "@mqb/postgres" },
   mysql: { dialect: "mysql", package: "@mqb/mysql" },
@@ -19,10 +19,10 @@ const SCHEMES: Readonly<Record<string, Known>> = {
 export function driverFor(url: string, service: FindService): SqlDriver {
   const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(url)?.[1]?.toLowerCase();
   if (scheme === undefined)
-    throw errors.URL({ field: "url", reason: "it has no scheme, such as postgres: or sqlite:" });
-  const known = Object.hasOwn(SCHEMES, scheme) ? SCHEMES[scheme] : undefined;
-  if (!known) throw errors.SCHEME({ scheme });
-  const driver = service(`sql:${known.dialect}`);
-  if (!driver) throw errors.DRIVER({ scheme, package: known.package });
+    throw errors.INVALID_OPTION({ field: "url", reason: "it has no scheme, such as postgres: or sqlite:" });
+  const entry = Object.hasOwn(SCHEMES, scheme) ? SCHEMES[scheme] : undefined;
+  if (!entry) throw errors.SCHEME({ scheme });
+  const driver = service(`sql:${entry.dialect}`);
+  if (!driver) throw errors.DRIVER({ scheme, package: entry.package });
   return driver;
 }

@@ -1,10 +1,8 @@
 import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { CHANGES, changesOf, slotFor } from "./changes.ts";
+import { CHANGES, changesOf, slotFor } from "./changes/capture.ts";
 import { check } from "./check.ts";
-import { type SqlxConfig, sqlxSchema } from "./config.ts";
+import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { errors } from "./errors.ts";
-import { keyNames } from "./key.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
@@ -54,16 +52,16 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   },
   stateStore: ({ url }) =>
     typeof url === "string" ? `${url}${url.includes("?") ? "&" : "?"}table=mqb_state` : undefined,
-  resume(written, id) {
+  resume(options, id) {
     if (id === undefined) {
-      const { cursor_id: _, checkpoint_store: __, ...rest } = written;
+      const { cursor_id: _, checkpoint_store: __, ...rest } = options;
       return rest;
     }
     // A replication slot stores its own position.
-    if (written["publication"] != null) return { slot_name: slotFor(id), ...written };
-    if (written["cursor_column"] == null)
+    if (options["publication"] != null) return { slot_name: slotFor(id), ...options };
+    if (options["cursor_column"] == null)
       throw errors.RESUME({ reason: "only a cursor has a position; set table and cursor_column" });
-    return { cursor_id: id, ...written };
+    return { cursor_id: id, ...options };
   },
 });
 

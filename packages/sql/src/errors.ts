@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-interface OfDatabase {
+interface DatabaseFailure {
   /** Database and table, without credentials. */
   readonly target: string;
   /** The database's message. */
@@ -9,7 +9,7 @@ interface OfDatabase {
 
 /** The errors of the `sqlx` endpoint for all databases. None includes credentials or a value of a row. */
 export const errors = defineErrors("MQB_SQL", {
-  URL: errorRow<{ field: string; reason: string }>({
+  INVALID_OPTION: errorRow<{ field: string; reason: string }>({
     kind: "config",
     message: (p) => `${p.field}: ${p.reason}`,
   }),
@@ -27,15 +27,15 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "config",
     message: (p) => `${p.field} is "${p.name}": ${p.rule}`,
   }),
-  TOGETHER: errorRow<{ first: string; second: string; reason: string }>({
+  OPTION_CONFLICT: errorRow<{ first: string; second: string; reason: string }>({
     kind: "config",
     message: (p) => `${p.first} cannot be combined with ${p.second}: ${p.reason}`,
   }),
-  NEEDS: errorRow<{ field: string; needs: string }>({
+  OPTION_REQUIRED: errorRow<{ field: string; needs: string }>({
     kind: "config",
     message: (p) => `${p.field} needs ${p.needs}`,
   }),
-  NOT_HERE: errorRow<{ field: string; reason: string }>({
+  UNSUPPORTED: errorRow<{ field: string; reason: string }>({
     kind: "config",
     message: (p) => `${p.field} is not supported: ${p.reason}`,
   }),
@@ -53,7 +53,7 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `there is no table ${p.target}`,
     hint: "create it first, or check the name and its schema",
   }),
-  DEFINITION: errorRow<OfDatabase>({
+  DEFINITION: errorRow<DatabaseFailure>({
     kind: "config",
     message: (p) => `cannot define the table ${p.target}: ${p.reason}`,
     hint: "reshape the messages with a transform, or create the table first; auto_create_table without columns creates a queue table for any payload",
@@ -99,7 +99,7 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `cursor_column ${p.column} of ${p.target} has the type ${p.type}, which cannot be a cursor`,
     hint: "use a monotonically increasing integer or string column",
   }),
-  CURSOR_RUN: errorRow<{ column: string; target: string; max: number }>({
+  CURSOR_DUPLICATES: errorRow<{ column: string; target: string; max: number }>({
     kind: "permanent",
     message: (p) =>
       `${p.target} has more than ${p.max} rows with the same ${p.column}: a batch must hold all rows of one value`,
@@ -178,35 +178,31 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "retryable",
     message: (p) => `the definition of ${p.target} changed during a write`,
   }),
-  ENVIRONMENT: errorRow<OfDatabase>({
+  ENVIRONMENT: errorRow<DatabaseFailure>({
     kind: "connection",
     message: (p) => `cannot use ${p.target}: ${p.reason}`,
     hint: "check the privileges, the table definition and that the database is writable",
   }),
-  REFUSED: errorRow<OfDatabase>({
+  REJECTED: errorRow<DatabaseFailure>({
     kind: "permanent",
     message: (p) => `${p.target} rejected the statement: ${p.reason}`,
   }),
-  BUSY: errorRow<OfDatabase>({
+  BUSY: errorRow<DatabaseFailure>({
     kind: "retryable",
     message: (p) => `${p.target} is temporarily unable to run the statement: ${p.reason}`,
   }),
-  LOST: errorRow<OfDatabase>({
+  UNREACHABLE: errorRow<DatabaseFailure>({
     kind: "connection",
     message: (p) => `${p.target} is unreachable: ${p.reason}`,
   }),
-  ACCESS: errorRow<OfDatabase>({
+  ACCESS_DENIED: errorRow<DatabaseFailure>({
     kind: "config",
     message: (p) => `${p.target} rejected the connection settings: ${p.reason}`,
     hint: "check the user, the password and the name of the database",
   }),
-  ROW: errorRow<OfDatabase>({
+  ROW: errorRow<DatabaseFailure>({
     kind: "permanent",
     message: (p) => `a row of ${p.target} cannot be read: ${p.reason}`,
-  }),
-  CLOSED: errorRow<{ target: string }>({
-    kind: "connection",
-    message: (p) => `${p.target} was closed`,
   }),
   STORE_URL: errorRow<{ url: string; reason: string }>({
     kind: "config",

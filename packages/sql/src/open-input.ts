@@ -3,14 +3,13 @@ import {
   type Checkpoint,
   type CheckpointContext,
   type Consumer,
-  type OpenContext,
   once,
+  type OpenContext,
 } from "@mqb/sdk";
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase, SqlDriver } from "./contract.ts";
-import { settingsOf } from "./database.ts";
-import { toDescription } from "./description.ts";
+import { settingsOf, toDescription } from "./database.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
 import { tableCursorSource } from "./source/cursor.ts";

@@ -1,10 +1,9 @@
 import { describeError, isMqbError, type ProbeContext, type ProbeResult, type Side } from "@mqb/core/plugin";
-import type { SqlxConfig } from "./config.ts";
+import { keyNames, type SqlxConfig } from "./config.ts";
 import { settingsOf } from "./database.ts";
 import { driverFor } from "./driver.ts";
-import { keyNames } from "./key.ts";
-import { lateRows } from "./late-rows.ts";
 import { isTemplated } from "./sink/mode.ts";
+import { lateCommitWarning } from "./source/cursor-warnings.ts";
 import { isUnique } from "./source/keyset.ts";
 import { parseTableName } from "./table-name.ts";
 
@@ -21,7 +20,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
       context,
     );
     try {
-      results.push({ check: "reachable", ok: true, detail: `${target} answers` });
+      results.push({ check: "reachable", ok: true, detail: `connected to ${target}` });
       if (config.table == null || isTemplated(config)) return results;
       const table = parseTableName(config.table, "table");
       const info = await database.describe(table);
@@ -48,8 +47,8 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
           detail: `there is no table ${config.table}`,
           hint: "create it first",
         });
-      const late = context.side === "input" ? lateRows(config, driver) : undefined;
-      if (late) results.push({ check: "cursor", ok: true, detail: late });
+      const lateCommit = context.side === "input" ? lateCommitWarning(config, driver) : undefined;
+      if (lateCommit) results.push({ check: "cursor", ok: true, detail: lateCommit });
       if (
         info &&
         context.side === "input" &&
@@ -63,29 +62,29 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
       await database.close();
     }
   } catch (error) {
-    const hint = isMqbError(error) ? error.hint : undefined;
-    results.push({
-      check: "reachable",
-      ok: false,
-      detail: describeError(error),
-      ...(hint === undefined ? {} : { hint }),
-    });
+    results.push(failedProbe("reachable", error));
   }
   return results;
 }
 
 /** Reports a missing database file without creating it. */
-function missingFile(what: string, config: SqlxConfig, side: Side): ProbeResult {
+function missingFile(problem: string, config: SqlxConfig, side: Side): ProbeResult {
   if (side === "output" && config.auto_create_table === true)
     return {
       check: "exists",
       ok: true,
-      detail: `${what}, and will be created${config.table == null ? "" : ` with the table ${config.table}`}`,
+      detail: `${problem}, and will be created${config.table == null ? "" : ` with the table ${config.table}`}`,
     };
   return {
     check: "exists",
     ok: false,
-    detail: config.table == null ? what : `${what}, and with it no table ${config.table}`,
+    detail: config.table == null ? problem : `${problem}, and with it no table ${config.table}`,
     hint: "create it first",
   };
+}
+
+/** Reports an error as a failed check. */
+export function failedProbe(check: string, error: unknown): ProbeResult {
+  const hint = isMqbError(error) ? error.hint : undefined;
+  return { check, ok: false, detail: describeError(error), ...(hint !== undefined && { hint }) };
 }

@@ -18,11 +18,9 @@ export function sqlScheme(scheme: string): SchemeDefinition {
     },
     uri(config, side) {
       const fields = config as Readonly<Record<string, unknown>>;
-      const { url } = fields;
-      const [, written, body, query] =
-        typeof url === "string" ? (/^([a-z]+):([^?]*)(?:\?(.*))?$/is.exec(url) ?? []) : [];
-      if (written?.toLowerCase() !== scheme || body === undefined) return undefined;
-      const params: [string, string][] = [...new URLSearchParams(query ?? "")];
+      const url = splitUrl(fields["url"]);
+      if (url?.scheme !== scheme) return undefined;
+      const { body, params } = url;
       const isExplicit = fields["insert_query"] != null || fields["lookup_query"] != null;
       const usesDefaults = fields["auto_create_table"] === true && fields["columns"] != null;
       if (side === "output" && !isExplicit && !usesDefaults)
@@ -30,4 +28,35 @@ export function sqlScheme(scheme: string): SchemeDefinition {
       return { scheme, body, params };
     },
   };
+}
+
+/**
+ * Maps `postgres-cdc://host/db?tables=public.*` to a CDC endpoint. Unknown parameters stay on the connection URL.
+ * @param urlSchemes The schemes of the connection URL, the preferred one first.
+ */
+export function cdcScheme(endpoint: string, scheme: string, urlSchemes: readonly string[]): SchemeDefinition {
+  return {
+    endpoint,
+    driverParams: "url",
+    config: ({ body }: EndpointUri) => ({ url: `${urlSchemes[0]}:${body}` }),
+    uri(config) {
+      const url = splitUrl((config as { readonly url?: unknown }).url);
+      return url && urlSchemes.includes(url.scheme) ? { ...url, scheme } : undefined;
+    },
+  };
+}
+
+/** Decodes part of a URL. Returns it unchanged if it has an invalid escape. */
+export function percentDecode(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
+function splitUrl(url: unknown): { scheme: string; body: string; params: [string, string][] } | undefined {
+  const [, scheme, body, query] = typeof url === "string" ? (/^([a-z]+):([^?]*)(?:\?(.*))?$/is.exec(url) ?? []) : [];
+  if (scheme === undefined || body === undefined) return undefined;
+  return { scheme: scheme.toLowerCase(), body, params: [...new URLSearchParams(query ?? "")] };
 }

@@ -35,7 +35,7 @@ describe("an input with a publication", () => {
     { timestamps: "rfc3339" },
     { select_query: "SELECT 1" },
   ])("reads no table: %j", (more) => {
-    expect(codes(more)).toEqual([`error ${Object.keys(more)[0]} MQB_SQL_TOGETHER`]);
+    expect(codes(more)).toEqual([`error ${Object.keys(more)[0]} MQB_SQL_OPTION_CONFLICT`]);
   });
 
   it("reports options that have no effect", () => {
@@ -47,13 +47,13 @@ describe("an input with a publication", () => {
 
   it("is rejected if the database has no publications", () => {
     const { changes: _, ...without } = driver;
-    expect(codes({}, { ...without, dialect: "mysql" })).toEqual(["error publication MQB_SQL_NOT_HERE"]);
+    expect(codes({}, { ...without, dialect: "mysql" })).toEqual(["error publication MQB_SQL_UNSUPPORTED"]);
   });
 
   it("is required by slot_name and create_publication", () => {
     expect(codes({ publication: null, cursor_column: null, slot_name: "s", create_publication: true })).toEqual([
-      "error slot_name MQB_SQL_NEEDS",
-      "error create_publication MQB_SQL_NEEDS",
+      "error slot_name MQB_SQL_OPTION_REQUIRED",
+      "error create_publication MQB_SQL_OPTION_REQUIRED",
     ]);
   });
 

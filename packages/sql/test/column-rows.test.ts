@@ -58,7 +58,7 @@ describe("rows of JSON objects", () => {
     "of messages": batchOf([GOOD, BAD, ALSO_GOOD].map((payload) => new Message(payload))),
   };
   it.each(Object.entries(batches))("%s are rejected individually if they are not UTF-8", async (_, batch) => {
-    const { groups, failed } = await rowsOf().rows.make(batch, verifySchema);
+    const { groups, failed } = await rowsOf().rows.build(batch, verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 2]]);
     expect([...failed].map(([position, error]) => [position, String(error)])).toEqual([
       [1, expect.stringContaining("UTF-8")],
@@ -66,7 +66,7 @@ describe("rows of JSON objects", () => {
   });
 
   it("are accepted in a slab with other bytes between them", async () => {
-    const { groups, failed } = await rowsOf().rows.make(slab([GOOD, ALSO_GOOD], Buffer.from([0xff])), verifySchema);
+    const { groups, failed } = await rowsOf().rows.build(slab([GOOD, ALSO_GOOD], Buffer.from([0xff])), verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 1]]);
     expect(failed.size).toBe(0);
   });
@@ -75,7 +75,7 @@ describe("rows of JSON objects", () => {
     const { rows, prepared } = rowsOf();
     const texts = ['{"id":1,"a":2}', '{"id":3,"b":4}', '{"id":5,"a":6}'];
     for (let round = 0; round < 2; round++) {
-      const { groups } = await rows.make(batchOf(texts.map((text) => new Message(text))), verifySchema);
+      const { groups } = await rows.build(batchOf(texts.map((text) => new Message(text))), verifySchema);
       const [both, other] = groups.map((group) => "rows" in group && group.rows);
       expect(both).toEqual([
         ["1", "2"],
@@ -89,7 +89,7 @@ describe("rows of JSON objects", () => {
   it("start a new group when a key repeats", async () => {
     const { rows } = rowsOf(["id"]);
     const texts = ['{"id":1,"a":1}', '{"id":2,"a":2}', '{"id":1,"a":3}'];
-    const { groups } = await rows.make(batchOf(texts.map((text) => new Message(text))), verifySchema);
+    const { groups } = await rows.build(batchOf(texts.map((text) => new Message(text))), verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 1], [2]]);
   });
 });

@@ -4,9 +4,9 @@ import { check } from "../src/check.ts";
 import type { SqlxConfig } from "../src/config.ts";
 
 const drivers = {
-  postgres: { dialect: "postgres", reportsWriters: true, oneWriter: false },
-  mysql: { dialect: "mysql", reportsWriters: false, oneWriter: false },
-  sqlite: { dialect: "sqlite", reportsWriters: false, oneWriter: true },
+  postgres: { dialect: "postgres", reportsWriters: true, singleWriter: false },
+  mysql: { dialect: "mysql", reportsWriters: false, singleWriter: false },
+  sqlite: { dialect: "sqlite", reportsWriters: false, singleWriter: true },
 };
 
 function codes(
@@ -25,7 +25,7 @@ function codes(
 describe("a cursor", () => {
   it("that can skip rows causes a warning unless cursor_safety is set", () => {
     for (const scheme of ["postgres", "mysql"] as const) {
-      expect(codes(scheme, {})).toEqual(["warning cursor_column MQB_SQL_CURSOR_LOSES"]);
+      expect(codes(scheme, {})).toEqual(["warning cursor_column MQB_SQL_CURSOR_UNSAFE"]);
       expect(codes(scheme, { cursor_safety: "none" })).toEqual([]);
       expect(codes(scheme, { cursor_safety: "lag", cursor_lag_ms: 1000 })).toEqual([]);
     }
@@ -39,10 +39,10 @@ describe("a cursor", () => {
   });
 
   it.each([
-    ["mysql", { cursor_safety: "snapshot" }, "MQB_SQL_NOT_HERE"],
-    ["sqlite", { cursor_safety: "snapshot" }, "MQB_SQL_NOT_HERE"],
-    ["postgres", { cursor_safety: "lag" }, "MQB_SQL_NEEDS"],
-    ["postgres", { cursor_safety: "snapshot", cursor_lag_ms: 5 }, "MQB_SQL_NEEDS"],
+    ["mysql", { cursor_safety: "snapshot" }, "MQB_SQL_UNSUPPORTED"],
+    ["sqlite", { cursor_safety: "snapshot" }, "MQB_SQL_UNSUPPORTED"],
+    ["postgres", { cursor_safety: "lag" }, "MQB_SQL_OPTION_REQUIRED"],
+    ["postgres", { cursor_safety: "snapshot", cursor_lag_ms: 5 }, "MQB_SQL_OPTION_REQUIRED"],
   ] as const)("of %s with %j is rejected", (scheme, config, code) => {
     const found = codes(scheme, config);
     expect(found).toHaveLength(1);
@@ -51,6 +51,6 @@ describe("a cursor", () => {
 
   it("is required by cursor_safety", () => {
     const found = codes("postgres", { cursor_column: null, cursor_id: null, cursor_safety: "snapshot" });
-    expect(found).toEqual(["error cursor_safety MQB_SQL_NEEDS"]);
+    expect(found).toEqual(["error cursor_safety MQB_SQL_OPTION_REQUIRED"]);
   });
 });

@@ -27,7 +27,7 @@ class Recorded extends TableStore {
     return { said, clock, store: new Recorded(database, clock, answers) };
   }
   private readonly answers: (WriteResult | Error)[];
-  protected override readonly oneStatement: number;
+  protected override readonly maxStatementWrites: number;
   sweeps = 0;
 
   private constructor(
@@ -37,10 +37,10 @@ class Recorded extends TableStore {
   ) {
     super(database, clock);
     this.answers = [...writes];
-    this.oneStatement = one ? 2 : 0;
+    this.maxStatementWrites = one ? 2 : 0;
   }
 
-  protected creation(): readonly string[] {
+  protected createStatements(): readonly string[] {
     return ["make the table", "make the index"];
   }
   protected async read(execute: Execute, keys: readonly string[]): Promise<Map<string, StateEntry>> {
@@ -56,7 +56,7 @@ class Recorded extends TableStore {
     });
   }
   protected remove(execute: Execute, keys: readonly string[]): Promise<void> {
-    return deleteRows(execute, { table: "t", key: "k", atOnce: 2 }, keys);
+    return deleteRows(execute, { table: "t", key: "k", batchSize: 2 }, keys);
   }
   protected override groups(writes: readonly StateWrite[]): readonly (readonly number[])[] {
     return [writes.map((_, i) => i)];

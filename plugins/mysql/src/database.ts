@@ -1,11 +1,11 @@
 import {
   followColumns,
-  type TablePurpose,
-  type OwnValue,
+  requiringTable,
   type SchemaDialect,
   type SqlDatabase,
-  requiringTable,
+  type SqlValue,
   type TableName,
+  type TablePurpose,
 } from "@mqb/sql";
 import { describe as describeTable, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
 import type { MysqlPool } from "./client/pool.ts";
@@ -15,7 +15,7 @@ import { bytesLiteral, quoteName, textLiteral } from "./literal.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { prepareLookup } from "./sink/lookup.ts";
-import { fits } from "./sink/statement.ts";
+import { checkSize } from "./sink/statement.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { prepareScan } from "./source/scan.ts";
@@ -56,7 +56,7 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
     queue: async (table) => openQueue(pool, await existing(table)),
     execute: (sql, values) => pool.use((session) => run(session, sql, values, pool.target)),
     transaction: (work) => pool.transaction((session) => work((sql, values) => run(session, sql, values, pool.target))),
-    own: {
+    stateTables: {
       positions: (table) => new PositionTable(pool, table),
       store: (kept, table, clock) => new RowStore(database, LAYOUTS[kept], table, clock),
     },
@@ -97,15 +97,15 @@ const LAYOUTS: Readonly<Record<TablePurpose, Layout>> = {
 async function run(
   session: Session,
   sql: string,
-  values: readonly OwnValue[],
+  values: readonly SqlValue[],
   target: string,
-): Promise<readonly (readonly OwnValue[])[]> {
+): Promise<readonly (readonly SqlValue[])[]> {
   let n = 0;
   const text = values.length === 0 ? sql : sql.replace(/\?/g, () => literalOf(values[n++] ?? null));
-  return (await session.query(fits(text, session, target))).rows;
+  return (await session.query(checkSize(text, session, target))).rows;
 }
 
-function literalOf(value: OwnValue): string {
+function literalOf(value: SqlValue): string {
   if (value === null) return "NULL";
   if (typeof value === "string") return textLiteral(value);
   return typeof value === "bigint" ? String(value) : bytesLiteral(value);

@@ -1,16 +1,16 @@
 import type { SqlDriver } from "@mqb/sql";
 import { MysqlPool } from "./client/pool.ts";
-import { readAddress, target } from "./client/url.ts";
+import { parseAddress, target } from "./client/url.ts";
 import { mysqlDatabase } from "./database.ts";
 
 export const mysqlDriver: SqlDriver = {
   dialect: "mysql",
   bulkCopy: false,
   reportsWriters: false,
-  oneWriter: false,
+  singleWriter: false,
   unused: [],
   validateUrl(url) {
-    const address = readAddress(url);
+    const address = parseAddress(url);
     return typeof address === "string" ? address : undefined;
   },
   target,

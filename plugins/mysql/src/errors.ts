@@ -2,11 +2,7 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 /** Errors of change capture, in addition to the common SQL errors. None includes credentials or row values. */
 export const errors = defineErrors("MQB_MYSQL", {
-  CONFIG: errorRow<{ field: string; reason: string }>({
-    kind: "config",
-    message: (p) => `${p.field}: ${p.reason}`,
-  }),
-  NEEDS_STORE: errorRow<{ field: string }>({
+  STORE_REQUIRED: errorRow<{ field: string }>({
     kind: "config",
     message: (p) => `change capture requires ${p.field}, because the server does not store the position`,
     hint: "set cursor_id, and checkpoint_store to a file or state store; with memory://, changes made while the process is stopped are missed",
@@ -16,7 +12,7 @@ export const errors = defineErrors("MQB_MYSQL", {
     message: (p) => `${p.target} has ${p.setting} ${p.value}, but change capture requires ${p.wanted}`,
     hint: "set it in the server's configuration (SET GLOBAL does not affect open sessions)",
   }),
-  NO_RIGHT: errorRow<{ target: string; reason: string }>({
+  PERMISSION_DENIED: errorRow<{ target: string; reason: string }>({
     kind: "config",
     message: (p) => `permission denied on ${p.target}: ${p.reason}`,
     hint: "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO the user, and SELECT on the tables; on MySQL, mirroring a table without a key also needs LOCK TABLES",
@@ -36,13 +32,13 @@ export const errors = defineErrors("MQB_MYSQL", {
     message: (p) => `column ${p.column} of table ${p.table} cannot be read from the binary log: it is ${p.reason}`,
     hint: "exclude the table in tables, or change the column",
   }),
-  NO_NAMES: errorRow<{ table: string; position: string }>({
+  NO_COLUMN_NAMES: errorRow<{ table: string; position: string }>({
     kind: "config",
     message: (p) =>
       `the change of table ${p.table} at ${p.position} was logged without column names: binlog_row_metadata was not FULL at the time`,
     hint: "skip it with mqb checkpoint set, or start over with mqb checkpoint reset and consume: capture_all",
   }),
-  UNSEEN: errorRow<{ position: string; reason: string }>({
+  NO_ROW_DATA: errorRow<{ position: string; reason: string }>({
     kind: "config",
     message: (p) => `the binary log has a change without row data at ${p.position}: ${p.reason}`,
     hint: "skip it with mqb checkpoint set, or start over with mqb checkpoint reset and consume: capture_all",
@@ -52,7 +48,7 @@ export const errors = defineErrors("MQB_MYSQL", {
     message: (p) => `${p.target} cannot resume at ${p.position}: ${p.reason}`,
     hint: "the changes since then are no longer available: start over with mqb checkpoint reset and consume: capture_all, and keep the logs longer (binlog_expire_logs_seconds)",
   }),
-  FOREIGN: errorRow<{ target: string; position: string; reason: string }>({
+  FOREIGN_POSITION: errorRow<{ target: string; position: string; reason: string }>({
     kind: "config",
     message: (p) => `the position ${p.position} does not belong to ${p.target}: ${p.reason}`,
     hint: "find the matching position in this server's log and use mqb checkpoint set, or start over with mqb checkpoint reset and consume: capture_all",
@@ -66,22 +62,5 @@ export const errors = defineErrors("MQB_MYSQL", {
   STREAM: errorRow<{ target: string; reason: string }>({
     kind: "connection",
     message: (p) => `the binary log of ${p.target} cannot be read: ${p.reason}`,
-  }),
-  SILENT: errorRow<{ target: string; ms: number }>({
-    kind: "connection",
-    message: (p) => `${p.target} has not responded for ${p.ms} ms`,
-  }),
-  CHECKPOINT: errorRow<{ id: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the checkpoint "${p.id}" cannot be used: ${p.reason}`,
-    hint: "use another cursor_id, or remove the position with mqb checkpoint reset",
-  }),
-  SNAPSHOT_END: errorRow<{ target: string }>({
-    kind: "end",
-    message: (p) => `the snapshot of ${p.target} is complete`,
-  }),
-  CLOSED: errorRow<{ target: string }>({
-    kind: "connection",
-    message: (p) => `the change stream of ${p.target} was closed`,
   }),
 });

@@ -1,9 +1,7 @@
-import { API_VERSION, definePlugin, silentLogger } from "@mqb/core/plugin";
-import { sqlScheme, sqlStateStore, sqlx, storeSettings } from "@mqb/sql";
+import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { cdcScheme, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { mysqlCdc } from "./cdc/endpoint.ts";
-import { cdcScheme } from "./cdc/uri.ts";
-import { target } from "./client/url.ts";
 import { mysqlDriver } from "./driver.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
@@ -18,17 +16,9 @@ declare module "@mqb/core/plugin" {
   }
 }
 
-const store = sqlStateStore({
+const store = serverStateStore(mysqlDriver, {
   description: "Stores entries in a table of a MySQL or MariaDB database",
   bytesType: "LONGBLOB",
-  target,
-  connect: (url, { baseDir }) =>
-    mysqlDriver.connect(storeSettings(url), {
-      path: "store",
-      baseDir,
-      log: silentLogger,
-      signal: new AbortController().signal,
-    }),
 });
 
 /** MySQL and MariaDB databases: tables as sources, sinks and lookups, their changes, and state stores. */
@@ -40,8 +30,8 @@ export default definePlugin({
   schemes: {
     mysql: sqlScheme("mysql"),
     mariadb: sqlScheme("mariadb"),
-    "mysql-cdc": cdcScheme("mysql-cdc"),
-    "mariadb-cdc": cdcScheme("mariadb-cdc"),
+    "mysql-cdc": cdcScheme("mysql_cdc", "mysql-cdc", ["mysql"]),
+    "mariadb-cdc": cdcScheme("mysql_cdc", "mariadb-cdc", ["mariadb"]),
   },
   services: { "sql:mysql": mysqlDriver },
 });

@@ -99,7 +99,7 @@ describe("a pool", () => {
 
   it.each([
     ["its signal aborts", "MQB_SQL_BUSY"],
-    ["the pool is closed", "MQB_SQL_CLOSED"],
+    ["the pool is closed", "MQB_CLOSED"],
   ])("ends the wait for a connection when %s", async (_, code) => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 3_600_000 }, (pool) =>
       pool.use(async () => {
@@ -130,7 +130,7 @@ describe("a pool", () => {
         const [answer] = await Promise.all([sleeping, sql(`KILL CONNECTION ${id}`)]);
         return answer;
       });
-      await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_LOST", kind: "connection" });
+      await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
       expect(await pool.use(async (session) => (await session.query("SELECT 1")).rows)).toEqual([["1"]]);
     });
   });

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
-import { LiteralRows, textsAround } from "../src/sink/literal-rows.ts";
-import { RowBytes, realText } from "../src/source/row-bytes.ts";
-import { columnEncoder, kindOf, tokenEncoder } from "../src/types.ts";
+import { columnEncoder, kindOf, tokenEncoder } from "../src/convert.ts";
+import { fragmentsAround, LiteralRows } from "../src/sink/literal-rows.ts";
+import { realText, RowBytes } from "../src/source/row-bytes.ts";
 
 it.each(["token", "text", "bigint", "double", "bit", "blob", "json", "enum", "year"])(
   "fields for %s are the literals that its encoder makes",
@@ -22,8 +22,8 @@ it.each(["token", "text", "bigint", "double", "bit", "blob", "json", "enum", "ye
 );
 
 it("only a tuple with each value once and in order is written field by field", () => {
-  expect(textsAround(["(", "f(", 0, "), ", 1, ")"], 2)).toEqual(["(f(", "), ", ")"]);
-  for (const row of [[1, 0], [0, 0], [0]]) expect(textsAround(row, 2)).toBeUndefined();
+  expect(fragmentsAround(["(", "f(", 0, "), ", 1, ")"], 2)).toEqual(["(f(", "), ", ")"]);
+  for (const row of [[1, 0], [0, 0], [0]]) expect(fragmentsAround(row, 2)).toBeUndefined();
 });
 
 it.each([

@@ -1,10 +1,10 @@
 import { describeError, kindOf } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { classify, isOfStatement } from "../src/client/classify.ts";
-import { withTlsCode } from "../src/client/tls-code.ts";
-import { readAddress, target } from "../src/client/url.ts";
+import { classify, isStatementError } from "../src/client/classify.ts";
+import { withTlsCode } from "../src/client/tls.ts";
+import { parseAddress, target } from "../src/client/url.ts";
 import { bytesLiteral, quoteName, textLiteral } from "../src/literal.ts";
-import { filled, statementsOf } from "../src/sink/statement.ts";
+import { interpolate, statementsOf } from "../src/sink/statement.ts";
 
 describe("a literal", () => {
   it("is quoted if that is safe, and hex otherwise", () => {
@@ -33,7 +33,7 @@ describe("statements of many rows", () => {
     tail: " ON DUPLICATE KEY UPDATE a = a",
   };
   const session = (maxPacket: number) => ({ maxPacket }) as Parameters<typeof statementsOf>[2];
-  const groupsOf = (rows: string[][]) => rows.map((row) => filled(repeated.row, row));
+  const groupsOf = (rows: string[][]) => rows.map((row) => interpolate(repeated.row, row));
 
   it("are split only at the server's size limit", () => {
     const rows = Array.from({ length: 10 }, (_, i) => [`${i}`, `'${"x".repeat(40)}'`]);
@@ -55,13 +55,13 @@ describe("statements of many rows", () => {
   });
 
   it("have NULL where there is no value", () => {
-    expect(filled(["(", 1, ",", 0, ")"], [null, "2"])).toBe("(2,NULL)");
+    expect(interpolate(["(", 1, ",", 0, ")"], [null, "2"])).toBe("(2,NULL)");
   });
 });
 
 describe("a URL", () => {
   it("is parsed into credentials, address and options", () => {
-    expect(readAddress("mariadb://us%40er:p%2Fw@[::1]:3307/shop?ssl-mode=verify_ca&ssl-ca=ca.pem")).toMatchObject({
+    expect(parseAddress("mariadb://us%40er:p%2Fw@[::1]:3307/shop?ssl-mode=verify_ca&ssl-ca=ca.pem")).toMatchObject({
       host: "::1",
       port: 3307,
       database: "shop",
@@ -70,8 +70,8 @@ describe("a URL", () => {
       sslMode: "VERIFY_CA",
       sslCa: "ca.pem",
     });
-    expect(readAddress("mysql://h")).toMatchObject({ port: 3306, database: undefined, sslMode: undefined });
-    expect(readAddress("mysql:///shop?socket=/run/mysqld.sock")).toMatchObject({ socket: "/run/mysqld.sock" });
+    expect(parseAddress("mysql://h")).toMatchObject({ port: 3306, database: undefined, sslMode: undefined });
+    expect(parseAddress("mysql:///shop?socket=/run/mysqld.sock")).toMatchObject({ socket: "/run/mysqld.sock" });
   });
 
   it.each([
@@ -85,14 +85,14 @@ describe("a URL", () => {
     ["mysql://h/d?ssl-cert=a.pem", "ssl-key"],
     ["mysql://h/d?ssl-key=a.key&ssl-mode=VERIFY_CA", "ssl-cert"],
   ])("is rejected if it is invalid: %s", (url, named) => {
-    expect(readAddress(url)).toContain(named);
+    expect(parseAddress(url)).toContain(named);
   });
 
   it.each(["/", "?", "#"])("does not reveal a password with an unencoded %s", (sign) => {
     for (const password of [`12${sign}geheim`, `12${sign}a/geheim`, `12${sign}a?geheim=1`]) {
       const url = `mysql://user:${password}@db/shop`;
-      expect(readAddress(url)).toContain("percent-encoded");
-      expect(readAddress(url)).not.toContain("geheim");
+      expect(parseAddress(url)).toContain("percent-encoded");
+      expect(parseAddress(url)).not.toContain("geheim");
       expect(target(url)).toBe("mysql");
     }
   });
@@ -141,9 +141,9 @@ describe("an error of the server", () => {
   });
 
   it("is not a statement error if the server is only busy", () => {
-    expect(isOfStatement(error(1461, "42000"))).toBe(false);
-    expect(isOfStatement(error(1226, "42000"))).toBe(false);
-    expect(isOfStatement(error(1064, "42000"))).toBe(true);
+    expect(isStatementError(error(1461, "42000"))).toBe(false);
+    expect(isStatementError(error(1226, "42000"))).toBe(false);
+    expect(isStatementError(error(1064, "42000"))).toBe(true);
   });
 
   it.each([

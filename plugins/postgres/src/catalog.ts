@@ -1,34 +1,33 @@
 import { randomBytes } from "node:crypto";
-import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
-import { quoteIdentifier, sqlErrors } from "@mqb/sql";
+import { type Coercion, type ColumnInfo, quoteIdentifier, sqlErrors, type TableInfo, type TableName } from "@mqb/sql";
 import type pg from "pg";
+import { rawRows } from "./client/query.ts";
 import { neutralType } from "./column-types.ts";
-import { rawRows } from "./raw.ts";
-import type { PgType } from "./types.ts";
+import type { PgType } from "./convert.ts";
 
 /** A type's qualified name, with and without quoting. */
-const TYPE = (alias: string, space: string): string =>
-  `quote_ident(${space}.nspname) || '.' || quote_ident(${alias}.typname)`;
-const PLAIN = (alias: string, space: string): string => `${space}.nspname || '.' || ${alias}.typname`;
+const quotedTypeName = (alias: string, namespace: string): string =>
+  `quote_ident(${namespace}.nspname) || '.' || quote_ident(${alias}.typname)`;
+const plainTypeName = (alias: string, namespace: string): string => `${namespace}.nspname || '.' || ${alias}.typname`;
 
 /** Resolves nested domains to their base type. */
-const BASE = `(
-  WITH RECURSIVE made AS (
+const BASE_TYPE = `(
+  WITH RECURSIVE chain AS (
     SELECT t.oid, t.typtype, t.typbasetype
-    UNION ALL SELECT u.oid, u.typtype, u.typbasetype FROM made JOIN pg_type u ON made.typtype = 'd' AND u.oid = made.typbasetype
+    UNION ALL SELECT u.oid, u.typtype, u.typbasetype FROM chain JOIN pg_type u ON chain.typtype = 'd' AND u.oid = chain.typbasetype
   )
-  SELECT oid FROM made WHERE typtype <> 'd'
+  SELECT oid FROM chain WHERE typtype <> 'd'
 )`;
 
 /** `attributes` has the columns of `pg_attribute`. */
 const columnsOf = (attributes: string): string => `
-SELECT a.attname, ${TYPE("t", "tn")}, ${PLAIN("b", "bn")},
+SELECT a.attname, ${quotedTypeName("t", "tn")}, ${plainTypeName("b", "bn")},
   a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), scale(0::money::numeric),
   a.attnotnull, b.oid < 10000, b.typcategory = 'A'
 FROM (${attributes}) a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
-JOIN pg_type b ON b.oid = ${BASE}
+JOIN pg_type b ON b.oid = ${BASE_TYPE}
 JOIN pg_namespace bn ON bn.oid = b.typnamespace
 ORDER BY a.attnum`;
 
@@ -161,12 +160,12 @@ export async function parameterTypes(client: pg.ClientBase, sql: string): Promis
   try {
     const rows = await rawRows(
       client,
-      `SELECT ${TYPE("t", "tn")}, ${PLAIN("b", "bn")}
+      `SELECT ${quotedTypeName("t", "tn")}, ${plainTypeName("b", "bn")}
        FROM pg_prepared_statements s
        JOIN LATERAL unnest(s.parameter_types::oid[]) WITH ORDINALITY AS p(type, n) ON true
        JOIN pg_type t ON t.oid = p.type
        JOIN pg_namespace tn ON tn.oid = t.typnamespace
-       JOIN pg_type b ON b.oid = ${BASE}
+       JOIN pg_type b ON b.oid = ${BASE_TYPE}
        JOIN pg_namespace bn ON bn.oid = b.typnamespace
        WHERE s.name = $1 ORDER BY p.n`,
       [name],
@@ -174,5 +173,16 @@ export async function parameterTypes(client: pg.ClientBase, sql: string): Promis
     return rows.map(([type, base]) => ({ sql: type!, base: base! }));
   } finally {
     await client.query(`DEALLOCATE ${name}`);
+  }
+}
+
+/** Converts the server's rejection of a configured statement to a `config` error that names the option. */
+export async function validateStatement<T>(prepared: Promise<T>, field: string): Promise<T> {
+  try {
+    return await prepared;
+  } catch (cause) {
+    const { code, message } = cause as { readonly code?: unknown; readonly message: string };
+    if (!/^(?:0A|22|42)/.test(String(code))) throw cause;
+    throw sqlErrors.STATEMENT({ field, reason: message }, { cause });
   }
 }

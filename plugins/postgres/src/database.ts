@@ -1,17 +1,17 @@
 import {
   followColumns,
-  type OwnValue,
   quoteIdentifier,
-  type SqlDatabase,
   requiringTable,
+  type SqlDatabase,
+  type SqlValue,
   type TableInfo,
   type TableName,
 } from "@mqb/sql";
 import type pg from "pg";
 import { describe as describeTable } from "./catalog.ts";
 import type { PostgresPool } from "./client/pool.ts";
+import { raw } from "./client/query.ts";
 import { postgresType } from "./column-types.ts";
-import { raw } from "./raw.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { prepareLookup } from "./sink/lookup.ts";
@@ -35,7 +35,7 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
         .join(".");
       const index = folded(`idx_${table.table}_locked_until`);
       await pool.transaction(async (client) => {
-        await creating(client);
+        await lockForDdl(client);
         await client.query(
           `CREATE TABLE IF NOT EXISTS ${name} (id BIGSERIAL PRIMARY KEY, payload BYTEA NOT NULL, locked_until TIMESTAMPTZ, created_at TIMESTAMPTZ DEFAULT now())`,
         );
@@ -44,7 +44,7 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
     },
     createSchema: (name) =>
       pool.transaction(async (client) => {
-        await creating(client);
+        await lockForDdl(client);
         // IF NOT EXISTS would require the CREATE privilege even for a schema that exists.
         if ((await raw(client, "SELECT 1 FROM pg_namespace WHERE nspname = $1", [name])).rows.length > 0) return false;
         await client.query(`CREATE SCHEMA ${quoteIdentifier(name)}`);
@@ -79,22 +79,22 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
     execute(sql, values) {
       if (!/^CREATE /.test(sql)) return pool.use((client) => run(client, sql, values));
       return pool.transaction(async (client) => {
-        await creating(client);
+        await lockForDdl(client);
         return run(client, sql, values);
       });
     },
-    lists: true,
+    supportsArrays: true,
     transaction: (work) => pool.transaction((client) => work((sql, values) => run(client, sql, values))),
     close: () => pool.close(),
   };
 }
 
 /** Serializes DDL, because concurrent CREATE statements conflict in the catalog even with IF NOT EXISTS. */
-async function creating(client: pg.PoolClient): Promise<void> {
+async function lockForDdl(client: pg.PoolClient): Promise<void> {
   await client.query("SELECT pg_advisory_xact_lock(hashtext('mqb creates a table'))");
 }
 
-async function run(client: pg.PoolClient, sql: string, values: readonly OwnValue[]): Promise<OwnValue[][]> {
+async function run(client: pg.PoolClient, sql: string, values: readonly SqlValue[]): Promise<SqlValue[][]> {
   let n = 0;
   // Without values, a question mark is part of a quoted name.
   const text = values.length === 0 ? sql : sql.replace(/\?/g, () => `$${++n}`);

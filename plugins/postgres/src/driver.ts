@@ -1,17 +1,17 @@
 import type { SqlDriver } from "@mqb/sql";
 import { changeCapture } from "./cdc/sqlx-capture.ts";
 import { PostgresPool } from "./client/pool.ts";
-import { readAddress, target } from "./client/url.ts";
+import { parseAddress, target } from "./client/url.ts";
 import { postgresDatabase } from "./database.ts";
 
 export const postgresDriver: SqlDriver = {
   dialect: "postgres",
   bulkCopy: true,
   reportsWriters: true,
-  oneWriter: false,
+  singleWriter: false,
   unused: [],
   validateUrl(url) {
-    const address = readAddress(url);
+    const address = parseAddress(url);
     return typeof address === "string" ? address : undefined;
   },
   target,

@@ -8,10 +8,6 @@ interface OfSlot {
 
 /** Errors in addition to the common SQL errors. None includes credentials or row values. */
 export const errors = defineErrors("MQB_POSTGRES", {
-  CONFIG: errorRow<{ field: string; reason: string }>({
-    kind: "config",
-    message: (p) => `${p.field}: ${p.reason}`,
-  }),
   POOLER: errorRow<{ target: string; reason: string }>({
     kind: "config",
     message: (p) => `the connection pooler at ${p.target} does not support this session: ${p.reason}`,
@@ -38,7 +34,7 @@ export const errors = defineErrors("MQB_POSTGRES", {
     message: (p) => `${p.target} has wal_level ${p.level}, but change capture requires wal_level logical`,
     hint: "ALTER SYSTEM SET wal_level = logical, and restart the server",
   }),
-  NO_RIGHT: errorRow<{ target: string; reason: string }>({
+  PERMISSION_DENIED: errorRow<{ target: string; reason: string }>({
     kind: "config",
     message: (p) => `permission denied on ${p.target}: ${p.reason}`,
     hint: "capturing changes needs ALTER ROLE … REPLICATION; tables and create_publication need CREATE on the database and ownership of the tables (a superuser for all tables); rows of tables with row-level security need BYPASSRLS",
@@ -68,13 +64,13 @@ export const errors = defineErrors("MQB_POSTGRES", {
     message: (p) => `there is no replication slot for slot_name "${p.slot}" at ${p.target}, and create_slot is false`,
     hint: "create it, or set create_slot: true",
   }),
-  SLOT_GONE: errorRow<OfSlot>({
+  SLOT_DROPPED: errorRow<OfSlot>({
     kind: "permanent",
     message: (p) =>
       `the replication slot "${p.slot}" of ${p.target} was dropped or lost in a failover; a new slot would skip the changes since then`,
     hint: "connect to a server that has the slot, or accept the gap: run mqb checkpoint reset if there is a checkpoint_store, empty the target, and restart with consume: capture_all",
   }),
-  SLOT_LOST: errorRow<OfSlot>({
+  SLOT_INVALIDATED: errorRow<OfSlot>({
     kind: "permanent",
     message: (p) =>
       `the replication slot "${p.slot}" of ${p.target} was invalidated: the server has removed changes that were not read`,
@@ -86,7 +82,7 @@ export const errors = defineErrors("MQB_POSTGRES", {
       `the replication slot "${p.slot}" of ${p.target} has changes that are older than its publication: ${p.reason}`,
     hint: "create the publication before the slot: use another slot_name, or advance the slot with mqb checkpoint set",
   }),
-  SLOT_OTHER: errorRow<OfSlot & { readonly reason: string }>({
+  SLOT_UNUSABLE: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",
     message: (p) => `the replication slot "${p.slot}" of ${p.target} cannot be used: ${p.reason}`,
     hint: "use another slot_name",
@@ -96,12 +92,12 @@ export const errors = defineErrors("MQB_POSTGRES", {
     message: (p) => `the replication slot "${p.slot}" of ${p.target} is in use: ${p.reason}`,
     hint: "only one route can read a slot at a time",
   }),
-  NO_SLOT_FREE: errorRow<OfSlot & { readonly reason: string }>({
+  SLOT_LIMIT: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",
     message: (p) => `${p.target} cannot create the replication slot "${p.slot}": ${p.reason}`,
     hint: "raise max_replication_slots and max_wal_senders, or drop unused slots",
   }),
-  NO_SENDER: errorRow<{ target: string; reason: string }>({
+  WAL_SENDER_LIMIT: errorRow<{ target: string; reason: string }>({
     kind: "connection",
     message: (p) => `${p.target} accepts no more replication connections: ${p.reason}`,
     hint: "raise max_wal_senders or max_connections, or close unused connections",
@@ -110,11 +106,7 @@ export const errors = defineErrors("MQB_POSTGRES", {
     kind: "connection",
     message: (p) => `the change stream of ${p.target} cannot be read: ${p.reason}`,
   }),
-  SILENT: errorRow<{ target: string; ms: number }>({
-    kind: "connection",
-    message: (p) => `${p.target} has not responded for ${p.ms} ms`,
-  }),
-  STOPPING: errorRow<{ target: string }>({
+  SHUTTING_DOWN: errorRow<{ target: string }>({
     kind: "connection",
     message: (p) => `${p.target} is shutting down and waits for the confirmation of changes that are still in flight`,
   }),
@@ -122,22 +114,5 @@ export const errors = defineErrors("MQB_POSTGRES", {
     kind: "connection",
     message: (p) => `a large transaction cannot be spooled to ${p.folder}: ${p.reason}`,
     hint: "free up space, or point TMPDIR to a larger disk",
-  }),
-  CHECKPOINT: errorRow<{ id: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the checkpoint "${p.id}" cannot be used: ${p.reason}`,
-    hint: "use another cursor_id, or remove the position with mqb checkpoint reset",
-  }),
-  SNAPSHOT_END: errorRow<{ target: string }>({
-    kind: "end",
-    message: (p) => `the snapshot of ${p.target} is complete`,
-  }),
-  RESUME: errorRow<{ reason: string }>({
-    kind: "config",
-    message: (p) => `this input cannot resume: ${p.reason}`,
-  }),
-  CLOSED: errorRow<{ target: string }>({
-    kind: "connection",
-    message: (p) => `the change stream of ${p.target} was closed`,
   }),
 });

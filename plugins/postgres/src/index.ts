@@ -1,9 +1,7 @@
-import { API_VERSION, definePlugin, silentLogger } from "@mqb/core/plugin";
-import { sqlScheme, sqlStateStore, sqlx, storeSettings } from "@mqb/sql";
+import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { cdcScheme, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";
-import { cdcScheme } from "./cdc/uri.ts";
-import { target } from "./client/url.ts";
 import { postgresDriver } from "./driver.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
@@ -18,17 +16,9 @@ declare module "@mqb/core/plugin" {
   }
 }
 
-const store = sqlStateStore({
+const store = serverStateStore(postgresDriver, {
   description: "Stores entries in a table of a PostgreSQL database",
   bytesType: "BYTEA",
-  target,
-  connect: (url, { baseDir }) =>
-    postgresDriver.connect(storeSettings(url), {
-      path: "store",
-      baseDir,
-      log: silentLogger,
-      signal: new AbortController().signal,
-    }),
 });
 
 /** PostgreSQL databases: tables as sources, sinks and lookups, their changes, and state stores. */
@@ -40,8 +30,8 @@ export default definePlugin({
   schemes: {
     postgres: sqlScheme("postgres"),
     postgresql: sqlScheme("postgresql"),
-    "postgres-cdc": cdcScheme("postgres-cdc"),
-    pgcdc: cdcScheme("pgcdc"),
+    "postgres-cdc": cdcScheme("postgres_cdc", "postgres-cdc", ["postgres", "postgresql"]),
+    pgcdc: cdcScheme("postgres_cdc", "pgcdc", ["postgres", "postgresql"]),
   },
   services: { "sql:postgres": postgresDriver },
 });

@@ -1,5 +1,5 @@
 import type pg from "pg";
-import { rawRows } from "./raw.ts";
+import { rawRows } from "./client/query.ts";
 
 /**
  * The representation of a user-defined type. As in mq-bridge, a domain is a string unless its base type is an array or
@@ -30,7 +30,7 @@ WITH RECURSIVE types AS (
 SELECT t.oid, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE 0 END, coalesce(e.oid, 0), e.typdelim
 FROM types t LEFT JOIN pg_type e ON e.oid = t.typelem AND e.typarray = t.oid AND t.typtype <> 'd'`;
 
-interface Found {
+interface CatalogEntry {
   /** 0 unless it is a domain. */
   readonly base: number;
   /** 0 unless it is an array. */
@@ -40,34 +40,34 @@ interface Found {
 
 /** Caches catalog lookups. The base and element types of a type never change. */
 export class UserTypes {
-  private readonly known = new Map<number, UserType>();
+  private readonly cache = new Map<number, UserType>();
 
-  knows(type: number): boolean {
-    return type < FIRST_USER_OID || this.known.has(type);
+  has(type: number): boolean {
+    return type < FIRST_USER_OID || this.cache.has(type);
   }
 
   /** Returns `undefined` for a built-in type or one that was not loaded. */
   of(type: number): UserType | undefined {
-    return this.known.get(type);
+    return this.cache.get(type);
   }
 
   /** A dropped type is treated as text. */
-  learn(type: number, found: UserType = TEXT): void {
-    this.known.set(type, found);
+  set(type: number, found: UserType = TEXT): void {
+    this.cache.set(type, found);
   }
 
   /** Loads the types that are not cached. */
-  async ask(client: pg.ClientBase, types: Iterable<number>): Promise<void> {
-    const wanted = [...new Set(types)].filter((type) => !this.knows(type));
-    if (wanted.length === 0) return;
-    const found = new Map<number, Found>();
-    for (const [type, base, element, delimiter] of await rawRows(client, TYPES, [`{${wanted.join(",")}}`]))
+  async load(client: pg.ClientBase, types: Iterable<number>): Promise<void> {
+    const missing = [...new Set(types)].filter((type) => !this.has(type));
+    if (missing.length === 0) return;
+    const found = new Map<number, CatalogEntry>();
+    for (const [type, base, element, delimiter] of await rawRows(client, TYPES, [`{${missing.join(",")}}`]))
       found.set(Number(type), { base: Number(base), element: Number(element), delimiter: delimiter ?? "," });
-    for (const type of wanted) this.learn(type, userType(type, found));
+    for (const type of missing) this.set(type, userType(type, found));
   }
 }
 
-function userType(type: number, found: ReadonlyMap<number, Found>): UserType {
+function userType(type: number, found: ReadonlyMap<number, CatalogEntry>): UserType {
   const base = baseOf(type, found);
   const { element, delimiter } = found.get(base) ?? { element: 0, delimiter: "," };
   if (element !== 0) return { kind: "array", element: baseOf(element, found), delimiter };
@@ -75,7 +75,7 @@ function userType(type: number, found: ReadonlyMap<number, Found>): UserType {
 }
 
 /** Domains can be nested. */
-function baseOf(type: number, found: ReadonlyMap<number, Found>): number {
+function baseOf(type: number, found: ReadonlyMap<number, CatalogEntry>): number {
   const base = found.get(type)?.base ?? 0;
   return base === 0 ? type : baseOf(base, found);
 }

@@ -6,8 +6,8 @@ import { silentLogger } from "@mqb/core/plugin";
 import { eventually, isPending, testCertificates } from "@mqb/testkit";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { PostgresPool } from "../src/client/pool.ts";
+import { raw } from "../src/client/query.ts";
 import plugin from "../src/index.ts";
-import { raw } from "../src/raw.ts";
 import { SERVER, sql } from "./server.ts";
 
 const CA = process.env["MQB_TEST_CA_FILE"];
@@ -223,14 +223,14 @@ describe("a pool", () => {
     late(9999);
     expect(await isPending(rejected)).toBe(true);
     late(1);
-    await expect(rejected).rejects.toMatchObject({ code: "MQB_SQL_LOST", kind: "connection" });
+    await expect(rejected).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
     for (const socket of sockets) socket.destroy();
     silent.close();
   });
 
   it.each([
     ["its signal aborts", "MQB_SQL_BUSY"],
-    ["the pool is closed", "MQB_SQL_CLOSED"],
+    ["the pool is closed", "MQB_CLOSED"],
   ])("ends the wait for a connection when %s", async (_, code) => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 3_600_000 }, (pool) =>
       pool.use(async () => {
@@ -262,7 +262,7 @@ describe("a pool", () => {
         ]);
         return answer;
       });
-      await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_LOST", kind: "connection" });
+      await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
       expect(await one(pool, "SELECT 1")).toBe("1");
     });
   });

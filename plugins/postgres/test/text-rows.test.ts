@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
+import { columnEncoder, conversionOf, tokenEncoder } from "../src/convert.ts";
 import { TextRows } from "../src/sink/text-rows.ts";
-import { columnEncoder, readingOf, tokenEncoder } from "../src/types.ts";
 
 /** Quotes around a number or boolean element do not change its meaning. */
 const bare = (text: string) => text.replace(/"([-\d.E]+|true|false)"/g, "$1");
@@ -12,7 +12,7 @@ describe.each(["lines", "arrays"] as const)("fields that are written as %s", (fo
     async (name) => {
       const type = { sql: `pg_catalog.${name}`, base: `pg_catalog.${name}` };
       for (const encode of [columnEncoder(type, "a"), tokenEncoder(type)]) {
-        const values = { form, encoders: [encode, encode], readings: [type, type].map(readingOf) };
+        const values = { form, encoders: [encode, encode], conversions: [type, type].map(conversionOf) };
         for (const field of ODD_FIELDS) {
           const [copied, encoded] = await bothWays(
             field,

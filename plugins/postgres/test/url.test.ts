@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
 import { candidatesOf } from "../src/client/connect.ts";
-import { readAddress, target } from "../src/client/url.ts";
+import { parseAddress, target } from "../src/client/url.ts";
 
 describe("a URL", () => {
   it.each(["/", "?", "#"])("does not reveal a password with an unencoded %s", (sign) => {
     for (const password of [`12${sign}geheim`, `12${sign}a/geheim`, `12${sign}a?geheim=1`]) {
       const url = `postgres://user:${password}@db/shop`;
-      expect(readAddress(url)).toContain("percent-encoded");
-      expect(readAddress(url)).not.toContain("geheim");
+      expect(parseAddress(url)).toContain("percent-encoded");
+      expect(parseAddress(url)).not.toContain("geheim");
       expect(target(url)).toBe("postgres");
     }
   });
 
   it("may contain percent-encoded delimiters", () => {
     const url = "postgres://us%40er:p%2F%3F%23%40w@db/sh%40op?application_name=a%40b";
-    expect(readAddress(url)).toMatchObject({
+    expect(parseAddress(url)).toMatchObject({
       username: "us@er",
       password: "p/?#@w",
       database: "sh@op",
@@ -32,7 +32,7 @@ describe("a libpq URL", () => {
   ])("%s names its hosts", (url, expected) => expect(target(url)).toBe(expected));
 
   it("prefers parameters to the credentials before the host", () => {
-    expect(readAddress("postgres://a:b@h/db?user=u&password=p+w%26")).toMatchObject({
+    expect(parseAddress("postgres://a:b@h/db?user=u&password=p+w%26")).toMatchObject({
       username: "u",
       password: "p+w&",
     });
@@ -46,7 +46,7 @@ describe("a libpq URL", () => {
     ["postgres://h/db?target_session_attrs=leader", "read-write"],
     ["postgres://h/db?sslcert=c.pem", "sslkey"],
     ["postgres://h/db?constructor=1", "not supported"],
-  ])("%s is rejected", (url, reason) => expect(readAddress(url)).toContain(reason));
+  ])("%s is rejected", (url, reason) => expect(parseAddress(url)).toContain(reason));
 
   it("does not prefer plaintext for a host name that starts with 127.", async () => {
     const first = async (host: string) =>

@@ -20,8 +20,8 @@ export function textValue(text: string): Bound {
 
 /** @param text The number as written. */
 export function realValue(value: number, text: string): Bound {
-  const isNearlyWhole = Math.abs(value - Math.floor(value)) < Number.EPSILON && Math.abs(value) <= 2 ** 31;
-  return isNearlyWhole ? new Cast("REAL", text) : value;
+  const isNearlyInteger = Math.abs(value - Math.floor(value)) < Number.EPSILON && Math.abs(value) <= 2 ** 31;
+  return isNearlyInteger ? new Cast("REAL", text) : value;
 }
 
 export function hasCast(row: readonly Bound[]): boolean {

@@ -1,5 +1,5 @@
 import type { ColumnType } from "@mqb/core/plugin";
-import { affinityOf } from "./values.ts";
+import { affinityOf } from "./convert.ts";
 
 /** The digits of a decimal number that survive a conversion to a double. */
 const DOUBLE_DIGITS = 15;

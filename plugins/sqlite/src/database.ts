@@ -3,32 +3,32 @@ import {
   type Coercion,
   type ColumnInfo,
   followColumns,
-  type OwnValue,
   parseTableName,
   qualifiedName,
   quoteIdentifier,
-  type SqlDatabase,
   requiringTable,
+  type SqlDatabase,
   sqlErrors,
+  type SqlValue,
   type TableInfo,
   type TableName,
 } from "@mqb/sql";
 import { isTransient } from "./client/classify.ts";
 import type { Session } from "./client/session.ts";
 import { neutralType, sqliteType } from "./column-types.ts";
-import { prepareInsert } from "./insert.ts";
-import { keyedTable } from "./keyed-table.ts";
-import { prepareLookup } from "./lookup.ts";
-import { preparePages, prepareScan } from "./pages.ts";
-import { openQueue } from "./queue.ts";
-import { affinityOf } from "./values.ts";
+import { affinityOf } from "./convert.ts";
+import { prepareInsert } from "./sink/insert.ts";
+import { keyedTable } from "./sink/keyed-table.ts";
+import { prepareLookup } from "./sink/lookup.ts";
+import { preparePages, prepareScan } from "./source/pages.ts";
+import { openQueue } from "./source/queue.ts";
 
 export function sqliteDatabase(session: Session): SqlDatabase {
   const describe = (table: TableName): Promise<TableInfo | undefined> =>
     session.use(() => describeTable(session, table));
   const existing = requiringTable(describe, session.target);
-  const run = (sql: string, values: readonly OwnValue[]): OwnValue[][] =>
-    (session.prepare(sql).all(...values) as unknown[][]).map((row) => row.map(ownValue));
+  const run = (sql: string, values: readonly SqlValue[]): SqlValue[][] =>
+    (session.prepare(sql).all(...values) as unknown[][]).map((row) => row.map(toSqlValue));
   return {
     describe,
     async createQueueTable(table) {
@@ -53,11 +53,11 @@ export function sqliteDatabase(session: Session): SqlDatabase {
     }),
     async prepareInsert(plan) {
       const insert = prepareInsert(session, plan);
-      if (plan.kind === "template") await prepared(session, plan.whole, "insert_query");
+      if (plan.kind === "template") await validateStatement(session, plan.whole, "insert_query");
       return insert;
     },
     async prepareLookup(query) {
-      await prepared(session, query, "lookup_query");
+      await validateStatement(session, query, "lookup_query");
       return prepareLookup(session, query);
     },
     keyedTable: (table, key) => keyedTable(session, table, key),
@@ -75,7 +75,7 @@ export function sqliteDatabase(session: Session): SqlDatabase {
 }
 
 /** Reports an invalid statement at startup. */
-async function prepared(session: Session, whole: readonly (string | number)[], field: string): Promise<void> {
+async function validateStatement(session: Session, whole: readonly (string | number)[], field: string): Promise<void> {
   const sql = whole.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
   try {
     await session.use(() => session.prepare(sql));
@@ -90,7 +90,8 @@ function changeType(session: Session, table: string, column: string, type: strin
   const name = parseTableName(table, "table");
   const { columns, primaryKey = [] } = describeTable(session, name)!;
   const definitions = columns.map(
-    (one) => `${quoteIdentifier(one.name)} ${one.name === column ? type : one.type}${one.notNull ? " NOT NULL" : ""}`,
+    (item) =>
+      `${quoteIdentifier(item.name)} ${item.name === column ? type : item.type}${item.notNull ? " NOT NULL" : ""}`,
   );
   if (primaryKey.length > 0) definitions.push(`PRIMARY KEY (${primaryKey.map(quoteIdentifier).join(", ")})`);
   const dependents = session
@@ -152,7 +153,7 @@ function coercionOf(type: string): Coercion | undefined {
   return affinityOf(type) === "real" ? { type: "float64" } : undefined;
 }
 
-function ownValue(value: unknown): OwnValue {
+function toSqlValue(value: unknown): SqlValue {
   if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;
   return String(value);
 }

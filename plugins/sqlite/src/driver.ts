@@ -1,10 +1,9 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { type SqlDatabase, type SqlDriver, sqlErrors } from "@mqb/sql";
 import { classify, isTransient } from "./client/classify.ts";
-import { collectStatements } from "./client/collect.ts";
-import { absolute, type Location, readLocation } from "./client/location.ts";
-import { loadProvider } from "./client/provider.ts";
+import { collectStatements, loadProvider } from "./client/provider.ts";
 import { BLOCKING_MS, Session } from "./client/session.ts";
+import { absolute, type Location, parseLocation } from "./client/url.ts";
 import { sqliteDatabase } from "./database.ts";
 import { sqliteErrors } from "./errors.ts";
 
@@ -12,7 +11,7 @@ export const sqliteDriver: SqlDriver = {
   dialect: "sqlite",
   bulkCopy: false,
   reportsWriters: false,
-  oneWriter: true,
+  singleWriter: true,
   unused: [
     "username",
     "password",
@@ -24,12 +23,12 @@ export const sqliteDriver: SqlDriver = {
     "test_before_acquire",
   ],
   validateUrl(url) {
-    const location = readLocation(url);
+    const location = parseLocation(url);
     return typeof location === "string" ? location : undefined;
   },
   target,
   wouldCreate({ url, create }, baseDir) {
-    const location = readLocation(url);
+    const location = parseLocation(url);
     if (typeof location === "string" || location.mode === "memory") return false;
     return mayCreate(location, create) && !existsSync(absolute(location, baseDir));
   },
@@ -52,12 +51,12 @@ interface Options {
 /** Opens a database. Throws a `config` error if the file is missing or is not a database. */
 export async function connect(url: string, options: Options): Promise<SqlDatabase> {
   const { baseDir, create, lockTimeoutMs, writeAhead = false } = options;
-  const location = readLocation(url);
-  if (typeof location === "string") throw sqlErrors.URL({ field: "url", reason: location });
+  const location = parseLocation(url);
+  if (typeof location === "string") throw sqlErrors.INVALID_OPTION({ field: "url", reason: location });
   const { mode } = location;
   const path = absolute(location, baseDir);
   const isNew = path !== ":memory:" && !existsSync(path);
-  if (!mayCreate(location, create) && !existsSync(path)) throw sqliteErrors.NOT_THERE({ path });
+  if (!mayCreate(location, create) && !existsSync(path)) throw sqliteErrors.NOT_FOUND({ path });
   const { DatabaseSync, keepsStatements } = await loadProvider();
   let connection: InstanceType<typeof DatabaseSync> | undefined;
   try {

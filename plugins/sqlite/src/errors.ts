@@ -7,12 +7,12 @@ export const sqliteErrors = defineErrors("MQB_SQLITE", {
     message: (p) => `Node ${p.version} has no SQLite, and ${p.package} could not be loaded`,
     hint: (p) => `install ${p.package}, or run Node 22.16 or later`,
   }),
-  NOT_THERE: errorRow<{ path: string }>({
+  NOT_FOUND: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `there is no database ${p.path}`,
     hint: "check the path; outputs create it unless the URL has a mode, inputs with ?mode=rwc",
   }),
-  GONE: errorRow<{ target: string }>({
+  FILE_REMOVED: errorRow<{ target: string }>({
     kind: "config",
     message: (p) => `the file of ${p.target} was deleted, moved or replaced while it was open`,
     hint: "restore the file if its rows are needed, and restart all routes that use it",

@@ -20,7 +20,7 @@ it.each([true, false])(
     await using dir = await TempDir.create();
     const database = await connect("sqlite://it.db", { baseDir: dir.path, create: true, lockTimeoutMs: 0, writeAhead });
     const [here, away] = [join(dir.path, "it.db"), join(dir.path, "away.db")];
-    const gone = { code: "MQB_SQLITE_GONE", kind: "config" };
+    const gone = { code: "MQB_SQLITE_FILE_REMOVED", kind: "config" };
     await database.execute("CREATE TABLE t (a)", []);
     renameSync(here, away);
     await expect(database.transaction((run) => run("INSERT INTO t VALUES (1)", []))).rejects.toMatchObject(gone);

@@ -1,15 +1,15 @@
 import { inspect } from "node:util";
 import { expect, it } from "vitest";
 import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
-import { FlatRows } from "../src/flat-rows.ts";
-import { columnEncoder, keepsText } from "../src/values.ts";
+import { columnEncoder, storesStringsVerbatim } from "../src/convert.ts";
+import { FlatRows } from "../src/sink/flat-rows.ts";
 
 it.each(["TEXT", "INTEGER", "NUMERIC", "REAL", "BLOB", ""])(
   "fields match the output of the %j encoder",
   async (type) => {
     const column = { name: "c", type, generated: false };
     const encode = columnEncoder(column);
-    const statement = { encoders: [encode, encode], keepsTexts: [column, column].map(keepsText) };
+    const statement = { encoders: [encode, encode], storesVerbatim: [column, column].map(storesStringsVerbatim) };
     for (const field of [...ODD_FIELDS, `"${"9".repeat(30)}"`]) {
       const [copied, encoded] = await bothWays(
         field,

@@ -1,7 +1,7 @@
 import { FieldKind } from "@mqb/json";
 import { expect, it } from "vitest";
 import { Cast } from "../src/cast.ts";
-import { columnEncoder, tokenEncoder } from "../src/values.ts";
+import { columnEncoder, tokenEncoder } from "../src/convert.ts";
 
 /** Returns the value that is bound for a number in a column of this type. A cast is shown as its text. */
 function bound(type: string, text: string): unknown {

@@ -3,7 +3,7 @@ import type { ColumnInfo } from "@mqb/sql";
 import { afterEach, describe, expect, it } from "vitest";
 import { type Connection, loadProvider } from "../src/client/provider.ts";
 import { Session } from "../src/client/session.ts";
-import { preparePages } from "../src/pages.ts";
+import { preparePages } from "../src/source/pages.ts";
 
 let connection: Connection | undefined;
 afterEach(() => connection?.close());

@@ -91,7 +91,7 @@ describe("a missing database", () => {
     ["a sink with mode=rw", "openPublisher", "?mode=rw", { auto_create_table: true }],
   ] as const)("is reported, not created, by %s", async (_, side, query, more) => {
     await expect(opened(side, query, more)).rejects.toMatchObject({
-      code: "MQB_SQLITE_NOT_THERE",
+      code: "MQB_SQLITE_NOT_FOUND",
       kind: "config",
       message: expect.stringContaining("q.db"),
     });

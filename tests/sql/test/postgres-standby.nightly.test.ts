@@ -137,7 +137,7 @@ it("after a promotion, a sink follows the new primary and CDC reports the lost s
   const url = serverUrl("postgres_standby", db.name);
   for (const consume of ["capture_new", "capture_all"]) {
     const opening = newBridge().openConsumer(cdc({ url, consume }).input);
-    await expect(opening).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_GONE" });
+    await expect(opening).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_DROPPED" });
   }
   expect(await onStandby("SELECT slot_name FROM pg_replication_slots")).toEqual([]);
 

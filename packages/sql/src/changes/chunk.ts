@@ -34,7 +34,7 @@ export interface RowExtras {
 }
 
 /** The assumed row size, for sizing the index arrays. */
-const BYTES_OF_ROW = 128;
+const ESTIMATED_ROW_BYTES = 128;
 const MAX_ROWS = 8192;
 
 /**
@@ -55,7 +55,7 @@ export class ChangeChunk {
   readonly relations: ChangedTable[] = [];
   extras: Map<number, RowExtras> | undefined;
   /** Transaction ids (GTIDs) by position. */
-  names: Map<bigint, string> | undefined;
+  transactionIds: Map<bigint, string> | undefined;
   /** The index of the first row in the whole log. */
   readonly base: number;
   rows = 0;
@@ -69,7 +69,7 @@ export class ChangeChunk {
 
   /** @param used An unreferenced chunk of the same size, whose memory is reused. */
   constructor(base: number, size: number, used?: ChangeChunk) {
-    const rows = Math.min(MAX_ROWS, Math.ceil(size / BYTES_OF_ROW));
+    const rows = Math.min(MAX_ROWS, Math.ceil(size / ESTIMATED_ROW_BYTES));
     this.base = base;
     this.back = size;
     this.bytes = used?.bytes ?? Buffer.allocUnsafeSlow(size);
@@ -97,7 +97,7 @@ export class ChangeChunk {
     return size - this.front;
   }
 
-  numberOf(relation: ChangedTable): number {
+  relationIndex(relation: ChangedTable): number {
     const { relations } = this;
     const last = relations.length - 1;
     if (last >= 0 && relations[last] === relation) return last;

@@ -2,17 +2,17 @@ import { batchOf, type Delivery, type Disposition } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import type { ChangedTable } from "./chunk.ts";
 import { ChangeFields, type FieldOptions } from "./fields.ts";
-import type { ChangeLog, Taken } from "./log.ts";
+import type { ChangeLog, RowRange } from "./log.ts";
 
 /** The result of committing one delivery. */
-export interface Settled {
-  readonly taken: Taken;
+export interface CommitResult {
+  readonly range: RowRange;
   /** Rows before this index of the chunk are acked. */
   readonly to: number;
   /** The remaining rows will be redelivered. */
   readonly hasNacked: boolean;
   /** The confirmed position advanced. */
-  readonly hasMoved: boolean;
+  readonly hasAdvanced: boolean;
 }
 
 /** Returns `true` for a change that is acked without being delivered. */
@@ -28,14 +28,14 @@ export const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: () => DONE
 export class DeliveryQueue {
   private readonly log: ChangeLog;
   private readonly options: FieldOptions;
-  private readonly settled: (settled: Settled) => Promise<void>;
+  private readonly settled: (settled: CommitResult) => Promise<void>;
   private readonly skips: ChangeFilter | undefined;
   private epoch = 0;
 
   constructor(
     log: ChangeLog,
     options: FieldOptions,
-    settled: (settled: Settled) => Promise<void>,
+    settled: (settled: CommitResult) => Promise<void>,
     skips?: ChangeFilter,
   ) {
     this.log = log;
@@ -45,9 +45,9 @@ export class DeliveryQueue {
   }
 
   next(max: number): Delivery | undefined {
-    const taken = this.log.take(max);
-    if (!taken) return undefined;
-    const { chunk, from, to } = taken;
+    const range = this.log.take(max);
+    if (!range) return undefined;
+    const { chunk, from, to } = range;
     const slab = {
       bytes: chunk.bytes,
       starts: chunk.starts.subarray(from, to),
@@ -55,51 +55,51 @@ export class DeliveryQueue {
       terminator: LINE_BREAK,
     };
     const { epoch, log } = this;
-    log.retain(taken);
+    log.retain(range);
     const batch = slabBatch(slab, new ChangeFields(chunk, from, this.options));
-    const kept = this.keptRows(taken);
+    const selected = this.selectedRows(range);
     let isRecycled = false;
     return {
-      batch: kept ? batch.select(kept) : batch,
-      commit: (dispositions) => this.settle(taken, epoch, firstNack(dispositions, kept)),
+      batch: selected ? batch.select(selected) : batch,
+      commit: (dispositions) => this.settle(range, epoch, firstNack(dispositions, selected)),
       unsafeRecycle: () => {
         if (isRecycled) return;
         isRecycled = true;
-        log.recycle(taken);
+        log.recycle(range);
       },
     };
   }
 
   /** Returns `undefined` if no row is skipped. */
-  private keptRows({ chunk, from, to }: Taken): Uint32Array | undefined {
+  private selectedRows({ chunk, from, to }: RowRange): Uint32Array | undefined {
     const { skips } = this;
     if (!skips) return undefined;
-    const kept: number[] = [];
+    const selected: number[] = [];
     for (let row = from; row < to; row++)
-      if (!skips(chunk.relations[chunk.relationOf[row]!]!, chunk.lsns[row]!)) kept.push(row - from);
-    return kept.length === to - from ? undefined : Uint32Array.from(kept);
+      if (!skips(chunk.relations[chunk.relationOf[row]!]!, chunk.lsns[row]!)) selected.push(row - from);
+    return selected.length === to - from ? undefined : Uint32Array.from(selected);
   }
 
-  private settle(taken: Taken, epoch: number, nacked: number | undefined): Promise<void> {
+  private settle(range: RowRange, epoch: number, nacked: number | undefined): Promise<void> {
     // An earlier nack has already rewound the log past these rows.
     if (epoch !== this.epoch) return DONE;
     const { log } = this;
     const hasNacked = nacked !== undefined;
-    const to = hasNacked ? taken.from + nacked : taken.to;
+    const to = hasNacked ? range.from + nacked : range.to;
     const before = log.confirmed;
-    log.ack(taken, to);
+    log.ack(range, to);
     if (hasNacked) {
       this.epoch++;
       log.rewind();
     }
-    return this.settled({ taken, to, hasNacked, hasMoved: log.confirmed !== before });
+    return this.settled({ range, to, hasNacked, hasAdvanced: log.confirmed !== before });
   }
 }
 
 function firstNack(
   dispositions: readonly Disposition[] | undefined,
-  kept: Uint32Array | undefined,
+  selected: Uint32Array | undefined,
 ): number | undefined {
   const index = dispositions?.findIndex(({ type }) => type === "nack") ?? -1;
-  return index < 0 ? undefined : (kept?.[index] ?? index);
+  return index < 0 ? undefined : (selected?.[index] ?? index);
 }

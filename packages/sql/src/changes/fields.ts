@@ -1,5 +1,4 @@
-import type { MessageId, Metadata } from "@mqb/core/plugin";
-import { idFromBytes } from "@mqb/core/plugin";
+import { idFromBytes, type MessageId, type Metadata } from "@mqb/core/plugin";
 import type { SlabFields } from "@mqb/core/unstable";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
 import { formatChangeKey, writeChangeEvent } from "@mqb/sdk";
@@ -103,7 +102,7 @@ export class ChangeFields implements SlabFields {
     const [from, to] = [chunk.keyStarts[row]!, chunk.keyEnds[row]!];
     if (to > from) metadata.set(names.key, chunk.bytes.toString("utf8", from, to));
     metadata.set(names.position, names.formatPosition(lsn));
-    const transaction = chunk.names?.get(lsn);
+    const transaction = chunk.transactionIds?.get(lsn);
     if (transaction !== undefined) metadata.set(names.transaction, transaction);
     if (options.isSnapshot) metadata.set(names.snapshot, "true");
     const extras = chunk.extras?.get(row);

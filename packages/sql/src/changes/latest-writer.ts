@@ -4,32 +4,32 @@ import type { Logger } from "@mqb/core/plugin";
 export class LatestWriter<T> {
   private readonly write: (value: T) => Promise<void>;
   private readonly log: Logger;
-  private readonly what: string;
-  private waiting: { readonly value: T; readonly done: Promise<void> } | undefined;
+  private readonly description: string;
+  private pending: { readonly value: T; readonly done: Promise<void> } | undefined;
   private running: Promise<void> = Promise.resolve();
 
-  constructor(write: (value: T) => Promise<void>, log: Logger, what: string) {
+  constructor(write: (value: T) => Promise<void>, log: Logger, description: string) {
     this.write = write;
     this.log = log;
-    this.what = what;
+    this.description = description;
   }
 
   /** Resolves when this value or a later one is written. A failure is only logged: it causes redelivery, not loss. */
   save(value: T): Promise<void> {
-    if (this.waiting) {
-      this.waiting = { value, done: this.waiting.done };
-      return this.waiting.done;
+    if (this.pending) {
+      this.pending = { value, done: this.pending.done };
+      return this.pending.done;
     }
     const done = this.running.then(async () => {
-      const latest = this.waiting!.value;
-      this.waiting = undefined;
+      const latest = this.pending!.value;
+      this.pending = undefined;
       try {
         await this.write(latest);
       } catch (error) {
-        this.log.warn(`${this.what} was not stored, so messages may be redelivered after a restart`, { error });
+        this.log.warn(`${this.description} was not stored, so messages may be redelivered after a restart`, { error });
       }
     });
-    this.waiting = { value, done };
+    this.pending = { value, done };
     this.running = done;
     return done;
   }

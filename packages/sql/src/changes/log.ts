@@ -1,7 +1,7 @@
 import { ChangeChunk } from "./chunk.ts";
 
 /** The first `rows` rows of the transaction that commits at `lsn`. */
-export interface Part {
+export interface PartialTransaction {
   readonly lsn: bigint;
   readonly rows: number;
 }
@@ -10,12 +10,12 @@ export interface Part {
 const FIRST_CHUNK_BYTES = 64 * 1024;
 const CHUNK_BYTES = 1 << 20;
 /** The number of chunks that are pooled for reuse. */
-const MAX_FREE = 4;
+const MAX_POOLED_CHUNKS = 4;
 /** Reading pauses when this many bytes are undelivered. */
-const MAX_UNREAD = 4 * 1024 * 1024;
+const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
 
 /** Rows of one chunk that were taken together. */
-export interface Taken {
+export interface RowRange {
   readonly chunk: ChangeChunk;
   readonly from: number;
   readonly to: number;
@@ -29,7 +29,7 @@ export class ChangeLog {
   /** All changes before this position are acked. */
   confirmed: bigint;
   /** All changes before this position were received. */
-  private passed: bigint;
+  private received: bigint;
   /** The size of the undelivered rows, including those of the open transaction. */
   unread = 0;
   private readonly chunks: ChangeChunk[] = [new ChangeChunk(0, FIRST_CHUNK_BYTES)];
@@ -42,18 +42,18 @@ export class ChangeLog {
   /** The first unreleased row of the open transaction, or -1. */
   private open = -1;
   /** The first row of the latest transaction. */
-  private began = 0;
-  /** The ends of unacked transactions, from `firstMark` on. */
-  private marks: { readonly row: number; lsn: bigint }[] = [];
-  private firstMark = 0;
+  private transactionStart = 0;
+  /** The ends of unacked transactions, from `firstCommit` on. */
+  private commits: { readonly row: number; lsn: bigint }[] = [];
+  private firstCommit = 0;
 
   /** Rows of the first transaction that were acked in an earlier stream. */
-  private known: Part | undefined;
+  private ackedPart: PartialTransaction | undefined;
 
-  constructor(confirmed: bigint, known?: Part) {
+  constructor(confirmed: bigint, ackedPart?: PartialTransaction) {
     this.confirmed = confirmed;
-    this.passed = confirmed;
-    this.known = known;
+    this.received = confirmed;
+    this.ackedPart = ackedPart;
   }
 
   get hasReady(): boolean {
@@ -62,7 +62,7 @@ export class ChangeLog {
 
   /** The producer should pause. */
   get isFull(): boolean {
-    return this.unread > MAX_UNREAD && this.hasReady;
+    return this.unread > MAX_UNREAD_BYTES && this.hasReady;
   }
 
   /** No row is buffered or in flight. */
@@ -75,7 +75,7 @@ export class ChangeLog {
   }
 
   begin(): void {
-    this.open = this.began = this.next;
+    this.open = this.transactionStart = this.next;
   }
 
   get isOpen(): boolean {
@@ -113,7 +113,7 @@ export class ChangeLog {
     this.unread -= last.discard(Math.max(0, open - last.base));
     this.next = Math.min(this.next, open);
     this.open = -1;
-    return this.readyRows > this.began;
+    return this.readyRows > this.transactionStart;
   }
 
   /** Makes the rows of the open transaction ready, with `lsn` as their position. */
@@ -127,52 +127,54 @@ export class ChangeLog {
     }
     this.open = this.next;
     this.readyRows = this.next;
-    if (this.known) this.exclude(lsn, this.known);
+    if (this.ackedPart) this.skipAcked(lsn, this.ackedPart);
   }
 
   /** The acked rows of the current transaction, if an ack ends inside it. */
-  partOf({ chunk }: Taken, to: number): Part | undefined {
+  ackedPartOf({ chunk }: RowRange, to: number): PartialTransaction | undefined {
     const lsn = to > 0 ? chunk.lsns[to - 1]! : 0n;
     return lsn > this.confirmed ? { lsn, rows: chunk.ordinals[to - 1]! + 1 } : undefined;
   }
 
-  private exclude(lsn: bigint, known: Part): void {
+  private skipAcked(lsn: bigint, ackedPart: PartialTransaction): void {
     if (!this.hasReady) return;
-    this.known = undefined;
-    if (lsn !== known.lsn) return;
-    let left = known.rows;
-    for (let taken = this.take(left); taken; taken = left > 0 ? this.take(left) : undefined) {
-      left -= taken.to - taken.from;
-      this.ack(taken, taken.to);
+    this.ackedPart = undefined;
+    if (lsn !== ackedPart.lsn) return;
+    let remaining = ackedPart.rows;
+    for (let range = this.take(remaining); range; range = remaining > 0 ? this.take(remaining) : undefined) {
+      remaining -= range.to - range.from;
+      this.ack(range, range.to);
     }
     // The rest of the transaction is released later.
-    if (left > 0) this.known = { lsn, rows: left };
+    if (remaining > 0) this.ackedPart = { lsn, rows: remaining };
   }
 
   commit(lsn: bigint): void {
     this.release(lsn);
     this.open = -1;
-    const last = this.marks.at(-1);
+    const last = this.commits.at(-1);
     // PostgreSQL 14 and older also send empty transactions, which must not accumulate while a batch is in flight.
     if (last?.row === this.next) last.lsn = lsn;
-    else this.marks.push({ row: this.next, lsn });
-    if (lsn > this.passed) this.passed = lsn;
-    this.settleMarks();
+    else this.commits.push({ row: this.next, lsn });
+    if (lsn > this.received) this.received = lsn;
+    this.advanceConfirmed();
   }
 
   /** The server has sent all changes before this position. */
   reached(lsn: bigint): void {
-    if (this.open < 0 && lsn > this.passed) this.passed = lsn;
-    if (this.isIdle && this.passed > this.confirmed) this.confirmed = this.passed;
+    if (this.open < 0 && lsn > this.received) this.received = lsn;
+    if (this.isIdle && this.received > this.confirmed) this.confirmed = this.received;
   }
 
   get position(): bigint {
-    return this.passed;
+    return this.received;
   }
 
-  take(max: number): Taken | undefined {
+  take(max: number): RowRange | undefined {
     if (!this.hasReady) return undefined;
-    const chunk = this.chunks.find((one) => this.read < one.base + one.ready && this.read >= one.base)!;
+    const chunk = this.chunks.find(
+      (candidate) => this.read < candidate.base + candidate.ready && this.read >= candidate.base,
+    )!;
     const from = this.read - chunk.base;
     const to = Math.min(chunk.ready, from + max);
     this.read += to - from;
@@ -181,28 +183,28 @@ export class ChangeLog {
   }
 
   /** Prevents the reuse of the chunk until `recycle`. */
-  retain({ chunk }: Taken): void {
+  retain({ chunk }: RowRange): void {
     chunk.retained++;
   }
 
   /** Call once per `retain`, after `ack`. */
-  recycle({ chunk }: Taken): void {
+  recycle({ chunk }: RowRange): void {
     chunk.retained--;
     // A chunk that is still listed has unacked rows or is still being written.
-    if (!this.chunks.includes(chunk)) this.keep(chunk);
+    if (!this.chunks.includes(chunk)) this.addToPool(chunk);
   }
 
-  private keep(chunk: ChangeChunk): void {
-    if (chunk.retained > 0 || chunk.bytes.length !== CHUNK_BYTES || this.free.length >= MAX_FREE) return;
+  private addToPool(chunk: ChangeChunk): void {
+    if (chunk.retained > 0 || chunk.bytes.length !== CHUNK_BYTES || this.free.length >= MAX_POOLED_CHUNKS) return;
     this.free.push(chunk);
   }
 
   /** Acks the rows before index `to`. Call in row order. */
-  ack({ chunk }: Taken, to: number): void {
+  ack({ chunk }: RowRange, to: number): void {
     this.acked = Math.max(this.acked, chunk.base + to);
     while (this.chunks.length > 1 && this.chunks[0]!.base + this.chunks[0]!.rows <= this.acked)
-      this.keep(this.chunks.shift()!);
-    this.settleMarks();
+      this.addToPool(this.chunks.shift()!);
+    this.advanceConfirmed();
   }
 
   /** Makes all unacked rows deliverable again. */
@@ -215,17 +217,17 @@ export class ChangeLog {
     this.read = this.acked;
   }
 
-  private settleMarks(): void {
-    const { marks } = this;
-    while (this.firstMark < marks.length && marks[this.firstMark]!.row <= this.acked) {
-      const { lsn } = marks[this.firstMark++]!;
+  private advanceConfirmed(): void {
+    const { commits } = this;
+    while (this.firstCommit < commits.length && commits[this.firstCommit]!.row <= this.acked) {
+      const { lsn } = commits[this.firstCommit++]!;
       if (lsn > this.confirmed) this.confirmed = lsn;
     }
-    if (this.firstMark > 1000 || this.firstMark === marks.length) {
-      this.marks = marks.slice(this.firstMark);
-      this.firstMark = 0;
+    if (this.firstCommit > 1000 || this.firstCommit === commits.length) {
+      this.commits = commits.slice(this.firstCommit);
+      this.firstCommit = 0;
     }
-    if (this.isIdle && this.passed > this.confirmed) this.confirmed = this.passed;
+    if (this.isIdle && this.received > this.confirmed) this.confirmed = this.received;
   }
 }
 

@@ -1,7 +1,7 @@
 import { type ChangeChunk, type ChangedTable, type RowExtras, TRUNCATE } from "./chunk.ts";
 import type { ChangeLog } from "./log.ts";
 
-const [SQUARE, SQUARE_END, COMMA, NEWLINE] = [91, 93, 44, 10];
+const [OPEN_BRACKET, CLOSE_BRACKET, COMMA, NEWLINE] = [91, 93, 44, 10];
 
 /** Indexes the rows whose payloads were written at the front of a chunk. */
 export class RowIndexer {
@@ -23,7 +23,7 @@ export class RowIndexer {
     const size = end + 1 - chunk.front;
     chunk.front = end + 1;
     chunk.operations[row] = operation;
-    chunk.relationOf[row] = chunk.numberOf(table);
+    chunk.relationOf[row] = chunk.relationIndex(table);
     chunk.ordinals[row] = ordinal;
     chunk.keyEnds[row] = chunk.back;
     if (keys > 0) chunk.back = this.writeKey(out, chunk.back, keys);
@@ -41,7 +41,7 @@ export class RowIndexer {
   private writeKey(out: Buffer, back: number, count: number): number {
     const { keyRanges } = this;
     let at = back - 1;
-    out[at] = SQUARE_END;
+    out[at] = CLOSE_BRACKET;
     for (let k = count - 2; k >= 0; k -= 2) {
       const from = keyRanges[k]!;
       if (from < 0) {
@@ -55,7 +55,7 @@ export class RowIndexer {
       }
       if (k > 0) out[--at] = COMMA;
     }
-    out[--at] = SQUARE;
+    out[--at] = OPEN_BRACKET;
     return at;
   }
 }

@@ -1,7 +1,7 @@
-import { type Consumer, type Delivery, type EndpointStatus, endOfInput } from "@mqb/core/plugin";
+import { type Consumer, type Delivery, endOfInput, type EndpointStatus } from "@mqb/core/plugin";
 import { once } from "@mqb/sdk";
 import { changedTable, INSERT } from "./chunk.ts";
-import { DeliveryQueue, EMPTY_DELIVERY, type Settled } from "./delivery-queue.ts";
+import { type CommitResult, DeliveryQueue, EMPTY_DELIVERY } from "./delivery-queue.ts";
 import type { FieldOptions } from "./fields.ts";
 import { FlowControl } from "./flow-control.ts";
 import { ChangeLog } from "./log.ts";
@@ -143,7 +143,7 @@ export class SnapshotConsumer implements Consumer, SnapshotOutput {
     this.flow.notifyCapacity();
   }
 
-  private async settled({ taken: { chunk, from }, to }: Settled): Promise<void> {
+  private async settled({ range: { chunk, from }, to }: CommitResult): Promise<void> {
     this.pendingSaves++;
     try {
       if (to === from) return;

@@ -28,7 +28,7 @@ interface Pattern {
 type TableList = string | readonly string[];
 
 export function splitTableList(written: TableList): readonly string[] {
-  return typeof written === "string" ? written.split(",").map((one) => one.trim()) : written;
+  return typeof written === "string" ? written.split(",").map((item) => item.trim()) : written;
 }
 
 /** The `tables` option: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. */
@@ -39,20 +39,25 @@ export class TablePatterns {
   constructor(written: TableList, defaultSchema: string, ignoresCase = false) {
     const patterns = splitTableList(written);
     const compile = (pattern: string): Pattern => compilePattern(pattern, defaultSchema, ignoresCase);
-    this.included = patterns.filter((one) => !one.startsWith("!")).map(compile);
-    this.excluded = patterns.filter((one) => one.startsWith("!")).map((one) => compile(one.slice(1)));
+    this.included = patterns.filter((pattern) => !pattern.startsWith("!")).map(compile);
+    this.excluded = patterns.filter((pattern) => pattern.startsWith("!")).map((item) => compile(item.slice(1)));
   }
 
   /** Returns the reason why a list is invalid, or `undefined`. */
   static validate(written: TableList): string | undefined {
     const patterns = splitTableList(written);
-    const invalid = patterns.find((one) => !/^!?[^.!][^.]*(?:\.[^.]+)?$/.test(one));
+    const invalid = patterns.find((pattern) => !/^!?[^.!][^.]*(?:\.[^.]+)?$/.test(pattern));
     if (invalid !== undefined) return `"${invalid}" is not a table pattern; use name, schema.name or schema.*`;
-    return patterns.some((one) => !one.startsWith("!")) ? undefined : "it selects no table; use * for all tables";
+    return patterns.some((pattern) => !pattern.startsWith("!"))
+      ? undefined
+      : "it selects no table; use * for all tables";
   }
 
   matches(table: SourceTable): boolean {
-    return this.included.some((one) => one.matches(table)) && !this.excluded.some((one) => one.matches(table));
+    return (
+      this.included.some((candidate) => candidate.matches(table)) &&
+      !this.excluded.some((candidate) => candidate.matches(table))
+    );
   }
 
   /** Whether a table in this schema could match. */

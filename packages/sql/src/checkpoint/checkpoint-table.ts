@@ -7,7 +7,7 @@ export class CheckpointTable implements CheckpointStorage {
   private readonly database: SqlDatabase;
   private readonly name: string;
   private readonly table: string;
-  private isThere = false;
+  private isKnownToExist = false;
 
   constructor(database: SqlDatabase, table: string) {
     this.database = database;
@@ -54,7 +54,8 @@ export class CheckpointTable implements CheckpointStorage {
   async close(): Promise<void> {}
 
   private async exists(): Promise<boolean> {
-    return (this.isThere ||= (await this.database.describe({ table: this.name, written: this.name })) !== undefined);
+    return (this.isKnownToExist ||=
+      (await this.database.describe({ table: this.name, written: this.name })) !== undefined);
   }
 
   private async create(): Promise<void> {
@@ -65,6 +66,6 @@ export class CheckpointTable implements CheckpointStorage {
       // In PostgreSQL, IF NOT EXISTS fails if another process creates the table concurrently.
       if (!(await this.exists())) throw error;
     }
-    this.isThere = true;
+    this.isKnownToExist = true;
   }
 }

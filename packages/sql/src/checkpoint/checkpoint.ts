@@ -48,7 +48,7 @@ export function cursorCheckpoint(
         if ("url" in location)
           return stateStorage(await context.openStore(location.url, { purpose: "checkpoint", namespace: table }));
         const database = await connect();
-        return database.own?.positions(location.table) ?? new CheckpointTable(database, location.table);
+        return database.stateTables?.positions(location.table) ?? new CheckpointTable(database, location.table);
       },
     },
     () => context.clock.now(),

@@ -5,7 +5,7 @@ import type { RowBuilder, Rows } from "./rows.ts";
 export type BatchWriter = (batch: MessageBatch, attempt: Attempt) => Promise<void>;
 
 export function rowWriter(rows: RowBuilder): BatchWriter {
-  return async (batch, attempt) => attempt.writeRows(await rows.make(batch, attempt.verifySchema));
+  return async (batch, attempt) => attempt.writeRows(await rows.build(batch, attempt.verifySchema));
 }
 
 /** One attempt to write a batch with one version of the schema. */

@@ -4,7 +4,7 @@ import { errors } from "../errors.ts";
 import type { Mapping } from "./column-map.ts";
 import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
-import { type ByteGroup, isTextThroughout, payloadAt, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
+import { type ByteGroup, isBatchUtf8, payloadAt, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
 
 export interface ColumnSetup extends RecordSetup {
   /** Column names as the database spells them. */
@@ -15,16 +15,16 @@ export interface ColumnSetup extends RecordSetup {
   readonly target: string;
 }
 
-interface Open {
+interface PendingGroup {
   readonly insert: PreparedInsert;
   readonly positions: number[];
-  readonly form: Form;
+  readonly transfer: Transfer;
   readonly rows: Bound[][];
   readonly writer: RowWriter | undefined;
 }
 
 /** How records are passed to the driver: as JSON, as the bytes of each field, or as encoded values. */
-type Form = "json" | "fields" | "rows";
+type Transfer = "json" | "fields" | "rows";
 
 /** The maximum number of cached prepared statements. */
 const MAX_PREPARED = 200;
@@ -43,16 +43,16 @@ export class ColumnRows implements RowBuilder {
     this.records = new RecordReader(setup);
   }
 
-  make(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows> {
-    const isText = isTextThroughout(batch);
+  build(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows> {
+    const isText = isBatchUtf8(batch);
     const first = this.setup.key.length === 0 ? this.tryRead(batch, 0, isText) : undefined;
-    const insert = first && this.known(first);
-    const grouped = (from: number): Promise<Rows> => this.grouped(batch, isText, from, verifySchema);
-    return insert?.executeWhile ? this.streamed(batch, isText, insert, grouped) : grouped(0);
+    const insert = first && this.cachedInsert(first);
+    const buildGroups = (from: number): Promise<Rows> => this.buildGroups(batch, isText, from, verifySchema);
+    return insert?.executeWhile ? this.buildStream(batch, isText, insert, buildGroups) : buildGroups(0);
   }
 
   /** Streams records into a running statement, up to the first one that needs another statement. */
-  private streamed(
+  private buildStream(
     batch: MessageBatch,
     isText: boolean,
     insert: PreparedInsert,
@@ -61,7 +61,7 @@ export class ColumnRows implements RowBuilder {
     const positions: number[] = [];
     const next = (writer: ValueWriter): boolean => {
       const mapping = this.tryRead(batch, positions.length, isText);
-      if (!mapping || this.known(mapping) !== insert) return false;
+      if (!mapping || this.cachedInsert(mapping) !== insert) return false;
       positions.push(positions.length);
       this.records.write(writer, mapping);
       return true;
@@ -74,7 +74,7 @@ export class ColumnRows implements RowBuilder {
     return { groups: [group], failed: new Map(), rest: () => rest(positions.length) };
   }
 
-  /** Returns `undefined` for a record that `grouped` must verify or reject. */
+  /** Returns `undefined` for a record that `buildGroups` must verify or reject. */
   private tryRead(batch: MessageBatch, index: number, isText: boolean): Mapping | undefined {
     try {
       const mapping = index < batch.length ? this.read(batch, index, isText) : undefined;
@@ -84,7 +84,7 @@ export class ColumnRows implements RowBuilder {
     }
   }
 
-  private async grouped(
+  private async buildGroups(
     batch: MessageBatch,
     isText: boolean,
     from: number,
@@ -92,36 +92,36 @@ export class ColumnRows implements RowBuilder {
   ): Promise<Rows> {
     const failed = new Map<number, unknown>();
     const groups: (RowGroup | ByteGroup)[] = [];
-    let open = new Map<PreparedInsert, Open>();
+    let open = new Map<PreparedInsert, PendingGroup>();
     // A repeated key starts a new statement, so that the later row wins.
     let keys = new Set<string>();
     const close = (): void => {
-      for (const group of open.values()) groups.push(this.closed(group, batch));
+      for (const group of open.values()) groups.push(this.finishGroup(group, batch));
       open = new Map();
       keys = new Set();
     };
     for (let i = from; i < batch.length; i++) {
       try {
         let mapping = this.read(batch, i, isText);
-        let insert = this.known(mapping);
+        let insert = this.cachedInsert(mapping);
         if (!insert || !this.records.isVerified(mapping)) {
           await this.records.verify(mapping, verifySchema);
           insert ??= await this.prepare(mapping);
           // A concurrent batch may have used the reader.
           mapping = this.read(batch, i, isText);
         }
-        const form = formOf(insert, mapping.isExact && this.records.isVerbatim);
-        const row = form === "rows" ? this.row(insert, mapping) : undefined;
+        const transfer = transferOf(insert, mapping.isExact && this.records.isVerbatim);
+        const row = transfer === "rows" ? this.row(insert, mapping) : undefined;
         const key = this.keyOf(mapping);
         let group = open.get(insert);
-        if ((key !== undefined && keys.has(key)) || (group && group.form !== form)) {
+        if ((key !== undefined && keys.has(key)) || (group && group.transfer !== transfer)) {
           close();
           group = undefined;
         }
         if (key !== undefined) keys.add(key);
         if (!group) {
-          const writer = form === "fields" ? insert.writer!() : undefined;
-          open.set(insert, (group = { insert, form, positions: [], rows: [], writer }));
+          const writer = transfer === "fields" ? insert.writer!() : undefined;
+          open.set(insert, (group = { insert, transfer, positions: [], rows: [], writer }));
         }
         group.positions.push(i);
         if (row) group.rows.push(row);
@@ -134,8 +134,11 @@ export class ColumnRows implements RowBuilder {
     return { groups, failed };
   }
 
-  private closed({ insert, form, positions, rows, writer }: Open, batch: MessageBatch): RowGroup | ByteGroup {
-    if (form === "rows") return { insert, positions, rows };
+  private finishGroup(
+    { insert, transfer, positions, rows, writer }: PendingGroup,
+    batch: MessageBatch,
+  ): RowGroup | ByteGroup {
+    if (transfer === "rows") return { insert, positions, rows };
     return {
       positions,
       execute: (signal) => (writer ? writer.execute(signal) : insert.executeJson!(jsonArray(batch, positions), signal)),
@@ -145,17 +148,17 @@ export class ColumnRows implements RowBuilder {
 
   private asRows(insert: PreparedInsert, positions: readonly number[], batch: MessageBatch): Rows {
     const failed = new Map<number, unknown>();
-    const kept: number[] = [];
+    const valid: number[] = [];
     const rows: Bound[][] = [];
     for (const position of positions) {
       try {
         rows.push(this.row(insert, this.read(batch, position, false)));
-        kept.push(position);
+        valid.push(position);
       } catch (error) {
         failed.set(position, error);
       }
     }
-    return { groups: rows.length > 0 ? [{ insert, positions: kept, rows }] : [], failed };
+    return { groups: rows.length > 0 ? [{ insert, positions: valid, rows }] : [], failed };
   }
 
   private read(batch: MessageBatch, index: number, isText: boolean): Mapping {
@@ -164,7 +167,7 @@ export class ColumnRows implements RowBuilder {
     return mapping;
   }
 
-  private known(mapping: Mapping): PreparedInsert | undefined {
+  private cachedInsert(mapping: Mapping): PreparedInsert | undefined {
     let insert = this.inserts.get(mapping);
     if (insert) return insert;
     insert = this.prepared.get(nameOf(mapping.columns));
@@ -200,7 +203,7 @@ export class ColumnRows implements RowBuilder {
   }
 }
 
-function formOf(insert: PreparedInsert, isVerbatim: boolean): Form {
+function transferOf(insert: PreparedInsert, isVerbatim: boolean): Transfer {
   if (insert.executeJson && isVerbatim) return "json";
   return insert.writer ? "fields" : "rows";
 }

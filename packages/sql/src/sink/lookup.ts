@@ -15,7 +15,7 @@ export function lookupWriter(lookup: PreparedLookup, values: TokenValues, warnin
     const encoded = values.encode(batch);
     for (const [position, error] of encoded.failed) await attempt.fail([position], error);
     await attempt.bisect(encoded.positions, encoded.rows, async (rows, positions) => {
-      const results = await lookup.ask(rows, attempt.signal);
+      const results = await lookup.execute(rows, attempt.signal);
       for (const [i, position] of positions.entries()) {
         if (lookup.replacesInvalidUtf8 && results[i]?.includes("\ufffd"))
           warnings.report("invalid_utf8", REPLACED, batch, position);

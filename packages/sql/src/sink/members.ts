@@ -31,7 +31,7 @@ export class Members {
 
   /** Returns false unless `bytes[start .. end)` is one JSON object. */
   read(bytes: Buffer, start: number, end: number): boolean {
-    if (this.readAlike(bytes, start, end)) return true;
+    if (this.readSameShape(bytes, start, end)) return true;
     this.frame = [];
     if (!this.walk(bytes, start, end)) return false;
     const { starts, ends } = this;
@@ -41,7 +41,7 @@ export class Members {
   }
 
   /** Returns false if the object differs from the previous one in more than its values. */
-  private readAlike(bytes: Buffer, start: number, end: number): boolean {
+  private readSameShape(bytes: Buffer, start: number, end: number): boolean {
     const { frame, starts, ends, stack } = this;
     let at = start;
     for (let i = 0; i < frame.length; i++) {

@@ -1,7 +1,7 @@
 import { CHANGE_METADATA, codeOf, describeError, kindOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { keyNames } from "../key.ts";
 import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
 import { parseStatement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
@@ -15,8 +15,8 @@ import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
 import { appliesChanges, writesColumns } from "./mode.ts";
 import { PayloadRows } from "./payload-rows.ts";
 import { SqlPublisher } from "./publisher.ts";
-import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
+import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
 import { TemplateRows } from "./template-rows.ts";
 import { TokenValues } from "./token-values.ts";
 import { Warnings } from "./warnings.ts";
@@ -90,7 +90,7 @@ function isEnvironmentFault({ config, addedColumns, schemaState }: Sink, error: 
   switch (kindOf(error, "retryable")) {
     case "config":
       // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
-      return !["MQB_SQLITE_GONE", "MQB_SQL_DEFINITION", "MQB_SQL_UNKNOWN_FIELDS"].includes(codeOf(error) ?? "");
+      return !["MQB_SQLITE_FILE_REMOVED", "MQB_SQL_DEFINITION", "MQB_SQL_UNKNOWN_FIELDS"].includes(codeOf(error) ?? "");
     case "retryable":
       // Only a reconnect keeps later batches from overtaking nacked change events.
       return appliesChanges(config) && hasChangeEvents(batch);
@@ -176,7 +176,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const map = new ColumnMap(columns, undefined);
   const resolve = (field: string, name: string): string => {
     const column = map.find(name);
-    if (!column) throw errors.NO_COLUMN({ field, column: name, target, columns: columns.map((one) => one.name) });
+    if (!column) throw errors.NO_COLUMN({ field, column: name, target, columns: columns.map((column) => column.name) });
     return column.name;
   };
   const key = keyNames(config.key).map((name) => resolve("key", name));

@@ -13,7 +13,7 @@ export class PayloadRows implements RowBuilder {
     this.insert = insert;
   }
 
-  make(batch: MessageBatch): Rows {
+  build(batch: MessageBatch): Rows {
     const { insert } = this;
     if (!insert.executePayloads || batch.length < MIN_BULK_ROWS) return this.asRows(batch);
     return wholeBatch(

@@ -3,19 +3,19 @@ import {
   codeOf,
   describeError,
   type EndpointStatus,
+  errors as commonErrors,
   failed,
   kindOf,
   type MessageBatch,
-  type Outcome,
   orAborted,
+  type Outcome,
   type Publisher,
   replied,
   type TableDescription,
 } from "@mqb/sdk";
-import { errors } from "../errors.ts";
 import { Attempt, type BatchWriter } from "./attempt.ts";
-import type { Preparation } from "./schema/table-schema.ts";
 import type { SchemaCache } from "./schema-cache.ts";
+import type { Preparation } from "./schema/table-schema.ts";
 
 export interface PublisherSetup {
   readonly writers: SchemaCache<BatchWriter>;
@@ -47,13 +47,15 @@ export class SqlPublisher implements Publisher {
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closing) throw errors.CLOSED({ target: this.setup.target });
+    if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
     if (batch.length === 0) return undefined;
     const outcomes = await this.write(batch, signal).catch((error: unknown) =>
       new Array<Outcome>(batch.length).fill(failed(this.setup.reclassify(error, batch))),
     );
-    const fault = outcomes?.find((one) => one.type === "failed" && kindOf(one.error, "retryable") !== "permanent");
-    this.lastError = fault?.type === "failed" ? describeError(fault.error) : undefined;
+    const failure = outcomes?.find(
+      (outcome) => outcome.type === "failed" && kindOf(outcome.error, "retryable") !== "permanent",
+    );
+    this.lastError = failure?.type === "failed" ? describeError(failure.error) : undefined;
     return outcomes;
   }
 

@@ -207,11 +207,12 @@ export class RecordReader {
     const { bytes } = this;
     const { starts, ends, shape } = this.members;
     const index = columns.findIndex(({ name }) => name === this.setup.extra);
-    const own = members[index]!;
+    const extraMember = members[index]!;
     const fields = new Map<string, string>();
-    if (own >= 0 && kindAt(bytes, starts[own]!) !== FieldKind.null) {
+    if (extraMember >= 0 && kindAt(bytes, starts[extraMember]!) !== FieldKind.null) {
       const inner = new Members();
-      if (!inner.read(bytes, starts[own]!, ends[own]!)) throw errors.EXTRA_COLUMN({ column: columns[index]!.name });
+      if (!inner.read(bytes, starts[extraMember]!, ends[extraMember]!))
+        throw errors.EXTRA_COLUMN({ column: columns[index]!.name });
       for (const [i, name] of inner.shape.names.entries())
         fields.set(name, bytes.toString("utf8", inner.starts[i], inner.ends[i]));
     }

@@ -1,6 +1,7 @@
 import {
   ACCEPTED,
   type EndpointStatus,
+  errors as commonErrors,
   failed,
   kindOf,
   type MessageBatch,
@@ -8,7 +9,6 @@ import {
   type Publisher,
   type TableDescription,
 } from "@mqb/sdk";
-import { errors } from "../errors.ts";
 import type { TableName } from "../table-name.ts";
 import type { SqlPublisher } from "./publisher.ts";
 
@@ -37,7 +37,7 @@ export class RoutingPublisher implements Publisher {
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closing) throw errors.CLOSED({ target: this.setup.target });
+    if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
     await this.flush();
     const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
     const routed: [index: number, table: SqlPublisher][] = [];
@@ -55,7 +55,9 @@ export class RoutingPublisher implements Publisher {
       const results = stopped ? undefined : await table.send(part, signal);
       for (const [i, index] of indices.entries()) outcomes[index] = stopped ?? results?.[i] ?? ACCEPTED;
       // Later messages must not overtake one that will be retried.
-      stopped ??= results?.find((one) => one.type === "failed" && kindOf(one.error, "retryable") !== "permanent");
+      stopped ??= results?.find(
+        (result) => result.type === "failed" && kindOf(result.error, "retryable") !== "permanent",
+      );
     }
     return outcomes;
   }

@@ -1,6 +1,5 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import type { Bound, PreparedInsert } from "../contract.ts";
 
 /** Rows that one prepared statement writes. */
@@ -28,7 +27,7 @@ export interface Rows {
 
 /** Converts messages to rows. */
 export interface RowBuilder {
-  make(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows>;
+  build(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows>;
 }
 
 /** Returns one group with all messages of a batch. */
@@ -54,7 +53,7 @@ export function payloadAt(
  * Checks in one pass that all JSON payloads are UTF-8, which works because JSON starts and ends with an ASCII
  * character. If it returns false, each payload must be checked.
  */
-export function isTextThroughout({ unsafeSlab: slab }: MessageBatch): boolean {
+export function isBatchUtf8({ unsafeSlab: slab }: MessageBatch): boolean {
   if (!slab || slab.starts.length === 0) return false;
   let [from, to] = [slab.starts[0]!, 0];
   for (let i = 0; i < slab.starts.length; i++) {

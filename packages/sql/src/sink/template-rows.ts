@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { PreparedInsert } from "../contract.ts";
 import type { ValueWriter } from "./encoded-row.ts";
-import { isTextThroughout, type RowBuilder, type Rows, wholeBatch } from "./rows.ts";
+import { isBatchUtf8, type RowBuilder, type Rows, wholeBatch } from "./rows.ts";
 import type { TokenValues } from "./token-values.ts";
 
 /** Binds the tokens of an `insert_query`. */
@@ -14,11 +14,11 @@ export class TemplateRows implements RowBuilder {
     this.values = values;
   }
 
-  make(batch: MessageBatch): Rows {
+  build(batch: MessageBatch): Rows {
     if (this.insert.executeWhile) return this.streamed(batch);
     const writer = this.insert.writer?.();
     if (!writer) return this.asRows(batch);
-    const isText = isTextThroughout(batch);
+    const isText = isBatchUtf8(batch);
     try {
       for (let i = 0; i < batch.length; i++) this.values.write(batch, i, isText, writer);
     } catch {
@@ -33,7 +33,7 @@ export class TemplateRows implements RowBuilder {
   }
 
   private streamed(batch: MessageBatch): Rows {
-    const isText = isTextThroughout(batch);
+    const isText = isBatchUtf8(batch);
     let index = 0;
     const next = (writer: ValueWriter): boolean => {
       if (index === batch.length) return false;

@@ -7,7 +7,7 @@ import { errors } from "../errors.ts";
 import { isJsonNull } from "../json-nulls.ts";
 import type { Statement } from "../statement/parse.ts";
 import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
-import { isTextThroughout } from "./rows.ts";
+import { isBatchUtf8 } from "./rows.ts";
 import { adaptValue, type Field, JSON_NULL, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -25,7 +25,7 @@ export class TokenValues {
   private readonly binding: Binding;
   private readonly fields: PayloadFields;
   /** The field index of each token, or -1 for a metadata token. */
-  private readonly numbers: readonly number[];
+  private readonly fieldIndexes: readonly number[];
   private readonly encoded = new EncodedRow();
 
   /** Pass `warnings` if the statement stores its values. In a read-only lookup, NULL simply matches no row. */
@@ -45,7 +45,9 @@ export class TokenValues {
     this.warnings = warnings;
     this.binding = binding;
     const paths: (readonly string[])[] = [];
-    this.numbers = statement.sources.map((source) => (source.from === "payload" ? paths.push(source.path) - 1 : -1));
+    this.fieldIndexes = statement.sources.map((source) =>
+      source.from === "payload" ? paths.push(source.path) - 1 : -1,
+    );
     this.fields = new PayloadFields(paths);
   }
 
@@ -54,7 +56,7 @@ export class TokenValues {
     const positions: number[] = [];
     const rows: Bound[][] = [];
     const failed = new Map<number, unknown>();
-    const isText = isTextThroughout(batch);
+    const isText = isBatchUtf8(batch);
     for (let i = 0; i < batch.length; i++) {
       try {
         const row = this.encoded.begin(this.binding.encoders);
@@ -68,31 +70,31 @@ export class TokenValues {
     return { positions, rows, failed };
   }
 
-  /** Passes one value per token to `taker`; a missing value is NULL. Throws a permanent error for an invalid payload. */
-  write(batch: MessageBatch, index: number, isText: boolean, taker: ValueWriter): void {
+  /** Passes one value per token to `writer`; a missing value is NULL. Throws a permanent error for an invalid payload. */
+  write(batch: MessageBatch, index: number, isText: boolean, writer: ValueWriter): void {
     const { sources, tokens } = this.statement;
     this.fields.select(batch, index);
     if (this.fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
     for (let i = 0; i < sources.length; i++) {
       const source = sources[i]!;
       const text = source.from === "metadata" ? batch.metadata(index).get(source.key) : undefined;
-      if (text !== undefined) taker.bound(i, this.binding.text(i, wellFormed(text)));
-      else if (source.from === "metadata" || !this.writeField(batch, index, i, taker)) {
+      if (text !== undefined) writer.bound(i, this.binding.text(i, wellFormed(text)));
+      else if (source.from === "metadata" || !this.writeField(batch, index, i, writer)) {
         this.warnings?.warn(`a message has no value for ${tokens[i]}; NULL is bound instead`);
         this.warnings?.count("missing_values", batch, index);
-        taker.bound(i, null);
+        writer.bound(i, null);
       }
     }
   }
 
   /** Returns false if the payload lacks the field. */
-  private writeField(batch: MessageBatch, index: number, token: number, taker: ValueWriter): boolean {
+  private writeField(batch: MessageBatch, index: number, token: number, writer: ValueWriter): boolean {
     const { json, spans } = this.fields;
     if (!json && this.warnings) {
       this.warnings.warn("messages whose payload is not JSON are rejected, because the statement binds payload fields");
       throw framingError(batch.payload(index)) ?? errors.NOT_AN_OBJECT({ what: "not JSON" });
     }
-    const at = json ? this.fields.spanIndex(this.numbers[token]!) : -1;
+    const at = json ? this.fields.spanIndex(this.fieldIndexes[token]!) : -1;
     if (at < 0) return false;
     const kind = spans!.kinds[at] as Kind;
     const column = this.coerced[token];
@@ -106,9 +108,9 @@ export class TokenValues {
             report: (loss, message) => this.warnings?.report(loss, message, batch, index),
             rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
           });
-    if (adapted) taker.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
-    else if (kind === FieldKind.null) taker.bound(token, null);
-    else taker.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);
+    if (adapted) writer.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
+    else if (kind === FieldKind.null) writer.bound(token, null);
+    else writer.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);
     return true;
   }
 

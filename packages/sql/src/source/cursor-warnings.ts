@@ -1,8 +1,7 @@
 import type { ConnectorContext } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
-import type { PreparedPages, SqlDatabase, TableInfo } from "../contract.ts";
+import type { PreparedPages, SqlDatabase, SqlDriver, TableInfo } from "../contract.ts";
 import { driverFor } from "../driver.ts";
-import { lateRows } from "../late-rows.ts";
 import { quoteIdentifier, type TableName } from "../table-name.ts";
 import { findColumn, isUnique } from "./keyset.ts";
 
@@ -34,7 +33,7 @@ export async function warnAboutCursor(
     if (pages.kind === "str" && columns.length === 1 && UNORDERED_UUID.test((await pages.last(context.signal)) ?? ""))
       warn("contains random UUIDs: most new rows sort before the position and are skipped; use an increasing column");
     // A route has already logged this when its configuration was checked.
-    const late = route === NO_ROUTE ? lateRows(config, driver) : undefined;
+    const late = route === NO_ROUTE ? lateCommitWarning(config, driver) : undefined;
     if (late) warn(`is not safe with concurrent writers: ${late}`);
     if (config.cursor_id == null) warn("has no cursor_id: the position is not stored, and a restart repeats all rows");
   }
@@ -54,4 +53,14 @@ async function hasNulls(
   });
   if (conditions.length === 0) return false;
   return (await database.execute(`SELECT 1 FROM ${info.sql} WHERE ${conditions.join(" OR ")} LIMIT 1`, [])).length > 0;
+}
+
+/** Describes how a cursor can miss late commits. Undefined if it cannot, or if `cursor_safety` is set explicitly. */
+export function lateCommitWarning(
+  { cursor_column: column, cursor_safety: safety }: SqlxConfig,
+  { singleWriter, reportsWriters }: Pick<SqlDriver, "singleWriter" | "reportsWriters">,
+): string | undefined {
+  if (column == null || safety != null || singleWriter) return undefined;
+  const remedy = `set cursor_safety: ${reportsWriters ? "snapshot" : "lag"}, or none to accept the risk`;
+  return `a row is skipped if it is committed after a row with a greater ${column} was read; ${remedy}`;
 }

@@ -1,8 +1,8 @@
-import { type ConnectorContext, type CursorReader, checkpointErrors, cursorSource, parseTypedPosition } from "@mqb/sdk";
+import { checkpointErrors, type ConnectorContext, type CursorReader, cursorSource, parseTypedPosition } from "@mqb/sdk";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";
-import { toDescription } from "../description.ts";
+import { toDescription } from "../database.ts";
 import { driverFor } from "../driver.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { parseTableName } from "../table-name.ts";

@@ -4,19 +4,19 @@ import type { PreparedPages } from "../contract.ts";
 /**
  * Returns whether all rows whose values were assigned before the fence was created are now committed or rolled back.
  */
-type Passed = (signal: AbortSignal) => Promise<boolean>;
+type Fence = (signal: AbortSignal) => Promise<boolean>;
 
 interface Pending {
   readonly value: string;
-  readonly passed: Passed;
+  readonly hasPassed: Fence;
   readonly since: number;
-  told: boolean;
+  hasWarned: boolean;
 }
 
 interface HorizonSetup {
   readonly pages: Pick<PreparedPages, "last">;
   /** Creates a fence. Call it after reading the value that it protects. */
-  readonly fence: (signal: AbortSignal) => Promise<Passed>;
+  readonly fence: (signal: AbortSignal) => Promise<Fence>;
   /** Stops at the first value, because a drain would otherwise never end while writers are active. */
   readonly once: boolean;
   readonly clock: Clock;
@@ -35,7 +35,7 @@ const WARN_AFTER_MS = 60_000;
 export class Horizon {
   private readonly setup: HorizonSetup;
   private bound: string | undefined;
-  private isSpent = false;
+  private isExhausted = false;
   private pending: Pending | undefined;
 
   constructor(setup: HorizonSetup) {
@@ -49,18 +49,18 @@ export class Horizon {
 
   /** Returns the upper bound of the next read, or `undefined` if there is nothing to read yet. */
   async next(signal: AbortSignal): Promise<string | undefined> {
-    if (this.bound === undefined || this.isSpent) await this.advance(signal);
-    return this.isSpent ? undefined : this.bound;
+    if (this.bound === undefined || this.isExhausted) await this.advance(signal);
+    return this.isExhausted ? undefined : this.bound;
   }
 
   /** Records that all rows up to the horizon were read. */
   markRead(): void {
-    this.isSpent = true;
+    this.isExhausted = true;
   }
 
   /** Records that rows before the horizon must be read again. */
   reopen(): void {
-    this.isSpent = false;
+    this.isExhausted = false;
   }
 
   private async advance(signal: AbortSignal): Promise<void> {
@@ -69,19 +69,19 @@ export class Horizon {
     if (!this.pending) {
       const value = await pages.last(signal);
       if (value === undefined || value === this.bound) return;
-      this.pending = { value, passed: await fence(signal), since: clock.monotonic(), told: false };
+      this.pending = { value, hasPassed: await fence(signal), since: clock.monotonic(), hasWarned: false };
     }
     const { pending } = this;
-    if (!(await pending.passed(signal))) return this.tell(pending);
+    if (!(await pending.hasPassed(signal))) return this.warnIfSlow(pending);
     this.bound = pending.value;
-    this.isSpent = false;
+    this.isExhausted = false;
     this.pending = undefined;
   }
 
-  private tell(pending: Pending): void {
+  private warnIfSlow(pending: Pending): void {
     const { clock, log, target } = this.setup;
-    if (pending.told || clock.monotonic() - pending.since < WARN_AFTER_MS) return;
-    pending.told = true;
+    if (pending.hasWarned || clock.monotonic() - pending.since < WARN_AFTER_MS) return;
+    pending.hasWarned = true;
     log.warn(
       `rows of ${target} have waited for ${WARN_AFTER_MS / 1000} s: an open transaction may still commit smaller cursor values`,
     );
@@ -91,12 +91,12 @@ export class Horizon {
 /** Waits for the transactions that are open when the fence is created. */
 export function writersFence(pages: PreparedPages): HorizonSetup["fence"] {
   return async (signal) => {
-    let left = await pages.writers!(signal);
+    let remaining = await pages.writers!(signal);
     return async (later) => {
-      if (left.size === 0) return true;
+      if (remaining.size === 0) return true;
       const now = await pages.writers!(later);
-      left = new Set([...left].filter((writer) => now.has(writer)));
-      return left.size === 0;
+      remaining = new Set([...remaining].filter((writer) => now.has(writer)));
+      return remaining.size === 0;
     };
   };
 }

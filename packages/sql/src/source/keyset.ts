@@ -1,6 +1,6 @@
+import { keyNames } from "../config.ts";
 import type { ColumnInfo, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { keyNames } from "../key.ts";
 
 /** Finds a column by its exact name, or else ignoring case. */
 export function findColumn<C extends ColumnInfo>(columns: readonly C[], name: string): C | undefined {
@@ -22,7 +22,12 @@ export function cursorColumns<C extends ColumnInfo>(
   return (findColumn(columns, cursor) || keyNames(cursor).length === 0 ? [cursor] : keyNames(cursor)).map((name) => {
     const column = findColumn(columns, name);
     if (column) return column;
-    throw errors.NO_COLUMN({ field: "cursor_column", column: name, target, columns: columns.map((one) => one.name) });
+    throw errors.NO_COLUMN({
+      field: "cursor_column",
+      column: name,
+      target,
+      columns: columns.map((column) => column.name),
+    });
   });
 }
 

@@ -1,10 +1,10 @@
-import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
+import { type Slab, slabBatch, type SlabFields } from "@mqb/core/unstable";
+import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
 import type { MessageBatch, Metadata, Page } from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { JSON_NULLS } from "../json-nulls.ts";
 import type { Warnings } from "../sink/warnings.ts";
-import { CursorValues } from "./cursor-values.ts";
 import type { Horizon } from "./horizon.ts";
 
 export interface PageReaderOptions {
@@ -88,7 +88,8 @@ export class PageReader {
     const value = this.valueAt(slab, row);
     let start = row;
     while (start > from && this.valueAt(slab, start - 1) === value) start--;
-    if (start === from) throw errors.CURSOR_RUN({ column: this.options.column, target: this.options.target, max });
+    if (start === from)
+      throw errors.CURSOR_DUPLICATES({ column: this.options.column, target: this.options.target, max });
     return start;
   }
 
@@ -176,4 +177,28 @@ export function reportAmbiguous(
       const message = `column ${name} holds a blob but is not declared BLOB, or hexadecimal text but is declared BLOB; both are emitted as hexadecimal, so a copy confuses text and bytes; correct the declared type`;
       warnings.report("ambiguous_values", message, batch, index);
     }
+}
+
+/** Reads the position of a row from its cursor columns. */
+class CursorValues {
+  private readonly finder: FieldFinder;
+  private readonly columns: readonly string[];
+
+  constructor(columns: readonly string[]) {
+    this.finder = compileFields(columns.map((column) => [column]));
+    this.columns = columns;
+  }
+
+  /** Returns `undefined` unless every cursor value is a number or a string. */
+  of({ bytes, starts, ends }: Slab, row: number): string | undefined {
+    const { finder } = this;
+    if (!finder.find(bytes, starts[row]!, ends[row]!)) return undefined;
+    const values = this.columns.map((_, i) => {
+      const [start, end] = [finder.starts[i]!, finder.ends[i]!];
+      if (finder.kinds[i] === FieldKind.number) return numberText(bytes, start, end);
+      return finder.kinds[i] === FieldKind.string ? readString(bytes, start, end) : undefined;
+    });
+    if (values.includes(undefined)) return undefined;
+    return values.length === 1 ? values[0] : JSON.stringify(values);
+  }
 }

@@ -2,17 +2,17 @@ import { slabBatch } from "@mqb/core/unstable";
 import {
   batchOf,
   type Consumer,
-  errors as commonErrors,
   type Delivery,
   describeError,
-  type EndpointStatus,
   endOfInput,
+  type EndpointStatus,
+  errors as commonErrors,
   kindOf,
   type MessageBatch,
   type Metadata,
   Notifier,
-  type OpenContext,
   once,
+  type OpenContext,
   type TableDescription,
 } from "@mqb/sdk";
 import type { PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
@@ -104,7 +104,7 @@ export class Scan {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.closing.abort(errors.CLOSED({ target: this.target }));
+    this.closing.abort(commonErrors.CLOSED({ target: this.target }));
     this.changed.notify();
     await Promise.all([this.running, this.database.close()]);
   }
@@ -128,12 +128,12 @@ export class Scan {
   }
 
   private take(max: number): MessageBatch | undefined {
-    const again = this.nacked.shift();
-    if (again) {
-      if (again.length <= max) return again;
-      const indices = Uint32Array.from({ length: again.length }, (_, index) => index);
-      this.nacked.unshift(again.select(indices.subarray(max)));
-      return again.select(indices.subarray(0, max));
+    const redelivery = this.nacked.shift();
+    if (redelivery) {
+      if (redelivery.length <= max) return redelivery;
+      const indices = Uint32Array.from({ length: redelivery.length }, (_, index) => index);
+      this.nacked.unshift(redelivery.select(indices.subarray(max)));
+      return redelivery.select(indices.subarray(0, max));
     }
     const [page] = this.pages;
     if (!page) return undefined;
@@ -161,7 +161,7 @@ export class Scan {
     return {
       batch,
       commit: async (dispositions) => {
-        if (closed.aborted) throw errors.CLOSED({ target: this.target });
+        if (closed.aborted) throw commonErrors.CLOSED({ target: this.target });
         this.inFlight.delete(batch);
         const nacks = dispositions?.flatMap(({ type }, index) => (type === "nack" ? index : [])) ?? [];
         if (nacks.length > 0) this.nacked.push(batch.select(Uint32Array.from(nacks)));

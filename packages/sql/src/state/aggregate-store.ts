@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
 import type { SqlDatabase } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { chunks, groupsOf, inKeyOrder, marks } from "./batches.ts";
+import { chunks, groupsOf, inKeyOrder, placeholders } from "./batches.ts";
 import { deleteRows, type Execute, type Groups, TableStore } from "./table-store.ts";
 
 /** Aggregate states in mq-bridge's table layout: `agg_key`, `state` as JSON, and `version`, which counts the writes. */
@@ -15,7 +15,7 @@ export class AggregateStore extends TableStore {
     this.table = sql;
   }
 
-  protected creation(): readonly string[] {
+  protected createStatements(): readonly string[] {
     const columns = "agg_key VARCHAR(512) PRIMARY KEY, state TEXT NOT NULL, version BIGINT NOT NULL";
     return [`CREATE TABLE IF NOT EXISTS ${this.table} (${columns})`];
   }
@@ -26,11 +26,11 @@ export class AggregateStore extends TableStore {
 
   protected async read(execute: Execute, keys: readonly string[]): Promise<Map<string, StateEntry>> {
     const found = new Map<string, StateEntry>();
-    const written = new Map(keys.map((key) => [storedKey(key), key]));
-    for (const some of chunks([...written.keys()])) {
-      const select = `SELECT agg_key, state, version FROM ${this.table} WHERE agg_key IN (${marks(some)})`;
-      for (const [stored, state, version] of await execute(select, some)) {
-        const key = written.get(String(stored))!;
+    const originalKeys = new Map(keys.map((key) => [storedKey(key), key]));
+    for (const chunk of chunks([...originalKeys.keys()])) {
+      const select = `SELECT agg_key, state, version FROM ${this.table} WHERE agg_key IN (${placeholders(chunk)})`;
+      for (const [stored, state, version] of await execute(select, chunk)) {
+        const key = originalKeys.get(String(stored))!;
         found.set(key, { key, value: Buffer.from(String(state)), version: String(version) });
       }
     }
@@ -38,16 +38,16 @@ export class AggregateStore extends TableStore {
   }
 
   protected override groups(writes: readonly StateWrite[]): Groups {
-    return groupsOf(writes, isAlike);
+    return groupsOf(writes, canShareStatement);
   }
 
   protected async write(execute: Execute, writes: readonly StateWrite[], groups: Groups): Promise<WriteResult[]> {
     const results = new Array<WriteResult>(writes.length);
     for (const group of groups) {
-      for (const some of chunks(inKeyOrder(group, writes))) {
-        const rows = some.map((i) => [storedKey(writes[i]!.key), textOf(writes[i]!)] as const);
-        const versions = await this.put(execute, rows, some, writes);
-        for (const [n, i] of some.entries()) {
+      for (const chunk of chunks(inKeyOrder(group, writes))) {
+        const rows = chunk.map((i) => [storedKey(writes[i]!.key), textOf(writes[i]!)] as const);
+        const versions = await this.put(execute, rows, chunk, writes);
+        for (const [n, i] of chunk.entries()) {
           const version = versions.get(rows[n]![0]);
           results[i] = version === undefined ? { type: "conflict" } : { type: "written", version };
         }
@@ -60,28 +60,28 @@ export class AggregateStore extends TableStore {
   private async put(
     execute: Execute,
     rows: readonly (readonly [key: string, state: string])[],
-    some: readonly number[],
+    chunk: readonly number[],
     writes: readonly StateWrite[],
   ): Promise<ReadonlyMap<string, string>> {
     const { table } = this;
-    const { expectedVersion } = writes[some[0]!]!;
+    const { expectedVersion } = writes[chunk[0]!]!;
     let sql: string;
     let values: (string | bigint)[] = rows.flat();
     if (typeof expectedVersion === "string") {
       const row = "(CAST(? AS TEXT), CAST(? AS TEXT), CAST(? AS BIGINT))";
-      values = rows.flatMap((pair, n) => [...pair, versionNumber(writes[some[n]!]!)]);
-      sql = `UPDATE ${table} SET state = mqb_new.column2, version = mqb_new.column3 + 1 FROM (VALUES ${marks(rows, row)}) AS mqb_new WHERE agg_key = mqb_new.column1 AND version = mqb_new.column3 RETURNING agg_key, version`;
+      values = rows.flatMap((pair, n) => [...pair, versionNumber(writes[chunk[n]!]!)]);
+      sql = `UPDATE ${table} SET state = mqb_new.column2, version = mqb_new.column3 + 1 FROM (VALUES ${placeholders(rows, row)}) AS mqb_new WHERE agg_key = mqb_new.column1 AND version = mqb_new.column3 RETURNING agg_key, version`;
     } else {
-      const insert = `INSERT INTO ${table} (agg_key, state, version) VALUES ${marks(rows, "(?, ?, 1)")} ON CONFLICT (agg_key)`;
-      const always = `DO UPDATE SET state = excluded.state, version = ${table}.version + 1`;
-      sql = `${insert} ${expectedVersion === null ? "DO NOTHING" : always} RETURNING agg_key, version`;
+      const insert = `INSERT INTO ${table} (agg_key, state, version) VALUES ${placeholders(rows, "(?, ?, 1)")} ON CONFLICT (agg_key)`;
+      const overwrite = `DO UPDATE SET state = excluded.state, version = ${table}.version + 1`;
+      sql = `${insert} ${expectedVersion === null ? "DO NOTHING" : overwrite} RETURNING agg_key, version`;
     }
     return new Map((await execute(sql, values)).map(([key, version]) => [String(key), String(version)]));
   }
 }
 
 /** Whether two writes have the same kind of condition: a version, absence, or none. */
-function isAlike(a: StateWrite, b: StateWrite): boolean {
+function canShareStatement(a: StateWrite, b: StateWrite): boolean {
   if (typeof a.expectedVersion === "string") return typeof b.expectedVersion === "string";
   return a.expectedVersion === b.expectedVersion;
 }

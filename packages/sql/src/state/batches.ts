@@ -1,4 +1,4 @@
-import { type Clock, kindOf, type StateEntry, type StateWrite, sleep, type WriteResult } from "@mqb/core/plugin";
+import { type Clock, kindOf, sleep, type StateEntry, type StateWrite, type WriteResult } from "@mqb/core/plugin";
 
 /** The maximum number of keys or writes per statement. */
 const MAX_BATCH_SIZE = 500;
@@ -10,8 +10,8 @@ export function* chunks<T>(items: readonly T[], size: number = MAX_BATCH_SIZE): 
   for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
 }
 
-export function marks(items: readonly unknown[], mark = "?"): string {
-  return new Array<string>(items.length).fill(mark).join(", ");
+export function placeholders(items: readonly unknown[], placeholder = "?"): string {
+  return new Array<string>(items.length).fill(placeholder).join(", ");
 }
 
 /**
@@ -19,13 +19,13 @@ export function marks(items: readonly unknown[], mark = "?"): string {
  */
 export function groupsOf<T extends { readonly key: string }>(
   writes: readonly T[],
-  isAlike: (a: T, b: T) => boolean,
+  canShareStatement: (a: T, b: T) => boolean,
 ): number[][] {
   const groups: number[][] = [];
   let keys = new Set<string>();
   for (const [i, write] of writes.entries()) {
     const group = groups.at(-1);
-    if (group && isAlike(writes[group[0]!]!, write) && !keys.has(write.key)) group.push(i);
+    if (group && canShareStatement(writes[group[0]!]!, write) && !keys.has(write.key)) group.push(i);
     else {
       groups.push([i]);
       keys = new Set();
@@ -48,12 +48,12 @@ export function inKeyOrder<T extends { readonly key: string }>(
  * colliding again.
  */
 export async function retryOnConflict<T>(clock: Clock, work: () => Promise<T>): Promise<T> {
-  for (let tries = 1; ; tries++) {
+  for (let attempt = 1; ; attempt++) {
     try {
       return await work();
     } catch (error) {
-      if (tries === MAX_ATTEMPTS || kindOf(error, "permanent") !== "retryable") throw error;
-      if (tries > 1) await sleep(clock, Math.random() * Math.min(2 ** tries, MAX_BACKOFF_MS));
+      if (attempt === MAX_ATTEMPTS || kindOf(error, "permanent") !== "retryable") throw error;
+      if (attempt > 1) await sleep(clock, Math.random() * Math.min(2 ** attempt, MAX_BACKOFF_MS));
     }
   }
 }

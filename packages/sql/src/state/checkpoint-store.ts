@@ -3,7 +3,7 @@ import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugi
 import type { SqlDatabase } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { quoteIdentifier } from "../table-name.ts";
-import { chunks, marks } from "./batches.ts";
+import { chunks, placeholders } from "./batches.ts";
 import { deleteRows, type Execute, TableStore } from "./table-store.ts";
 
 /** Positions in mq-bridge's table layout (`cursor_id`, `last_value`). The version of a value is its hash. */
@@ -15,7 +15,7 @@ export class CheckpointStore extends TableStore {
     this.table = quoteIdentifier(table);
   }
 
-  protected creation(): readonly string[] {
+  protected createStatements(): readonly string[] {
     const columns = `"cursor_id" VARCHAR(255) PRIMARY KEY, "last_value" TEXT`;
     return [`CREATE TABLE IF NOT EXISTS ${this.table} (${columns})`];
   }
@@ -47,9 +47,9 @@ export class CheckpointStore extends TableStore {
 
   protected async read(execute: Execute, keys: readonly string[]): Promise<Map<string, StateEntry>> {
     const found = new Map<string, StateEntry>();
-    for (const some of chunks([...new Set(keys)])) {
-      const select = `SELECT "cursor_id", "last_value" FROM ${this.table} WHERE "cursor_id" IN (${marks(some)})`;
-      for (const [key, text] of await execute(select, some)) {
+    for (const chunk of chunks([...new Set(keys)])) {
+      const select = `SELECT "cursor_id", "last_value" FROM ${this.table} WHERE "cursor_id" IN (${placeholders(chunk)})`;
+      for (const [key, text] of await execute(select, chunk)) {
         if (typeof text !== "string") continue;
         const value = Buffer.from(text);
         found.set(String(key), { key: String(key), value, version: versionOf(value) });

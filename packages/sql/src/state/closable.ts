@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
+import { errors as commonErrors } from "@mqb/sdk";
 import type { SqlDatabase } from "../contract.ts";
-import { errors } from "../errors.ts";
 
 /** Grace period for operations in flight when the store closes. */
 const CLOSE_TIMEOUT_MS = 500;
@@ -16,7 +16,7 @@ export class Closable {
   }
 
   async use<T>(work: (database: SqlDatabase) => Promise<T>): Promise<T> {
-    if (this.closing) throw errors.CLOSED({ target: "the state store" });
+    if (this.closing) throw commonErrors.CLOSED({ target: "the state store" });
     const running = work(this.database);
     this.running.add(running);
     try {
@@ -32,10 +32,10 @@ export class Closable {
 
   private async end(): Promise<void> {
     if (this.running.size > 0) {
-      const given = new AbortController();
+      const timer = new AbortController();
       const finished = Promise.allSettled([...this.running]);
-      await Promise.race([finished, setTimeout(CLOSE_TIMEOUT_MS, undefined, given).catch(() => {})]);
-      given.abort();
+      await Promise.race([finished, setTimeout(CLOSE_TIMEOUT_MS, undefined, timer).catch(() => {})]);
+      timer.abort();
     }
     await this.database.close();
   }

@@ -1,9 +1,8 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
-import type { OwnValue, SqlDatabase } from "../contract.ts";
+import type { SqlDatabase, SqlValue } from "../contract.ts";
 import { quoteIdentifier } from "../table-name.ts";
-import { chunks, groupsOf, inKeyOrder, marks } from "./batches.ts";
-import { decodeKey, encodeKey } from "./keys.ts";
+import { chunks, groupsOf, inKeyOrder, placeholders } from "./batches.ts";
 import { deleteRows, type Execute, type Groups, TableStore } from "./table-store.ts";
 
 interface Setup {
@@ -23,7 +22,7 @@ export class EntryStore extends TableStore {
     this.table = quoteIdentifier(table);
   }
 
-  protected creation(): readonly string[] {
+  protected createStatements(): readonly string[] {
     const columns = `"state_key" TEXT PRIMARY KEY, "value" ${this.bytesType} NOT NULL, "version" TEXT NOT NULL, "expires_at" BIGINT`;
     return [`CREATE TABLE IF NOT EXISTS ${this.table} (${columns})`];
   }
@@ -35,10 +34,10 @@ export class EntryStore extends TableStore {
   protected async read(execute: Execute, keys: readonly string[]): Promise<Map<string, StateEntry>> {
     const found = new Map<string, StateEntry>();
     const now = this.clock.now();
-    for (const some of chunks([...new Set(keys.map(encodeKey))])) {
-      const select = `SELECT "state_key", "value", "version", "expires_at" FROM ${this.table} WHERE "state_key" IN (${marks(some)})`;
-      for (const [written, value, version, expires] of await execute(select, some)) {
-        const key = decodeKey(String(written));
+    for (const chunk of chunks([...new Set(keys.map(encodeKey))])) {
+      const select = `SELECT "state_key", "value", "version", "expires_at" FROM ${this.table} WHERE "state_key" IN (${placeholders(chunk)})`;
+      for (const [storedKey, value, version, expires] of await execute(select, chunk)) {
+        const key = decodeKey(String(storedKey));
         const entry = { key, value: value as Uint8Array, version: String(version) };
         const expiresAt = expires === null || expires === undefined ? undefined : Number(expires);
         if (expiresAt === undefined) found.set(key, entry);
@@ -49,7 +48,7 @@ export class EntryStore extends TableStore {
   }
 
   protected override groups(writes: readonly StateWrite[]): Groups {
-    return groupsOf(writes, isAlike);
+    return groupsOf(writes, canShareStatement);
   }
 
   protected async write(execute: Execute, writes: readonly StateWrite[], groups: Groups): Promise<WriteResult[]> {
@@ -72,27 +71,27 @@ export class EntryStore extends TableStore {
     const isConditional = writes[group[0]!]!.expectedVersion === null;
     const guard = isConditional ? ` WHERE ${this.table}."expires_at" <= ?` : "";
     const set = `"value" = excluded."value", "version" = excluded."version", "expires_at" = excluded."expires_at"`;
-    for (const some of chunks(inKeyOrder(group, writes))) {
+    for (const chunk of chunks(inKeyOrder(group, writes))) {
       const versions = new Map<string, string>();
-      const values: OwnValue[] = [];
-      for (const i of some) {
+      const values: SqlValue[] = [];
+      for (const i of chunk) {
         const { key, value, expiresAt } = writes[i]!;
-        const written = encodeKey(key);
-        versions.set(written, randomUUID());
+        const storedKey = encodeKey(key);
+        versions.set(storedKey, randomUUID());
         values.push(
-          written,
+          storedKey,
           value,
-          versions.get(written)!,
+          versions.get(storedKey)!,
           expiresAt === undefined ? null : BigInt(Math.floor(expiresAt)),
         );
       }
       if (isConditional) values.push(BigInt(this.clock.now()));
-      const rows = some.map(() => "(?, ?, ?, ?)").join(", ");
+      const rows = chunk.map(() => "(?, ?, ?, ?)").join(", ");
       const insert = `INSERT INTO ${this.table} ("state_key", "value", "version", "expires_at") VALUES ${rows} ON CONFLICT ("state_key") DO UPDATE SET ${set}${guard} RETURNING "state_key"`;
-      const taken = new Set((await execute(insert, values)).map(([key]) => String(key)));
-      for (const i of some) {
+      const accepted = new Set((await execute(insert, values)).map(([key]) => String(key)));
+      for (const i of chunk) {
         const key = encodeKey(writes[i]!.key);
-        results[i] = taken.has(key) ? { type: "written", version: versions.get(key)! } : { type: "conflict" };
+        results[i] = accepted.has(key) ? { type: "written", version: versions.get(key)! } : { type: "conflict" };
       }
     }
   }
@@ -113,6 +112,15 @@ export class EntryStore extends TableStore {
   }
 }
 
-function isAlike(a: StateWrite, b: StateWrite): boolean {
+function canShareStatement(a: StateWrite, b: StateWrite): boolean {
   return typeof b.expectedVersion !== "string" && a.expectedVersion === b.expectedVersion;
+}
+
+/** Escapes NUL, which PostgreSQL cannot store, as `\0`, and doubles backslashes. */
+function encodeKey(key: string): string {
+  return key.replace(/[\\\u0000]/g, (char) => (char === "\\" ? "\\\\" : "\\0"));
+}
+
+function decodeKey(text: string): string {
+  return text.replace(/\\([\\0])/g, (_, char: string) => (char === "0" ? "\u0000" : "\\"));
 }

@@ -1,9 +1,17 @@
-import type { Clock, ProbeResult, StateStore, StoreContext, StoreDefinition, StoreOptions } from "@mqb/core/plugin";
-import { describeError } from "@mqb/core/plugin";
+import {
+  type Clock,
+  describeError,
+  type ProbeResult,
+  silentLogger,
+  type StateStore,
+  type StoreContext,
+  type StoreDefinition,
+  type StoreOptions,
+} from "@mqb/core/plugin";
 import { cursorTable, fitIdentifier } from "@mqb/sdk";
-import type { SqlDatabase, TableInfo } from "../contract.ts";
+import type { SqlDatabase, SqlDriver, SqlStateStore, TableInfo, TablePurpose } from "../contract.ts";
+import { settingsOf } from "../database.ts";
 import { errors } from "../errors.ts";
-import type { SqlStateStore } from "../own-tables.ts";
 import { parsePlainTableName, quoteIdentifier, type TableName } from "../table-name.ts";
 import { AggregateStore } from "./aggregate-store.ts";
 import { CheckpointStore } from "./checkpoint-store.ts";
@@ -22,8 +30,6 @@ export interface SqlStoreSetup {
 
 const DEFAULT_TABLE = "mqb_state";
 
-/** The purpose of a state table. */
-type TablePurpose = "positions" | "dedup" | "aggregate" | "entries";
 const IDENTIFYING_COLUMNS: Readonly<Record<string, TablePurpose>> = {
   last_value: "positions",
   dedup_key: "dedup",
@@ -43,22 +49,22 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
     async open(url, context, options): Promise<StateStore> {
       const { url: plain, table } = splitTable(url);
       const layout = options?.purpose === "checkpoint" ? "positions" : options?.purpose;
-      const shown = setup.target(plain);
-      const name = storeTable(table ?? defaultTable(plain, options), shown);
+      const target = setup.target(plain);
+      const name = storeTable(table ?? defaultTable(plain, options), target);
       const database = await setup.connect(plain, context);
       try {
         const info = await database.describe(name);
-        const kept = info
-          ? keptIn(info)
+        const purpose = info
+          ? purposeOf(info)
           : (layout ?? (name.table.startsWith("mqb_cursors_") ? "positions" : "entries"));
-        if (kept === undefined || (layout !== undefined && kept !== layout)) {
+        if (purpose === undefined || (layout !== undefined && purpose !== layout)) {
           throw errors.STORE_URL({
-            url: shown,
+            url: target,
             reason: `the table ${name.table} does not have the columns of a state table`,
           });
         }
-        const sql = info?.sql ?? asInMqBridge(name.table);
-        const store = storeOf(kept, database, { ...setup, table: name.table, sql, clock: context.clock });
+        const sql = info?.sql ?? compatibleName(name.table);
+        const store = storeOf(purpose, database, { ...setup, table: name.table, sql, clock: context.clock });
         if (!info) await store.create();
         return store;
       } catch (error) {
@@ -74,7 +80,7 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
         const info = await database.describe(name);
         await database.close();
         const detail = info ? `the table ${name.table} exists` : `the table ${name.table} will be created`;
-        return [{ check: "reachable", ok: true, detail: `${setup.target(plain)} answers; ${detail}` }];
+        return [{ check: "reachable", ok: true, detail: `connected to ${setup.target(plain)}; ${detail}` }];
       } catch (error) {
         return [{ check: "reachable", ok: false, detail: describeError(error) }];
       }
@@ -82,17 +88,33 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
   };
 }
 
-function keptIn({ columns }: TableInfo): TablePurpose | undefined {
-  return columns.map(({ name }) => IDENTIFYING_COLUMNS[name.toLowerCase()]).find((kept) => kept !== undefined);
+/** A state store on a database server. */
+export function serverStateStore(
+  driver: SqlDriver,
+  setup: Pick<SqlStoreSetup, "description" | "bytesType">,
+): StoreDefinition {
+  return sqlStateStore({
+    ...setup,
+    target: (url) => driver.target(url),
+    connect: (url, { baseDir }) =>
+      driver.connect(
+        { ...settingsOf({ url }, "output"), maxConnections: 4 },
+        { path: "store", baseDir, log: silentLogger, signal: new AbortController().signal },
+      ),
+  });
+}
+
+function purposeOf({ columns }: TableInfo): TablePurpose | undefined {
+  return columns.map(({ name }) => IDENTIFYING_COLUMNS[name.toLowerCase()]).find((purpose) => purpose !== undefined);
 }
 
 function storeOf(
-  kept: TablePurpose,
+  purpose: TablePurpose,
   database: SqlDatabase,
   { table, sql, bytesType, clock }: { table: string; sql: string; bytesType: string; clock: Clock },
 ): SqlStateStore {
-  if (database.own) return database.own.store(kept, table, clock);
-  switch (kept) {
+  if (database.stateTables) return database.stateTables.store(purpose, table, clock);
+  switch (purpose) {
     case "positions":
       return new CheckpointStore(database, table, clock);
     case "dedup":
@@ -108,7 +130,7 @@ function storeOf(
  * mq-bridge does not quote the names of deduplication and aggregate tables, so servers fold their case. Other names may
  * be SQL keywords.
  */
-function asInMqBridge(table: string): string {
+function compatibleName(table: string): string {
   return /^mqb_/i.test(table) ? table : quoteIdentifier(table);
 }
 
@@ -120,8 +142,8 @@ function defaultTable(url: string, options: StoreOptions | undefined): string {
   return /^sqlite:/i.test(url) ? name : fitIdentifier(name);
 }
 
-function storeTable(name: string, shown: string): TableName {
+function storeTable(name: string, target: string): TableName {
   if (!/^[A-Za-z0-9_]+$/.test(name))
-    throw errors.STORE_URL({ url: shown, reason: `"${name}" is not a valid table name` });
+    throw errors.STORE_URL({ url: target, reason: `"${name}" is not a valid table name` });
   return parsePlainTableName(name, "table");
 }

@@ -1,6 +1,6 @@
 import type { Clock, StateEntry, StateStore, StateWrite, WriteResult } from "@mqb/core/plugin";
 import type { SqlDatabase } from "../contract.ts";
-import { chunks, marks, retryOnConflict, withCurrent } from "./batches.ts";
+import { chunks, placeholders, retryOnConflict, withCurrent } from "./batches.ts";
 import { Closable } from "./closable.ts";
 
 export type Execute = SqlDatabase["execute"];
@@ -14,20 +14,20 @@ const SWEEP_MS = 60_000;
 export abstract class TableStore implements StateStore {
   protected readonly clock: Clock;
   /** The maximum size of a group that needs only one statement. */
-  protected readonly oneStatement: number = 0;
+  protected readonly maxStatementWrites: number = 0;
   private readonly database: Closable;
-  private swept: number;
+  private sweptAt: number;
 
   constructor(database: SqlDatabase, clock: Clock) {
     this.database = new Closable(database);
     this.clock = clock;
-    this.swept = clock.monotonic();
+    this.sweptAt = clock.monotonic();
   }
 
   /** Creates the table. */
   create(): Promise<unknown> {
     return this.database.use(async (database) => {
-      for (const statement of this.creation()) await database.execute(statement, []);
+      for (const statement of this.createStatements()) await database.execute(statement, []);
     });
   }
 
@@ -43,12 +43,14 @@ export abstract class TableStore implements StateStore {
     return this.use(async (execute, database) => {
       if (writes.length === 0) return [];
       const groups = this.groups(writes);
-      const write = async (on: Execute): Promise<readonly WriteResult[]> =>
-        withCurrent(await this.write(on, writes, groups), writes, (keys) => this.read(on, keys));
+      const write = async (executor: Execute): Promise<readonly WriteResult[]> =>
+        withCurrent(await this.write(executor, writes, groups), writes, (keys) => this.read(executor, keys));
       // A single statement is already atomic.
-      const isOne = groups.length === 1 && groups[0]!.length <= this.oneStatement;
-      const results = await retryOnConflict(this.clock, () => (isOne ? write(execute) : database.transaction(write)));
-      await this.sweepSometimes(execute);
+      const isSingleStatement = groups.length === 1 && groups[0]!.length <= this.maxStatementWrites;
+      const results = await retryOnConflict(this.clock, () =>
+        isSingleStatement ? write(execute) : database.transaction(write),
+      );
+      await this.sweepIfDue(execute);
       return results;
     });
   }
@@ -62,7 +64,7 @@ export abstract class TableStore implements StateStore {
   }
 
   /** The statements that create the table unless it exists. */
-  protected abstract creation(): readonly string[];
+  protected abstract createStatements(): readonly string[];
   /** Returns the unexpired entries by key. */
   protected abstract read(execute: Execute, keys: readonly string[]): Promise<ReadonlyMap<string, StateEntry>>;
   /** Receives at least one write. A conflict may omit the current entry, which is then looked up. */
@@ -86,9 +88,9 @@ export abstract class TableStore implements StateStore {
   }
 
   /** Errors are ignored, because the next sweep tries again. */
-  private async sweepSometimes(execute: Execute): Promise<void> {
-    if (this.clock.monotonic() - this.swept < SWEEP_MS) return;
-    this.swept = this.clock.monotonic();
+  private async sweepIfDue(execute: Execute): Promise<void> {
+    if (this.clock.monotonic() - this.sweptAt < SWEEP_MS) return;
+    this.sweptAt = this.clock.monotonic();
     try {
       await this.sweep(execute);
     } catch {
@@ -100,9 +102,9 @@ export abstract class TableStore implements StateStore {
 /** Deletes rows in key order, so that concurrent deletes do not deadlock. */
 export async function deleteRows(
   execute: Execute,
-  { table, key, atOnce }: { readonly table: string; readonly key: string; readonly atOnce?: number },
+  { table, key, batchSize }: { readonly table: string; readonly key: string; readonly batchSize?: number },
   keys: readonly string[],
 ): Promise<void> {
-  for (const some of chunks([...new Set(keys)].sort(), atOnce))
-    await execute(`DELETE FROM ${table} WHERE ${key} IN (${marks(some)})`, some);
+  for (const chunk of chunks([...new Set(keys)].sort(), batchSize))
+    await execute(`DELETE FROM ${table} WHERE ${key} IN (${placeholders(chunk)})`, chunk);
 }

@@ -8,12 +8,12 @@ export interface StoreTable {
  * Splits the table from a store's URL: `?table=name`, or the path segment after the database, as in
  * `postgres://host/db/name`.
  */
-export function splitTable(written: string): StoreTable {
-  const [head, query = ""] = splitOnce(written, "?");
+export function splitTable(storeUrl: string): StoreTable {
+  const [head, query = ""] = splitOnce(storeUrl, "?");
   const params = query.split("&").filter((param) => param !== "");
   const parameter = (name: string): string | undefined => {
-    const given = params.find((one) => one.startsWith(`${name}=`));
-    return given === undefined ? undefined : decodeURIComponent(given.slice(name.length + 1));
+    const param = params.find((candidate) => candidate.startsWith(`${name}=`));
+    return param === undefined ? undefined : decodeURIComponent(param.slice(name.length + 1));
   };
   const named = parameter("table");
   const inPath = named === undefined ? tableInPath(head) : undefined;

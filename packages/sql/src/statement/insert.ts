@@ -10,12 +10,12 @@ const TOKEN = "\u0001";
 export function planInsert(statement: Statement): TemplatePlan {
   const { pieces, sources, outline } = statement;
   const whole = { kind: "template", values: sources.length, whole: pieces } as const;
-  const group = groupOfValues(outline);
-  if (!group || outline.slice(group.end).includes(TOKEN) || outline.slice(0, group.start).includes(TOKEN)) return whole;
+  const tuple = valuesTuple(outline);
+  if (!tuple || outline.slice(tuple.end).includes(TOKEN) || outline.slice(0, tuple.start).includes(TOKEN)) return whole;
   const row = pieces.filter((piece) => typeof piece === "number");
   // A tuple without tokens would only repeat the same row.
   if (row.length === 0) return whole;
-  const repeated = cut(pieces);
+  const repeated = splitAtTuple(pieces);
   return repeated === undefined ? whole : { ...whole, repeated };
 }
 
@@ -28,21 +28,21 @@ export function plainColumns(statement: Statement): { readonly table: string; re
   const [, table, list] = plain.exec(statement.outline) ?? [];
   if (table === undefined || list === undefined) return undefined;
   const columns = list.split(",").map((name) => name.trim());
-  const fits = columns.length === statement.sources.length && columns.every((name) => /^[A-Za-z_]\w*$/.test(name));
-  return fits ? { table: parseTableName(table, "insert_query").written, columns: columns.map(folded) } : undefined;
+  const isPlain = columns.length === statement.sources.length && columns.every((name) => /^[A-Za-z_]\w*$/.test(name));
+  return isPlain ? { table: parseTableName(table, "insert_query").written, columns: columns.map(folded) } : undefined;
 }
 
 /** Like `plainColumns`, but allows a conflict or RETURNING clause. */
 export function insertedColumns(statement: Statement): ReturnType<typeof plainColumns> {
-  const outline = statement.outline.slice(0, groupOfValues(statement.outline)?.end);
+  const outline = statement.outline.slice(0, valuesTuple(statement.outline)?.end);
   const sources = statement.sources.slice(0, outline.split(TOKEN).length - 1);
   return /\.\w+\./.test(outline) ? undefined : plainColumns({ ...statement, outline, sources });
 }
 
 /** Returns the outline after the VALUES tuple, such as `ON CONFLICT …` or `RETURNING …`. */
 export function tailOf({ outline }: Statement): string {
-  const group = groupOfValues(outline);
-  return group ? outline.slice(group.end) : "";
+  const tuple = valuesTuple(outline);
+  return tuple ? outline.slice(tuple.end) : "";
 }
 
 function folded(name: string): string {
@@ -50,7 +50,7 @@ function folded(name: string): string {
 }
 
 /** Finds the top-level VALUES tuple of an INSERT. Returns `undefined` unless there is exactly one. */
-function groupOfValues(outline: string): { readonly start: number; readonly end: number } | undefined {
+function valuesTuple(outline: string): { readonly start: number; readonly end: number } | undefined {
   if (!/^\s*(?:insert|replace)\b/i.test(outline)) return undefined;
   const values = /\bvalues\s*\(/gi;
   for (let found = values.exec(outline); found; found = values.exec(outline)) {
@@ -79,17 +79,17 @@ function closingOf(outline: string, open: number): number | undefined {
 }
 
 /** The tuple runs from the last `values (` before the first token to its closing parenthesis after the last token. */
-function cut(pieces: StatementPieces): NonNullable<TemplatePlan["repeated"]> | undefined {
+function splitAtTuple(pieces: StatementPieces): NonNullable<TemplatePlan["repeated"]> | undefined {
   const first = pieces.findIndex((piece) => typeof piece === "number");
   const last = pieces.findLastIndex((piece) => typeof piece === "number");
   const before = pieces.slice(0, first).join("");
-  const behind = pieces.slice(last + 1).join("");
+  const after = pieces.slice(last + 1).join("");
   const open = lastValues(before);
   if (open === undefined) return undefined;
   const inside = [before.slice(open), ...pieces.slice(first, last + 1)];
-  const close = closingAfter(inside, behind);
+  const close = closingAfter(inside, after);
   if (close === undefined) return undefined;
-  return { head: before.slice(0, open), row: [...inside, behind.slice(0, close)], tail: behind.slice(close) };
+  return { head: before.slice(0, open), row: [...inside, after.slice(0, close)], tail: after.slice(close) };
 }
 
 function lastValues(text: string): number | undefined {
@@ -98,12 +98,12 @@ function lastValues(text: string): number | undefined {
 }
 
 /** Fails on quoted parentheses, so that such a statement is executed row by row. */
-function closingAfter(inside: StatementPieces, behind: string): number | undefined {
+function closingAfter(inside: StatementPieces, after: string): number | undefined {
   const code = inside.map((piece) => (typeof piece === "number" ? "" : piece)).join("");
   if (/['"`]/.test(code) && /['"`][^'"`]*[()]/.test(code)) return undefined;
   let depth = depthAt(code, code.length);
-  for (let at = 0; at < behind.length; at++) {
-    const char = behind[at]!;
+  for (let at = 0; at < after.length; at++) {
+    const char = after[at]!;
     if (char === "'" || char === '"' || char === "`") return undefined;
     if (char === "(") depth++;
     else if (char === ")" && --depth === 0) return at + 1;

@@ -8,10 +8,10 @@ const WRITES = /^\s*(?:with\b[\s\S]*\b)?(insert|update|delete|merge|replace|trun
 /** Returns the errors and warnings for a `lookup_query`. */
 export function checkLookup(statement: Statement): Diagnostic[] {
   const { outline, tokens } = statement;
-  const findings: Diagnostic[] = [];
+  const diagnostics: Diagnostic[] = [];
   const reject = (reason: string): void => {
     const { code, message } = errors.STATEMENT({ field: "lookup_query", reason });
-    findings.push({ level: "error", path: ["lookup_query"], code, message });
+    diagnostics.push({ level: "error", path: ["lookup_query"], code, message });
   };
   if (isBatched(outline)) {
     const outside = tokens.filter((_, i) => !isInside(outline, i));
@@ -22,9 +22,9 @@ export function checkLookup(statement: Statement): Diagnostic[] {
   const writes = WRITES.exec(outline)?.[1];
   if (writes !== undefined) {
     const message = `lookup_query writes (${writes.toUpperCase()}): each message that is looked up changes the database`;
-    findings.push({ level: "note", path: ["lookup_query"], code: "MQB_SQL_LOOKUP_WRITES", message });
+    diagnostics.push({ level: "note", path: ["lookup_query"], code: "MQB_SQL_LOOKUP_WRITES", message });
   }
-  return findings;
+  return diagnostics;
 }
 
 /** Whether a token is inside `IN (…)`. */

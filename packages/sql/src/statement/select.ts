@@ -15,15 +15,15 @@ export function checkSelect(
 ): void {
   if (sql == null) return;
   if (driver && driver.dialect !== "postgres")
-    throw errors.NOT_HERE({ field, reason: `it is for PostgreSQL only, and this is ${driver.dialect}` });
+    throw errors.UNSUPPORTED({ field, reason: `it is for PostgreSQL only, and this is ${driver.dialect}` });
   if (cursor != null) {
     const reason = "it fetches rows of a queue; for a cursor create a view and name it as table";
-    throw errors.TOGETHER({ first: field, second: "cursor_column", reason });
+    throw errors.OPTION_CONFLICT({ first: field, second: "cursor_column", reason });
   }
   const code = codeOf(sql);
   const parameters = new Set(code.match(/(?<![\w$])\$\d+/g));
   if (parameters.size !== 1 || !parameters.has("$1"))
-    throw errors.NEEDS({ field, needs: "$1 for the batch size, as in LIMIT $1, and no other parameter" });
+    throw errors.OPTION_REQUIRED({ field, needs: "$1 for the batch size, as in LIMIT $1, and no other parameter" });
   if (/;\s*\S/.test(code)) throw errors.STATEMENT({ field, reason: "it is more than one statement" });
 }
 
@@ -41,7 +41,7 @@ export function checkedQuery(config: SqlxConfig): string | undefined {
   if (query == null) return undefined;
   const other = (["cursor_column", "select_query", "delete_after_read"] as const).find((name) => config[name]);
   if (other)
-    throw errors.TOGETHER({
+    throw errors.OPTION_CONFLICT({
       first: "query",
       second: other,
       reason: "a query runs once; to poll it, create a view and set table",

@@ -45,8 +45,8 @@ export async function compareTable(
   { maxExamples, signal }: CompareOptions,
 ): Promise<TableComparison> {
   const counterpart = ({ name }: ColumnInfo): ColumnInfo | undefined =>
-    target?.info.columns.find((one) => one.name === name) ??
-    target?.info.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+    target?.info.columns.find((column) => column.name === name) ??
+    target?.info.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
   // PostgreSQL does not publish generated columns.
   const columns = source.info.columns.filter((column) => !column.generated || counterpart(column));
   const isKey = source.info.primaryKey?.length

@@ -61,10 +61,10 @@ export async function verifyTables(options: VerifyOptions): Promise<TableReport[
   }
 }
 
-async function connect(written: VerifyOptions["source"], path: string, options: VerifyOptions): Promise<Connection> {
-  const { url, username, password, tls, table } = written;
+async function connect(endpoint: VerifyOptions["source"], path: string, options: VerifyOptions): Promise<Connection> {
+  const { url, username, password, tls, table } = endpoint;
   if (typeof url !== "string") throw errors.VERIFY({ reason: `the ${path} is not a PostgreSQL, MySQL or SQLite URL` });
-  if (written["query"] != null) throw errors.VERIFY({ reason: "a query cannot be compared; use a view" });
+  if (endpoint["query"] != null) throw errors.VERIFY({ reason: "a query cannot be compared; use a view" });
   const driver = driverFor(url, options.service);
   const config = sqlxSchema.parse({ url, username, password, tls, table });
   return {
@@ -75,21 +75,21 @@ async function connect(written: VerifyOptions["source"], path: string, options: 
   };
 }
 
-async function selectTables(source: Connection, written: readonly string[] | undefined): Promise<TableName[]> {
-  if (source.table && !written) return [source.table];
-  const reason = source.table ? "set either table or tables" : TablePatterns.validate(written ?? ["*"]);
+async function selectTables(source: Connection, list: readonly string[] | undefined): Promise<TableName[]> {
+  if (source.table && !list) return [source.table];
+  const reason = source.table ? "set either table or tables" : TablePatterns.validate(list ?? ["*"]);
   if (reason !== undefined) throw errors.VERIFY({ reason });
   const rows = await source.database.execute(LIST_TABLES[source.dialect], []);
   const all = rows.map(([schema, table]): SourceTable => ({ schema: String(schema), table: String(table) }));
-  const patterns = new TablePatterns(written ?? ["*"], String(rows[0]?.[2]));
+  const patterns = new TablePatterns(list ?? ["*"], String(rows[0]?.[2]));
   const [unmatched] = patterns.unmatched(all);
   const selected = all.filter((table) => patterns.matches(table)).sort(compareTables);
   if (unmatched !== undefined || selected.length === 0)
-    throw errors.VERIFY({ reason: `${source.name} has no table that matches "${unmatched ?? written?.join()}"` });
-  return selected.map((one) =>
+    throw errors.VERIFY({ reason: `${source.name} has no table that matches "${unmatched ?? list?.join()}"` });
+  return selected.map((item) =>
     source.dialect === "sqlite"
-      ? { table: one.table, written: one.table }
-      : { ...one, written: sourceTableName(one), exact: true },
+      ? { table: item.table, written: item.table }
+      : { ...item, written: sourceTableName(item), exact: true },
   );
 }
 

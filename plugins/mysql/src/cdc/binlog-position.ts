@@ -1,3 +1,5 @@
+import { type ChangeNames, changeNames } from "@mqb/sql";
+
 const MAX_OFFSET = 0xffff_ffffn;
 
 /** Encodes a file number and an offset as one increasing number. */
@@ -35,4 +37,9 @@ export function parsePosition(text: string): { readonly base: string; readonly p
   // The first four bytes of a file are its magic number.
   if (!file || byte < 4 || byte > Number(MAX_OFFSET)) return undefined;
   return { base: file.base, position: toPosition(file.number, byte) };
+}
+
+/** @param base The log file name without its number. */
+export function metadataNames(base: string): ChangeNames {
+  return changeNames("mysql", "position", "source", (position) => formatPosition(base, position));
 }

@@ -1,24 +1,23 @@
 import type { CheckContext, Diagnostic, MqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
-import { splitTableList, sqlErrors, TablePatterns } from "@mqb/sql";
-import { readAddress } from "../client/url.ts";
+import { consumeOf, optionError, splitTableList, sqlErrors, TablePatterns } from "@mqb/sql";
+import { parseAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
-import { type CdcConfig, consumeOf } from "./config.ts";
+import type { CdcConfig } from "./config.ts";
 
 /** Finds invalid combinations of options, and options that have no effect. */
 export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">): Diagnostic[] {
-  const found: Diagnostic[] = [];
-  const reject = (field: string, { code, message, hint }: MqbError): void => {
-    found.push({ level: "error", path: [field], code, message, ...(hint === undefined ? {} : { hint }) });
-  };
+  const diagnostics: Diagnostic[] = [];
+  const reject = (field: string, error: MqbError): void => void diagnostics.push(optionError(field, error));
   const note = (field: string, message: string): void => {
-    found.push({ level: "note", path: [field], code: "MQB_MYSQL_UNUSED", message, hint: "remove it" });
+    diagnostics.push({ level: "note", path: [field], code: "MQB_MYSQL_UNUSED", message, hint: "remove it" });
   };
   const invalidUrl = urlProblem(config);
-  if (invalidUrl !== undefined) reject("url", sqlErrors.URL({ field: "url", reason: invalidUrl }));
-  found.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
+  if (invalidUrl !== undefined) reject("url", sqlErrors.INVALID_OPTION({ field: "url", reason: invalidUrl }));
+  diagnostics.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
   const invalidTables = TablePatterns.validate(config.tables ?? ["*"]);
-  if (invalidTables !== undefined) reject("tables", errors.CONFIG({ field: "tables", reason: invalidTables }));
+  if (invalidTables !== undefined)
+    reject("tables", sqlErrors.INVALID_OPTION({ field: "tables", reason: invalidTables }));
 
   const consume = consumeOf(config);
   const unused: (keyof CdcConfig)[] = consume === "mirror" ? [] : ["refresh_interval_ms"];
@@ -26,17 +25,17 @@ export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">
   for (const field of unused) if (config[field]) note(field, `\`${field}\` has no effect with consume: ${consume}`);
   if (consume !== "snapshot") {
     for (const field of ["cursor_id", "checkpoint_store"] as const)
-      if (config[field] == null) reject(field, errors.NEEDS_STORE({ field }));
+      if (config[field] == null) reject(field, errors.STORE_REQUIRED({ field }));
   } else if ((config.cursor_id == null) !== (config.checkpoint_store == null))
     note(
       config.cursor_id == null ? "checkpoint_store" : "cursor_id",
       "`cursor_id` and `checkpoint_store` have no effect without each other",
     );
-  return found;
+  return diagnostics;
 }
 
 function urlProblem({ url, tables }: CdcConfig): string | undefined {
-  const address = readAddress(url);
+  const address = parseAddress(url);
   if (typeof address === "string") return address;
   if (!/^(?:mysql|mariadb):/i.test(url)) return "it must start with mysql:// or mariadb://";
   const needsDatabase = !splitTableList(tables ?? "*").every((table) => table.includes("."));

@@ -1,6 +1,6 @@
 import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
+import { checkpointErrors } from "@mqb/sdk";
 import type { ChangeCheckpoint } from "@mqb/sql";
-import { errors } from "../errors.ts";
 import { parsePosition } from "./binlog-position.ts";
 import type { CdcConfig } from "./config.ts";
 import { openCheckpoint, sourceOf } from "./positions.ts";
@@ -21,13 +21,14 @@ export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Ch
     },
     async write(value) {
       const parsed = parsePosition(value);
-      if (!parsed) throw errors.CHECKPOINT({ id, reason: `"${value}" is not a log position (file:offset)` });
+      if (!parsed) throw checkpointErrors.INVALID({ id, reason: `"${value}" is not a log position (file:offset)` });
       const signal = new AbortController().signal;
       const pool = await connectCdc(config, { path: "input.mysql_cdc", baseDir: context.baseDir, signal });
       try {
         const server = await withSession(pool, (session) => checkServer(session, pool.target));
         const problem = await withSession(pool, (session) => checkPosition(session, parsed.base, parsed.position));
-        if (problem) throw errors.CHECKPOINT({ id, reason: `${pool.target} has no such position: ${problem.reason}` });
+        if (problem)
+          throw checkpointErrors.INVALID({ id, reason: `${pool.target} has no such position: ${problem.reason}` });
         await (await checkpoint()).writePosition(value, server.identity);
       } finally {
         await pool.close();

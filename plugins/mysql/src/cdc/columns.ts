@@ -1,7 +1,6 @@
-import { Fnv128 } from "@mqb/sql";
+import { Fnv128, writeEscaped } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
-import { writeEscaped } from "../json-text.ts";
 import { textLiteral } from "../literal.ts";
 import { type Charset, charsetNamed, singleByteCharset, toUtf8 } from "./decode/charset.ts";
 import { type Column, overheadOf } from "./decode/column.ts";
@@ -21,7 +20,7 @@ import {
 } from "./decode/types.ts";
 
 const BINARY = 63;
-const TEXTS = new Set([STRING, VAR_STRING, VARCHAR, BLOB, ENUM, SET]);
+const TEXT_TYPES = new Set([STRING, VAR_STRING, VARCHAR, BLOB, ENUM, SET]);
 /** The columns of a MariaDB SEQUENCE. */
 const SEQUENCE =
   "next_not_cached_value,minimum_value,maximum_value,start_value,increment,cache_size,cycle_option,cycle_count";
@@ -45,7 +44,7 @@ export class Columns {
     const described = await describe(session, map);
     const columns: Column[] = [];
     for (const column of map.columns) {
-      if (column.name === undefined) throw errors.NO_NAMES({ table: `${schema}.${table}`, position });
+      if (column.name === undefined) throw errors.NO_COLUMN_NAMES({ table: `${schema}.${table}`, position });
       columns.push(await this.column(session, map, column, described.get(column.name)));
     }
     return {
@@ -69,11 +68,11 @@ export class Columns {
     const reject = (reason: string): Error => errors.COLUMN({ table: `${schema}.${table}`, column: name, reason });
     const unsupported = UNSUPPORTED_TYPES.get(type);
     if (unsupported !== undefined) throw reject(unsupported);
-    const charset = TEXTS.has(type) ? await this.charset(session, collation, labels, described) : "binary";
+    const charset = TEXT_TYPES.has(type) ? await this.charset(session, collation, labels, described) : "binary";
     if (typeof charset === "object" && "unknown" in charset)
       throw reject(`a string in the character set ${charset.unknown}`);
-    const known = type === STRING && collation === BINARY ? knownType(described?.type, meta) : undefined;
-    const isBinary = type === STRING && charset === "binary" && known === undefined;
+    const logicalType = type === STRING && collation === BINARY ? logicalTypeOf(described?.type, meta) : undefined;
+    const isBinary = type === STRING && charset === "binary" && logicalType === undefined;
     return {
       name,
       label: Buffer.from(`${JSON.stringify(name)}:`),
@@ -84,7 +83,7 @@ export class Columns {
       charset,
       labels: (labels ?? []).map((label) => escaped(toUtf8(charset, label))),
       width: widthOf(type, described?.type),
-      known,
+      logicalType,
       size: isBinary ? meta : 0,
     };
   }
@@ -154,7 +153,7 @@ function escaped(text: Buffer): Buffer {
   return out.subarray(0, writeEscaped(text, 0, text.length, out, 0));
 }
 
-function knownType(type: string | undefined, size: number): Column["known"] {
+function logicalTypeOf(type: string | undefined, size: number): Column["logicalType"] {
   if (type === "uuid" || type === "inet6") return size === 16 ? type : undefined;
   return type === "inet4" && size === 4 ? type : undefined;
 }
@@ -162,6 +161,6 @@ function knownType(type: string | undefined, size: number): Column["known"] {
 /** The minimum number of digits of a ZEROFILL number that `sqlx` emits as a string. */
 function widthOf(type: number, described: string | undefined): number {
   const [, digits] = /^(?:tinyint|mediumint|decimal)\((\d+)[^)]*\).*\bzerofill/.exec(described ?? "") ?? [];
-  const isOne = type === TINY || type === INT24 || type === NEWDECIMAL;
-  return isOne && digits !== undefined ? Number(digits) : 0;
+  const isQuotedNumber = type === TINY || type === INT24 || type === NEWDECIMAL;
+  return isQuotedNumber && digits !== undefined ? Number(digits) : 0;
 }

@@ -1,9 +1,9 @@
 import { tlsSchema } from "@mqb/net";
+import { CONSUME_MODES } from "@mqb/sql";
 import * as z from "zod";
 
 const text = z.string().min(1);
 const flag = z.boolean().nullish();
-const CONSUME = ["capture_new", "capture_all", "snapshot", "mirror"] as const;
 
 export const cdcSchema = z
   .strictObject({
@@ -19,7 +19,7 @@ export const cdcSchema = z
           "The tables to read, as a list or separated by commas: `name` or `database.name`, where `*` matches any characters and a leading `!` excludes. Default: all tables of the URL's database.",
         examples: [["orders", "crm.*"]],
       }),
-    consume: z.enum(CONSUME).nullish().meta({
+    consume: z.enum(CONSUME_MODES).nullish().meta({
       description:
         "`capture_new` (the default without `tables`): changes from the stored position, or from now. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
     }),
@@ -64,10 +64,6 @@ export const cdcSchema = z
 export type CdcConfig = z.output<typeof cdcSchema>;
 /** The options of a `mysql_cdc` endpoint. */
 export type CdcOptions = z.input<typeof cdcSchema>;
-
-export function consumeOf({ consume, tables }: CdcConfig): (typeof CONSUME)[number] {
-  return consume ?? (tables == null ? "capture_new" : "mirror");
-}
 
 /** The owner of the position, as shown in metadata. */
 export function sourceName({ cursor_id: id }: CdcConfig): string {

@@ -1,8 +1,8 @@
 import { defineEndpoint } from "@mqb/core/plugin";
-import { CHANGES, selectsChangedTables } from "@mqb/sql";
+import { CHANGES, consumeOf, selectsChangedTables } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
-import { type CdcConfig, cdcSchema, consumeOf } from "./config.ts";
+import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open.ts";
 import { probeCdc } from "./probe.ts";
 

@@ -5,18 +5,18 @@ import {
   MirrorConsumer,
   MirrorState,
   rejectSelfMirror,
-  sourceTableName,
   type SourceTable,
+  sourceTableName,
   type TablePatterns,
 } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { type Cascade, unloggedCascades } from "./cascades.ts";
 import { committedEnd } from "./committed-end.ts";
+import type { MirrorHooks } from "./decode/decoder.ts";
 import { replacesRows, tablesIn } from "./decode/statement.ts";
 import type { Resources } from "./resources.ts";
 import type { Server } from "./server.ts";
 import { openSnapshot } from "./snapshot.ts";
-import type { MirrorHooks } from "./decode/decoder.ts";
 import { findSelectedTables, type SelectedTable } from "./tables.ts";
 
 export async function openMirror(resources: Resources, server: Server, patterns: TablePatterns): Promise<Consumer> {
@@ -33,7 +33,10 @@ export async function openMirror(resources: Resources, server: Server, patterns:
   if (invalid || !(await resources.hasPosition())) {
     state.invalidateAll();
     if (!state.isNew) await state.save();
-    await resources.resetPosition(await resources.withSession((one) => committedEnd(one, context.signal)), server);
+    await resources.resetPosition(
+      await resources.withSession((session) => committedEnd(session, context.signal)),
+      server,
+    );
   }
   return MirrorConsumer.open({
     state,
@@ -105,8 +108,10 @@ class MirrorCatalog implements MirrorHooks {
     const named = tablesIn(sql, defaultSchema);
     const isSame = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
     const isNamed = ({ schema, table }: SourceTable): boolean =>
-      named.some((one) =>
-        scope === "schema" ? isSame(one.table, schema) : isSame(one.schema, schema) && isSame(one.table, table),
+      named.some((candidate) =>
+        scope === "schema"
+          ? isSame(candidate.table, schema)
+          : isSame(candidate.schema, schema) && isSame(candidate.table, table),
       );
     for (const table of this.tables.filter(isNamed)) this.invalidate(table, position);
   }
@@ -124,7 +129,7 @@ class MirrorCatalog implements MirrorHooks {
     for (const table of affected) {
       this.invalidate(table, position);
       for (const { parent, child } of this.cascades)
-        if (compareTables(parent, table) === 0 && !affected.some((one) => compareTables(one, child) === 0))
+        if (compareTables(parent, table) === 0 && !affected.some((candidate) => compareTables(candidate, child) === 0))
           affected.push(child);
     }
   }

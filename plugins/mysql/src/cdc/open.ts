@@ -1,10 +1,11 @@
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
-import { LatestWriter, PhasedConsumer, sourceTableName, type TablePatterns } from "@mqb/sql";
+import { errors as commonErrors } from "@mqb/sdk";
+import { consumeOf, LatestWriter, PhasedConsumer, sourceTableName, type TablePatterns } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { formatPosition, parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";
 import { committedEnd } from "./committed-end.ts";
-import { type CdcConfig, consumeOf } from "./config.ts";
+import type { CdcConfig } from "./config.ts";
 import { openMirror } from "./mirror.ts";
 import type { PartialProgress, Progress } from "./positions.ts";
 import { connectCdc, Resources } from "./resources.ts";
@@ -52,15 +53,16 @@ export async function pinCdc(config: CdcConfig, context: OpenContext): Promise<v
 async function open(resources: Resources, patterns: TablePatterns): Promise<Consumer> {
   const { config, context, target } = resources;
   const consume = consumeOf(config);
-  const server = consume === "snapshot" ? undefined : await resources.withSession((one) => checkServer(one, target));
+  const server =
+    consume === "snapshot" ? undefined : await resources.withSession((session) => checkServer(session, target));
   if (consume === "mirror") return openMirror(resources, server!, patterns);
   const { tables, unmatched } = await resources.withSession((session) => findSelectedTables(session, patterns));
   if (config.tables != null && unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });
   const stream = server && (() => resources.openStream({ server, patterns, release: () => resources.dispose() }));
   if (server) await warnOfCascades(resources, tables);
   if (consume === "capture_new") return stream!();
-  const known = context.session.get(PROGRESS) as Progress | undefined;
-  const progress = known ?? (await resources.checkpoint?.readDocument<Progress>("backfill"));
+  const cached = context.session.get(PROGRESS) as Progress | undefined;
+  const progress = cached ?? (await resources.checkpoint?.readDocument<Progress>("backfill"));
   const from = progress && "done" in progress ? undefined : progress;
   if (stream && progress && !from) {
     if (await resources.hasPosition()) return stream();
@@ -108,7 +110,7 @@ async function readTables(
       await (server ? write({ done: true }) : checkpoint?.clear());
     },
     openStream,
-    end: context.draining ? undefined : errors.SNAPSHOT_END({ target }),
+    end: context.draining ? undefined : commonErrors.FINISHED({ target: `the snapshot of ${target}` }),
     release: () => resources.dispose(),
   });
 }
@@ -116,7 +118,7 @@ async function readTables(
 async function warnOfCascades(resources: Resources, tables: readonly SelectedTable[]): Promise<void> {
   const { session, log } = resources.context;
   if (session.has(CHECKED_CASCADES)) return;
-  const cascades = await resources.withSession((one) => unloggedCascades(one, tables));
+  const cascades = await resources.withSession((session) => unloggedCascades(session, tables));
   session.set(CHECKED_CASCADES, true);
   const children = [...new Set(cascades.map(({ child }) => sourceTableName(child)))].sort();
   if (children.length === 0) return;

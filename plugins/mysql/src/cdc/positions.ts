@@ -1,6 +1,6 @@
 import type { CheckpointContext } from "@mqb/core/plugin";
+import { checkpointErrors } from "@mqb/sdk";
 import { ChangeCheckpoint, type SnapshotProgress } from "@mqb/sql";
-import { errors } from "../errors.ts";
 import { type CdcConfig, sourceName } from "./config.ts";
 
 /** An unfinished snapshot. `position` is the log position at which it began. */
@@ -17,6 +17,6 @@ export function openCheckpoint(
   context: Pick<CheckpointContext, "baseDir" | "clock" | "openStore">,
 ): Promise<ChangeCheckpoint> {
   const id = sourceName(config);
-  const invalid = (reason: string, options?: ErrorOptions): Error => errors.CHECKPOINT({ id, reason }, options);
+  const invalid = (reason: string, options?: ErrorOptions): Error => checkpointErrors.INVALID({ id, reason }, options);
   return ChangeCheckpoint.open({ store, key: sourceOf(config), source: sourceOf(config), invalid }, context);
 }

@@ -1,14 +1,14 @@
 import { randomInt } from "node:crypto";
 import { type OpenContext, silentLogger } from "@mqb/core/plugin";
-import { type ChangeCheckpoint, LatestWriter, type TablePatterns } from "@mqb/sql";
+import { type ChangeCheckpoint, consumeOf, LatestWriter, type TablePatterns } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
 import { formatPosition, parsePosition } from "./binlog-position.ts";
-import { type CdcConfig, consumeOf, heartbeatOf, sourceName } from "./config.ts";
+import { type CdcConfig, heartbeatOf, sourceName } from "./config.ts";
 import { openCheckpoint } from "./positions.ts";
 import { checkPosition, endOfLog, type LogEnd, type Server, withSession } from "./server.ts";
-import { ACKED, PART, StreamConsumer, type StreamSetup } from "./stream/stream-consumer.ts";
+import { ACKED, PARTIAL_TRANSACTION, StreamConsumer, type StreamSetup } from "./stream/stream-consumer.ts";
 
 /** One connection reads the log or the snapshot, and the others query the catalog. */
 export function connectCdc(
@@ -56,7 +56,7 @@ export class Resources {
     const { checkpoint_store: store, cursor_id: id } = config;
     if (store != null && id != null) this.checkpoint = await openCheckpoint(config, store, context);
     else if (consumeOf(config) !== "snapshot")
-      throw errors.NEEDS_STORE({ field: id == null ? "cursor_id" : "checkpoint_store" });
+      throw errors.STORE_REQUIRED({ field: id == null ? "cursor_id" : "checkpoint_store" });
   }
 
   async dispose(): Promise<void> {
@@ -79,7 +79,7 @@ export class Resources {
   /** Makes the next stream start at `start`. */
   async resetPosition(start: LogEnd, server: Server): Promise<void> {
     this.context.session.delete(ACKED);
-    this.context.session.delete(PART);
+    this.context.session.delete(PARTIAL_TRANSACTION);
     await this.checkpoint!.writePosition(formatPosition(start.base, start.position), server.identity);
   }
 
@@ -89,10 +89,12 @@ export class Resources {
     if (!stored) return undefined;
     const where = { target: this.target, position: stored.text };
     if (stored.server !== undefined && stored.server !== server.identity)
-      return errors.FOREIGN({ ...where, reason: "it was written for another server" });
+      return errors.FOREIGN_POSITION({ ...where, reason: "it was written for another server" });
     const { base, position } = stored.value;
     const problem = await this.withSession((session) => checkPosition(session, base, position));
-    return problem && (problem.isPurged ? errors.PURGED : errors.FOREIGN)({ ...where, reason: problem.reason });
+    return (
+      problem && (problem.isPurged ? errors.PURGED : errors.FOREIGN_POSITION)({ ...where, reason: problem.reason })
+    );
   }
 
   async openStream({ server, beforeCheckpoint, ...options }: StreamOptions): Promise<StreamConsumer> {

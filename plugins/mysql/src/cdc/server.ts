@@ -1,4 +1,5 @@
 import { isMqbError, type MqbError } from "@mqb/core/plugin";
+import { sqlErrors } from "@mqb/sql";
 import { classify } from "../client/classify.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
@@ -53,7 +54,7 @@ async function checkVersion(session: Session, target: string): Promise<void> {
   const version = String((await session.query("SELECT VERSION()")).rows[0]![0]);
   const [major = 0, minor = 0, patch = 0] = version.split(/\D/, 3).map(Number);
   if (major * 10_000 + minor * 100 + patch >= 80_022) return;
-  throw errors.CONFIG({
+  throw sqlErrors.INVALID_OPTION({
     field: "url",
     reason: `${target} is MySQL ${version}, but change capture requires 8.0.22`,
   });
@@ -84,7 +85,8 @@ export async function endOfLog(session: Session): Promise<LogEnd> {
 
 export function endAt(name: string, byte: string): LogEnd {
   const file = parseFile(name);
-  if (!file) throw errors.CONFIG({ field: "url", reason: `the server names its log "${name}", without a number` });
+  if (!file)
+    throw sqlErrors.INVALID_OPTION({ field: "url", reason: `the server names its log "${name}", without a number` });
   return { base: file.base, position: toPosition(file.number, Number(byte)) };
 }
 
@@ -134,21 +136,21 @@ export interface PositionProblem {
   readonly reason: string;
 }
 
-const NO_RIGHT = new Set([1044, 1142, 1143, 1227, 1370]);
+const ACCESS_DENIED = new Set([1044, 1142, 1143, 1227, 1370]);
 const LOG_ERROR = 1236;
 
 /** Converts a server error that occurred while reading the log at `position`. */
 export function classifyCdcError(error: unknown, target: string, position: string): MqbError {
-  const known = classify(error, target);
+  const classified = classify(error, target);
   const { errno } = (isMqbError(error) ? ((error.cause ?? error) as object) : (error as object)) as { errno?: unknown };
   const { message } = (isMqbError(error) ? (error.cause ?? error) : error) as Error;
   const options = { cause: error };
-  if (NO_RIGHT.has(errno as number)) return errors.NO_RIGHT({ target, reason: message }, options);
+  if (ACCESS_DENIED.has(errno as number)) return errors.PERMISSION_DENIED({ target, reason: message }, options);
   if (errno !== LOG_ERROR) {
     // Any other error is retried on a new connection.
-    return known.kind === "connection" || known.kind === "config"
-      ? known
-      : errors.STREAM({ target, reason: known.message }, options);
+    return classified.kind === "connection" || classified.kind === "config"
+      ? classified
+      : errors.STREAM({ target, reason: classified.message }, options);
   }
   if (/same server_?(?:uu)?id|same server/i.test(message))
     return errors.SERVER_ID({ target, reason: message }, options);

@@ -1,23 +1,23 @@
 import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import {
-  ChangeIds,
   changedTable,
+  ChangeIds,
+  consumeOf,
   INSERT,
   type MirrorTable,
-  sourceTableName,
   RowIndexer,
   type SnapshotOutput,
   type SnapshotReader,
+  sourceTableName,
   type TableScan,
 } from "@mqb/sql";
 import { describe, type MysqlTable, nameOf } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { formOf, selectInOrder, selectList } from "../source/pages.ts";
 import { RowBytes } from "../source/row-bytes.ts";
-import { formatPosition } from "./binlog-position.ts";
+import { formatPosition, metadataNames } from "./binlog-position.ts";
 import { committedEnd } from "./committed-end.ts";
-import { consumeOf, sourceName } from "./config.ts";
-import { metadataNames } from "./names.ts";
+import { sourceName } from "./config.ts";
 import type { Resources } from "./resources.ts";
 import { classifyCdcError, endAt, endOfLog, type LogEnd } from "./server.ts";
 import { findSelectedTables, tablePatterns } from "./tables.ts";
@@ -140,7 +140,8 @@ class TableScanner {
     const name = sourceTableName(scan);
     this.isReading = true;
     const patterns = await tablePatterns(session, this.resources.config);
-    const [table] = (await findSelectedTables(session, patterns, (one) => sourceTableName(one) === name)).tables;
+    const [table] = (await findSelectedTables(session, patterns, (candidate) => sourceTableName(candidate) === name))
+      .tables;
     const info = table && (await describe(session, { schema: scan.schema, table: scan.table, written: name }));
     // The table may have been dropped.
     if (info) await this.stream(scan, info, table.key, output);

@@ -1,8 +1,8 @@
 import type { TableDescription } from "@mqb/core/plugin";
-import { describeChangedTable, type MirrorTable, sourceTableName, type SourceTable, TablePatterns } from "@mqb/sql";
+import { describeChangedTable, type MirrorTable, type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
-import { readAddress } from "../client/url.ts";
+import { parseAddress } from "../client/url.ts";
 import { textLiteral } from "../literal.ts";
 import type { CdcConfig } from "./config.ts";
 
@@ -17,7 +17,7 @@ const SYSTEM_SCHEMAS = "'mysql', 'sys', 'information_schema', 'performance_schem
 
 export async function tablePatterns(session: Session, { url, tables }: CdcConfig): Promise<TablePatterns> {
   const { rows } = await session.query("SELECT @@GLOBAL.lower_case_table_names");
-  const address = readAddress(url);
+  const address = parseAddress(url);
   const database = typeof address === "string" ? undefined : address.database;
   return new TablePatterns(tables ?? ["*"], database ?? "", String(rows[0]![0]) !== "0");
 }
@@ -40,7 +40,7 @@ export async function findSelectedTables(
       all.push({ schema, table: String(name), isVersioned: String(type) !== "BASE TABLE" });
   }
   const tables: SelectedTable[] = [];
-  for (const table of all.filter((one) => patterns.matches(one) && filter(one))) {
+  for (const table of all.filter((item) => patterns.matches(item) && filter(item))) {
     const { rows } = await session.query(
       `SELECT COLUMN_NAME, COLUMN_KEY, COLUMN_TYPE, IS_NULLABLE = 'NO' OR COALESCE(COLUMN_DEFAULT, 'NULL') <> 'NULL' OR EXTRA <> '', COALESCE(GENERATION_EXPRESSION, '')
        FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${textLiteral(table.schema)} AND TABLE_NAME = ${textLiteral(table.table)} ORDER BY ORDINAL_POSITION`,
@@ -68,7 +68,8 @@ export async function describeTables(
   for (const { schema, table, key } of (await findSelectedTables(session, patterns, isRequested)).tables) {
     const info = await describe(session, { schema, table, written: table });
     if (!info) continue;
-    const isDeclaredKey = info.primaryKey?.length === key.length && key.every((one) => info.primaryKey!.includes(one));
+    const isDeclaredKey =
+      info.primaryKey?.length === key.length && key.every((item) => info.primaryKey!.includes(item));
     descriptions.push(
       describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, "mysql"),
     );

@@ -36,20 +36,21 @@ export function classify(error: unknown, target: string): MqbError {
   if (isMqbError(error)) return error;
   const { errno, sqlState, message } = error as DriverError;
   const reason = withoutValues(message);
-  const of = { target, reason };
+  const failure = { target, reason };
   // Causes are logged too, so they must not contain row values.
   const options = { cause: reason === message ? error : Object.assign(new Error(reason), { errno, sqlState }) };
-  if (typeof sqlState !== "string" || typeof errno !== "number" || LOST.has(errno)) return sqlErrors.LOST(of, options);
-  if (ACCESS.has(errno)) return sqlErrors.ACCESS(of, options);
-  if (BUSY.has(errno) || sqlState.startsWith("40")) return sqlErrors.BUSY(of, options);
-  if (INVALID_ROW.has(errno)) return sqlErrors.REFUSED(of, options);
-  if (ENVIRONMENT.has(errno) || ENVIRONMENT_STATE.test(sqlState)) return sqlErrors.ENVIRONMENT(of, options);
-  if (INVALID_ROW_STATE.test(sqlState)) return sqlErrors.REFUSED(of, options);
-  return sqlErrors.BUSY(of, options);
+  if (typeof sqlState !== "string" || typeof errno !== "number" || LOST.has(errno))
+    return sqlErrors.UNREACHABLE(failure, options);
+  if (ACCESS.has(errno)) return sqlErrors.ACCESS_DENIED(failure, options);
+  if (BUSY.has(errno) || sqlState.startsWith("40")) return sqlErrors.BUSY(failure, options);
+  if (INVALID_ROW.has(errno)) return sqlErrors.REJECTED(failure, options);
+  if (ENVIRONMENT.has(errno) || ENVIRONMENT_STATE.test(sqlState)) return sqlErrors.ENVIRONMENT(failure, options);
+  if (INVALID_ROW_STATE.test(sqlState)) return sqlErrors.REJECTED(failure, options);
+  return sqlErrors.BUSY(failure, options);
 }
 
 /** Whether the statement is invalid regardless of its values. */
-export function isOfStatement(error: unknown): boolean {
+export function isStatementError(error: unknown): boolean {
   const { errno, sqlState } = error as DriverError;
   return !BUSY.has(errno as number) && typeof sqlState === "string" && /^(?:0A|21|42)/.test(sqlState);
 }

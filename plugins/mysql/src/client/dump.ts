@@ -38,26 +38,26 @@ interface Owner {
 /** Sends a command with a streaming response. The binlog command of mysql2 sends no file name and returns no rows. */
 export function startDump(connection: Connection, command: Buffer, sink: PacketSink): Dump {
   const owner = connection as unknown as Owner;
-  let isOver = false;
+  let hasEnded = false;
   const end = (error: unknown): void => {
-    if (isOver) return;
-    isOver = true;
+    if (hasEnded) return;
+    hasEnded = true;
     sink.ended(error);
   };
   owner.addCommand({
-    execute(packet, own) {
+    execute(packet, client) {
       if (!packet) {
         const head = Buffer.alloc(4);
         head.writeUIntLE(command.length, 0, 3);
-        own._resetSequenceId();
-        own.write(Buffer.concat([head, command]));
-        own._bumpSequenceId(1);
+        client._resetSequenceId();
+        client.write(Buffer.concat([head, command]));
+        client._bumpSequenceId(1);
         return false;
       }
       if (packet.isError()) end(packet.asError("utf8"));
       else if (packet.isEOF()) end(new Error("the server has ended the stream"));
       else sink.packet(packet.buffer, packet.offset, packet.end);
-      return isOver;
+      return hasEnded;
     },
     onResult: end,
   });

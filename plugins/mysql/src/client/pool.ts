@@ -1,14 +1,14 @@
 import { connect, isIP, type Socket } from "node:net";
-import { setTimeout as pause } from "node:timers/promises";
-import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import { afterGrace, sqlErrors } from "@mqb/sql";
+import { setTimeout as sleep } from "node:timers/promises";
+import { orAborted } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
+import { errors as commonErrors } from "@mqb/sdk";
+import { afterGrace, type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
 import { Session } from "./session.ts";
-import { type Transport, transportsTo } from "./tls.ts";
-import { withTlsCode } from "./tls-code.ts";
-import { type Address, readAddress, target as targetOf } from "./url.ts";
+import { type Transport, transportsTo, withTlsCode } from "./tls.ts";
+import { type Address, parseAddress, target as targetOf } from "./url.ts";
 
 /** Reports an unreachable server before the acquire timeout expires. */
 const CONNECT_MS = 10_000;
@@ -20,7 +20,7 @@ type Limits = Pick<
   "maxConnections" | "minConnections" | "acquireTimeoutMs" | "idleTimeoutMs" | "maxLifetimeMs" | "testBeforeAcquire"
 >;
 
-interface Waiting {
+interface Waiter {
   readonly take: (session: Session | undefined) => void;
 }
 
@@ -31,7 +31,7 @@ export class MysqlPool {
   private readonly open: () => Promise<Session>;
   private readonly idle = new Map<Session, NodeJS.Timeout>();
   private readonly used = new Set<Session>();
-  private readonly waiting: Waiting[] = [];
+  private readonly waiting: Waiter[] = [];
   /** The number of open and opening connections. */
   private size = 0;
   private closing: Promise<void> | undefined;
@@ -45,23 +45,23 @@ export class MysqlPool {
   /** Opens one connection, so that invalid settings fail at startup. */
   static async connect(settings: ConnectSettings, context: ConnectContext): Promise<MysqlPool> {
     const target = targetOf(settings.url);
-    const address = readAddress(settings.url);
-    if (typeof address === "string") throw sqlErrors.URL({ field: "url", reason: address });
+    const address = parseAddress(settings.url);
+    if (typeof address === "string") throw sqlErrors.INVALID_OPTION({ field: "url", reason: address });
     const transports = await transportsTo(address, settings, context);
     for (const [n, transport] of transports.entries()) {
       const options = optionsOf(address, settings, transport);
       const pool = new MysqlPool(() => Session.open(options), target, settings);
       try {
-        await pool.first(context.signal);
+        await pool.openInitial(context.signal);
         return pool;
       } catch (thrown) {
         await pool.close();
         const error = withTlsCode(thrown);
-        if (n === transports.length - 1 || !isAboutTls(error))
+        if (n === transports.length - 1 || !needsOtherTransport(error))
           throw tlsFailure(error, target, settings.tls) ?? classify(error, target);
       }
     }
-    throw sqlErrors.LOST({ target, reason: "no transport is available" });
+    throw sqlErrors.UNREACHABLE({ target, reason: "no transport is available" });
   }
 
   /** Runs `work` on one connection, which is discarded if it breaks. */
@@ -71,9 +71,9 @@ export class MysqlPool {
     try {
       return await work(session);
     } catch (error) {
-      const known = classify(error, this.target);
-      if (known.kind === "connection") session.lost ??= known;
-      throw known;
+      const classified = classify(error, this.target);
+      if (classified.kind === "connection") session.lost ??= classified;
+      throw classified;
     } finally {
       stopWaiting();
       this.release(session);
@@ -91,13 +91,13 @@ export class MysqlPool {
         await session.query("COMMIT");
         return result;
       } catch (error) {
-        const known = classify(error, this.target);
-        if (known.kind !== "connection") {
+        const classified = classify(error, this.target);
+        if (classified.kind !== "connection") {
           await session.query("ROLLBACK").catch((lost: Error) => {
             session.lost ??= lost;
           });
         }
-        throw known;
+        throw classified;
       }
     }, signal);
   }
@@ -109,8 +109,8 @@ export class MysqlPool {
   private async acquire(signal: AbortSignal | undefined): Promise<Session> {
     const end = performance.now() + this.limits.acquireTimeoutMs;
     for (;;) {
-      if (this.closing) throw sqlErrors.CLOSED({ target: this.target });
-      const session = this.takeIdle() ?? (await this.another(end, signal));
+      if (this.closing) throw commonErrors.CLOSED({ target: this.target });
+      const session = this.takeIdle() ?? (await this.openOrWait(end, signal));
       if (session && (await this.isUsable(session))) return session;
     }
   }
@@ -126,7 +126,7 @@ export class MysqlPool {
   }
 
   /** Opens a connection, or waits for one to be released. */
-  private async another(end: number, signal: AbortSignal | undefined): Promise<Session | undefined> {
+  private async openOrWait(end: number, signal: AbortSignal | undefined): Promise<Session | undefined> {
     if (this.size < this.limits.maxConnections) {
       this.size++;
       try {
@@ -136,7 +136,7 @@ export class MysqlPool {
         this.release(session);
         return undefined;
       } catch (error) {
-        this.gone();
+        this.freeSlot();
         throw classify(error, this.target);
       }
     }
@@ -145,7 +145,7 @@ export class MysqlPool {
         clearTimeout(timer);
         stopWaiting();
       };
-      const waiting: Waiting = {
+      const waiting: Waiter = {
         take: (session) => {
           stopTimers();
           resolve(session);
@@ -179,21 +179,21 @@ export class MysqlPool {
     if (session.lost || tooOld || this.closing) {
       if (session.lost) session.destroy();
       else void session.end();
-      this.gone();
+      this.freeSlot();
       return;
     }
     const next = this.waiting.shift();
     if (next) {
       this.used.add(session);
       next.take(session);
-    } else this.keep(session);
+    } else this.addIdle(session);
   }
 
-  private keep(session: Session): void {
+  private addIdle(session: Session): void {
     const timer = setTimeout(() => {
-      if (this.size <= this.limits.minConnections) return this.keep(session);
+      if (this.size <= this.limits.minConnections) return this.addIdle(session);
       this.idle.delete(session);
-      this.gone();
+      this.freeSlot();
       void session.end();
     }, this.limits.idleTimeoutMs);
     timer.unref();
@@ -202,22 +202,16 @@ export class MysqlPool {
   }
 
   /** Frees the capacity of a closed connection. */
-  private gone(): void {
+  private freeSlot(): void {
     this.size--;
     this.waiting.shift()?.take(undefined);
   }
 
-  private async first(signal: AbortSignal): Promise<void> {
-    const given = new Promise<never>((_, reject) => {
-      const stop = (): void => reject(signal.reason);
-      if (signal.aborted) stop();
-      else signal.addEventListener("abort", stop, { once: true });
-    });
-    given.catch(() => {});
+  private async openInitial(signal: AbortSignal): Promise<void> {
     this.size++;
     const connected = this.open();
     try {
-      this.keep(await Promise.race([connected, given]));
+      this.addIdle(await orAborted(connected, signal));
     } catch (error) {
       this.size--;
       connected.then((late) => late.destroy()).catch(() => {});
@@ -226,7 +220,7 @@ export class MysqlPool {
     const more = Math.min(this.limits.minConnections, this.limits.maxConnections) - 1;
     for (let n = 0; n < more; n++) {
       this.size++;
-      this.keep(await this.open());
+      this.addIdle(await this.open());
     }
   }
 
@@ -236,7 +230,7 @@ export class MysqlPool {
     this.idle.clear();
     for (const [, timer] of idle) clearTimeout(timer);
     const late = new AbortController();
-    const cut = pause(CLOSE_MS, undefined, { signal: late.signal }).then(
+    const forceClose = sleep(CLOSE_MS, undefined, { signal: late.signal }).then(
       () => {
         for (const session of this.used) session.destroy();
         for (const [session] of idle) session.destroy();
@@ -244,9 +238,9 @@ export class MysqlPool {
       () => {},
     );
     await Promise.all(idle.map(([session]) => session.end()));
-    while (this.used.size > 0) await pause(5);
+    while (this.used.size > 0) await sleep(5);
     late.abort();
-    await cut;
+    await forceClose;
   }
 }
 
@@ -277,7 +271,7 @@ function connectTo(host: string, port: number): Socket {
 }
 
 /** Whether the server requires the other transport: TLS or plaintext. */
-function isAboutTls(error: unknown): boolean {
+function needsOtherTransport(error: unknown): boolean {
   const { code, errno } = error as { readonly code?: unknown; readonly errno?: unknown };
   return code === "HANDSHAKE_NO_SSL_SUPPORT" || errno === 3159 || errno === 1045;
 }

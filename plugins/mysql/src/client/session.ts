@@ -67,7 +67,7 @@ export class Session {
       connection.once("connect", () => resolve());
     });
     const bare = new Session(connection, 0, "");
-    const late = setTimeout(() => bare.destroy(), options.connectTimeout);
+    const timer = setTimeout(() => bare.destroy(), options.connectTimeout);
     try {
       await bare.query(SESSION);
       const { rows } = await bare.query("SELECT @@max_allowed_packet, VERSION()");
@@ -77,7 +77,7 @@ export class Session {
       bare.destroy();
       throw error;
     } finally {
-      clearTimeout(late);
+      clearTimeout(timer);
     }
   }
 

@@ -1,3 +1,5 @@
+import { percentDecode } from "@mqb/sql";
+
 /** A parsed MySQL or MariaDB URL. */
 export interface Address {
   readonly host: string;
@@ -21,7 +23,7 @@ const UNENCODED = "it has an @ after the host; / ? # @ in the user and password 
 const EXAMPLE = "mysql://user@host:port/database";
 
 /** Parses `mysql://user:password@host:port/database?ssl-mode=…`. Returns the reason if it is invalid. */
-export function readAddress(url: string): Address | string {
+export function parseAddress(url: string): Address | string {
   let parsed: URL;
   try {
     parsed = new URL(url.replace(/^mariadb:/i, "mysql:"));
@@ -38,30 +40,30 @@ export function readAddress(url: string): Address | string {
   const written = params.get("ssl-mode") ?? params.get("sslmode") ?? undefined;
   const sslMode = SSL_MODES.find((mode) => mode === written?.toUpperCase());
   if (written !== undefined && sslMode === undefined)
-    return `ssl-mode is "${written}"; there are ${SSL_MODES.join(", ")}`;
-  const path = decoded(parsed.pathname.slice(1));
+    return `ssl-mode is "${written}"; expected ${SSL_MODES.join(", ")}`;
+  const path = percentDecode(parsed.pathname.slice(1));
   if (path.includes("/")) return `the database name "${path}" contains a slash`;
-  const given = (name: string): string | undefined => params.get(name) || undefined;
-  if (given("ssl-ca") && !sslMode?.startsWith("VERIFY"))
+  const parameter = (name: string): string | undefined => params.get(name) || undefined;
+  if (parameter("ssl-ca") && !sslMode?.startsWith("VERIFY"))
     return "ssl-ca requires ssl-mode=VERIFY_CA or ssl-mode=VERIFY_IDENTITY";
-  if (!given("ssl-cert") !== !given("ssl-key")) return "ssl-cert and ssl-key must be given together";
+  if (!parameter("ssl-cert") !== !parameter("ssl-key")) return "ssl-cert and ssl-key must be given together";
   return {
     host: parsed.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: parsed.port === "" ? 3306 : Number(parsed.port),
     socket,
     database: path === "" ? undefined : path,
-    username: parsed.username === "" ? undefined : decoded(parsed.username),
-    password: parsed.password === "" ? undefined : decoded(parsed.password),
+    username: parsed.username === "" ? undefined : percentDecode(parsed.username),
+    password: parsed.password === "" ? undefined : percentDecode(parsed.password),
     sslMode,
-    sslCa: given("ssl-ca"),
-    sslCert: given("ssl-cert"),
-    sslKey: given("ssl-key"),
+    sslCa: parameter("ssl-ca"),
+    sslCert: parameter("ssl-cert"),
+    sslKey: parameter("ssl-key"),
   };
 }
 
 /** Without credentials. */
 export function target(url: string): string {
-  const address = readAddress(url);
+  const address = parseAddress(url);
   if (typeof address === "string") return "mysql";
   const { socket, host, port, database } = address;
   return `mysql://${socket ?? `${host}:${port}`}/${database ?? ""}`;
@@ -70,12 +72,4 @@ export function target(url: string): string {
 /** An `@` after the host means that the password contains a delimiter, so no part of the URL may be shown. */
 function hasUnencodedPassword({ pathname, search, hash }: URL): boolean {
   return `${pathname}${search}${hash}`.includes("@");
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

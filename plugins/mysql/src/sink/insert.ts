@@ -1,12 +1,12 @@
 import { type InsertPlan, type PreparedInsert, sqlErrors, type TableInfo } from "@mqb/sql";
-import { isOfStatement } from "../client/classify.ts";
+import { isStatementError } from "../client/classify.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
+import { columnEncoder, kindOf, tokenEncoder } from "../convert.ts";
 import { bytesLiteral, quoteName, textLiteral } from "../literal.ts";
-import { columnEncoder, kindOf, tokenEncoder } from "../types.ts";
 import { checkAutoIncrement } from "./auto-increment.ts";
-import { LiteralRows, type LiteralStatement, textsAround } from "./literal-rows.ts";
-import { filled, fits, type Repeated, statementsOf, withMarks } from "./statement.ts";
+import { fragmentsAround, LiteralRows, type LiteralStatement } from "./literal-rows.ts";
+import { checkSize, interpolate, type Repeated, statementsOf, withPlaceholders } from "./statement.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
@@ -21,11 +21,11 @@ export async function prepareTemplate(
   plan: TemplatePlan,
   signal?: AbortSignal,
 ): Promise<PreparedInsert> {
-  await validateStatement(pool, withMarks(plan.whole), plan.values, "insert_query", signal);
+  await validateStatement(pool, withPlaceholders(plan.whole), plan.values, "insert_query", signal);
   const encoders = new Array<typeof tokenEncoder>(plan.values).fill(tokenEncoder);
   const { whole, repeated } = plan;
   if (repeated)
-    return ofGroups(
+    return multiRowInsert(
       pool,
       repeated,
       encoders,
@@ -37,7 +37,7 @@ export async function prepareTemplate(
     execute: (rows, signal) =>
       run(
         pool,
-        (session) => rows.map((row) => fits(filled(whole, row), session, pool.target)),
+        (session) => rows.map((row) => checkSize(interpolate(whole, row), session, pool.target)),
         rows.length > 1,
         signal,
       ),
@@ -46,7 +46,7 @@ export async function prepareTemplate(
 
 /** @param keys The unique keys of the table. */
 export function prepareColumns(pool: MysqlPool, plan: ColumnsPlan, keys: TableInfo["uniqueKeys"]): PreparedInsert {
-  return ofGroups(pool, columnStatement(plan, keys), plan.columns.map(columnEncoder), plan.columns.map(kindOf));
+  return multiRowInsert(pool, columnStatement(plan, keys), plan.columns.map(columnEncoder), plan.columns.map(kindOf));
 }
 
 export function columnStatement(
@@ -66,59 +66,59 @@ export function columnStatement(
  * `key` is rejected instead of overwritten.
  */
 function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuarded: boolean): string {
-  const own = key.map((name) => {
+  const keyAssignments = key.map((name) => {
     const column = quoteName(name);
     const same = `${column} <=> VALUES(${column})`;
-    return isGuarded ? `${column} = IF(${same}, ${column}, ${ANOTHER_KEY})` : `${column} = ${column}`;
+    return isGuarded ? `${column} = IF(${same}, ${column}, ${RAISE_KEY_CONFLICT})` : `${column} = ${column}`;
   });
   const others = columns
     .filter(({ name }) => !key.includes(name))
     .map(({ name }) => `${quoteName(name)} = VALUES(${quoteName(name)})`);
-  return [...(isGuarded || others.length === 0 ? own : []), ...others].join(", ");
+  return [...(isGuarded || others.length === 0 ? keyAssignments : []), ...others].join(", ");
 }
 
 /** Fails the statement when it is evaluated. */
-const ANOTHER_KEY = "(SELECT 1 UNION ALL SELECT 2)";
+const RAISE_KEY_CONFLICT = "(SELECT 1 UNION ALL SELECT 2)";
 const SEVERAL_ROWS = 1242;
 const DUPLICATE_ENTRY = 1062;
 
-/** Whether an error of the driver reports a conflict in a unique index, directly or through `ANOTHER_KEY`. */
+/** Whether an error of the driver reports a conflict in a unique index, directly or through `RAISE_KEY_CONFLICT`. */
 export function isDuplicate(error: unknown): boolean {
   const errno = (error as { readonly errno?: unknown } | undefined)?.errno;
   return errno === DUPLICATE_ENTRY || errno === SEVERAL_ROWS;
 }
 
-function ofGroups(
+function multiRowInsert(
   pool: MysqlPool,
   repeated: Repeated,
   encoders: LiteralStatement["encoders"],
   kinds: LiteralStatement["kinds"],
 ): PreparedInsert {
   const execute = executeMany(pool, repeated);
-  const around = textsAround(repeated.row, encoders.length);
+  const around = fragmentsAround(repeated.row, encoders.length);
   return {
     ...binding,
     encoders,
     ...(around && { writer: () => new LiteralRows({ around, encoders, kinds, run: execute }) }),
     execute: (rows, signal) =>
       execute(
-        rows.map((row) => filled(repeated.row, row)),
+        rows.map((row) => interpolate(repeated.row, row)),
         signal,
       ),
   };
 }
 
 function executeMany(pool: MysqlPool, repeated: Repeated): LiteralStatement["run"] {
-  return async (groups, signal) => {
+  return async (tuples, signal) => {
     try {
-      await run(pool, (session) => statementsOf(repeated, groups, session, pool.target), false, signal);
+      await run(pool, (session) => statementsOf(repeated, tuples, session, pool.target), false, signal);
     } catch (error) {
       const cause = (error as { readonly cause?: { readonly errno?: unknown } }).cause;
-      if (groups.length === 1 && isDuplicate(cause))
+      if (tuples.length === 1 && isDuplicate(cause))
         await pool.use((session) => checkAutoIncrement(session, repeated.head, pool.target), signal);
-      if (cause?.errno !== SEVERAL_ROWS || !repeated.tail.includes(ANOTHER_KEY)) throw error;
+      if (cause?.errno !== SEVERAL_ROWS || !repeated.tail.includes(RAISE_KEY_CONFLICT)) throw error;
       const reason = "the row conflicts with another row in a unique index other than key";
-      throw sqlErrors.REFUSED({ target: pool.target, reason }, { cause });
+      throw sqlErrors.REJECTED({ target: pool.target, reason }, { cause });
     }
   };
 }
@@ -127,10 +127,10 @@ function executeMany(pool: MysqlPool, repeated: Repeated): LiteralStatement["run
 function run(
   pool: MysqlPool,
   statementsFor: (session: Session) => readonly string[],
-  isSeveral: boolean,
+  needsTransaction: boolean,
   signal: AbortSignal,
 ): Promise<void> {
-  if (isSeveral) return pool.transaction((session) => runAll(session, statementsFor(session)), signal);
+  if (needsTransaction) return pool.transaction((session) => runAll(session, statementsFor(session)), signal);
   return pool.use(async (session) => {
     const statements = statementsFor(session);
     if (statements.length === 1) await session.query(statements[0]!);
@@ -168,7 +168,7 @@ export async function validateStatement(
     try {
       prepared = await session.prepare(sql);
     } catch (cause) {
-      if (!isOfStatement(cause)) throw cause;
+      if (!isStatementError(cause)) throw cause;
       throw sqlErrors.STATEMENT({ field, reason: (cause as Error).message }, { cause });
     }
     if (prepared.parameters === values) return prepared;

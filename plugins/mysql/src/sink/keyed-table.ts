@@ -1,10 +1,10 @@
 import { type Bound, type ColumnInfo, type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
+import { columnEncoder, kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
-import { columnEncoder, kindOf } from "../types.ts";
 import { checkAutoIncrement } from "./auto-increment.ts";
 import { columnStatement, isDuplicate } from "./insert.ts";
-import { filled, fits, statementsOf } from "./statement.ts";
+import { checkSize, interpolate, statementsOf } from "./statement.ts";
 
 export function keyedTable(pool: MysqlPool, { sql: table, uniqueKeys }: TableInfo, key: readonly string[]): KeyedTable {
   return {
@@ -17,12 +17,12 @@ export function keyedTable(pool: MysqlPool, { sql: table, uniqueKeys }: TableInf
       pool.transaction(
         (session) =>
           work({
-            query: async (sql) => (await session.query(fits(sql.map(render).join(""), session, pool.target))).rows,
+            query: async (sql) => (await session.query(checkSize(sql.map(render).join(""), session, pool.target))).rows,
             async upsert(columns, rows) {
               const statement = columnStatement({ table, columns, key }, uniqueKeys);
-              const groups = rows.map((row) => filled(statement.row, row));
+              const tuples = rows.map((row) => interpolate(statement.row, row));
               try {
-                for (const sql of statementsOf(statement, groups, session, pool.target)) await session.query(sql);
+                for (const sql of statementsOf(statement, tuples, session, pool.target)) await session.query(sql);
               } catch (error) {
                 if (isDuplicate(error)) await checkAutoIncrement(session, statement.head, pool.target);
                 throw error;
@@ -54,7 +54,7 @@ function render(part: Sql[number]): string {
   const { column } = part;
   const literal = part.value as string;
   const kind = kindOf(column);
-  if (kind !== "whole" && column.base !== "decimal")
+  if (kind !== "integer" && column.base !== "decimal")
     return kind === "other" && /^[01]$/.test(literal) ? `'${literal}'` : literal;
   const number = /^'?([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)'?$/i.exec(literal)?.[1];
   if (number === undefined) throw sqlErrors.OUT_OF_RANGE({ column: column.name });

@@ -8,7 +8,7 @@ import {
   type RowWriter,
   type StatementPieces,
 } from "@mqb/sql";
-import type { Kind as ColumnKind } from "../types.ts";
+import type { Kind as ColumnKind } from "../convert.ts";
 
 const APOSTROPHE = 0x27;
 /** No encoder changes a number of up to this length. */
@@ -20,11 +20,11 @@ export interface LiteralStatement {
   readonly around: readonly string[];
   readonly encoders: readonly Encoder[];
   readonly kinds: readonly (ColumnKind | "token")[];
-  run(groups: readonly string[], signal: AbortSignal): Promise<void>;
+  run(tuples: readonly string[], signal: AbortSignal): Promise<void>;
 }
 
 /** Returns the text around the values of a tuple, or `undefined` unless each value occurs once, in order. */
-export function textsAround(row: StatementPieces, values: number): string[] | undefined {
+export function fragmentsAround(row: StatementPieces, values: number): string[] | undefined {
   const around = [""];
   for (const piece of row) {
     if (typeof piece === "string") around[around.length - 1] += piece;
@@ -38,7 +38,7 @@ export function textsAround(row: StatementPieces, values: number): string[] | un
 export class LiteralRows implements RowWriter {
   private readonly statement: LiteralStatement;
   private readonly text = new RowText();
-  private readonly groups: string[] = [];
+  private readonly tuples: string[] = [];
   private failure: unknown;
 
   constructor(statement: LiteralStatement) {
@@ -48,7 +48,7 @@ export class LiteralRows implements RowWriter {
 
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
     try {
-      if (this.copy(value, kind, bytes, start, end)) this.behind(value);
+      if (this.copy(value, kind, bytes, start, end)) this.endValue(value);
       else this.bound(value, this.statement.encoders[value]!(kind, bytes, start, end));
     } catch (error) {
       this.failure ??= error;
@@ -57,22 +57,23 @@ export class LiteralRows implements RowWriter {
 
   bound(value: number, bound: Bound): void {
     this.text.write((bound as string | null | undefined) ?? "NULL");
-    this.behind(value);
+    this.endValue(value);
   }
 
   async execute(signal: AbortSignal): Promise<void> {
     if (this.failure !== undefined) throw this.failure;
-    await this.statement.run(this.groups, signal);
+    await this.statement.run(this.tuples, signal);
   }
 
   private copy(value: number, kind: Kind, bytes: Buffer, start: number, end: number): boolean {
-    const place = this.statement.kinds[value];
+    const columnKind = this.statement.kinds[value];
     if (kind === FieldKind.string)
-      return (place === "other" || place === "token") && this.quote(bytes, start + 1, end - 1);
+      return (columnKind === "other" || columnKind === "token") && this.quote(bytes, start + 1, end - 1);
     if (kind !== FieldKind.number || end - start > MAX_DIGITS) return false;
-    if (place === "other" || place === "real") return this.quote(bytes, start, end);
+    if (columnKind === "other" || columnKind === "real") return this.quote(bytes, start, end);
     return (
-      (place === "token" || (place === "whole" && isInteger(bytes, start, end))) && this.text.copy(bytes, start, end)
+      (columnKind === "token" || (columnKind === "integer" && isInteger(bytes, start, end))) &&
+      this.text.copy(bytes, start, end)
     );
   }
 
@@ -85,12 +86,12 @@ export class LiteralRows implements RowWriter {
     return isSafe;
   }
 
-  private behind(value: number): void {
+  private endValue(value: number): void {
     const { text } = this;
     const { around } = this.statement;
     text.write(around[value + 1]!);
     if (value + 2 < around.length) return;
-    this.groups.push(text.bytes.toString("utf8", 0, text.length));
+    this.tuples.push(text.bytes.toString("utf8", 0, text.length));
     text.length = 0;
     text.write(around[0]!);
   }

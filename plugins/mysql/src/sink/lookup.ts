@@ -1,14 +1,14 @@
-import { type Bound, type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
+import { type Bound, type PreparedLookup, sqlErrors, type StatementPieces } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Field, Session } from "../client/session.ts";
+import { tokenEncoder } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
-import { tokenEncoder } from "../types.ts";
 import { validateStatement } from "./insert.ts";
 import { hasOwnLimit, isOrdered, typesDependOnValues } from "./query-shape.ts";
 import { isReal, ResultJson } from "./result-json.ts";
-import { filled, fits, withMarks } from "./statement.ts";
+import { checkSize, interpolate, withPlaceholders } from "./statement.ts";
 
-type Rows = Parameters<PreparedLookup["ask"]>[0];
+type Rows = Parameters<PreparedLookup["execute"]>[0];
 
 /** The maximum number of lookups per statement. */
 const MAX_LOOKUPS = 100;
@@ -16,12 +16,12 @@ const MAX_LOOKUPS = 100;
 /** A read-only query is batched. One that writes runs once per row, in one transaction. */
 export async function prepareLookup(
   pool: MysqlPool,
-  written: StatementPieces,
+  statement: StatementPieces,
   signal?: AbortSignal,
 ): Promise<PreparedLookup> {
-  const query = withoutEnd(written);
+  const query = withoutSemicolon(statement);
   const values = query.filter((piece) => typeof piece === "number").length;
-  const sql = withMarks(query);
+  const sql = withPlaceholders(query);
   const { fields } = await validateStatement(pool, sql, values, "lookup_query", signal);
   if (fields.length === 0)
     throw sqlErrors.STATEMENT({
@@ -34,10 +34,10 @@ export async function prepareLookup(
     signature: JSON.stringify(pattern ?? query),
     encoders,
     text: (_value, text) => textLiteral(text),
-    ask: (rows, signal) =>
+    execute: (rows, signal) =>
       pattern === undefined
-        ? pool.transaction((session) => askEach(session, query, rows, pool.target), signal)
-        : pool.use((session) => askTogether(session, { pattern, target: pool.target }, rows), signal),
+        ? pool.transaction((session) => lookUpEach(session, query, rows, pool.target), signal)
+        : pool.use((session) => lookUpBatch(session, { pattern, target: pool.target }, rows), signal),
   };
 }
 
@@ -50,27 +50,27 @@ async function batchedQuery(
   query: StatementPieces,
   fields: readonly Field[],
 ): Promise<StatementPieces | undefined> {
-  const sql = withMarks(query);
+  const sql = withPlaceholders(query);
   const reads = /^\s*(?:select|with)\b/i.test(sql) && !/\b(?:insert|update|delete|replace|into)\b/i.test(sql);
   const names = fields.map(({ name }) => name.toLowerCase());
   if (!reads || new Set(names).size < names.length || typesDependOnValues(query)) return undefined;
-  const answer = fields
+  const selectList = fields
     .map((field) => {
       const name = quoteName(field.name);
       return isReal(field) ? `${name} * 1e0 AS ${name}` : name;
     })
     .join(", ");
   // The server ignores the order of a subquery without a LIMIT.
-  const limited = [`, ${answer} FROM (`, ...query, "\nLIMIT 1) AS mqb_rows"];
-  if (await isTaken(pool, limited)) return limited;
+  const limited = [`, ${selectList} FROM (`, ...query, "\nLIMIT 1) AS mqb_rows"];
+  if (await isValidQuery(pool, limited)) return limited;
   if (isOrdered(query) && !hasOwnLimit(query)) return undefined;
-  const whole = [`, ${answer} FROM (`, ...query, ") AS mqb_rows LIMIT 1"];
-  return (await isTaken(pool, whole)) ? whole : undefined;
+  const whole = [`, ${selectList} FROM (`, ...query, ") AS mqb_rows LIMIT 1"];
+  return (await isValidQuery(pool, whole)) ? whole : undefined;
 }
 
-async function isTaken(pool: MysqlPool, pattern: StatementPieces): Promise<boolean> {
+async function isValidQuery(pool: MysqlPool, pattern: StatementPieces): Promise<boolean> {
   try {
-    await pool.use((session) => session.prepare(`SELECT 0${withMarks(pattern)}`));
+    await pool.use((session) => session.prepare(`SELECT 0${withPlaceholders(pattern)}`));
     return true;
   } catch {
     return false;
@@ -82,37 +82,39 @@ interface BatchedQuery {
   readonly target: string;
 }
 
-async function askTogether(
+async function lookUpBatch(
   session: Session,
   { pattern, target }: BatchedQuery,
   rows: Rows,
 ): Promise<(Buffer | undefined)[]> {
-  const answers = new Array<Buffer | undefined>(rows.length);
+  const results = new Array<Buffer | undefined>(rows.length);
   for (let from = 0; from < rows.length; from += MAX_LOOKUPS) {
-    const parts = rows.slice(from, from + MAX_LOOKUPS).map((row, n) => `(SELECT ${from + n}${filled(pattern, row)})`);
-    const { rows: found, fields } = await session.query(fits(parts.join(" UNION ALL "), session, target));
+    const parts = rows
+      .slice(from, from + MAX_LOOKUPS)
+      .map((row, n) => `(SELECT ${from + n}${interpolate(pattern, row)})`);
+    const { rows: found, fields } = await session.query(checkSize(parts.join(" UNION ALL "), session, target));
     const json = new ResultJson(fields.slice(1));
-    for (const [n, ...row] of found) answers[Number(n)] = Buffer.from(json.text(row));
+    for (const [n, ...row] of found) results[Number(n)] = Buffer.from(json.text(row));
   }
-  return answers;
+  return results;
 }
 
-async function askEach(
+async function lookUpEach(
   session: Session,
   query: StatementPieces,
   rows: readonly (readonly Bound[])[],
   target: string,
 ): Promise<(Buffer | undefined)[]> {
-  const answers: (Buffer | undefined)[] = [];
+  const results: (Buffer | undefined)[] = [];
   for (const row of rows) {
-    const { rows: found, fields } = await session.query(fits(filled(query, row), session, target));
+    const { rows: found, fields } = await session.query(checkSize(interpolate(query, row), session, target));
     const [first] = found;
-    answers.push(first && Buffer.from(new ResultJson(fields).text(first)));
+    results.push(first && Buffer.from(new ResultJson(fields).text(first)));
   }
-  return answers;
+  return results;
 }
 
-function withoutEnd(query: StatementPieces): StatementPieces {
+function withoutSemicolon(query: StatementPieces): StatementPieces {
   const last = query.at(-1);
   return typeof last === "string" ? [...query.slice(0, -1), last.replace(/;\s*$/, "")] : query;
 }

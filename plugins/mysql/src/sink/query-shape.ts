@@ -8,12 +8,12 @@ const TOKEN = "\u0001";
 export function typesDependOnValues(query: StatementPieces): boolean {
   // For each open parenthesis, whether it is part of a select list. That includes function calls in the list.
   const open: boolean[] = [];
-  let makes = false;
+  let isInSelectList = false;
   for (const [word] of outline(query).matchAll(/[()\u0001]|\b(?:select|values|from|where)\b/gi)) {
-    if (word === TOKEN && makes) return true;
-    if (word === "(") open.push(makes);
-    else if (word === ")") makes = open.pop() ?? false;
-    else if (word !== TOKEN) makes = !/^(?:from|where)$/i.test(word);
+    if (word === TOKEN && isInSelectList) return true;
+    if (word === "(") open.push(isInSelectList);
+    else if (word === ")") isInSelectList = open.pop() ?? false;
+    else if (word !== TOKEN) isInSelectList = !/^(?:from|where)$/i.test(word);
   }
   return false;
 }

@@ -1,4 +1,4 @@
-import { type Bound, type StatementPieces, sqlErrors } from "@mqb/sql";
+import { type Bound, sqlErrors, type StatementPieces } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 
 /** A statement whose VALUES tuple is repeated for each row. */
@@ -12,7 +12,7 @@ export interface Repeated {
 const MAX_STATEMENT_LENGTH = 1 << 20;
 
 /** Joins the fragments of a statement with its literals. */
-export function filled(pieces: StatementPieces, row: readonly Bound[]): string {
+export function interpolate(pieces: StatementPieces, row: readonly Bound[]): string {
   let text = "";
   for (let i = 0; i < pieces.length; i++) {
     const piece = pieces[i]!;
@@ -22,7 +22,7 @@ export function filled(pieces: StatementPieces, row: readonly Bound[]): string {
 }
 
 /** A statement with a question mark for each value. */
-export function withMarks(pieces: StatementPieces): string {
+export function withPlaceholders(pieces: StatementPieces): string {
   return pieces.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
 }
 
@@ -32,30 +32,30 @@ export function withMarks(pieces: StatementPieces): string {
  */
 export function statementsOf(
   { head, tail }: Repeated,
-  groups: readonly string[],
+  tuples: readonly string[],
   session: Session,
   target: string,
 ): string[] {
   // A character has at most three bytes.
-  const most = Math.min(MAX_STATEMENT_LENGTH, session.maxPacket >> 2);
+  const maxLength = Math.min(MAX_STATEMENT_LENGTH, session.maxPacket >> 2);
   const statements: string[] = [];
   let text = "";
-  for (const group of groups) {
-    if (text !== "" && text.length + group.length > most) {
+  for (const tuple of tuples) {
+    if (text !== "" && text.length + tuple.length > maxLength) {
       statements.push(text + tail);
       text = "";
     }
-    text += text === "" ? head + group : `,${group}`;
-    if (group.length > most) fits(text + tail, session, target);
+    text += text === "" ? head + tuple : `,${tuple}`;
+    if (tuple.length > maxLength) checkSize(text + tail, session, target);
   }
   if (text !== "") statements.push(text + tail);
   return statements;
 }
 
 /** Throws a `permanent` error for an oversized statement, which would make the server disconnect. */
-export function fits(sql: string, { maxPacket }: Session, target: string): string {
+export function checkSize(sql: string, { maxPacket }: Session, target: string): string {
   const bytes = sql.length > maxPacket >> 2 ? Buffer.byteLength(sql) : 0;
   if (bytes <= maxPacket - 16) return sql;
   const reason = `a row of ${bytes} bytes is longer than max_allowed_packet (${maxPacket})`;
-  throw sqlErrors.REFUSED({ target, reason });
+  throw sqlErrors.REJECTED({ target, reason });
 }

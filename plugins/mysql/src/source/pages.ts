@@ -1,16 +1,16 @@
 import {
   cursorColumns,
   isUnique,
-  type PageSource,
-  type PreparedPages,
-  positionValues,
   PageBufferPool,
+  type PageSource,
+  positionValues,
+  type PreparedPages,
   sqlErrors,
 } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
+import { kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
-import { kindOf } from "../types.ts";
 import { RowBytes, type ValueForm } from "./row-bytes.ts";
 
 const FIRST_BYTES = 64 * 1024;
@@ -62,7 +62,7 @@ export function selectInOrder(
   const column = table.columns.find(({ name }) => name === key);
   if (
     !column ||
-    ![/int$/, NUMBERS, PLAIN, TEXTS].some((types) => types.test(column.base)) ||
+    ![/int$/, NUMBERS, PLAIN, TEXT_TYPES].some((types) => types.test(column.base)) ||
     kindOf(column) === "geometry"
   )
     return undefined;
@@ -83,25 +83,25 @@ const PLAIN = /^(?:date|datetime|timestamp|time|uuid|inet4|inet6)$/;
 const DATES = /^(?:date|datetime|timestamp)$/;
 /** By default, MySQL rejects a comparison with a zero date, even one that the table contains. */
 const ANY_DATE = "/*+ SET_VAR(sql_mode = 'ALLOW_INVALID_DATES') */ ";
-const TEXTS = /^(?:char|varchar|tinytext|text|mediumtext|longtext|enum|set)$/;
+const TEXT_TYPES = /^(?:char|varchar|tinytext|text|mediumtext|longtext|enum|set)$/;
 
 function cursorOf(column: MysqlColumn, isUniqueKey: boolean, target: string): Cursor {
   const { base, name, type } = column;
   const sql = quoteName(name);
-  const unfit = (): Error =>
+  const invalidPosition = (): Error =>
     sqlErrors.STATEMENT({
       field: "cursor_id",
       reason: `its position is not a valid value of ${name}, which has the type ${type}`,
     });
-  const checked = (pattern: RegExp, written: (text: string) => string) => (position: string) => {
-    if (!pattern.test(position)) throw unfit();
-    return written(position);
+  const checked = (pattern: RegExp, format: (text: string) => string) => (position: string) => {
+    if (!pattern.test(position)) throw invalidPosition();
+    return format(position);
   };
   const asIs = (text: string): string => text;
   if (/^(?:smallint|int|bigint)$/.test(base)) return { kind: "int", sql, literal: checked(/^-?\d+$/, asIs) };
   if (NUMBERS.test(base)) return { kind: "str", sql, literal: checked(/^-?\d+(?:\.\d+)?$/, asIs) };
   if (PLAIN.test(base)) return { kind: "str", sql, literal: checked(/^[\w:.\- ]+$/, (text) => `'${text}'`) };
-  if (!TEXTS.test(base)) throw sqlErrors.CURSOR_TYPE({ column: name, target, type });
+  if (!TEXT_TYPES.test(base)) throw sqlErrors.CURSOR_TYPE({ column: name, target, type });
   // Unique values differ under the column's collation, so its index can be used. Otherwise compare bytes, because
   // values that the collation treats as equal could be skipped.
   if (isUniqueKey && !/^(?:enum|set)$/.test(base)) return { kind: "str", sql, literal: textLiteral };

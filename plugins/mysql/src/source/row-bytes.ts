@@ -1,7 +1,7 @@
 import type { Slab } from "@mqb/core/unstable";
 import { doubleText } from "@mqb/json";
+import { writeEscaped } from "@mqb/sql";
 import type { RowSink } from "../client/raw-rows.ts";
-import { writeEscaped } from "../json-text.ts";
 
 /**
  * How a value is written: `digits` unchanged, `plain` quoted without escaping, `text` escaped, `real` as a double,

@@ -26,7 +26,7 @@ export interface Layout {
   /** Returns `undefined` for a placeholder row. */
   state(cells: readonly Cell[]): State | undefined;
   /** Returns the column literals for a write, and the resulting state. */
-  written(
+  encode(
     write: StateWrite,
     current: State | undefined,
   ): { readonly literals: readonly string[]; readonly state: State };
@@ -42,10 +42,10 @@ export const ENTRIES: Layout = {
   keepsExpiredVersion: false,
   state([value, version, expires]) {
     if (String(version) === "") return undefined;
-    const known = { value: Buffer.from(value!), version: String(version) };
-    return expires == null ? known : { ...known, expiresAt: Number(expires) };
+    const state = { value: Buffer.from(value!), version: String(version) };
+    return expires == null ? state : { ...state, expiresAt: Number(expires) };
   },
-  written({ value, expiresAt }) {
+  encode({ value, expiresAt }) {
     const version = randomUUID();
     const expires = expiresAt === undefined ? undefined : Math.floor(expiresAt);
     return {
@@ -67,7 +67,7 @@ export const DEDUP: Layout = {
     return `(${at} BETWEEN 0 AND ${seconds} OR ${at} BETWEEN ${claim + 1n} AND -1)`;
   },
   state: ([number]) => (String(number) === "0" ? undefined : dedupEntry("", BigInt(String(number)))),
-  written(write) {
+  encode(write) {
     const number = dedupNumber(write);
     return { literals: [String(number)], state: dedupEntry("", number) };
   },
@@ -85,7 +85,7 @@ export const POSITIONS: Layout = {
     const value = Buffer.from(text);
     return { value, version: createHash("sha256").update(value).digest("hex").slice(0, 32) };
   },
-  written({ key, value, expiresAt }) {
+  encode({ key, value, expiresAt }) {
     if (expiresAt !== undefined)
       throw sqlErrors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
     const text = Buffer.from(value).toString("utf8");
@@ -105,7 +105,7 @@ export const AGGREGATE: Layout = {
   keepsExpiredVersion: false,
   state: ([text, version]) =>
     String(version) === "0" ? undefined : { value: Buffer.from(text!), version: String(version) },
-  written({ key, value, expiresAt }, current) {
+  encode({ key, value, expiresAt }, current) {
     if (expiresAt !== undefined)
       throw sqlErrors.STORE_VALUE({ key, reason: "an aggregate table does not support expiry" });
     const version = String(BigInt(current?.version ?? 0) + 1n);

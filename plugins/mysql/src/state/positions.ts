@@ -14,9 +14,9 @@ export function isPosition(key: string): string {
 
 /** Writes a position. Fails with error 1242 if the collation matches the row of a different key. */
 export function upsertPosition(table: string, key: string, value: string, update = "VALUES(`last_value`)"): string {
-  const own = "BINARY `cursor_id` = BINARY VALUES(`cursor_id`)";
-  const taken = `IF(${own}, ${update}, (SELECT 'a' UNION ALL SELECT 'b'))`;
-  return `INSERT INTO ${table} (\`cursor_id\`, \`last_value\`) VALUES (${textLiteral(key)}, ${textLiteral(value)}) ON DUPLICATE KEY UPDATE \`last_value\` = ${taken}`;
+  const isSameKey = "BINARY `cursor_id` = BINARY VALUES(`cursor_id`)";
+  const assignment = `IF(${isSameKey}, ${update}, (SELECT 'a' UNION ALL SELECT 'b'))`;
+  return `INSERT INTO ${table} (\`cursor_id\`, \`last_value\`) VALUES (${textLiteral(key)}, ${textLiteral(value)}) ON DUPLICATE KEY UPDATE \`last_value\` = ${assignment}`;
 }
 
 /** Positions in mq-bridge's table layout. The first write creates the table. */
@@ -24,7 +24,7 @@ export class PositionTable implements CheckpointStorage {
   private readonly pool: MysqlPool;
   private readonly name: string;
   private readonly table: string;
-  private isThere = false;
+  private isKnownToExist = false;
 
   constructor(pool: MysqlPool, name: string) {
     this.pool = pool;
@@ -34,16 +34,16 @@ export class PositionTable implements CheckpointStorage {
 
   async read(key: string): Promise<string | undefined> {
     if (!(await this.exists())) return undefined;
-    const value = await this.ask(`SELECT \`last_value\` FROM ${this.table} WHERE ${isPosition(key)}`);
+    const value = await this.queryValue(`SELECT \`last_value\` FROM ${this.table} WHERE ${isPosition(key)}`);
     return typeof value === "string" ? value : undefined;
   }
 
   async write(key: string, value: string): Promise<void> {
     await this.create();
     try {
-      await this.ask(upsertPosition(this.table, key, value));
+      await this.queryValue(upsertPosition(this.table, key, value));
     } catch (error) {
-      throw ofAnotherKey(error, key);
+      throw explainKeyConflict(error, key);
     }
   }
 
@@ -54,37 +54,38 @@ export class PositionTable implements CheckpointStorage {
         value === undefined
           ? `DELETE FROM ${this.table}`
           : `UPDATE ${this.table} SET \`last_value\` = ${textLiteral(value)}`;
-      await this.ask(`${change} WHERE ${isPosition(key)} AND BINARY \`last_value\` = ${textLiteral(expected)}`);
+      await this.queryValue(`${change} WHERE ${isPosition(key)} AND BINARY \`last_value\` = ${textLiteral(expected)}`);
     } else if (value !== undefined) {
-      await this.ask(upsertPosition(this.table, key, value, "COALESCE(`last_value`, VALUES(`last_value`))")).catch(
-        (error: unknown) => {
-          throw ofAnotherKey(error, key);
-        },
-      );
+      await this.queryValue(
+        upsertPosition(this.table, key, value, "COALESCE(`last_value`, VALUES(`last_value`))"),
+      ).catch((error: unknown) => {
+        throw explainKeyConflict(error, key);
+      });
     }
     // MySQL has no RETURNING. Each leased value is unique, so reading it back identifies the writer.
     return (await this.read(key)) === value;
   }
 
   async clear(key: string): Promise<void> {
-    if (await this.exists()) await this.ask(`DELETE FROM ${this.table} WHERE ${isPosition(key)}`);
+    if (await this.exists()) await this.queryValue(`DELETE FROM ${this.table} WHERE ${isPosition(key)}`);
   }
 
   async close(): Promise<void> {}
 
   private async create(): Promise<void> {
     if (await this.exists()) return;
-    await this.ask(`CREATE TABLE IF NOT EXISTS ${this.table} (${POSITION_COLUMNS})`);
-    this.isThere = true;
+    await this.queryValue(`CREATE TABLE IF NOT EXISTS ${this.table} (${POSITION_COLUMNS})`);
+    this.isKnownToExist = true;
   }
 
   private async exists(): Promise<boolean> {
     const { name } = this;
-    const look = (): Promise<unknown> => this.pool.use((session) => describe(session, { table: name, written: name }));
-    return (this.isThere ||= (await look()) !== undefined);
+    const describeTable = (): Promise<unknown> =>
+      this.pool.use((session) => describe(session, { table: name, written: name }));
+    return (this.isKnownToExist ||= (await describeTable()) !== undefined);
   }
 
-  private async ask(sql: string): Promise<unknown> {
+  private async queryValue(sql: string): Promise<unknown> {
     const { rows } = await this.pool.use((session) => session.query(sql));
     return rows[0]?.[0];
   }
@@ -92,7 +93,7 @@ export class PositionTable implements CheckpointStorage {
 
 const SEVERAL_ROWS = 1242;
 
-export function ofAnotherKey(error: unknown, key: string): unknown {
+export function explainKeyConflict(error: unknown, key: string): unknown {
   const cause = (error as { readonly cause?: { readonly errno?: unknown } }).cause;
   if (cause?.errno !== SEVERAL_ROWS) return error;
   return sqlErrors.STORE_VALUE({ key, reason: "the table has a key that differs from it only by case" }, { cause });

@@ -25,7 +25,7 @@ export class RowStore extends TableStore {
     this.table = quoteName(table);
   }
 
-  protected creation(): readonly string[] {
+  protected createStatements(): readonly string[] {
     const { create, columns } = this.layout;
     const index = columns.includes("`expire_at`")
       ? `, KEY ${quoteName(`${this.name}_expire_idx`.slice(0, 64))} (\`expire_at\`)`
@@ -51,12 +51,12 @@ export class RowStore extends TableStore {
       const current = states.get(key);
       const live = this.entryOf(key, current);
       const version = layout.keepsExpiredVersion ? current?.version : live?.version;
-      const fits = expectedVersion === undefined || (expectedVersion === null ? !live : version === expectedVersion);
-      if (!fits) return live ? { type: "conflict", current: live } : { type: "conflict" };
-      const { literals, state } = layout.written(write, current);
-      const isOver = layout.keepsExpiredVersion && state.expiresAt !== undefined && state.expiresAt <= now;
-      changes.set(key, isOver ? "removed" : literals);
-      if (isOver) states.delete(key);
+      const matches = expectedVersion === undefined || (expectedVersion === null ? !live : version === expectedVersion);
+      if (!matches) return live ? { type: "conflict", current: live } : { type: "conflict" };
+      const { literals, state } = layout.encode(write, current);
+      const isExpired = layout.keepsExpiredVersion && state.expiresAt !== undefined && state.expiresAt <= now;
+      changes.set(key, isExpired ? "removed" : literals);
+      if (isExpired) states.delete(key);
       else states.set(key, state);
       return { type: "written", version: state.version };
     });
@@ -67,8 +67,8 @@ export class RowStore extends TableStore {
   /** Inserts placeholder rows for missing keys, so that no other writer can create them concurrently. */
   private async lock(execute: Execute, keys: readonly string[]): Promise<void> {
     const { key, columns, placeholder } = this.layout;
-    for (const some of chunks(keys, ROWS)) {
-      const rows = some.map((one) => `(${[textLiteral(one), ...placeholder].join(",")})`).join(",");
+    for (const chunk of chunks(keys, MAX_KEYS)) {
+      const rows = chunk.map((item) => `(${[textLiteral(item), ...placeholder].join(",")})`).join(",");
       const into = `INSERT INTO ${this.table} (${[key, ...columns].join(",")}) VALUES ${rows}`;
       await run(execute, `${into} ON DUPLICATE KEY UPDATE ${key} = ${key}`);
     }
@@ -77,18 +77,20 @@ export class RowStore extends TableStore {
   private async change(execute: Execute, changes: ReadonlyMap<string, Change>): Promise<void> {
     const { key, columns } = this.layout;
     const updates = columns.map((column) => `${column} = VALUES(${column})`).join(", ");
-    const written = [...changes].filter(([, change]) => change !== "removed");
-    for (const rows of lists(written.map(([one, literals]) => `(${[textLiteral(one), ...literals].join(",")})`))) {
+    const upserts = [...changes].filter(([, change]) => change !== "removed");
+    for (const rows of joinBySize(
+      upserts.map(([upsert, literals]) => `(${[textLiteral(upsert), ...literals].join(",")})`),
+    )) {
       const into = `INSERT INTO ${this.table} (${[key, ...columns].join(",")}) VALUES ${rows}`;
       await run(execute, `${into} ON DUPLICATE KEY UPDATE ${updates}`);
     }
-    const removed = [...changes].filter(([, change]) => change === "removed").map(([one]) => one);
+    const removed = [...changes].filter(([, change]) => change === "removed").map(([item]) => item);
     await this.remove(execute, removed);
   }
 
   protected async remove(execute: Execute, keys: readonly string[], condition = ""): Promise<void> {
-    for (const some of chunks([...new Set(keys)].sort(), ROWS)) {
-      const list = some.map(textLiteral).join(",");
+    for (const chunk of chunks([...new Set(keys)].sort(), MAX_KEYS)) {
+      const list = chunk.map(textLiteral).join(",");
       await run(execute, `DELETE FROM ${this.table} WHERE ${this.layout.key} IN (${list})${condition}`);
     }
   }
@@ -99,22 +101,22 @@ export class RowStore extends TableStore {
     const [at] = columns;
     const now = this.clock.now();
     // Searches without locks, so that writers are not blocked.
-    const some = `SELECT ${key} FROM ${this.table} WHERE ${expired(at!, now)} LIMIT ${MAX_SWEPT_ROWS}`;
-    const keys = (await run(execute, some)).map(([one]) => String(one));
+    const chunk = `SELECT ${key} FROM ${this.table} WHERE ${expired(at!, now)} LIMIT ${MAX_SWEPT_ROWS}`;
+    const keys = (await run(execute, chunk)).map(([item]) => String(item));
     // An expression instead of the bare column, whose index would cause gap locks.
     await this.remove(execute, keys, ` AND ${expired(`${at} + 0`, now)}`);
   }
 
-  private async states(execute: Execute, keys: readonly string[], behind: string): Promise<Map<string, State>> {
+  private async states(execute: Execute, keys: readonly string[], suffix: string): Promise<Map<string, State>> {
     const { key, columns, state } = this.layout;
     const states = new Map<string, State>();
-    const asked = new Set(keys);
-    for (const some of chunks([...asked], ROWS)) {
-      const list = some.map(textLiteral).join(",");
-      const select = `SELECT ${[key, ...columns].join(", ")} FROM ${this.table} WHERE ${key} IN (${list})${behind}`;
+    const requested = new Set(keys);
+    for (const chunk of chunks([...requested], MAX_KEYS)) {
+      const list = chunk.map(textLiteral).join(",");
+      const select = `SELECT ${[key, ...columns].join(", ")} FROM ${this.table} WHERE ${key} IN (${list})${suffix}`;
       for (const [stored, ...cells] of await run(execute, select)) {
         const name = String(stored);
-        if (!asked.has(name)) throw this.collationConflict(name);
+        if (!requested.has(name)) throw this.collationConflict(name);
         const found = state(cells as Cell[]);
         if (found) states.set(name, found);
       }
@@ -141,12 +143,12 @@ export class RowStore extends TableStore {
   }
 }
 
-const ROWS = 1000;
+const MAX_KEYS = 1000;
 const MAX_SWEPT_ROWS = 10_000;
 const MAX_LIST_LENGTH = 1 << 18;
 
 /** Splits rows by size, so that no statement exceeds the server's limit. */
-function* lists(rows: readonly string[]): Generator<string> {
+function* joinBySize(rows: readonly string[]): Generator<string> {
   let list = "";
   for (const row of rows) {
     if (list !== "" && list.length + row.length > MAX_LIST_LENGTH) {

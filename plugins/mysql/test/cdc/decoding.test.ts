@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { deflateSync } from "node:zlib";
+import { DecodeError } from "@mqb/sql";
 import { describe, expect, it } from "vitest";
-import { DecodeError } from "../../src/cdc/decode/decode-error.ts";
 import { TYPES } from "../type-values.ts";
 import { Feed, recorded } from "./feed.ts";
 

@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import type { Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/sql";
+import { metadataNames } from "../../src/cdc/binlog-position.ts";
 import { Columns } from "../../src/cdc/columns.ts";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";
 import type { Table } from "../../src/cdc/decode/row-writer.ts";
 import type { TableMap } from "../../src/cdc/decode/table-map.ts";
-import { metadataNames } from "../../src/cdc/names.ts";
 import type { Session } from "../../src/client/session.ts";
 
 /** Recorded events, concatenated. Each header contains the event's length. */
@@ -93,8 +93,8 @@ export class Feed {
 
   take(): Message[] {
     const messages: Message[] = [];
-    for (let taken = this.log.take(1000); taken; taken = this.log.take(1000)) {
-      const { chunk, from, to } = taken;
+    for (let range = this.log.take(1000); range; range = this.log.take(1000)) {
+      const { chunk, from, to } = range;
       const slab = {
         bytes: chunk.bytes,
         starts: chunk.starts.subarray(from, to),
@@ -109,7 +109,7 @@ export class Feed {
         isSnapshot: false,
       };
       messages.push(...slabBatch(slab, new ChangeFields(chunk, from, options)));
-      this.log.ack(taken, to);
+      this.log.ack(range, to);
     }
     return messages;
   }

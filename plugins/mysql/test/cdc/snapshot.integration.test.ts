@@ -66,8 +66,8 @@ describe("snapshots", () => {
     isOver = true;
     const count = (await Promise.all(inserted)).reduce((sum, one) => sum + one, 0);
     const wanted = await rows("SELECT id, v FROM t ORDER BY id");
-    const isThere = () => wanted.every(([id, v]) => seen.get(Number(id)) === Number(v));
-    while (!isThere()) note(await source.take(1));
+    const isKnownToExist = () => wanted.every(([id, v]) => seen.get(Number(id)) === Number(v));
+    while (!isKnownToExist()) note(await source.take(1));
     expect(seen.size).toBe(wanted.length);
     expect(seen.size).toBe(5000 + count);
     expect(snapshot).toBeGreaterThanOrEqual(5000);
@@ -170,7 +170,7 @@ describe("snapshots", () => {
     const messages = await source.take(3);
     expect(messages.map((message) => message.text())).toEqual(['{"id":"a","v":2}', '{"id":"B","v":1}', '{"id":7}']);
     expect(messages.map(({ metadata }) => metadata.get("mysql.key"))).toEqual(['["a"]', '["B"]', "[7]"]);
-    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_SNAPSHOT_END", kind: "end" });
+    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FINISHED", kind: "end" });
     await source.close();
   });
 

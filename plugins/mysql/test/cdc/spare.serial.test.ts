@@ -83,14 +83,14 @@ describe("server settings", () => {
     await rows("INSERT INTO t VALUES (1, 'x')");
     await sql("SET GLOBAL binlog_row_metadata = FULL", SPARE);
     const unnamed = await Capture.open(options());
-    await expect(unnamed.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_NAMES", kind: "config" });
+    await expect(unnamed.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_COLUMN_NAMES", kind: "config" });
     await unnamed.close();
     await dir.remove();
     dir = await TempDir.create();
     await pin(options());
     await rows("SET binlog_row_image = MINIMAL; UPDATE t SET v = 'y' WHERE id = 1");
     const partial = await Capture.open(options());
-    await expect(partial.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_UNSEEN", kind: "config" });
+    await expect(partial.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_ROW_DATA", kind: "config" });
     await partial.close();
     await dir.remove();
     dir = await TempDir.create();
@@ -100,7 +100,7 @@ describe("server settings", () => {
     const statement = await Capture.open({ ...options(), tables: ["t"] });
     expect(await statement.take(1)).toHaveLength(1);
     await rows("SET binlog_format = STATEMENT; UPDATE t SET v = 'z'");
-    await expect(statement.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_UNSEEN", kind: "config" });
+    await expect(statement.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_ROW_DATA", kind: "config" });
     await statement.close();
   });
 

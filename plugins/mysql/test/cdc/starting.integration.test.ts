@@ -84,7 +84,7 @@ describe("the position", () => {
     expect(await again.take(1)).toHaveLength(1);
     await again.close();
     for (const wrong of ["x", "binlog.000001", "other.000001:4", "binlog.999999:4"])
-      await expect(position.write(wrong)).rejects.toMatchObject({ code: "MQB_MYSQL_CHECKPOINT" });
+      await expect(position.write(wrong)).rejects.toMatchObject({ code: "MQB_CHECKPOINT_INVALID" });
     await position.clear();
     expect(await position.read()).toBeUndefined();
     await position.close?.();
@@ -100,22 +100,22 @@ describe("the position", () => {
       if (server !== undefined) await store.putMany([{ key: "mysql_cdc:c:server", value: entry(server) }]);
     };
     await put("binlog.999999:4");
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });
+    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     await put("other.000001:4");
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });
+    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     await put("binlog.000000:4");
     const error = await Capture.open(options()).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: "MQB_MYSQL_PURGED", kind: "config" });
     expect((error as { hint: string }).hint).toContain("mqb checkpoint reset");
     const [[file, byte] = []] = (await sql("SHOW BINARY LOGS")).slice(-1);
     await put(`${file}:${byte}`, "another one");
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });
+    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     // Not the start of an event, so the server would wait there indefinitely.
     const [[identity] = []] = await rows((await isMysql()) ? "SELECT @@server_uuid" : "SELECT @@server_uid");
     await put(`${file}:${Number(byte) - 3}`, identity!);
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });
+    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     await expect(checkpoint().write(`${file}:${Number(byte) - 3}`)).rejects.toMatchObject({
-      code: "MQB_MYSQL_CHECKPOINT",
+      code: "MQB_CHECKPOINT_INVALID",
     });
     await store.close();
   });
@@ -147,7 +147,7 @@ describe("a user without privileges", () => {
     const log = recordingLogger();
     const failing = async () => {
       const error = (await Capture.open(options({ url: url.href })).catch((thrown: unknown) => thrown)) as Error;
-      expect(error).toMatchObject({ code: "MQB_MYSQL_NO_RIGHT", kind: "config" });
+      expect(error).toMatchObject({ code: "MQB_MYSQL_PERMISSION_DENIED", kind: "config" });
       expect((error as { hint?: string }).hint).toContain("GRANT REPLICATION SLAVE");
       expect(`${error.message} ${JSON.stringify(log)}`).not.toContain("secret-word");
     };
@@ -178,7 +178,7 @@ it("the probe passes a valid setup and names each problem", async () => {
   expect(found.map(({ check, ok }) => [check, ok])).toEqual([
     ["reachable", true],
     ["settings", true],
-    ["rights", true],
+    ["privileges", true],
     ["exists", true],
   ]);
   expect((await probe({ tables: ["nothing"] })).at(-1)).toMatchObject({ check: "readable", ok: false });

@@ -1,25 +1,23 @@
 import type { CheckContext, Diagnostic, MqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
-import { sqlErrors, TablePatterns } from "@mqb/sql";
-import { readAddress } from "../client/url.ts";
+import { consumeOf, optionError, sqlErrors, TablePatterns } from "@mqb/sql";
+import { parseAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
-import { type CdcConfig, consumeOf } from "./config.ts";
+import type { CdcConfig } from "./config.ts";
 
 /** Finds invalid combinations of options, and options that have no effect. */
 export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">): Diagnostic[] {
-  const found: Diagnostic[] = [];
-  const reject = (field: string, { code, message, hint }: MqbError): void => {
-    found.push({ level: "error", path: [field], code, message, ...(hint === undefined ? {} : { hint }) });
-  };
+  const diagnostics: Diagnostic[] = [];
+  const reject = (field: string, error: MqbError): void => void diagnostics.push(optionError(field, error));
   const invalid = (field: string, reason: string | undefined): void => {
-    if (reason !== undefined) reject(field, errors.CONFIG({ field, reason }));
+    if (reason !== undefined) reject(field, sqlErrors.INVALID_OPTION({ field, reason }));
   };
   const note = (field: string, code: string, message: string, hint: string): void => {
-    found.push({ level: "note", path: [field], code, message, hint });
+    diagnostics.push({ level: "note", path: [field], code, message, hint });
   };
   const reason = urlProblem(config.url);
-  if (reason !== undefined) reject("url", sqlErrors.URL({ field: "url", reason }));
-  found.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
+  if (reason !== undefined) reject("url", sqlErrors.INVALID_OPTION({ field: "url", reason }));
+  diagnostics.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
 
   const consume = consumeOf(config);
   const readsRowsFirst = consume === "capture_all" || consume === "mirror";
@@ -54,7 +52,7 @@ export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">
   if (readsRowsFirst && config.checkpoint_store == null)
     note(
       "consume",
-      "MQB_POSTGRES_READS_AGAIN",
+      "MQB_POSTGRES_PROGRESS_NOT_STORED",
       "the snapshot progress is not stored, so every start reads all tables again",
       "set checkpoint_store",
     );
@@ -63,11 +61,11 @@ export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">
   for (const field of unused)
     if (config[field])
       note(field, "MQB_POSTGRES_UNUSED", `\`${field}\` has no effect with consume: ${consume}`, "remove it");
-  return found;
+  return diagnostics;
 }
 
 function urlProblem(url: string): string | undefined {
-  const address = readAddress(url);
+  const address = parseAddress(url);
   if (typeof address === "string") return address;
   if (!/^postgres(?:ql)?:/i.test(url)) return "it must start with postgres://";
   return address.username === undefined ? "it has no user; use postgres://user@host:port/database" : undefined;

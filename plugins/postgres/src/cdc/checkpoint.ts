@@ -1,10 +1,10 @@
 import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
-import type { ChangeCheckpoint } from "@mqb/sql";
+import { checkpointErrors } from "@mqb/sdk";
+import { type ChangeCheckpoint, consumeOf } from "@mqb/sql";
 import type pg from "pg";
+import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";
-import { errors } from "../errors.ts";
-import { rawRows } from "../raw.ts";
-import { type CdcConfig, consumeOf, slotOf } from "./config.ts";
+import { type CdcConfig, slotOf } from "./config.ts";
 import { openCheckpoint, sourceOf } from "./positions.ts";
 import { findSlot } from "./server/catalog.ts";
 import { classifyCdcError } from "./server/classify.ts";
@@ -46,10 +46,10 @@ export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Ch
     },
     async write(value) {
       const lsn = parseLsn(value);
-      if (lsn === undefined) throw errors.CHECKPOINT({ id, reason: `"${value}" is not a log position (X/Y)` });
+      if (lsn === undefined) throw checkpointErrors.INVALID({ id, reason: `"${value}" is not a log position (X/Y)` });
       const confirmed = await slotLsn();
       if (confirmed !== undefined && lsn < confirmed)
-        throw errors.CHECKPOINT({
+        throw checkpointErrors.INVALID({
           id,
           reason: `the slot "${slot}" is at ${formatLsn(confirmed)} and cannot move back to ${value}`,
         });
@@ -63,7 +63,7 @@ export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Ch
       const stored = await checkpoint();
       if (stored) return stored.clear();
       const reason = `the position is stored in the slot "${slot}", which cannot move back; drop the slot to start over`;
-      throw errors.CHECKPOINT({ id, reason });
+      throw checkpointErrors.INVALID({ id, reason });
     },
     async close() {
       await (await opened)?.close();

@@ -1,10 +1,10 @@
 import { tlsSchema } from "@mqb/net";
 import { fitIdentifier } from "@mqb/sdk";
+import { CONSUME_MODES } from "@mqb/sql";
 import * as z from "zod";
 
 const text = z.string().min(1);
 const flag = z.boolean().nullish();
-const CONSUME = ["capture_new", "capture_all", "snapshot", "mirror"] as const;
 
 export const cdcSchema = z
   .strictObject({
@@ -28,7 +28,7 @@ export const cdcSchema = z
           "The tables to read, as a list or separated by commas: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. mqb creates and maintains the publications for them, named after the slot.",
         examples: [["public.*", "!public.sessions"]],
       }),
-    consume: z.enum(CONSUME).nullish().meta({
+    consume: z.enum(CONSUME_MODES).nullish().meta({
       description:
         "`capture_new` (the default with `publication`): changes from the slot's position. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
     }),
@@ -102,10 +102,6 @@ export type CdcOptions = z.input<typeof cdcSchema>;
 
 export function slotOf({ slot_name: slot }: CdcConfig): string {
   return slot ?? "mq_bridge_slot";
-}
-
-export function consumeOf({ consume, tables }: CdcConfig): (typeof CONSUME)[number] {
-  return consume ?? (tables == null ? "capture_new" : "mirror");
 }
 
 /** With `tables`, the second publication has only inserts and truncates, for tables without a replica identity. */

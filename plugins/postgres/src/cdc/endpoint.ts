@@ -1,9 +1,8 @@
 import { defineEndpoint } from "@mqb/core/plugin";
-import { CHANGES, selectsChangedTables, slotFor } from "@mqb/sql";
-import { errors } from "../errors.ts";
+import { CHANGES, consumeOf, selectsChangedTables, slotFor, sqlErrors } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
-import { type CdcConfig, cdcSchema, consumeOf } from "./config.ts";
+import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open/open.ts";
 import { probeCdc } from "./probe.ts";
 
@@ -28,7 +27,8 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   probe: probeCdc,
   resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,
   resume(written, id, store) {
-    if (written["temporary_slot"] === true) throw errors.RESUME({ reason: "temporary_slot: true stores no position" });
+    if (written["temporary_slot"] === true)
+      throw sqlErrors.RESUME({ reason: "temporary_slot: true stores no position" });
     if (id === undefined) return written;
     if (!selectsChangedTables(written)) return { slot_name: slotFor(id), cursor_id: id, ...written };
     return { slot_name: slotFor(id), ...(store !== undefined && { checkpoint_store: store }), ...written };

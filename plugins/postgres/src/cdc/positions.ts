@@ -1,7 +1,8 @@
 import type { CheckpointContext } from "@mqb/core/plugin";
-import { ChangeCheckpoint, type SnapshotProgress } from "@mqb/sql";
-import { errors } from "../errors.ts";
+import { checkpointErrors } from "@mqb/sdk";
+import { ChangeCheckpoint, type ChangeNames, changeNames, type SnapshotProgress } from "@mqb/sql";
 import { type CdcConfig, slotOf } from "./config.ts";
+import { formatLsn } from "./server/lsn.ts";
 
 /** An unfinished snapshot. `lsn` is the position at which it began. */
 export type PartialProgress = SnapshotProgress & { readonly lsn: string };
@@ -19,6 +20,8 @@ export async function openCheckpoint(
   const { checkpoint_store: store } = config;
   if (store == null) return undefined;
   const id = config.cursor_id ?? slotOf(config);
-  const invalid = (reason: string, options?: ErrorOptions): Error => errors.CHECKPOINT({ id, reason }, options);
+  const invalid = (reason: string, options?: ErrorOptions): Error => checkpointErrors.INVALID({ id, reason }, options);
   return ChangeCheckpoint.open({ store, key: `postgres_cdc:${id}`, source: sourceOf(config), invalid }, context);
 }
+
+export const METADATA_NAMES: ChangeNames = changeNames("postgres", "lsn", "slot", formatLsn);

@@ -1,92 +1,100 @@
-import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
-import { sourceTableName } from "@mqb/sql";
+import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
+import { consumeOf, failedProbe, sourceTableName } from "@mqb/sql";
+import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";
-import { rawRows } from "../raw.ts";
-import { type CdcConfig, consumeOf, slotOf } from "./config.ts";
+import { type CdcConfig, slotOf } from "./config.ts";
 import { findPublication, findSlot } from "./server/catalog.ts";
 import { connect, disconnect } from "./server/connection.ts";
 import { findSelectedTables } from "./server/selected-tables.ts";
-import { CURRENT_LSN, checkServer } from "./server/server.ts";
+import { checkServer, CURRENT_LSN } from "./server/server.ts";
 import { checkSlot } from "./server/slot.ts";
 
 /** Checks the connection, the server's settings, the privileges, the publication and the slot. */
 export async function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = targetOf(config.url);
-  const found: ProbeResult[] = [];
-  const failing = (check: string, error: unknown): void => {
+  const results: ProbeResult[] = [];
+  const reportFailure = (check: string, error: unknown): void => {
     context.signal.throwIfAborted();
-    const hint = isMqbError(error) ? error.hint : undefined;
-    found.push({ check, ok: false, detail: describeError(error), ...(hint === undefined ? {} : { hint }) });
+    results.push(failedProbe(check, error));
   };
   let client: Awaited<ReturnType<typeof connect>>;
   try {
     client = await connect(config, context, false);
   } catch (error) {
-    failing("reachable", error);
-    return found;
+    reportFailure("reachable", error);
+    return results;
   }
   const usesSlot = consumeOf(config) !== "snapshot";
   try {
     const [row] = await rawRows(client, "SELECT extract(epoch FROM clock_timestamp()) * 1000");
-    found.push({
+    results.push({
       check: "reachable",
       ok: true,
-      detail: `${target} answers`,
+      detail: `connected to ${target}`,
       serverTime: Math.round(Number(row![0])),
     });
     if (usesSlot) {
       await checkServer(client, target).then(
-        () => found.push({ check: "settings", ok: true, detail: "wal_level is logical" }),
-        (error) => failing("settings", error),
+        () => results.push({ check: "settings", ok: true, detail: "wal_level is logical" }),
+        (error) => reportFailure("settings", error),
       );
       await connect(config, context, true).then(
         async (replication) => {
           await disconnect(replication);
-          found.push({ check: "rights", ok: true, detail: "the user has the REPLICATION attribute" });
+          results.push({ check: "privileges", ok: true, detail: "the user has the REPLICATION attribute" });
         },
-        (error) => failing("rights", error),
+        (error) => reportFailure("privileges", error),
       );
     }
-    if (config.publication == null) await probeTables(client, config, found);
-    else await probePublication(client, config.publication, config, found);
-    if (usesSlot) await probeSlot(client, config, target, found, failing);
+    if (config.publication == null) await probeTables(client, config, results);
+    else await probePublication(client, config.publication, config, results);
+    if (usesSlot) await probeSlot(client, config, target, results, reportFailure);
   } catch (error) {
-    failing("readable", error);
+    reportFailure("readable", error);
   } finally {
     await disconnect(client);
   }
-  return found;
+  return results;
 }
 
 type Client = Awaited<ReturnType<typeof connect>>;
-type Failing = (check: string, error: unknown) => void;
+type ReportFailure = (check: string, error: unknown) => void;
 
-async function probeTables(client: Client, config: CdcConfig, found: ProbeResult[]): Promise<void> {
+async function probeTables(client: Client, config: CdcConfig, results: ProbeResult[]): Promise<void> {
   const { tables, unmatched } = await findSelectedTables(client, config);
   if (unmatched.length > 0)
-    found.push({ check: "exists", ok: false, detail: `no table matches ${unmatched.join(", ")}` });
-  else found.push({ check: "exists", ok: true, detail: `${tables.length} tables are selected` });
-  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(sourceTableName);
-  if (lacking.length > 0)
-    found.push({ check: "identity", ok: true, detail: `only inserts are published for ${lacking.join(", ")}` });
+    results.push({ check: "exists", ok: false, detail: `no table matches ${unmatched.join(", ")}` });
+  else results.push({ check: "exists", ok: true, detail: `${tables.length} tables are selected` });
+  const withoutIdentity = tables.filter(({ lacksIdentity }) => lacksIdentity).map(sourceTableName);
+  if (withoutIdentity.length > 0)
+    results.push({
+      check: "identity",
+      ok: true,
+      detail: `only inserts are published for ${withoutIdentity.join(", ")}`,
+    });
 }
 
-async function probePublication(client: Client, name: string, config: CdcConfig, found: ProbeResult[]): Promise<void> {
+async function probePublication(
+  client: Client,
+  name: string,
+  config: CdcConfig,
+  results: ProbeResult[],
+): Promise<void> {
   const publication = await findPublication(client, name);
   if (!publication) {
     const detail = `there is no publication "${name}"`;
-    if (config.create_publication) found.push({ check: "exists", ok: true, detail: `${detail}; it will be created` });
-    else found.push({ check: "exists", ok: false, detail, hint: "create it, or set create_publication: true" });
+    if (config.create_publication) results.push({ check: "exists", ok: true, detail: `${detail}; it will be created` });
+    else results.push({ check: "exists", ok: false, detail, hint: "create it, or set create_publication: true" });
     return;
   }
   const { tables } = publication;
-  found.push({ check: "exists", ok: true, detail: `publication "${name}" has ${tables.length} tables` });
-  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity);
-  if (lacking.length > 0)
-    found.push({
+  results.push({ check: "exists", ok: true, detail: `publication "${name}" has ${tables.length} tables` });
+  const withoutIdentity = tables.filter(({ lacksIdentity }) => lacksIdentity);
+  if (withoutIdentity.length > 0)
+    results.push({
       check: "identity",
       ok: false,
-      detail: `no primary key and no replica identity: ${lacking.map(sourceTableName).join(", ")}`,
+      detail: `no primary key and no replica identity: ${withoutIdentity.map(sourceTableName).join(", ")}`,
       hint: "PostgreSQL rejects UPDATE and DELETE on published tables without one: add a primary key, or ALTER TABLE … REPLICA IDENTITY FULL",
     });
 }
@@ -95,8 +103,8 @@ async function probeSlot(
   client: Client,
   config: CdcConfig,
   target: string,
-  found: ProbeResult[],
-  failing: Failing,
+  results: ProbeResult[],
+  reportFailure: ReportFailure,
 ): Promise<void> {
   const name = slotOf(config);
   const slot = await findSlot(client, name);
@@ -104,8 +112,8 @@ async function probeSlot(
   if (!slot) {
     const detail = `there is no replication slot "${name}"`;
     if (config.create_slot !== false)
-      found.push({ check: "slot", ok: true, detail: `${detail}; it will be created`, identity });
-    else found.push({ check: "slot", ok: false, detail, hint: "create it, or set create_slot: true", identity });
+      results.push({ check: "slot", ok: true, detail: `${detail}; it will be created`, identity });
+    else results.push({ check: "slot", ok: false, detail, hint: "create it, or set create_slot: true", identity });
     return;
   }
   try {
@@ -117,8 +125,8 @@ async function probeSlot(
     );
     const reader = slot.activePid === undefined ? "it is inactive" : `process ${slot.activePid} is reading it`;
     const detail = `slot "${name}" is ${row?.[0] ?? "?"} bytes behind the server; ${reader}`;
-    found.push({ check: "slot", ok: true, detail, identity });
+    results.push({ check: "slot", ok: true, detail, identity });
   } catch (error) {
-    failing("slot", error);
+    reportFailure("slot", error);
   }
 }

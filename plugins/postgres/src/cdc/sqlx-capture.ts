@@ -1,6 +1,5 @@
 import type { Diagnostic } from "@mqb/core/plugin";
-import type { ChangeCapture, ChangeSettings } from "@mqb/sql";
-import { errors } from "../errors.ts";
+import { type ChangeCapture, type ChangeSettings, sqlErrors } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
@@ -10,11 +9,12 @@ import { probeCdc } from "./probe.ts";
 /** Implements an `sqlx` input with `publication` through `postgres_cdc`. */
 export const changeCapture: ChangeCapture = {
   check(settings) {
-    const parsed = cdcSchema.safeParse(written(settings));
-    if (parsed.success) return checkCdc(parsed.data, { side: "input" }).map((finding) => toSqlxDiagnostic(finding));
+    const parsed = cdcSchema.safeParse(toCdcOptions(settings));
+    if (parsed.success)
+      return checkCdc(parsed.data, { side: "input" }).map((diagnostic) => toSqlxDiagnostic(diagnostic));
     return parsed.error.issues.map(({ path, message: reason }) => {
       const [field = ""] = path.map(String);
-      const { code, message } = errors.CONFIG({ field, reason });
+      const { code, message } = sqlErrors.INVALID_OPTION({ field, reason });
       return toSqlxDiagnostic({ level: "error", path: [field], code, message });
     });
   },
@@ -25,10 +25,10 @@ export const changeCapture: ChangeCapture = {
 };
 
 function configOf(settings: ChangeSettings): CdcConfig {
-  return cdcSchema.parse(written(settings));
+  return cdcSchema.parse(toCdcOptions(settings));
 }
 
-function written(settings: ChangeSettings): Readonly<Record<string, unknown>> {
+function toCdcOptions(settings: ChangeSettings): Readonly<Record<string, unknown>> {
   const { publication, table, slotName, createPublication, sourceMetadata, tls } = settings;
   return {
     url: withLogin(settings),
@@ -47,12 +47,14 @@ function withLogin({ url, username, password }: ChangeSettings): string {
   );
   if (login.length === 0) return url;
   const [head, query = ""] = url.split(/\?(.*)/s);
-  const others = query.split("&").filter((one) => one && !login.some((own) => own.startsWith(`${one.split("=")[0]}=`)));
+  const others = query
+    .split("&")
+    .filter((item) => item && !login.some((override) => override.startsWith(`${item.split("=")[0]}=`)));
   return `${head}?${[...others, ...login].join("&")}`;
 }
 
 /** `publication_tables` is called `table` in `sqlx`. */
-function toSqlxDiagnostic(finding: Diagnostic): Diagnostic {
-  const [field, ...rest] = finding.path ?? [];
-  return field === "publication_tables" ? { ...finding, path: ["table", ...rest] } : finding;
+function toSqlxDiagnostic(diagnostic: Diagnostic): Diagnostic {
+  const [field, ...rest] = diagnostic.path ?? [];
+  return field === "publication_tables" ? { ...diagnostic, path: ["table", ...rest] } : diagnostic;
 }

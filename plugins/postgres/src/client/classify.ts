@@ -1,7 +1,7 @@
 import { isMqbError, type MqbError } from "@mqb/core/plugin";
 import { sqlErrors } from "@mqb/sql";
 import { errors } from "../errors.ts";
-import { isSqlState, type ServerErrorFields, redactServerError } from "./redact.ts";
+import { isSqlState, redactServerError, type ServerErrorFields } from "./redact.ts";
 
 /** The server is unreachable or shutting down: https://www.postgresql.org/docs/current/errcodes-appendix.html */
 const LOST = /^(?:08|57P0[1-5]|53300)/;
@@ -10,7 +10,7 @@ const ACCESS = /^(?:28|3D000)/;
 /** The driver's error when the server requires a password and none is set. */
 const NO_PASSWORD = /^SASL: .*client password must be/;
 /** A duplicate or missing prepared statement, which no row causes. */
-const OTHER_SESSION = /^(?:42P05|26000)$/;
+const SESSION_MISMATCH = /^(?:42P05|26000)$/;
 const NO_OPTIONS = /^unsupported (?:options )?startup parameter/;
 /** Cardinality, data, constraint and check option violations. */
 const INVALID_ROW = /^(?:21|22|23|27|44|54001)/;
@@ -20,21 +20,21 @@ const ENVIRONMENT = /^(?:0[ALP]|2200H|25|3F|42|53|54|55(?!P03|006)|58|F0|HV|XX00
 /** Converts a driver error to an mqb error. */
 export function classify(error: unknown, target: string): MqbError {
   if (isMqbError(error)) return error;
-  const { reason, cause } = shown(error);
-  const of = { target, reason };
+  const { reason, cause } = redactError(error);
+  const failure = { target, reason };
   const options = { cause };
   const { code } = error as { readonly code?: unknown };
-  if (NO_PASSWORD.test(reason)) return sqlErrors.ACCESS({ target, reason: "a password is required" }, options);
-  if (OTHER_SESSION.test(String(code)) || NO_OPTIONS.test(reason)) return errors.POOLER(of, options);
-  if (!isSqlState(code) || LOST.test(code)) return sqlErrors.LOST(of, options);
-  if (ACCESS.test(code)) return sqlErrors.ACCESS(of, options);
-  const fault = error as ServerErrorFields;
+  if (NO_PASSWORD.test(reason)) return sqlErrors.ACCESS_DENIED({ target, reason: "a password is required" }, options);
+  if (SESSION_MISMATCH.test(String(code)) || NO_OPTIONS.test(reason)) return errors.POOLER(failure, options);
+  if (!isSqlState(code) || LOST.test(code)) return sqlErrors.UNREACHABLE(failure, options);
+  if (ACCESS.test(code)) return sqlErrors.ACCESS_DENIED(failure, options);
+  const serverError = error as ServerErrorFields;
   // A missing partition is reported as a check violation.
-  if (fault.routine === "ExecFindPartition") return sqlErrors.ENVIRONMENT(of, options);
-  if (isInvalidValue(fault)) return sqlErrors.REFUSED(of, options);
-  if (ENVIRONMENT.test(code)) return sqlErrors.ENVIRONMENT(of, options);
-  if (INVALID_ROW.test(code)) return sqlErrors.REFUSED(of, options);
-  return sqlErrors.BUSY(of, options);
+  if (serverError.routine === "ExecFindPartition") return sqlErrors.ENVIRONMENT(failure, options);
+  if (isInvalidValue(serverError)) return sqlErrors.REJECTED(failure, options);
+  if (ENVIRONMENT.test(code)) return sqlErrors.ENVIRONMENT(failure, options);
+  if (INVALID_ROW.test(code)) return sqlErrors.REJECTED(failure, options);
+  return sqlErrors.BUSY(failure, options);
 }
 
 /** Detects errors that one value caused although their SQLSTATE class usually describes the environment. */
@@ -54,7 +54,7 @@ function isInvalidValue({ code, position, internalQuery, routine, where }: Serve
  * Returns a reason and a cause that contain no row values. The original error is not safe as a cause, because causes
  * are logged.
  */
-export function shown(error: unknown): { readonly reason: string; readonly cause: unknown } {
+export function redactError(error: unknown): { readonly reason: string; readonly cause: unknown } {
   const { code, message } = error as { readonly code?: unknown; readonly message?: unknown };
   if (!isSqlState(code)) return { reason: typeof message === "string" ? message : String(error), cause: error };
   const reason = redactServerError(error as ServerErrorFields);

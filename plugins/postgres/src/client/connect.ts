@@ -2,9 +2,9 @@ import type { Socket } from "node:net";
 import type { MqbError } from "@mqb/core/plugin";
 import { type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
-import { lastRows } from "../raw.ts";
+import { lastRows } from "./query.ts";
 import { transportsTo } from "./tls.ts";
-import { type Parameters, readAddress } from "./url.ts";
+import { type Parameters, parseAddress } from "./url.ts";
 
 const CONNECT_TIMEOUT_S = 10;
 /** The system default is two hours. */
@@ -47,8 +47,8 @@ export async function candidatesOf(
   settings: Pick<ConnectSettings, "url" | "username" | "password" | "tls">,
   context: Pick<ConnectContext, "baseDir" | "path">,
 ): Promise<Candidates> {
-  const address = readAddress(settings.url);
-  if (typeof address === "string") throw sqlErrors.URL({ field: "url", reason: address });
+  const address = parseAddress(settings.url);
+  if (typeof address === "string") throw sqlErrors.INVALID_OPTION({ field: "url", reason: address });
   const { parameters } = address;
   const { options, channel_binding: binding = "disable", target_session_attrs: wanted = "any" } = parameters;
   const user = settings.username ?? address.username;
@@ -91,7 +91,7 @@ export async function tryCandidates<T>(
   candidates: Candidates,
   target: string,
   attempt: (candidate: Candidate) => Promise<T>,
-  explain: (error: unknown) => MqbError,
+  classifyError: (error: unknown) => MqbError,
 ): Promise<T> {
   const reasons: string[] = [];
   for (const transports of candidates) {
@@ -100,14 +100,14 @@ export async function tryCandidates<T>(
         return await attempt(candidate);
       } catch (error) {
         if (candidate !== transports.at(-1) && needsOtherTransport(error)) continue;
-        const known = explain(error);
-        if (known.kind === "config" || candidates.length === 1) throw known;
+        const classified = classifyError(error);
+        if (classified.kind === "config" || candidates.length === 1) throw classified;
         reasons.push(`${candidate.config.host}:${candidate.config.port}: ${(error as Error).message}`);
         break;
       }
     }
   }
-  throw sqlErrors.LOST({ target, reason: reasons.join("; ") });
+  throw sqlErrors.UNREACHABLE({ target, reason: reasons.join("; ") });
 }
 
 /** Runs `connect` and checks the server's role, within the candidate's timeout. Closes the socket on failure. */
@@ -119,14 +119,17 @@ export async function establish(
   const { timeoutMs, role } = candidate;
   // Queries report a lost connection; an unhandled error event would end the process.
   client.on("error", () => {});
-  const timer = timeoutMs > 0 ? setTimeout(() => cut(client, new Error("connection timed out")), timeoutMs) : undefined;
+  const timer =
+    timeoutMs > 0
+      ? setTimeout(() => destroyConnection(client, new Error("connection timed out")), timeoutMs)
+      : undefined;
   try {
     if (candidate.requiresChannelBinding) requireChannelBinding(client);
     await connect();
     if (role !== "any" && !(await hasRole(client, role)))
       throw new Error(`the server does not match target_session_attrs=${role}`);
   } catch (error) {
-    cut(client);
+    destroyConnection(client);
     throw error;
   } finally {
     clearTimeout(timer);
@@ -134,7 +137,7 @@ export async function establish(
 }
 
 /** Closes the socket immediately. */
-export function cut(client: pg.ClientBase, error?: Error): void {
+export function destroyConnection(client: pg.ClientBase, error?: Error): void {
   socketOf(client).destroy(error);
 }
 
@@ -153,9 +156,9 @@ function requireChannelBinding(client: pg.Client): void {
   const { connection, host, port } = client;
   const reject = (): void => {
     const reason = "channel_binding=require, but the server does not authenticate with SCRAM-SHA-256-PLUS";
-    const error = sqlErrors.ACCESS({ target: `${host}:${port}`, reason });
+    const error = sqlErrors.ACCESS_DENIED({ target: `${host}:${port}`, reason });
     connection.emit("error", error);
-    cut(client);
+    destroyConnection(client);
   };
   for (const event of ["authenticationCleartextPassword", "authenticationMD5Password", "authenticationOk"])
     connection.once(event, reject);

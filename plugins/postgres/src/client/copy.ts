@@ -50,7 +50,7 @@ export async function copyOut(
       await onChunk(chunk as Buffer);
     } catch (cause) {
       // The server is still sending. A `connection` error makes the pool discard the client.
-      throw sqlErrors.LOST({ target, reason: "the read was aborted" }, { cause });
+      throw sqlErrors.UNREACHABLE({ target, reason: "the read was aborted" }, { cause });
     }
   }
 }

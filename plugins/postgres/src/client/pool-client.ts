@@ -1,6 +1,6 @@
 import type pg from "pg";
-import { lastRows, type PoolerAware } from "../raw.ts";
 import { type Candidate, establish, setStatements } from "./connect.ts";
+import { lastRows, type PoolerAware } from "./query.ts";
 
 /** Creates the client class for a pool. Each new client connects to the candidate that `current` returns. */
 export function poolClient(Client: typeof pg.Client, current: () => Candidate): new () => pg.Client {

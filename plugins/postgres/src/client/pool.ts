@@ -1,12 +1,20 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type MqbError, orAborted } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
+import { errors as commonErrors } from "@mqb/sdk";
 import { afterGrace, type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
-import { isBehindPooler } from "../raw.ts";
 import { classify } from "./classify.ts";
-import { type Candidate, type Candidates, candidatesOf, cut, setStatements, tryCandidates } from "./connect.ts";
+import {
+  type Candidate,
+  type Candidates,
+  candidatesOf,
+  destroyConnection,
+  setStatements,
+  tryCandidates,
+} from "./connect.ts";
 import { poolClient } from "./pool-client.ts";
+import { isBehindPooler } from "./query.ts";
 import { target as targetOf } from "./url.ts";
 
 /** Grace period for queries in flight when the pool closes. */
@@ -55,7 +63,7 @@ export class PostgresPool {
       return pool;
     } catch (error) {
       await pool.close();
-      throw pool.explain(error);
+      throw pool.classifyError(error);
     }
   }
 
@@ -78,7 +86,7 @@ export class PostgresPool {
     isAtomic: boolean,
     signal?: AbortSignal,
   ): Promise<T> {
-    if (this.closing) throw sqlErrors.CLOSED({ target: this.target });
+    if (this.closing) throw commonErrors.CLOSED({ target: this.target });
     const client = await this.acquire(signal);
     const begin = isBehindPooler(client) ? BEGIN_BEHIND_POOLER : isAtomic && "BEGIN";
     this.used.add(client);
@@ -87,17 +95,17 @@ export class PostgresPool {
       broken = error;
     };
     client.on("error", onError);
-    const stopWaiting = afterGrace(signal, () => cut(client));
+    const stopWaiting = afterGrace(signal, () => destroyConnection(client));
     try {
       if (begin) await client.query(begin);
       const result = await work(client);
       if (begin) await client.query("COMMIT");
       return result;
     } catch (error) {
-      const known = classify(error, this.target);
-      if (known.kind === "connection") broken ??= known;
+      const classified = classify(error, this.target);
+      if (classified.kind === "connection") broken ??= classified;
       else if (begin) await client.query("ROLLBACK").catch(onError);
-      throw known;
+      throw classified;
     } finally {
       stopWaiting();
       this.used.delete(client);
@@ -113,13 +121,13 @@ export class PostgresPool {
       (await this.pool.connect()).release();
     };
     return (this.selecting ??= tryCandidates(this.candidates, this.target, attempt, (error) =>
-      this.explain(error),
+      this.classifyError(error),
     ).finally(() => {
       this.selecting = undefined;
     }));
   }
 
-  private explain(error: unknown): MqbError {
+  private classifyError(error: unknown): MqbError {
     return tlsFailure(error, this.target, this.settings.tls) ?? classify(error, this.target);
   }
 
@@ -181,17 +189,17 @@ export class PostgresPool {
 
   private async end(): Promise<void> {
     const ended = this.pool.end();
-    for (const onTimeout of this.waiting) onTimeout(sqlErrors.CLOSED({ target: this.target }));
+    for (const onTimeout of this.waiting) onTimeout(commonErrors.CLOSED({ target: this.target }));
     this.waiting.clear();
-    const late = new AbortController();
-    const timedOut = pause(CLOSE_MS, undefined, { signal: late.signal }).then(
+    const timer = new AbortController();
+    const timedOut = sleep(CLOSE_MS, undefined, { signal: timer.signal }).then(
       () => {
-        for (const client of this.used) cut(client);
+        for (const client of this.used) destroyConnection(client);
       },
       () => {},
     );
     await ended;
-    late.abort();
+    timer.abort();
     await timedOut;
   }
 }

@@ -23,7 +23,7 @@ const MASK = "…";
 const NAMED =
   /(?:^|[ (])(?:attribute|collation|columns?|configuration|constraint|cursor|database|dictionary|domain|encoding|enum|extension|function|host|index|language|method|option|parameter|partition|plugin|policy|portal|procedure|publication|relation|role|rule|schema|sequence|server|slot|statement|subscription|table|tablespace|trigger|type|user|view) $/;
 /** Precedes a word of the user's statement. */
-const OF_STATEMENT = /\bat or near $/;
+const STATEMENT_TOKEN = /\bat or near $/;
 /** Errors whose name may be a row value (regclass, regtype and similar) unless the statement contains it. */
 const MAY_BE_VALUE = /^(?:3F000|42704|42883|42P01|42725)$/;
 /** Kinds of objects that no value type refers to. */
@@ -55,24 +55,24 @@ export function isSqlState(code: unknown): code is string {
  * Formats a server error without row values: the message with quoted values masked, the object names and the SQLSTATE.
  * Only the key columns are kept from the detail.
  */
-export function redactServerError(fault: ServerErrorFields): string {
-  const { code, schema, table, column, dataType, constraint } = fault;
-  const said = isUserDefined(fault)
+export function redactServerError(error: ServerErrorFields): string {
+  const { code, schema, table, column, dataType, constraint } = error;
+  const summary = isUserDefined(error)
     ? "a database function raised an error, whose message may contain row values"
-    : isEnglish(fault)
-      ? inEnglish(fault)
-      : inAnotherLanguage(fault);
-  const more = [keyOf(fault), functionOf(fault)].filter((one) => one !== undefined);
-  const shown = [said, ...more].join(" ");
+    : isEnglish(error)
+      ? redactEnglish(error)
+      : redactLocalized(error);
+  const details = [keyOf(error), functionOf(error)].filter((item) => item !== undefined);
+  const redacted = [summary, ...details].join(" ");
   const names = [
     ["table", typeof schema === "string" && typeof table === "string" ? `${schema}.${table}` : table, table],
     ["column", column, column],
     ["type", dataType, dataType],
     ["constraint", constraint, constraint],
   ] as const;
-  for (const [what, name, plain] of names)
-    if (typeof name === "string" && !shown.includes(`"${String(plain)}"`)) more.push(`${what} ${name}`);
-  return `${said} (${[...more, `SQLSTATE ${code}`].join(", ")})`;
+  for (const [label, name, plain] of names)
+    if (typeof name === "string" && !redacted.includes(`"${String(plain)}"`)) details.push(`${label} ${name}`);
+  return `${summary} (${[...details, `SQLSTATE ${code}`].join(", ")})`;
 }
 
 function isUserDefined({ code, message, severity, routine, where }: ServerErrorFields): boolean {
@@ -88,37 +88,37 @@ function isEnglish({ message, severity }: ServerErrorFields): boolean {
   return !NOT_ENGLISH.test(message.replace(/"[^"]*"/g, ""));
 }
 
-function inAnotherLanguage({ message }: ServerErrorFields): string {
+function redactLocalized({ message }: ServerErrorFields): string {
   return message
     .replace(ANY_QUOTE, MASK)
     .replace(/[:：].*/s, `: ${MASK}`)
     .replace(BYTES, MASK);
 }
 
-function inEnglish(fault: ServerErrorFields): string {
-  const { code, message } = fault;
+function redactEnglish(error: ServerErrorFields): string {
+  const { code, message } = error;
   // The invalid input follows the colon.
   const colon = code.startsWith("22") ? message.indexOf(":") : -1;
-  if (colon >= 0) return `${maskQuoted(message.slice(0, colon), fault)}: ${MASK}`;
-  if (mayBeValue(fault)) return maskAll(message);
-  return maskQuoted(message, fault).replace(BYTES, MASK);
+  if (colon >= 0) return `${maskQuoted(message.slice(0, colon), error)}: ${MASK}`;
+  if (mayBeValue(error)) return maskAll(message);
+  return maskQuoted(message, error).replace(BYTES, MASK);
 }
 
 /** Masks up to the last quote of the message, because quotes within a value are not escaped. */
 function maskQuoted(message: string, { internalQuery, position }: ServerErrorFields): string {
-  let shown = "";
+  let redacted = "";
   for (let at = 0; ; ) {
     const open = message.indexOf('"', at);
-    if (open < 0) return shown + message.slice(at);
+    if (open < 0) return redacted + message.slice(at);
     const before = message.slice(at, open);
-    shown += before;
+    redacted += before;
     const close = message.indexOf('"', open + 1);
-    const isName = NAMED.test(before) || (position !== undefined && OF_STATEMENT.test(before));
+    const isName = NAMED.test(before) || (position !== undefined && STATEMENT_TOKEN.test(before));
     if (close < 0 || !isName || internalQuery !== undefined) {
       const last = message.lastIndexOf('"');
-      return `${shown}"${MASK}"${message.slice(last + 1)}`;
+      return `${redacted}"${MASK}"${message.slice(last + 1)}`;
     }
-    shown += message.slice(open, close + 1);
+    redacted += message.slice(open, close + 1);
     at = close + 1;
   }
 }

@@ -1,3 +1,5 @@
+import { percentDecode } from "@mqb/sql";
+
 /** One server of a connection URL. */
 export interface Host {
   /** A host name, an IP address or the directory of a Unix socket. */
@@ -66,7 +68,7 @@ const URL_PARTS =
 const EXAMPLE = "write postgres://user@host:port/database";
 
 /** Parses `postgres://user:password@host:port,host2:port/database?name=value`. Returns the reason if it is invalid. */
-export function readAddress(url: string): Address | string {
+export function parseAddress(url: string): Address | string {
   const parts = URL_PARTS.exec(url.trim())?.groups;
   if (!parts) return `it is not a URL; ${EXAMPLE}`;
   // The password probably contains a delimiter, so no part of the URL may be shown.
@@ -90,7 +92,7 @@ export function readAddress(url: string): Address | string {
 
 /** The servers and the database, without credentials. */
 export function target(url: string): string {
-  const address = readAddress(url);
+  const address = parseAddress(url);
   if (typeof address === "string") return "postgres";
   return `postgres://${address.hosts.map(({ host, port }) => `${host}:${port}`).join(",")}/${address.database}`;
 }
@@ -118,7 +120,7 @@ function readParameters(query = ""): Parameters | string {
 }
 
 function readHosts(authority: string, parameters: Parameters): Host[] | string {
-  const written = authority.split(",").map((one) => /^(?:\[(.*)\]|([^:]*))(?::(\d*))?$/.exec(one));
+  const written = authority.split(",").map((item) => /^(?:\[(.*)\]|([^:]*))(?::(\d*))?$/.exec(item));
   if (written.includes(null)) return `it has an invalid host or port; ${EXAMPLE}`;
   const addresses = parameters.hostaddr?.split(",");
   const names = parameters.host?.split(",") ?? written.map((match) => decoded(match![1] ?? match![2]));
@@ -140,9 +142,5 @@ function readHosts(authority: string, parameters: Parameters): Host[] | string {
 
 /** An empty part counts as absent. */
 function decoded(text = ""): string | undefined {
-  try {
-    return decodeURIComponent(text) || undefined;
-  } catch {
-    return text;
-  }
+  return percentDecode(text) || undefined;
 }

@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import type pg from "pg";
-import { rawRows } from "../raw.ts";
+import { rawRows } from "../client/query.ts";
 
 /** The signature of the binary format, no flags, no extension. */
 const BINARY_HEAD = Buffer.from("PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0", "latin1");

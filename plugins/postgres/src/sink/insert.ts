@@ -1,22 +1,28 @@
 import { isUtf8 } from "node:buffer";
-import type { ColumnInfo, InsertPlan, PreparedInsert, TableInfo } from "@mqb/sql";
-import { quoteIdentifier, sqlErrors } from "@mqb/sql";
+import {
+  type ColumnInfo,
+  type InsertPlan,
+  type PreparedInsert,
+  quoteIdentifier,
+  sqlErrors,
+  type TableInfo,
+} from "@mqb/sql";
 import { parameterTypes } from "../catalog.ts";
 import { copyIn } from "../client/copy.ts";
 import type { PostgresPool } from "../client/pool.ts";
-import { errors } from "../errors.ts";
-import { numbered, raw } from "../raw.ts";
-import { literal } from "../source/row-json.ts";
+import { numbered, raw } from "../client/query.ts";
 import {
   checked,
   columnEncoder,
+  conversionOf,
   hexText,
   isElement,
   type PgType,
-  readingOf,
   tokenEncoder,
   withoutQuotes,
-} from "../types.ts";
+} from "../convert.ts";
+import { errors } from "../errors.ts";
+import { literal } from "../source/row-json.ts";
 import { copiesAsInserts, payloadRows } from "./copy.ts";
 import { TextRows, type TextStatement } from "./text-rows.ts";
 import { statementName, unnested } from "./unnest.ts";
@@ -25,7 +31,7 @@ type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
 /** The pool, or the one connection of a transaction. */
 type Connections = Pick<PostgresPool, "use">;
-type Values = Pick<TextStatement, "encoders" | "readings">;
+type Values = Pick<TextStatement, "encoders" | "conversions">;
 
 const TEXT: PgType = { sql: "pg_catalog.text", base: "pg_catalog.text" };
 
@@ -52,11 +58,11 @@ export async function prepareTemplate(
   }, signal);
   const signature = JSON.stringify(types);
   const encoders = types.map(tokenEncoder);
-  const values = { encoders, readings: types.map(readingOf) };
-  if (plan.copy && copied) return { ...byCopy(pool, copyInto(copied.sql, plan.copy.columns), values), signature };
-  const many = plan.repeated && repeatedStatement(plan.repeated, types);
-  if (many !== undefined)
-    return { ...byArrays(pool, many, values), ...(await ofPayloads(pool, plan, types, signal)), signature };
+  const values = { encoders, conversions: types.map(conversionOf) };
+  if (plan.copy && copied) return { ...copyInsert(pool, copyInto(copied.sql, plan.copy.columns), values), signature };
+  const multiRow = plan.repeated && repeatedStatement(plan.repeated, types);
+  if (multiRow !== undefined)
+    return { ...arrayInsert(pool, multiRow, values), ...(await payloadInsert(pool, plan, types, signal)), signature };
   // A prepared statement keeps its parameter types, so new types need a new name.
   const name = statementName(whole + signature);
   return {
@@ -76,23 +82,24 @@ export function prepareColumns(pool: Connections, { table, columns, key, copy }:
   const types = columns.map(typeOf);
   const encoders = columns.map((column, i) => columnEncoder(types[i]!, column.name));
   const names = columns.map((column) => column.name);
-  const values = { encoders, readings: types.map(readingOf) };
-  if (copy) return byCopy(pool, copyInto(table, names), values);
-  const { from, names: given } = unnested(types.map((type) => (isInterval(type) ? TEXT : type)));
-  const elements = given.map((value, i) => (isInterval(types[i]!) ? intervalOf(value, table, names[i]!) : value));
+  const values = { encoders, conversions: types.map(conversionOf) };
+  if (copy) return copyInsert(pool, copyInto(table, names), values);
+  const { from, names: expressions } = unnested(types.map((type) => (isInterval(type) ? TEXT : type)));
+  const elements = expressions.map((value, i) => (isInterval(types[i]!) ? intervalOf(value, table, names[i]!) : value));
   const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${updateOf(table, columns, key)}` : "";
   const into = `INSERT INTO ${table} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
   const sql = `${into} ${elements.join(", ")} FROM ${from}${tail}`;
-  const insert = explainIdentityConflict(byArrays(pool, sql, values, names), columns, key);
+  const insert = explainIdentityConflict(arrayInsert(pool, sql, values, names), columns, key);
   // The server parses arrays of scalars faster than records.
-  if (types.every(isElement) && !values.readings.includes("encoded")) return insert;
+  if (types.every(isElement) && !values.conversions.includes("encoded")) return insert;
   // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
   if (types.some(({ base }) => /\.(?:bytea$|reg)/.test(base))) return insert;
   const whole = `${into} ${list(names)} FROM json_populate_recordset(NULL::${table}, $1)${tail}`;
   const name = statementName(whole);
   return {
     ...insert,
-    executeJson: (records, signal) => pool.use(async (one) => void (await raw(one, whole, [records], name)), signal),
+    executeJson: (records, signal) =>
+      pool.use(async (client) => void (await raw(client, whole, [records], name)), signal),
   };
 }
 
@@ -113,21 +120,24 @@ function explainIdentityConflict(
   };
 }
 
-function byCopy(pool: Connections, sql: string, values: Values): PreparedInsert {
+function copyInsert(pool: Connections, sql: string, values: Values): PreparedInsert {
   const copy = (parts: Iterable<Buffer>, signal: AbortSignal) =>
     pool.use((client) => copyIn(client, sql, parts), signal);
   const statement: TextStatement = { ...values, form: "lines", run: copy };
-  return { ...ofText(statement), executeWhile: (next, signal) => copy(new TextRows(statement).parts(next), signal) };
+  return {
+    ...textInsert(statement),
+    executeWhile: (next, signal) => copy(new TextRows(statement).parts(next), signal),
+  };
 }
 
 /** @param columns The column of each parameter, for errors. */
-function byArrays(pool: Connections, sql: string, values: Values, columns: readonly string[] = []): PreparedInsert {
+function arrayInsert(pool: Connections, sql: string, values: Values, columns: readonly string[] = []): PreparedInsert {
   const name = statementName(sql);
   const nameColumn = (error: { where?: string; column?: string | undefined }): never => {
     error.column ??= columns[Number(/portal .*parameter \$(\d+)/.exec(error.where ?? "")?.[1]) - 1];
     throw error;
   };
-  return ofText({
+  return textInsert({
     ...values,
     form: "arrays",
     async run(texts, signal) {
@@ -137,7 +147,7 @@ function byArrays(pool: Connections, sql: string, values: Values, columns: reado
   });
 }
 
-function ofText(statement: TextStatement): PreparedInsert {
+function textInsert(statement: TextStatement): PreparedInsert {
   return {
     ...binding,
     encoders: statement.encoders,
@@ -150,7 +160,7 @@ function ofText(statement: TextStatement): PreparedInsert {
   };
 }
 
-async function ofPayloads(
+async function payloadInsert(
   pool: PostgresPool,
   { payloadsInto: table }: TemplatePlan,
   [type]: readonly PgType[],

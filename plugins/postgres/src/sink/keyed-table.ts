@@ -1,8 +1,8 @@
 import { type Bound, type KeyedTable, quoteIdentifier, type Sql, type TableInfo } from "@mqb/sql";
 import type pg from "pg";
 import type { PostgresPool } from "../client/pool.ts";
-import { rawRows } from "../raw.ts";
-import { columnEncoder } from "../types.ts";
+import { rawRows } from "../client/query.ts";
+import { columnEncoder } from "../convert.ts";
 import { prepareColumns, typeOf } from "./insert.ts";
 
 const UNIQUE_VIOLATION = "23505";

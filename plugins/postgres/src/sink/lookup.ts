@@ -1,14 +1,13 @@
 import type { PreparedLookup, StatementPieces } from "@mqb/sql";
 import type pg from "pg";
-import { parameterTypes } from "../catalog.ts";
+import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
-import { numbered, raw } from "../raw.ts";
-import { checked, tokenEncoder } from "../types.ts";
-import { validateStatement } from "../validate-statement.ts";
+import { numbered, raw } from "../client/query.ts";
+import { checked, tokenEncoder } from "../convert.ts";
 import { ResultJson } from "./result-json.ts";
 import { arraysOf, statementName, unnested } from "./unnest.ts";
 
-type Rows = Parameters<PreparedLookup["ask"]>[0];
+type Rows = Parameters<PreparedLookup["execute"]>[0];
 
 /** A read-only query runs once per batch. One that writes runs once per row, in one transaction. */
 export async function prepareLookup(
@@ -17,18 +16,18 @@ export async function prepareLookup(
   signal?: AbortSignal,
 ): Promise<PreparedLookup> {
   const whole = numbered(query).replace(/;\s*$/, "");
-  const { types, together } = await pool.use(async (client) => {
+  const { types, batched } = await pool.use(async (client) => {
     const found = await validateStatement(parameterTypes(client, whole), "lookup_query");
-    if (/\b(?:insert|update|delete|merge)\b/i.test(whole)) return { types: found, together: undefined };
+    if (/\b(?:insert|update|delete|merge)\b/i.test(whole)) return { types: found, batched: undefined };
     const { from, names } = unnested(found, { ordinal: true });
     const inner = query
       .map((piece) => (typeof piece === "number" ? names[piece] : piece))
       .join("")
       .replace(/;\s*$/, "");
-    const sql = `SELECT mqb_values.n, mqb_answer.* FROM ${from} CROSS JOIN LATERAL (SELECT * FROM (${inner}) AS mqb_rows LIMIT 1) AS mqb_answer`;
+    const sql = `SELECT mqb_values.n, mqb_result.* FROM ${from} CROSS JOIN LATERAL (SELECT * FROM (${inner}) AS mqb_rows LIMIT 1) AS mqb_result`;
     // A query that cannot be a subquery runs once per message.
-    const fits = found.length > 0 && (await isValidStatement(client, sql));
-    return { types: found, together: fits ? sql : undefined };
+    const canBatch = found.length > 0 && (await isValidStatement(client, sql));
+    return { types: found, batched: canBatch ? sql : undefined };
   }, signal);
   const signature = JSON.stringify(types);
   // A prepared statement keeps its parameter types, so new types need a new name.
@@ -37,34 +36,39 @@ export async function prepareLookup(
     signature,
     encoders: types.map(tokenEncoder),
     text: (_value, text) => checked(text, "a value"),
-    ask: (rows, signal) =>
-      together === undefined
-        ? pool.transaction((client) => askEach(client, whole, name, rows), signal)
-        : pool.use((client) => askTogether(client, together, rows, types.length), signal),
+    execute: (rows, signal) =>
+      batched === undefined
+        ? pool.transaction((client) => lookUpEach(client, whole, name, rows), signal)
+        : pool.use((client) => lookUpBatch(client, batched, rows, types.length), signal),
   };
 }
 
-async function askTogether(
+async function lookUpBatch(
   client: pg.PoolClient,
   sql: string,
   rows: Rows,
   width: number,
 ): Promise<(Buffer | undefined)[]> {
-  const answers = new Array<Buffer | undefined>(rows.length);
+  const results = new Array<Buffer | undefined>(rows.length);
   const { rows: found, fields } = await raw(client, sql, arraysOf(rows, width), statementName(sql));
   const json = new ResultJson(fields.slice(1));
-  for (const [n, ...row] of found) answers[Number(n) - 1] = Buffer.from(json.text(row));
-  return answers;
+  for (const [n, ...row] of found) results[Number(n) - 1] = Buffer.from(json.text(row));
+  return results;
 }
 
-async function askEach(client: pg.PoolClient, sql: string, name: string, rows: Rows): Promise<(Buffer | undefined)[]> {
-  const answers: (Buffer | undefined)[] = [];
+async function lookUpEach(
+  client: pg.PoolClient,
+  sql: string,
+  name: string,
+  rows: Rows,
+): Promise<(Buffer | undefined)[]> {
+  const results: (Buffer | undefined)[] = [];
   for (const row of rows) {
     const { rows: found, fields } = await raw(client, sql, row, name);
     const [first] = found;
-    answers.push(first && Buffer.from(new ResultJson(fields).text(first)));
+    results.push(first && Buffer.from(new ResultJson(fields).text(first)));
   }
-  return answers;
+  return results;
 }
 
 async function isValidStatement(client: pg.PoolClient, sql: string): Promise<boolean> {

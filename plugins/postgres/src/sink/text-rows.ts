@@ -1,12 +1,12 @@
 import { FieldKind } from "@mqb/json";
 import { type Bound, type Encoder, isInteger, type Kind, RowText, type RowWriter } from "@mqb/sql";
-import { type Reading, quoteElement } from "../types.ts";
+import { type Conversion, quoteElement } from "../convert.ts";
 
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const COMMA = 0x2c;
-const FIRST_PART = 8 * 1024;
-const PART = 20 * 1024;
+const FIRST_CHUNK_BYTES = 8 * 1024;
+const CHUNK_BYTES = 20 * 1024;
 const COPY_ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", "\t": "\\t", "\n": "\\n", "\r": "\\r" };
 
 /** One statement that takes rows as text. */
@@ -14,7 +14,7 @@ export interface TextStatement {
   /** COPY lines, or one array per column whose elements are each followed by a comma. */
   readonly form: "lines" | "arrays";
   readonly encoders: readonly Encoder[];
-  readonly readings: readonly Reading[];
+  readonly conversions: readonly Conversion[];
   run(texts: readonly Buffer[], signal: AbortSignal): Promise<void>;
 }
 
@@ -33,12 +33,12 @@ export class TextRows implements RowWriter {
 
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
     const { isLines, statement } = this;
-    if (isAsWritten(statement.readings[value]!, kind, bytes, start, end)) {
+    if (isVerbatim(statement.conversions[value]!, kind, bytes, start, end)) {
       // An element keeps its quotes.
       const quote = isLines && kind === FieldKind.string ? 1 : 0;
       const text = this.textOf(value);
       if (text.copy(bytes, start + quote, end - quote)) {
-        text.byte(this.behind(value));
+        text.byte(this.delimiterAfter(value));
         return;
       }
     }
@@ -52,7 +52,7 @@ export class TextRows implements RowWriter {
   bound(value: number, bound: Bound): void {
     const text = bound as string | null | undefined;
     this.textOf(value).write(this.isLines ? copyField(text) : element(text));
-    this.textOf(value).byte(this.behind(value));
+    this.textOf(value).byte(this.delimiterAfter(value));
   }
 
   async execute(signal: AbortSignal): Promise<void> {
@@ -66,8 +66,8 @@ export class TextRows implements RowWriter {
   /** Yields the lines of the rows that `next` writes, in chunks. Propagates encoder errors. */
   *parts(next: (writer: RowWriter) => boolean): Generator<Buffer> {
     // The first chunk is small, because the server is idle until it arrives.
-    for (let size = FIRST_PART, more = true; more; size = PART) {
-      const text = (this.texts[0] = new RowText(size + FIRST_PART));
+    for (let size = FIRST_CHUNK_BYTES, more = true; more; size = CHUNK_BYTES) {
+      const text = (this.texts[0] = new RowText(size + FIRST_CHUNK_BYTES));
       while (more && text.length < size) more = next(this);
       if (this.failure !== undefined) throw this.failure;
       yield text.bytes.subarray(0, text.length);
@@ -78,13 +78,13 @@ export class TextRows implements RowWriter {
     return this.texts[this.isLines ? 0 : value]!;
   }
 
-  private behind(value: number): number {
+  private delimiterAfter(value: number): number {
     if (!this.isLines) return COMMA;
     return value === this.statement.encoders.length - 1 ? LINE_FEED : TAB;
   }
 }
 
-function isAsWritten(reading: Reading, kind: Kind, bytes: Buffer, start: number, end: number): boolean {
+function isVerbatim(reading: Conversion, kind: Kind, bytes: Buffer, start: number, end: number): boolean {
   if (reading === "encoded" || kind === FieldKind.object || kind === FieldKind.array) return false;
   return reading === "plain" || kind !== FieldKind.number || isInteger(bytes, start, end);
 }

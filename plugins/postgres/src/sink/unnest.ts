@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Bound } from "@mqb/sql";
-import { isElement, type PgType, quoteElement } from "../types.ts";
+import { isElement, type PgType, quoteElement } from "../convert.ts";
 
 /** Rows passed as one text array per column, which the server expands with `unnest`. */
 export interface Unnested {

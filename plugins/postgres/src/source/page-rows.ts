@@ -1,4 +1,4 @@
-import { type RowPage, sqlErrors } from "@mqb/sql";
+import { type RowPage, sqlErrors, writeEscapedByte } from "@mqb/sql";
 
 /** How the text of a value becomes JSON. */
 type Form = "json" | "float" | "bool" | "hex" | "text";
@@ -18,25 +18,11 @@ const NEWLINE = Buffer.from("\n");
 const NULL = Buffer.from("null");
 const TRUE = Buffer.from("true");
 const FALSE = Buffer.from("false");
-const HEX = Buffer.from("0123456789abcdef");
 const LINE_FEED = 0x0a;
 /** The maximum size of one byte after JSON escaping. */
-const GROWTH = 6;
+const MAX_ESCAPE_BYTES = 6;
 /** The maximum overhead of a value: quotes, `.0` or `null`. */
-const AROUND = 8;
-
-/** By byte: 0 for no escape, 1 for a Unicode escape, otherwise the letter after the backslash. */
-const ESCAPES = new Uint8Array(256).fill(1, 0, 0x20);
-for (const [byte, letter] of [
-  [0x22, '"'],
-  [0x5c, "\\"],
-  [0x08, "b"],
-  [0x0c, "f"],
-  [0x0a, "n"],
-  [0x0d, "r"],
-  [0x09, "t"],
-] as const)
-  ESCAPES[byte] = letter.charCodeAt(0);
+const MAX_VALUE_OVERHEAD = 8;
 
 /** Converts the output of a COPY to JSON lines in one buffer. */
 export class PageRows {
@@ -62,7 +48,7 @@ export class PageRows {
     this.forms = columns.map(({ form }) => form);
     this.names = columns.map(({ name }) => name);
     this.keys = columns.map(({ name }, i) => Buffer.from(`${i === 0 ? "{" : ","}${JSON.stringify(name)}:`));
-    this.fixed = this.keys.reduce((sum, key) => sum + key.length + AROUND, 2);
+    this.fixed = this.keys.reduce((sum, key) => sum + key.length + MAX_VALUE_OVERHEAD, 2);
     this.target = target;
   }
 
@@ -108,7 +94,7 @@ export class PageRows {
   }
 
   private row(bytes: Buffer, from: number, to: number): void {
-    this.reserve((to - from) * GROWTH + this.fixed);
+    this.reserve((to - from) * MAX_ESCAPE_BYTES + this.fixed);
     const row = this.starts.push(this.length) - 1;
     // Excludes the line break.
     const end = to - 1;
@@ -188,9 +174,7 @@ export class PageRows {
     while (at < end) {
       const byte = bytes[at]!;
       if (byte === DELIMITER) break;
-      const letter = ESCAPES[byte]!;
-      if (letter === 0) out[length++] = byte;
-      else length = escaped(out, length, byte, letter);
+      length = writeEscapedByte(byte, out, length);
       at++;
     }
     out[length++] = 0x22;
@@ -208,9 +192,9 @@ export class PageRows {
       this.length = mark;
       return this.text(bytes, from, stop);
     }
-    let isWhole = true;
-    for (let i = first; i < length && isWhole; i++) isWhole = out[i]! >= 0x30 && out[i]! <= 0x39;
-    if (isWhole) {
+    let isInteger = true;
+    for (let i = first; i < length && isInteger; i++) isInteger = out[i]! >= 0x30 && out[i]! <= 0x39;
+    if (isInteger) {
       out[this.length++] = 0x2e;
       out[this.length++] = 0x30;
     }
@@ -234,11 +218,7 @@ export class PageRows {
     const { out } = this;
     let { length } = this;
     out[length++] = 0x22;
-    for (const byte of content) {
-      const letter = ESCAPES[byte]!;
-      if (letter === 0) out[length++] = byte;
-      else length = escaped(out, length, byte, letter);
-    }
+    for (const byte of content) length = writeEscapedByte(byte, out, length);
     out[length++] = 0x22;
     this.length = length;
     return at;
@@ -247,19 +227,4 @@ export class PageRows {
   private malformed(): Error {
     return sqlErrors.ROW({ target: this.target, reason: "the server sent an unexpected number of columns" });
   }
-}
-
-function escaped(out: Buffer, from: number, byte: number, letter: number): number {
-  let length = from;
-  out[length++] = 0x5c;
-  if (letter !== 1) {
-    out[length++] = letter;
-    return length;
-  }
-  out[length++] = 0x75;
-  out[length++] = 0x30;
-  out[length++] = 0x30;
-  out[length++] = HEX[byte >> 4]!;
-  out[length++] = HEX[byte & 15]!;
-  return length;
 }

@@ -1,21 +1,21 @@
 import {
   type ColumnInfo,
   cursorColumns,
+  PageBufferPool,
   type PageSource,
+  positionValues,
   type PreparedPages,
   type PreparedScan,
-  positionValues,
   quoteIdentifier,
   type ScanSource,
-  PageBufferPool,
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql";
 import { columnTypes, describeQuery } from "../catalog.ts";
 import { copyOut } from "../client/copy.ts";
 import type { PostgresPool } from "../client/pool.ts";
-import { rawRows } from "../raw.ts";
-import { withoutQuotes } from "../types.ts";
+import { rawRows } from "../client/query.ts";
+import { withoutQuotes } from "../convert.ts";
 import { type UserType, UserTypes } from "../user-types.ts";
 import { COPY_FORMAT, type PageColumn, PageRows } from "./page-rows.ts";
 import { literal, pageColumns } from "./row-json.ts";
@@ -102,7 +102,7 @@ async function userTypesOf(
   columns: ReadonlyMap<string, number>,
 ): Promise<ReadonlyMap<string, UserType>> {
   const types = new UserTypes();
-  await pool.use((client) => types.ask(client, columns.values()));
+  await pool.use((client) => types.load(client, columns.values()));
   return new Map([...columns].flatMap(([name, oid]) => (types.of(oid) ? [[name, types.of(oid)!]] : [])));
 }
 

@@ -1,16 +1,20 @@
-import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
+import { type Claim, claimMethods, retryOnDeadlock, sqlErrors, type SqlQueue, type TableInfo } from "@mqb/sql";
 import type { PostgresPool } from "../client/pool.ts";
-import { lastRows, type RawResult, raw } from "../raw.ts";
-import { withoutQuotes } from "../types.ts";
-import { arrayOf, claiming, retryOnConflict } from "./claims.ts";
+import { arrayOf, lastRows, raw, type RawResult } from "../client/query.ts";
+import { withoutQuotes } from "../convert.ts";
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
 export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQueue {
   const { target } = pool;
   const typeOf = (name: string): string => {
-    const column = columns.find((one) => one.name === name);
+    const column = columns.find((candidate) => candidate.name === name);
     if (column) return withoutQuotes(column.type);
-    throw sqlErrors.NO_COLUMN({ field: "a queue", column: name, target, columns: columns.map((one) => one.name) });
+    throw sqlErrors.NO_COLUMN({
+      field: "a queue",
+      column: name,
+      target,
+      columns: columns.map((column) => column.name),
+    });
   };
   if (!/^pg_catalog\.int[248]$/.test(typeOf("id"))) {
     throw sqlErrors.STATEMENT({
@@ -23,19 +27,19 @@ export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQ
   const free = "locked_until IS NULL OR locked_until < now()";
   const claimSql = (max: number, leaseMs: number): string =>
     `WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} FOR UPDATE SKIP LOCKED) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;
-  const ours = "id = ANY($1::text::int8[]) AND locked_until::text = $2";
+  const isLeased = "id = ANY($1::text::int8[]) AND locked_until::text = $2";
   const run = (statement: string, values: readonly unknown[]): Promise<Awaited<ReturnType<typeof raw>>> =>
-    retryOnConflict(() => pool.use((client) => raw(client, statement, values)));
+    retryOnDeadlock(() => pool.use((client) => raw(client, statement, values)));
   return {
-    ...claiming(pool, async (client, max, leaseMs) => claimOf(await lastRows(client, claimSql(max, leaseMs)))),
+    ...claimMethods(pool, async (client, max, leaseMs) => claimOf(await lastRows(client, claimSql(max, leaseMs)))),
     async remove({ token }, ids) {
-      await run(`DELETE FROM ${sql} WHERE ${ours}`, [arrayOf(ids), token]);
+      await run(`DELETE FROM ${sql} WHERE ${isLeased}`, [arrayOf(ids), token]);
     },
     async release({ token }, ids) {
-      await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${ours}`, [arrayOf(ids), token]);
+      await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${isLeased}`, [arrayOf(ids), token]);
     },
     async renew(claim, ids, leaseMs): Promise<Claim> {
-      const update = `UPDATE ${sql} SET locked_until = now() + $3::text::interval WHERE ${ours} RETURNING locked_until::text`;
+      const update = `UPDATE ${sql} SET locked_until = now() + $3::text::interval WHERE ${isLeased} RETURNING locked_until::text`;
       const { rows } = await run(update, [arrayOf(ids), claim.token, `${leaseMs} milliseconds`]);
       return { ...claim, token: rows[0]?.[0] ?? claim.token };
     },

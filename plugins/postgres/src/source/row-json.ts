@@ -1,11 +1,10 @@
-import type { ColumnInfo } from "@mqb/sql";
-import { quoteIdentifier } from "@mqb/sql";
-import { withoutQuotes } from "../types.ts";
+import { type ColumnInfo, quoteIdentifier } from "@mqb/sql";
+import { withoutQuotes } from "../convert.ts";
 import { JSON_TYPES, type UserType } from "../user-types.ts";
 import type { PageColumn } from "./page-rows.ts";
 
 /** Element types that JSON represents natively: booleans, numbers and JSON. */
-const OF_JSON = new Set([16, 20, 21, 23, 700, 701, 1700, 114, 3802]);
+const JSON_NATIVE_TYPES = new Set([16, 20, 21, 23, 700, 701, 1700, 114, 3802]);
 
 /**
  * Returns the expression and JSON format of each column.
@@ -23,7 +22,10 @@ export function pageColumns(
     const user = userTypes.get(name);
     // `to_jsonb` alone would turn composite elements into objects, which cannot be written back to an array.
     if (user?.kind === "array")
-      return column("json", arrayJson(c, OF_JSON.has(user.element) ? c : `${c}::text[]`, JSON_TYPES.has(user.element)));
+      return column(
+        "json",
+        arrayJson(c, JSON_NATIVE_TYPES.has(user.element) ? c : `${c}::text[]`, JSON_TYPES.has(user.element)),
+      );
     if (user?.kind === "json") return column("json", `translate(${c}::text, E'\\n\\r', '  ')`);
     switch (plain) {
       case "pg_catalog.int2":
@@ -82,6 +84,6 @@ export function literal(text: string): string {
 }
 
 /** RFC 3339 has no infinity and no year before 1, so such times use PostgreSQL's format. */
-function timeJson(c: string, written: string): string {
-  return `CASE WHEN ${c} IS NULL THEN NULL WHEN isfinite(${c}) AND ${c} >= '0001-01-01' THEN '"' || ${written} || '"' ELSE to_json(${c}::text)::text END`;
+function timeJson(c: string, formatted: string): string {
+  return `CASE WHEN ${c} IS NULL THEN NULL WHEN isfinite(${c}) AND ${c} >= '0001-01-01' THEN '"' || ${formatted} || '"' ELSE to_json(${c}::text)::text END`;
 }

@@ -1,9 +1,7 @@
-import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
-import { parameterTypes } from "../catalog.ts";
+import { type Claim, claimMethods, retryOnDeadlock, sqlErrors, type SqlQueue, type TableInfo } from "@mqb/sql";
+import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
-import { type RawResult, raw, rawRows } from "../raw.ts";
-import { validateStatement } from "../validate-statement.ts";
-import { arrayOf, claiming, retryOnConflict } from "./claims.ts";
+import { arrayOf, raw, type RawResult, rawRows } from "../client/query.ts";
 
 const field = "select_query";
 const BYTEA = 17;
@@ -20,24 +18,24 @@ export async function openSelectedQueue(
 ): Promise<SqlQueue> {
   await pool.use((client) => validateStatement(parameterTypes(client, select), field));
   const hasLeases = ["id", "locked_until"].every((wanted) => columns.some(({ name }) => name === wanted));
-  const those = "id = ANY($1::text::int8[])";
+  const matchesIds = "id = ANY($1::text::int8[])";
   // A transaction gets an id when it writes, so a statement without one has leased nothing.
-  const leases = `SELECT array_agg(DISTINCT locked_until::text) FROM ${sql} WHERE ${those} AND locked_until IS NOT NULL AND txid_current_if_assigned() IS NOT NULL`;
+  const leases = `SELECT array_agg(DISTINCT locked_until::text) FROM ${sql} WHERE ${matchesIds} AND locked_until IS NOT NULL AND txid_current_if_assigned() IS NOT NULL`;
   const run = async (statement: string, values: readonly string[]): Promise<void> => {
-    await retryOnConflict(() => pool.use((client) => raw(client, statement, values)));
+    await retryOnDeadlock(() => pool.use((client) => raw(client, statement, values)));
   };
   return {
     repeats: true,
-    ...claiming(pool, async (client, max) => {
+    ...claimMethods(pool, async (client, max) => {
       const rows = rowsOf(await raw(client, select, [max]));
-      const [left] = hasLeases && rows.ids.length > 0 ? await rawRows(client, leases, [arrayOf(rows.ids)]) : [];
-      return { ...rows, token: left?.[0] ?? "" };
+      const [leaseRow] = hasLeases && rows.ids.length > 0 ? await rawRows(client, leases, [arrayOf(rows.ids)]) : [];
+      return { ...rows, token: leaseRow?.[0] ?? "" };
     }),
-    remove: (_, ids) => run(`DELETE FROM ${sql} WHERE ${those}`, [arrayOf(ids)]),
+    remove: (_, ids) => run(`DELETE FROM ${sql} WHERE ${matchesIds}`, [arrayOf(ids)]),
     async release({ token }, ids) {
       if (token === "") return;
-      const ours = `${those} AND locked_until::text = ANY($2::text::text[])`;
-      await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${ours}`, [arrayOf(ids), token]);
+      const isLeased = `${matchesIds} AND locked_until::text = ANY($2::text::text[])`;
+      await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${isLeased}`, [arrayOf(ids), token]);
     },
     renew: async (claim) => claim,
     // Only the statement defines which rows are pending, and it returned none.

@@ -61,7 +61,7 @@ describe("the position", () => {
     await transaction(feed, 10, [1]);
     for (let lsn = 20; lsn <= 2000; lsn++) await transaction(feed, lsn, []);
     await transaction(feed, 3000, [2]);
-    expect(feed.log["marks"]).toHaveLength(2);
+    expect(feed.log["commits"]).toHaveLength(2);
     const [first, second] = [feed.log.take(1)!, feed.log.take(1)!];
     feed.log.ack(first, first.to);
     expect(feed.log.confirmed).toBe(2000n);

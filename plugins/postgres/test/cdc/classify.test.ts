@@ -36,8 +36,8 @@ it.each(["replica", "minimal"])("rejects a server with wal_level %s and names th
 });
 
 it.each([
-  ["53400", "all replication slots are in use", "MQB_POSTGRES_NO_SLOT_FREE", "config", "max_replication_slots"],
-  ["42501", "must be superuser or replication role", "MQB_POSTGRES_NO_RIGHT", "config", "REPLICATION"],
+  ["53400", "all replication slots are in use", "MQB_POSTGRES_SLOT_LIMIT", "config", "max_replication_slots"],
+  ["42501", "must be superuser or replication role", "MQB_POSTGRES_PERMISSION_DENIED", "config", "REPLICATION"],
 ])("reports a failed slot creation with a remedy: %s", async (code, words, ours, kind, remedy) => {
   const making = createSlot(
     answering(() => {
@@ -60,7 +60,7 @@ it.each([
   ["that exceeded what may be kept", "55000", "This slot has been invalidated because it exceeded the maximum size."],
 ])("a slot %s ends the route with a remedy", (_, code, words) => {
   expect(classifyCdcError(saying(code, words), TARGET, "orders")).toMatchObject({
-    code: "MQB_POSTGRES_SLOT_LOST",
+    code: "MQB_POSTGRES_SLOT_INVALIDATED",
     kind: "permanent",
     hint: expect.stringContaining("capture_all"),
   });

@@ -16,12 +16,15 @@ it("retries a server without a free WAL sender, and names the remedy", async () 
   const url = `postgres://u@127.0.0.1:${(server.address() as AddressInfo).port}/d?sslmode=disable`;
   const context = { path: "input", baseDir: "/", signal: new AbortController().signal };
   await expect(connect({ url }, context, true)).rejects.toMatchObject({
-    code: "MQB_POSTGRES_NO_SENDER",
+    code: "MQB_POSTGRES_WAL_SENDER_LIMIT",
     kind: "connection",
     message: expect.stringContaining("all places are taken"),
     hint: expect.stringContaining("max_wal_senders"),
   });
-  await expect(connect({ url }, context, false)).rejects.toMatchObject({ code: "MQB_SQL_LOST", kind: "connection" });
+  await expect(connect({ url }, context, false)).rejects.toMatchObject({
+    code: "MQB_SQL_UNREACHABLE",
+    kind: "connection",
+  });
   expect(keepAlive).toHaveBeenCalledWith(true, 10_000);
   keepAlive.mockRestore();
   server.close();

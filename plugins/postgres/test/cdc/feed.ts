@@ -4,7 +4,7 @@ import { slabBatch } from "@mqb/core/unstable";
 import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/sql";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";
 import { Spools } from "../../src/cdc/decode/spool.ts";
-import { NAMES } from "../../src/cdc/names.ts";
+import { METADATA_NAMES } from "../../src/cdc/positions.ts";
 import { Frames } from "../../src/cdc/stream/frames.ts";
 import { type UserType, UserTypes } from "../../src/user-types.ts";
 
@@ -65,7 +65,7 @@ export class Feed {
   }
 
   private answer(): void {
-    for (const { type } of this.decoder.pendingRelation?.columns ?? []) this.types.learn(type, this.catalog.get(type));
+    for (const { type } of this.decoder.pendingRelation?.columns ?? []) this.types.set(type, this.catalog.get(type));
     this.decoder.resolveRelation();
   }
 
@@ -75,7 +75,7 @@ export class Feed {
     for (let taken = this.log.take(1000); taken; taken = this.log.take(1000)) {
       const { chunk, from, to } = taken;
       const slab = { bytes: chunk.bytes, starts: chunk.starts.subarray(from, to), ends: chunk.ends.subarray(from, to) };
-      const options = { ids: this.ids, names: NAMES, source: "s", sourceMetadata: true, isSnapshot: false };
+      const options = { ids: this.ids, names: METADATA_NAMES, source: "s", sourceMetadata: true, isSnapshot: false };
       messages.push(...slabBatch(slab, new ChangeFields(chunk, from, options)));
       this.log.ack(taken, to);
     }

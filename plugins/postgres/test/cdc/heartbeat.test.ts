@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { heartbeatOf } from "../../src/cdc/stream/heartbeat.ts";
+import { heartbeatOf } from "../../src/cdc/stream/keep-alive.ts";
 
 describe("an unresponsive server", () => {
   it.each([

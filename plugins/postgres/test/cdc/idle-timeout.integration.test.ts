@@ -58,7 +58,7 @@ it("applies the minimum idle timeout, and then disconnects an unresponsive serve
     (async () => {
       for (;;) await (await capture.receive()).commit();
     })(),
-  ).rejects.toMatchObject({ code: "MQB_POSTGRES_SILENT", kind: "connection" });
+  ).rejects.toMatchObject({ code: "MQB_TIMEOUT", kind: "connection" });
   await capture.close();
   way.close();
 });

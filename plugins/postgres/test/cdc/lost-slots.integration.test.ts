@@ -95,7 +95,7 @@ describe("a dropped slot", () => {
     await dropSlots(lab.url);
     await lab.sql("INSERT INTO t VALUES (2, 'missed')");
     await commit();
-    await expect(capture.receive()).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_GONE", kind: "permanent" });
+    await expect(capture.receive()).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_DROPPED", kind: "permanent" });
     expect(await slots()).toEqual([]);
     await capture.close();
   });
@@ -106,7 +106,7 @@ describe("a dropped slot", () => {
     for (let reconnects = 0; reconnects < 2; reconnects++) await pin!(cdcSchema.parse(config()), context);
     expect(await slots()).toEqual([[lab.slot]]);
     await dropSlots(lab.url);
-    const gone = { code: "MQB_POSTGRES_SLOT_GONE", kind: "permanent" };
+    const gone = { code: "MQB_POSTGRES_SLOT_DROPPED", kind: "permanent" };
     await expect(pin!(cdcSchema.parse(config()), context)).rejects.toMatchObject(gone);
     await expect(Capture.open(config(), { session: context.session })).rejects.toMatchObject(gone);
     expect(await slots()).toEqual([]);

@@ -1,6 +1,6 @@
+import { DecodeError } from "@mqb/sql";
 import { randomFrom } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { DecodeError } from "../../src/cdc/decode/decode-error.ts";
 import { Feed, pgoutput, recorded } from "./feed.ts";
 
 /** Returns the decoding error, if any. Any other error fails the test. */

@@ -242,7 +242,7 @@ it("a snapshot fails instead of omitting rows that row-level security hides", as
   const own = config({ url: url.href, consume: "snapshot" });
   const rejected = await Capture.open(own, { draining: true });
   await expect(rejected.drain()).rejects.toMatchObject({
-    code: "MQB_POSTGRES_NO_RIGHT",
+    code: "MQB_POSTGRES_PERMISSION_DENIED",
     kind: "config",
     message: expect.stringContaining('"a"'),
     hint: expect.stringContaining("BYPASSRLS"),

@@ -92,18 +92,18 @@ describe("startup fails with a remedy and creates nothing", () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'test_decoding')`);
     await expect(open()).rejects.toMatchObject({
-      code: "MQB_POSTGRES_SLOT_OTHER",
+      code: "MQB_POSTGRES_SLOT_UNUSABLE",
       kind: "config",
       message: expect.stringContaining("test_decoding"),
     });
     const physical = freshName("physical");
     await sql(`SELECT pg_create_physical_replication_slot('${physical}')`);
-    await expect(open({ slot_name: physical })).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_OTHER" });
+    await expect(open({ slot_name: physical })).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_UNUSABLE" });
     await sql(`SELECT pg_drop_replication_slot('${physical}')`);
     const other = await freshLab();
     await other.sql(`SELECT pg_create_logical_replication_slot('${other.slot}', 'pgoutput')`);
     await expect(open({ slot_name: other.slot })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_SLOT_OTHER",
+      code: "MQB_POSTGRES_SLOT_UNUSABLE",
       message: expect.stringContaining(new URL(other.url).pathname.slice(1)),
     });
     await other.drop();
@@ -126,12 +126,12 @@ describe("startup fails with a remedy and creates nothing", () => {
     url.username = user;
     url.password = "x";
     await expect(open({ url: url.href })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_NO_RIGHT",
+      code: "MQB_POSTGRES_PERMISSION_DENIED",
       kind: "config",
       hint: expect.stringContaining("REPLICATION"),
     });
     await expect(open({ url: url.href, publication: "q", create_publication: true })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_NO_RIGHT",
+      code: "MQB_POSTGRES_PERMISSION_DENIED",
     });
     await lab.sql(`REVOKE ALL ON t FROM ${user}; DROP ROLE ${user}`);
   });
@@ -143,7 +143,7 @@ describe("startup fails with a remedy and creates nothing", () => {
     const stored = { mqb_checkpoint: 1, source: `postgres_cdc:${lab.slot}`, value: "FFFF/0", updated_at_ms: 1 };
     await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${lab.slot}`]: JSON.stringify(stored) }));
     await expect(open({ checkpoint_store: `file://${dir.file("cp.json")}` })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_CHECKPOINT",
+      code: "MQB_CHECKPOINT_INVALID",
       message: expect.stringContaining("another server"),
     });
   });
@@ -154,7 +154,7 @@ describe("startup fails with a remedy and creates nothing", () => {
     const stored = { mqb_checkpoint: 1, source: "sqlx:orders:id", value: "int:3", updated_at_ms: 1 };
     await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${lab.slot}`]: JSON.stringify(stored) }));
     await expect(open({ checkpoint_store: `file://${dir.file("cp.json")}` })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_CHECKPOINT",
+      code: "MQB_CHECKPOINT_INVALID",
       message: expect.stringContaining("sqlx:orders:id"),
     });
   });
@@ -203,7 +203,7 @@ describe("a missing slot", () => {
     await first.close();
     await dropSlots(lab.url);
     await expect(Capture.open(config(), { session: first.session })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_SLOT_GONE",
+      code: "MQB_POSTGRES_SLOT_DROPPED",
       kind: "permanent",
     });
   });
@@ -214,7 +214,7 @@ describe("a missing slot", () => {
     const kept = config({ consume, checkpoint_store: `file://${dir.file("cp.json")}` });
     await (await Capture.open(kept)).close();
     await dropSlots(lab.url);
-    const gone = { code: "MQB_POSTGRES_SLOT_GONE", hint: expect.stringContaining("mqb checkpoint reset") };
+    const gone = { code: "MQB_POSTGRES_SLOT_DROPPED", hint: expect.stringContaining("mqb checkpoint reset") };
     await expect(Capture.open(kept)).rejects.toMatchObject(gone);
     const { pin, checkpoint } = plugin.endpoints!["postgres_cdc"]!;
     const context = fakeContext({ clock: systemClock, plugins: [standard, plugin] });

@@ -34,13 +34,12 @@ async function opened(): Promise<StreamConsumer> {
     types,
     queryCatalog: async ({ columns }) => {
       const wanted = columns.map(({ type }) => type);
-      if (wanted.every((type) => types.knows(type))) return [];
+      if (wanted.every((type) => types.has(type))) return [];
       asked.push(wanted);
       await new Promise<void>((resolve) => {
         answer = resolve;
       });
-      for (const type of wanted)
-        if (!types.knows(type)) types.learn(type, { kind: "array", element: 23, delimiter: "," });
+      for (const type of wanted) if (!types.has(type)) types.set(type, { kind: "array", element: 23, delimiter: "," });
       return [];
     },
     idHash: "fnv1a",
@@ -77,7 +76,7 @@ it("reads a stream to its end, confirms acks and closes gracefully", async () =>
   const [high, low] = String(last).split("/");
   expect(server.confirmed.at(-1)).toBe((BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`));
   await expect(consumer.receive(1, new AbortController().signal)).rejects.toMatchObject({
-    code: "MQB_POSTGRES_CLOSED",
+    code: "MQB_CLOSED",
   });
 });
 

@@ -33,9 +33,9 @@ export function classify(error: unknown, target: string): MqbError {
   if (isTransient(error) || UNUSABLE.includes(code ?? 0) || SCHEMA_MISMATCH.test(reason))
     return sqlErrors.ENVIRONMENT({ target, reason }, { cause: error });
   if (code === MISUSE || /database is not open|statement has been finalized/i.test(reason)) {
-    return sqlErrors.LOST({ target, reason }, { cause: error });
+    return sqlErrors.UNREACHABLE({ target, reason }, { cause: error });
   }
-  return sqlErrors.REFUSED({ target, reason }, { cause: error });
+  return sqlErrors.REJECTED({ target, reason }, { cause: error });
 }
 
 /** Whether the error may be temporary. Also accepts the result of `classify`. */

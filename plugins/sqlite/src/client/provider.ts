@@ -1,3 +1,6 @@
+import { setImmediate } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { sqliteErrors } from "../errors.ts";
 
 /** The subset of `node:sqlite` that is used. `@photostructure/sqlite` provides it on older versions of Node. */
@@ -29,10 +32,10 @@ const FALLBACK = "@photostructure/sqlite";
 
 /** Loads `node:sqlite` if it is usable, and the fallback package otherwise. Throws a `config` error. */
 export async function loadProvider(): Promise<Provider> {
-  const own = await importOf("node:sqlite");
-  if (own && isComplete(own)) return own;
-  const package_ = await importOf(FALLBACK);
-  if (package_) return { DatabaseSync: package_.DatabaseSync, keepsStatements: true };
+  const builtIn = await importOf("node:sqlite");
+  if (builtIn && isComplete(builtIn)) return builtIn;
+  const fallback = await importOf(FALLBACK);
+  if (fallback) return { DatabaseSync: fallback.DatabaseSync, keepsStatements: true };
   throw sqliteErrors.NO_SQLITE({ version: process.version, package: FALLBACK });
 }
 
@@ -53,4 +56,16 @@ function isComplete(provider: Provider): boolean {
   } finally {
     connection.close();
   }
+}
+
+/**
+ * Frees unreferenced statements, which keep the file of a closed connection open. `@photostructure/sqlite` 1.2
+ * finalizes statements only when they are garbage-collected.
+ */
+export async function collectStatements(): Promise<void> {
+  setFlagsFromString("--expose-gc");
+  const collect = runInNewContext("gc") as () => void;
+  collect();
+  // Finalizers run in a later turn of the event loop.
+  await setImmediate();
 }

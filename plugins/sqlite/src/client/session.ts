@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { sqliteErrors } from "../errors.ts";
 import { classify, isBusy } from "./classify.ts";
 import type { Connection, Prepared } from "./provider.ts";
@@ -21,7 +21,7 @@ export class Session {
   private last: Promise<unknown> = Promise.resolve();
   private closing: Promise<void> | undefined;
   /** In WAL mode, SQLite keeps writing to a deleted file. */
-  private readonly isGone: () => boolean;
+  private readonly isFileRemoved: () => boolean;
   private readonly afterClose: () => Promise<void>;
 
   constructor(
@@ -29,9 +29,9 @@ export class Session {
     target: string,
     lockTimeoutMs: number,
     afterClose: () => Promise<void>,
-    isGone = (): boolean => false,
+    isFileRemoved = (): boolean => false,
   ) {
-    this.isGone = isGone;
+    this.isFileRemoved = isFileRemoved;
     this.connection = connection;
     this.afterClose = afterClose;
     this.target = target;
@@ -52,7 +52,7 @@ export class Session {
 
   /** Runs synchronous work. It is retried after a lock conflict, so it must be a single statement. */
   use<T>(work: () => T): Promise<T> {
-    return this.exclusively(() => this.patiently(work));
+    return this.exclusively(() => this.retryWhileBusy(work));
   }
 
   /** Like `use`, for a statement that may write. */
@@ -69,10 +69,10 @@ export class Session {
   transaction<T>(work: () => T | Promise<T>): Promise<T> {
     return this.exclusively(async () => {
       this.checkFile();
-      await this.patiently(() => this.connection.exec("BEGIN IMMEDIATE"));
+      await this.retryWhileBusy(() => this.connection.exec("BEGIN IMMEDIATE"));
       try {
         const result = await work();
-        await this.patiently(() => this.connection.exec("COMMIT"));
+        await this.retryWhileBusy(() => this.connection.exec("COMMIT"));
         this.checkFile();
         return result;
       } catch (error) {
@@ -92,16 +92,16 @@ export class Session {
 
   /** Not a connection error: continuing in a new file would hide the loss of the old one. */
   private checkFile(): void {
-    if (this.isGone()) throw sqliteErrors.GONE({ target: this.target });
+    if (this.isFileRemoved()) throw sqliteErrors.FILE_REMOVED({ target: this.target });
   }
 
   private exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const mutex = this.last.then(work);
-    this.last = mutex.catch(() => {});
-    return mutex;
+    const result = this.last.then(work);
+    this.last = result.catch(() => {});
+    return result;
   }
 
-  private async patiently<T>(work: () => T): Promise<T> {
+  private async retryWhileBusy<T>(work: () => T): Promise<T> {
     const end = performance.now() + this.lockTimeoutMs;
     for (;;) {
       try {
@@ -109,7 +109,7 @@ export class Session {
       } catch (error) {
         if (!isBusy(error) || performance.now() >= end) throw classify(error, this.target);
       }
-      await pause(RETRY_INTERVAL_MS);
+      await sleep(RETRY_INTERVAL_MS);
     }
   }
 

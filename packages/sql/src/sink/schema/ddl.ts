@@ -53,8 +53,8 @@ export class TableDdl {
   }
 
   typeOf({ name, type, native }: ColumnDescription, key: readonly string[]): string {
-    const own = native?.system === this.system ? native.type : undefined;
-    return this.dialect.columnType(type, own, key.includes(name) ? key.length : 0);
+    const nativeType = native?.system === this.system ? native.type : undefined;
+    return this.dialect.columnType(type, nativeType, key.includes(name) ? key.length : 0);
   }
 
   private definition(column: ColumnDescription, key: readonly string[]): string {
@@ -65,15 +65,15 @@ export class TableDdl {
   }
 
   private checkCase(columns: readonly ColumnDescription[]): void {
-    const seen = new Map<string, string>();
+    const byFoldedName = new Map<string, string>();
     for (const { name } of columns) {
       const folded = name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
-      if (seen.has(folded))
+      if (byFoldedName.has(folded))
         throw errors.DEFINITION({
           target: this.target,
-          reason: `the fields ${seen.get(folded)} and ${name} differ only in case`,
+          reason: `the fields ${byFoldedName.get(folded)} and ${name} differ only in case`,
         });
-      seen.set(folded, name);
+      byFoldedName.set(folded, name);
     }
   }
 

@@ -7,18 +7,17 @@ import {
   type OpenContext,
   type TableDescription,
 } from "@mqb/sdk";
-import type { SqlxConfig } from "../../config.ts";
+import { keyNames, type SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract.ts";
 import { creationLog } from "../../creation-log.ts";
 import { errors } from "../../errors.ts";
-import { keyNames } from "../../key.ts";
 import type { TableName } from "../../table-name.ts";
 import { ColumnMap } from "../column-map.ts";
 import type { FieldTypes } from "../convert.ts";
 import { hasChangeEvents } from "../mirror/writer.ts";
 import { appliesChanges, isMirror, writesColumns } from "../mode.ts";
 import { TableDdl } from "./ddl.ts";
-import { type InferredType, inferFields } from "./infer.ts";
+import { inferFields, type InferredType } from "./infer.ts";
 
 /** What a sink has learned about its table. It survives reconnects. */
 export interface SchemaState {

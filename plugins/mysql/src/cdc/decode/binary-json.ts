@@ -1,4 +1,4 @@
-import { DecodeError } from "./decode-error.ts";
+import { DecodeError } from "@mqb/sql";
 import { decimalBytes, writeDecimal } from "./number-text.ts";
 import { Reader } from "./reader.ts";
 import { DATE, NEWDECIMAL, VAR_STRING } from "./types.ts";
@@ -40,9 +40,9 @@ function valueText(type: number, value: Reader): string {
     case DOUBLE:
       return realText(value.slice(8).readDoubleLE());
     case STRING:
-      return JSON.stringify(counted(value).toString());
+      return JSON.stringify(readLengthPrefixed(value).toString());
     case OPAQUE:
-      return opaqueText(value.byte(), counted(value));
+      return opaqueText(value.byte(), readLengthPrefixed(value));
     default:
       return malformed();
   }
@@ -54,20 +54,20 @@ function members(list: Reader, width: 2 | 4, hasKeys: boolean): string {
   const at = (offset: number): Reader => (offset === 0 ? malformed() : new Reader(bytes, start + offset, end));
   const count = list.int(width);
   list.take(width);
-  const texts: string[] = [];
+  const entries: string[] = [];
   for (let i = 0; hasKeys && i < count; i++)
-    texts.push(`${JSON.stringify(at(list.int(width)).slice(list.int(2)).toString())}: `);
+    entries.push(`${JSON.stringify(at(list.int(width)).slice(list.int(2)).toString())}: `);
   const widest = width === 2 ? UINT16 : UINT32;
   for (let i = 0; i < count; i++) {
     const type = list.byte();
     const offset = type >= LITERAL && type <= widest ? list.take(width) - start : list.int(width);
-    texts[i] = (texts[i] ?? "") + valueText(type, at(offset));
+    entries[i] = (entries[i] ?? "") + valueText(type, at(offset));
   }
-  return texts.join(", ");
+  return entries.join(", ");
 }
 
 /** Reads bytes after a varint length. */
-function counted(value: Reader): Buffer {
+function readLengthPrefixed(value: Reader): Buffer {
   for (let i = 0, size = 0; i < 5; i++) {
     const byte = value.byte();
     size += (byte & 0x7f) * 128 ** i;

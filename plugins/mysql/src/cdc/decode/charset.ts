@@ -33,7 +33,7 @@ export function charsetNamed(name: string): Charset | undefined {
 
 /** Builds a table from the server's conversion of the bytes 0 to 255. Returns `undefined` unless it is one-to-one. */
 export function singleByteCharset(characters: string): Charset | undefined {
-  const table = Array.from(characters, (one) => Buffer.from(one));
+  const table = Array.from(characters, (character) => Buffer.from(character));
   return table.length === 256 ? { table } : undefined;
 }
 

@@ -1,8 +1,7 @@
 import { doubleText } from "@mqb/json";
-import { writeEscaped, writeHex } from "../../json-text.ts";
+import { DecodeError, writeEscaped } from "@mqb/sql";
 import { binaryJsonText } from "./binary-json.ts";
 import { type Charset, toUtf8 } from "./charset.ts";
-import { DecodeError } from "./decode-error.ts";
 import { decimalBytes, writeDecimal, writeDigits, writeInteger } from "./number-text.ts";
 import { fractionBytes, writeDate, writeDateTime, writeTime, writeTimestamp } from "./time-text.ts";
 import {
@@ -46,13 +45,14 @@ export interface Column {
   /** The minimum number of digits for ZEROFILL, or 0. */
   readonly width: number;
   /** A MariaDB type that is logged as BINARY. */
-  readonly known: "uuid" | "inet6" | "inet4" | undefined;
+  readonly logicalType: "uuid" | "inet6" | "inet4" | undefined;
   /** The length of a BINARY column, whose trailing zeros are not logged. */
   readonly size: number;
 }
 
 const QUOTE = 34;
-const LONGEST_SAFE = 999_999_999_999_999n;
+const HEX = Buffer.from("0123456789abcdef");
+const MAX_SAFE_LONG = 999_999_999_999_999n;
 
 /** The size of a value's length prefix, or 0. */
 export function lengthBytes({ type, meta }: Column): number {
@@ -179,7 +179,7 @@ export function writeValue(column: Column, bytes: Buffer, from: number, to: numb
 }
 
 function writeLong(value: bigint, out: Buffer, at: number): number {
-  if (value <= LONGEST_SAFE && value >= -LONGEST_SAFE) return writeInteger(Number(value), 1, out, at);
+  if (value <= MAX_SAFE_LONG && value >= -MAX_SAFE_LONG) return writeInteger(Number(value), 1, out, at);
   return at + out.write(value.toString(), at, "latin1");
 }
 
@@ -214,8 +214,8 @@ function writeLabels({ labels, meta }: Column, bytes: Buffer, from: number, out:
 }
 
 function writeString(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  const { charset, size, known } = column;
-  if (known) return at + out.write(knownText(known, bytes.subarray(from, to)), at, "latin1");
+  const { charset, size, logicalType } = column;
+  if (logicalType) return at + out.write(formatLogicalType(logicalType, bytes.subarray(from, to)), at, "latin1");
   if (charset === "utf8") return writeEscaped(bytes, from, to, out, at);
   if (charset === "binary") {
     at = writeHex(bytes, from, to, out, at);
@@ -230,12 +230,12 @@ function writeString(column: Column, bytes: Buffer, from: number, to: number, ou
 }
 
 /** Formats the value like the server, after restoring its trailing zeros. */
-function knownText(known: NonNullable<Column["known"]>, sent: Buffer): string {
-  const bytes = Buffer.alloc(known === "inet4" ? 4 : 16);
-  sent.copy(bytes);
-  if (known === "inet4") return bytes.join(".");
+function formatLogicalType(logicalType: NonNullable<Column["logicalType"]>, logged: Buffer): string {
+  const bytes = Buffer.alloc(logicalType === "inet4" ? 4 : 16);
+  logged.copy(bytes);
+  if (logicalType === "inet4") return bytes.join(".");
   const hex = bytes.toString("hex");
-  if (known === "inet6") return inet6Text(bytes);
+  if (logicalType === "inet6") return inet6Text(bytes);
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
 }
 
@@ -250,10 +250,20 @@ function inet6Text(bytes: Buffer): string {
     if (end > i) i = end;
   }
   const isIpv4 = start === 0 && (length === 6 || (length === 5 && words[5] === 0xffff));
-  const texts: string[] = [];
-  for (let i = 0; i < (isIpv4 ? 6 : 8); i++) texts.push(words[i]!.toString(16));
-  if (isIpv4) texts.push(bytes.subarray(12).join("."));
-  if (start < 0) return texts.join(":");
-  const behind = texts.slice(start + length);
-  return `${texts.slice(0, start).join(":")}::${behind.join(":")}`;
+  const groups: string[] = [];
+  for (let i = 0; i < (isIpv4 ? 6 : 8); i++) groups.push(words[i]!.toString(16));
+  if (isIpv4) groups.push(bytes.subarray(12).join("."));
+  if (start < 0) return groups.join(":");
+  const after = groups.slice(start + length);
+  return `${groups.slice(0, start).join(":")}::${after.join(":")}`;
+}
+
+/** Writes two hexadecimal digits per byte. */
+function writeHex(bytes: Buffer, start: number, end: number, out: Buffer, at: number): number {
+  for (let i = start; i < end; i++) {
+    const byte = bytes[i]!;
+    out[at++] = HEX[byte >> 4]!;
+    out[at++] = HEX[byte & 15]!;
+  }
+  return at;
 }

@@ -1,7 +1,6 @@
 import { crc32, inflateSync } from "node:zlib";
-import { type ChangedTable, type ChangeLog, changedTable } from "@mqb/sql";
+import { type ChangedTable, changedTable, type ChangeLog, DecodeError } from "@mqb/sql";
 import { parseFile, toPosition } from "../binlog-position.ts";
-import { DecodeError } from "./decode-error.ts";
 import { Reader } from "./reader.ts";
 import { RowWriter, type Table } from "./row-writer.ts";
 import { statementKind } from "./statement.ts";
@@ -36,7 +35,7 @@ const DELETE_ROWS_COMPRESSED = 171;
 /** Events without row data: server stops, statement variables, annotations and GTID lists. */
 const IGNORED_EVENTS = new Set([1, 3, 5, 13, 14, 17, 28, 29, 35, 36, 37, 160, 161, 163, 164]);
 
-const HEAD = 19;
+const HEADER_BYTES = 19;
 const CHECKSUM = 4;
 const IGNORABLE = 0x80;
 const MAX_OFFSET = 0xffff_ffff;
@@ -84,11 +83,11 @@ export class Decoder {
   private readonly tables = new Map<number, TableMap | undefined>();
   /** By the bytes of the table map event, which every statement repeats. */
   private readonly maps = new Map<string, TableMap>();
-  private namedIn: unknown;
+  private gtidChunk: unknown;
   private begin = 0n;
   private gtid: string | undefined;
   /** A multi-statement transaction is open. */
-  private isInside = false;
+  private isInTransaction = false;
   private ordinal = 0;
   private openBytes = 0;
 
@@ -116,7 +115,7 @@ export class Decoder {
 
   /** Decodes `bytes[at .. end)`. If that sets `unknown`, resolve the table before the next event. */
   event(bytes: Buffer, at: number, end: number): void {
-    if (end - at < HEAD) throw new DecodeError("truncated event");
+    if (end - at < HEADER_BYTES) throw new DecodeError("truncated event");
     const type = bytes[at + 4]!;
     const time = bytes.readUInt32LE(at);
     if (bytes.readUInt32LE(at + 9) !== end - at) throw new DecodeError("wrong event size");
@@ -128,17 +127,17 @@ export class Decoder {
     let limit = end;
     if (this.hasChecksums || type === FORMAT_DESCRIPTION) {
       limit = end - CHECKSUM;
-      if (limit < at + HEAD) throw new DecodeError("truncated event");
+      if (limit < at + HEADER_BYTES) throw new DecodeError("truncated event");
       if (this.hasChecksums && crc32(bytes.subarray(at, limit)) !== bytes.readUInt32LE(limit))
         throw new DecodeError("an event with a wrong checksum");
     }
     const next = bytes.readUInt32LE(at + 13);
     if (time > 0) this.time = time;
-    const body = new Reader(bytes, at + HEAD, limit);
+    const body = new Reader(bytes, at + HEADER_BYTES, limit);
     if (type === ROTATE) return void this.rotate(body);
     if (type === HEARTBEAT || type === HEARTBEAT_2) return;
     // Artificial events have no position.
-    if (next > 0) this.byte = this.after(end - at, next);
+    if (next > 0) this.byte = this.offsetAfter(end - at, next);
     this.read(type, flags, body, bytes.readUInt32LE(at + 5));
     if (!this.log.isOpen) this.log.reached(this.position);
   }
@@ -201,7 +200,7 @@ export class Decoder {
   }
 
   /** An event holds only the low 32 bits of its offset in a file over 4 GiB. */
-  private after(size: number, low: number): number {
+  private offsetAfter(size: number, low: number): number {
     const sum = this.byte + size;
     return sum >>> 0 === low ? sum : low;
   }
@@ -216,11 +215,11 @@ export class Decoder {
     if (!this.log.isOpen) this.log.reached(this.position);
   }
 
-  private start(gtid: string | undefined, isInside: boolean): void {
+  private start(gtid: string | undefined, isInTransaction: boolean): void {
     this.rollback();
     this.gtid = gtid;
-    this.namedIn = undefined;
-    this.isInside = isInside;
+    this.gtidChunk = undefined;
+    this.isInTransaction = isInTransaction;
     this.begin = this.position;
     this.ordinal = 0;
     this.openBytes = 0;
@@ -237,7 +236,7 @@ export class Decoder {
     if (!this.log.isOpen) return;
     this.log.release(this.begin);
     this.log.commit(this.position);
-    this.isInside = false;
+    this.isInTransaction = false;
   }
 
   private query(body: Reader, isCompressed = false): void {
@@ -253,13 +252,13 @@ export class Decoder {
     switch (statement.kind) {
       case "begin":
         if (!this.log.isOpen) this.start(undefined, true);
-        this.isInside = true;
+        this.isInTransaction = true;
         return;
       case "commit":
         return void this.commit();
       case "rollback":
         this.rollback();
-        this.isInside = false;
+        this.isInTransaction = false;
         return;
       case "savepoint":
         this.host.warn("a transaction was rolled back to a savepoint, but all of its logged changes were delivered");
@@ -284,7 +283,7 @@ export class Decoder {
         break;
       default:
     }
-    if (!this.isInside) this.commit();
+    if (!this.isInTransaction) this.commit();
   }
 
   private invalidateColumns(): void {
@@ -369,9 +368,9 @@ export class Decoder {
   private recordGtid(): void {
     const { gtid } = this;
     const { last } = this.log;
-    if (gtid === undefined || last === this.namedIn) return;
-    this.namedIn = last;
-    (last.names ??= new Map()).set(this.begin, gtid);
+    if (gtid === undefined || last === this.gtidChunk) return;
+    this.gtidChunk = last;
+    (last.transactionIds ??= new Map()).set(this.begin, gtid);
   }
 }
 

@@ -1,6 +1,6 @@
 const [ZERO, MINUS, POINT] = [48, 45, 46];
 /** The storage size by number of digits. */
-const BYTES_OF = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
+const BYTES_BY_DIGITS = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 
 /** Writes a non-negative integer with at least `width` digits, and returns the end offset. */
 export function writeDigits(value: number, width: number, out: Buffer, at: number): number {
@@ -22,8 +22,13 @@ export function writeInteger(value: number, width: number, out: Buffer, at: numb
 }
 
 export function decimalBytes(precision: number, scale: number): number {
-  const whole = precision - scale;
-  return 4 * Math.floor(whole / 9) + BYTES_OF[whole % 9]! + 4 * Math.floor(scale / 9) + BYTES_OF[scale % 9]!;
+  const integerDigits = precision - scale;
+  return (
+    4 * Math.floor(integerDigits / 9) +
+    BYTES_BY_DIGITS[integerDigits % 9]! +
+    4 * Math.floor(scale / 9) +
+    BYTES_BY_DIGITS[scale % 9]!
+  );
 }
 
 /** Writes a DECIMAL with its full scale. `fill` pads the integer part with zeros. */
@@ -36,7 +41,7 @@ export function writeDecimal(
   out: Buffer,
   at: number,
 ): number {
-  const whole = precision - scale;
+  const integerDigits = precision - scale;
   // The first bit is the sign, and negative values are inverted.
   const isNegative = (bytes[from]! & 0x80) === 0;
   const mask = isNegative ? 0xff : 0;
@@ -53,16 +58,16 @@ export function writeDecimal(
   if (isNegative) out[at] = MINUS;
   let to = begin;
   const group = (digits: number): void => {
-    const value = read(digits === 9 ? 4 : BYTES_OF[digits]!);
+    const value = read(digits === 9 ? 4 : BYTES_BY_DIGITS[digits]!);
     if (fill || to > begin) to = writeDigits(value, digits, out, to);
     else if (value > 0) to = writeDigits(value, 1, out, to);
   };
-  if (whole % 9 > 0) group(whole % 9);
-  for (let left = Math.floor(whole / 9); left > 0; left--) group(9);
+  if (integerDigits % 9 > 0) group(integerDigits % 9);
+  for (let left = Math.floor(integerDigits / 9); left > 0; left--) group(9);
   if (to === begin) out[to++] = ZERO;
   if (scale === 0) return to;
   out[to++] = POINT;
   for (let left = Math.floor(scale / 9); left > 0; left--) to = writeDigits(read(4), 9, out, to);
   const rest = scale % 9;
-  return rest > 0 ? writeDigits(read(BYTES_OF[rest]!), rest, out, to) : to;
+  return rest > 0 ? writeDigits(read(BYTES_BY_DIGITS[rest]!), rest, out, to) : to;
 }

@@ -1,4 +1,4 @@
-import { DecodeError } from "./decode-error.ts";
+import { DecodeError } from "@mqb/sql";
 
 /** Reads the fields of an event, with bounds checks. */
 export class Reader {

@@ -2,15 +2,15 @@ import {
   type ChangeChunk,
   type ChangedTable,
   type ChangeLog,
+  countEscapes,
+  DecodeError,
   DELETE,
+  extrasOf,
   INSERT,
   RowIndexer,
-  extrasOf,
   UPDATE,
 } from "@mqb/sql";
-import { countEscapes } from "../../json-text.ts";
 import { type Column, fixedBytes, lengthBytes, overheadOf, writeValue } from "./column.ts";
-import { DecodeError } from "./decode-error.ts";
 
 export interface Table extends ChangedTable {
   readonly columns: readonly Column[];
@@ -23,7 +23,7 @@ export interface Table extends ChangedTable {
 
 const [OPEN, CLOSE, COMMA] = [123, 125, 44];
 /** Up to this row size, reserve the worst case instead of counting escapes. */
-const SMALL = 16 * 1024;
+const SMALL_ROW_BYTES = 16 * 1024;
 /** InnoDB's limit. */
 const MAX_KEY_LENGTH = 3072;
 
@@ -98,9 +98,9 @@ export class RowWriter {
   ): ChangeChunk {
     const size = end - begin;
     // A control character inside binary JSON is escaped twice, into seven bytes.
-    const worst = size < SMALL ? 7 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
-    const key = Math.min(worst, 6 * MAX_KEY_LENGTH) + table.overhead;
-    const chunk = this.log.reserve(worst + table.overhead + key);
+    const maxBytes = size < SMALL_ROW_BYTES ? 7 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
+    const key = Math.min(maxBytes, 6 * MAX_KEY_LENGTH) + table.overhead;
+    const chunk = this.log.reserve(maxBytes + table.overhead + key);
     const out = chunk.bytes;
     const { columns } = table;
     const { keyRanges } = this.indexer;
@@ -154,12 +154,12 @@ function readRow(into: number[], { columns }: Table, bytes: Buffer, at: number, 
 }
 
 function keyValues({ columns }: Table, bytes: Buffer, row: readonly number[]): string[] {
-  const texts: string[] = [];
+  const values: string[] = [];
   for (const [i, column] of columns.entries()) {
     if (!column.isKey) continue;
     const [from, to] = [row[2 * i]!, row[2 * i + 1]!];
     const out = Buffer.allocUnsafe(6 * (to - from) + overheadOf(column));
-    texts.push(out.toString("utf8", 0, writeValue(column, bytes, from, to, out, 0)));
+    values.push(out.toString("utf8", 0, writeValue(column, bytes, from, to, out, 0)));
   }
-  return texts;
+  return values;
 }

@@ -1,4 +1,4 @@
-import { DecodeError } from "./decode-error.ts";
+import { DecodeError } from "@mqb/sql";
 import { Reader } from "./reader.ts";
 import {
   BIT,
@@ -79,7 +79,7 @@ export function readTableMap(
   // Skip the nullability bitmap.
   reader.take((types.length + 7) >> 3);
   const numbers = columns.filter(({ type }) => NUMERIC.has(type));
-  const texts = columns.filter(({ type }) => CHARACTER.has(type) || (isMariaDb && type === GEOMETRY));
+  const strings = columns.filter(({ type }) => CHARACTER.has(type) || (isMariaDb && type === GEOMETRY));
   while (reader.left > 0) {
     const kind = reader.byte();
     const body = reader.slice(reader.length());
@@ -90,10 +90,10 @@ export function readTableMap(
           column.isUnsigned = ((body[i >> 3] ?? 0) & (0x80 >> (i & 7))) !== 0;
         break;
       case DEFAULT_CHARSET:
-        readDefaultCharset(field, texts);
+        readDefaultCharset(field, strings);
         break;
       case COLUMN_CHARSET:
-        for (const column of texts) column.collation = field.length();
+        for (const column of strings) column.collation = field.length();
         break;
       case ENUM_AND_SET_DEFAULT_CHARSET:
         readDefaultCharset(field, columns.filter(hasLabels));
@@ -150,10 +150,10 @@ function readDefaultCharset(field: Reader, columns: readonly MapColumn[]): void 
   }
 }
 
-function columnOf(written: number, meta: Reader): MapColumn {
-  let type = written;
+function columnOf(loggedType: number, meta: Reader): MapColumn {
+  let type = loggedType;
   let value = 0;
-  switch (written) {
+  switch (loggedType) {
     case FLOAT:
     case DOUBLE:
     case BLOB:

@@ -24,9 +24,9 @@ export const STRING = 254;
 export const GEOMETRY = 255;
 
 export const UNSUPPORTED_TYPES: ReadonlyMap<number, string> = new Map([
-  [7, "a TIMESTAMP of the old format; ALTER TABLE … FORCE makes it a new one"],
-  [11, "a TIME of the old format; ALTER TABLE … FORCE makes it a new one"],
-  [12, "a DATETIME of the old format; ALTER TABLE … FORCE makes it a new one"],
+  [7, "a TIMESTAMP of the old format; ALTER TABLE … FORCE converts it"],
+  [11, "a TIME of the old format; ALTER TABLE … FORCE converts it"],
+  [12, "a DATETIME of the old format; ALTER TABLE … FORCE converts it"],
   [140, "a compressed BLOB"],
   [141, "a compressed VARCHAR"],
   [242, "a VECTOR"],

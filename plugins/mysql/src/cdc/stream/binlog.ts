@@ -11,7 +11,7 @@ export interface BinlogHost {
   /** `bytes[at .. end)` is valid only during the call. */
   event(bytes: Buffer, at: number, end: number): void;
   /** The stream has failed. */
-  lost(error: unknown): void;
+  onError(error: unknown): void;
 }
 
 export interface BinlogSetup {
@@ -46,13 +46,13 @@ export class Binlog {
   /** Resolves on the first packet. Call it once. */
   async start(setup: BinlogSetup): Promise<void> {
     const stop = (): void => this.close();
-    const begun = new Promise<void>((resolve, reject) => {
+    const starting = new Promise<void>((resolve, reject) => {
       this.started = { resolve, reject };
     });
     this.running = setup.pool.use((session) => this.run(session, setup)).catch((error) => this.fail(error));
     setup.signal.addEventListener("abort", stop, { once: true });
     try {
-      await begun;
+      await starting;
     } finally {
       setup.signal.removeEventListener("abort", stop);
       this.started = undefined;
@@ -122,7 +122,7 @@ export class Binlog {
     if (this.isStopped) return;
     this.isStopped = true;
     if (this.started) this.started.reject(error);
-    else this.host.lost(error);
+    else this.host.onError(error);
   }
 }
 

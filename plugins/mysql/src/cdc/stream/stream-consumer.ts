@@ -1,29 +1,29 @@
-import { type Clock, type Delivery, type EndpointStatus, endOfInput, isMqbError, type Logger } from "@mqb/core/plugin";
+import { type Clock, type Delivery, endOfInput, type EndpointStatus, isMqbError, type Logger } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import {
   type ChangeFilter,
   ChangeIds,
-  type ChangeStream,
-  EMPTY_DELIVERY,
-  type TablePatterns,
   ChangeLog,
+  type ChangeStream,
+  type CommitResult,
+  DecodeError,
   DeliveryQueue,
+  EMPTY_DELIVERY,
+  FlowControl,
   type IdHash,
   type LatestWriter,
-  type Part,
-  type Settled,
-  FlowControl,
+  type PartialTransaction,
+  type TablePatterns,
 } from "@mqb/sql";
 import type { MysqlPool } from "../../client/pool.ts";
 import { errors } from "../../errors.ts";
+import { byteOf, fileName, fileOf, formatPosition, metadataNames } from "../binlog-position.ts";
 import { Columns } from "../columns.ts";
 import { Decoder, type DecoderHost, type MirrorHooks } from "../decode/decoder.ts";
-import { DecodeError } from "../decode/decode-error.ts";
-import { tablesIn } from "../decode/statement.ts";
 import type { Table } from "../decode/row-writer.ts";
+import { tablesIn } from "../decode/statement.ts";
 import type { TableMap } from "../decode/table-map.ts";
-import { metadataNames } from "../names.ts";
-import { byteOf, fileName, fileOf, formatPosition } from "../binlog-position.ts";
-import { withSession, logFiles, classifyCdcError, type Server } from "../server.ts";
+import { classifyCdcError, logFiles, type Server, withSession } from "../server.ts";
 import { Binlog, type BinlogHost } from "./binlog.ts";
 
 export interface StreamSetup {
@@ -59,7 +59,7 @@ const DONE: Promise<void> = Promise.resolve();
 /** Session key of the last acked position. */
 export const ACKED = "mysql_cdc acked";
 /** Session key of the acked rows of the next transaction. */
-export const PART = "mysql_cdc part";
+export const PARTIAL_TRANSACTION = "mysql_cdc part";
 
 /** Streams the binary log, stores the position of contiguous acks, and redelivers after a nack. */
 export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
@@ -80,7 +80,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
 
   private constructor(setup: StreamSetup) {
     this.setup = setup;
-    this.log = new ChangeLog(setup.position, setup.session.get(PART) as Part | undefined);
+    this.log = new ChangeLog(setup.position, setup.session.get(PARTIAL_TRANSACTION) as PartialTransaction | undefined);
     const { base, source, sourceMetadata, idHash } = setup;
     const fields = {
       ids: new ChangeIds(idHash),
@@ -121,7 +121,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
       if (this.failure) throw this.failure.error;
-      if (this.closing) throw errors.CLOSED({ target: this.setup.target });
+      if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
       const delivery = this.deliveries.next(max);
       if (delivery) {
         this.updateFlow();
@@ -166,20 +166,20 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     try {
       decoder.event(bytes, at, end);
     } catch (error) {
-      return void this.lost(error);
+      return void this.onError(error);
     }
     if (decoder.unknown) void this.resolve(decoder.unknown);
     if (this.isBlocked) this.binlog?.pause();
     if (log.hasReady || this.isDrained) this.flow.notifyRows();
   }
 
-  lost(error: unknown): void {
+  onError(error: unknown): void {
     if (this.isStopped) return;
     const { target, base } = this.setup;
     this.failure = {
       error:
         error instanceof DecodeError
-          ? errors.STREAM({ target, reason: `${error.message} at ${this.here()}` }, { cause: error })
+          ? errors.STREAM({ target, reason: `${error.message} at ${this.currentPosition()}` }, { cause: error })
           : isMqbError(error)
             ? error
             : classifyCdcError(error, target, formatPosition(base, this.log.position)),
@@ -209,14 +209,14 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
       reason === "statement"
         ? "a statement was written instead of rows; binlog_format was not ROW in its session"
         : text;
-    throw errors.UNSEEN({ position: this.here(), reason: what });
+    throw errors.NO_ROW_DATA({ position: this.currentPosition(), reason: what });
   }
 
   warn(message: string): void {
-    this.setup.log.warn(`${message} (${this.here()} of ${this.setup.target})`);
+    this.setup.log.warn(`${message} (${this.currentPosition()} of ${this.setup.target})`);
   }
 
-  private here(): string {
+  private currentPosition(): string {
     return formatPosition(this.setup.base, this.decoder.position);
   }
 
@@ -225,13 +225,13 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     this.isResolving = true;
     this.decoder.unknown = undefined;
     try {
-      const position = this.here();
+      const position = this.currentPosition();
       this.tables.set(
         map,
         await withSession(this.setup.pool, (session) => this.columns.resolve(session, map, position)),
       );
     } catch (error) {
-      this.lost(error);
+      this.onError(error);
     } finally {
       this.isResolving = false;
     }
@@ -259,7 +259,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
       if (this.isStopped) return;
       const sinceMs = clock.monotonic() - this.binlog!.lastReceivedAt;
       if (this.binlog!.isReading && sinceMs > MAX_MISSED_HEARTBEATS * heartbeatMs)
-        return this.lost(errors.SILENT({ target, ms: Math.round(sinceMs) }));
+        return this.onError(commonErrors.TIMEOUT({ target, reason: `no data for ${Math.round(sinceMs)} ms` }));
       // Changes of other tables advance the position without an ack.
       if (this.log.confirmed > this.saved) void this.save();
       withSession(pool, logFiles).then(
@@ -285,11 +285,11 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     return Math.max(bytes, read);
   }
 
-  private settled({ taken, to, hasNacked, hasMoved }: Settled): Promise<void> {
+  private settled({ range, to, hasNacked, hasAdvanced }: CommitResult): Promise<void> {
     const { session } = this.setup;
-    if (to > taken.from) session.set(PART, this.log.partOf(taken, to));
+    if (to > range.from) session.set(PARTIAL_TRANSACTION, this.log.ackedPartOf(range, to));
     if (hasNacked) this.flow.notifyRows();
-    if (!hasMoved) return DONE;
+    if (!hasAdvanced) return DONE;
     // A reconnect resumes here.
     session.set(ACKED, this.log.confirmed);
     return this.save();

@@ -1,5 +1,5 @@
+import { DecodeError, writeEscaped } from "@mqb/sql";
 import type { UserType } from "../../user-types.ts";
-import { DecodeError } from "./decode-error.ts";
 
 /** How a value's text is converted to JSON. */
 export const KIND = { text: 0, int: 1, float: 2, bool: 3, json: 4, bytes: 5, numeric: 6, array: 7 } as const;
@@ -143,86 +143,9 @@ function writeBytes(bytes: Buffer, from: number, to: number, out: Buffer, at: nu
   return writeString(bytes, isHex ? from + 2 : from, to, out, at);
 }
 
-/** The JSON escape of each byte: 0 for none, 1 for `\u00XX`, otherwise the letter after the backslash. */
-const ESCAPES = new Uint8Array(256);
-ESCAPES.fill(1, 0, 32);
-for (const [byte, letter] of [
-  [8, 98],
-  [9, 116],
-  [10, 110],
-  [12, 102],
-  [13, 114],
-  [QUOTE, QUOTE],
-  [BACKSLASH, BACKSLASH],
-] as const) {
-  ESCAPES[byte] = letter;
-}
-const HEX = Buffer.from("0123456789abcdef");
-/** Above this length, a native copy is faster than a loop. */
-const LONG = 192;
-
 export function writeString(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   out[at++] = QUOTE;
-  at = to - from > LONG ? writeRuns(bytes, from, to, out, at) : writeBytewise(bytes, from, to, out, at);
+  at = writeEscaped(bytes, from, to, out, at);
   out[at++] = QUOTE;
   return at;
-}
-
-function writeBytewise(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  for (let i = from; i < to; i++) {
-    const byte = bytes[i]!;
-    const letter = ESCAPES[byte]!;
-    if (letter === 0) out[at++] = byte;
-    else at = writeEscape(byte, letter, out, at);
-  }
-  return at;
-}
-
-function writeRuns(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  let start = from;
-  for (let i = from; i < to; i++) {
-    const letter = ESCAPES[bytes[i]!]!;
-    if (letter === 0) continue;
-    at = copy(bytes, start, i, out, at);
-    at = writeEscape(bytes[i]!, letter, out, at);
-    start = i + 1;
-  }
-  return copy(bytes, start, to, out, at);
-}
-
-/** Writes one byte of a JSON string. */
-export function writeByte(byte: number, out: Buffer, at: number): number {
-  const letter = ESCAPES[byte]!;
-  if (letter !== 0) return writeEscape(byte, letter, out, at);
-  out[at] = byte;
-  return at + 1;
-}
-
-function writeEscape(byte: number, letter: number, out: Buffer, at: number): number {
-  out[at++] = BACKSLASH;
-  if (letter !== 1) {
-    out[at++] = letter;
-    return at;
-  }
-  out[at++] = 117;
-  out[at++] = 48;
-  out[at++] = 48;
-  out[at++] = HEX[byte >> 4]!;
-  out[at++] = HEX[byte & 15]!;
-  return at;
-}
-
-function copy(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  if (to - from > LONG) {
-    bytes.copy(out, at, from, to);
-    return at + to - from;
-  }
-  for (let i = from; i < to; i++) out[at++] = bytes[i]!;
-  return at;
-}
-
-export function countEscapes(bytes: Buffer, from: number, to: number): number {
-  let count = 0;
-  for (let i = from; i < to; i++) if (ESCAPES[bytes[i]!] !== 0) count++;
-  return count;
 }

@@ -1,27 +1,27 @@
-import type { ChangeLog } from "@mqb/sql";
+import { type ChangeLog, DecodeError } from "@mqb/sql";
 import { UserTypes } from "../../user-types.ts";
-import { DecodeError } from "./decode-error.ts";
-import { type RelationMessage, Fields, type Relation, readDescription, relationOf } from "./relation.ts";
+import { FieldReader, readDescription, type Relation, type RelationMessage, relationOf } from "./relation.ts";
 import { RowWriter } from "./row-writer.ts";
 import type { Spool, Spools } from "./spool.ts";
 
 /** The memory limit for an open transaction. The rest is spooled to a file until the commit. */
 export const MAX_OPEN_BYTES = 2 * 1024 * 1024;
 
-const B = 66;
-const C = 67;
-const I = 73;
-const U = 85;
-const D = 68;
-const T = 84;
-const R = 82;
-const Y = 89;
-const O = 79;
-const M = 77;
-const S = 83;
-const E = 69;
-const A = 65;
-const c = 99;
+/** Message types. */
+const BEGIN = 66;
+const COMMIT = 67;
+const INSERT = 73;
+const UPDATE = 85;
+const DELETE = 68;
+const TRUNCATE = 84;
+const RELATION = 82;
+const TYPE = 89;
+const ORIGIN = 79;
+const MESSAGE = 77;
+const STREAM_START = 83;
+const STREAM_STOP = 69;
+const STREAM_ABORT = 65;
+const STREAM_COMMIT = 99;
 
 /** A committed transaction with spooled messages. */
 export interface Replay {
@@ -48,12 +48,12 @@ export class Decoder {
   private lastOid = -1;
   private last: Relation | undefined;
   private ordinal = 0;
-  private opened = 0;
+  private unreadAtBegin = 0;
   /** The spool of the open transaction, once it is large. */
   private overflow: Spool | undefined;
   /** The id of the transaction whose stream segment is being read, or 0. */
-  private streamed = 0;
-  private readonly pieces = new Map<number, Spool>();
+  private streamedXid = 0;
+  private readonly streamSpools = new Map<number, Spool>();
 
   constructor(
     log: ChangeLog,
@@ -73,39 +73,39 @@ export class Decoder {
   message(bytes: Buffer, at: number, end: number): void {
     if (at >= end) throw new DecodeError("an empty message");
     const kind = bytes[at]!;
-    if (this.streamed !== 0 && kind !== E) return void this.spoolSegment(bytes, at, end);
+    if (this.streamedXid !== 0 && kind !== STREAM_STOP) return void this.spoolSegment(bytes, at, end);
     switch (kind) {
-      case I:
-      case U:
-      case D:
-      case T:
+      case INSERT:
+      case UPDATE:
+      case DELETE:
+      case TRUNCATE:
         return void this.change(bytes, at, end);
-      case B:
-        readBegin(new Fields(bytes, at + 1, end));
+      case BEGIN:
+        readBegin(new FieldReader(bytes, at + 1, end));
         if (this.log.isOpen) throw new DecodeError("nested transaction");
         this.log.begin();
         this.ordinal = 0;
-        this.opened = this.log.unread;
+        this.unreadAtBegin = this.log.unread;
         return;
-      case C:
-        return void this.commit(new Fields(bytes, at + 1, end));
-      case R:
+      case COMMIT:
+        return void this.commit(new FieldReader(bytes, at + 1, end));
+      case RELATION:
         if (this.overflow) return void this.overflow.add(0, bytes, at, end);
-        return void this.relation(new Fields(bytes, at + 1, end));
-      case Y:
-      case O:
-      case M:
+        return void this.relation(new FieldReader(bytes, at + 1, end));
+      case TYPE:
+      case ORIGIN:
+      case MESSAGE:
         return;
-      case S:
-        return void this.startSegment(new Fields(bytes, at + 1, end));
-      case E:
-        if (this.streamed === 0) throw new DecodeError("end of a stream segment without a start");
-        this.streamed = 0;
+      case STREAM_START:
+        return void this.startSegment(new FieldReader(bytes, at + 1, end));
+      case STREAM_STOP:
+        if (this.streamedXid === 0) throw new DecodeError("end of a stream segment without a start");
+        this.streamedXid = 0;
         return;
-      case c:
-        return void this.commitStreamed(new Fields(bytes, at + 1, end));
-      case A:
-        return void this.abort(new Fields(bytes, at + 1, end));
+      case STREAM_COMMIT:
+        return void this.commitStreamed(new FieldReader(bytes, at + 1, end));
+      case STREAM_ABORT:
+        return void this.abort(new FieldReader(bytes, at + 1, end));
       default:
         throw new DecodeError(`a message of unknown type ${kind}`);
     }
@@ -113,7 +113,7 @@ export class Decoder {
 
   /** Decodes a spooled message. */
   replayed(bytes: Buffer, at: number, end: number): void {
-    if (bytes[at] === R) this.relation(new Fields(bytes, at + 1, end));
+    if (bytes[at] === RELATION) this.relation(new FieldReader(bytes, at + 1, end));
     else this.row(bytes, at, end);
   }
 
@@ -138,7 +138,7 @@ export class Decoder {
   private change(bytes: Buffer, at: number, end: number): void {
     if (!this.log.isOpen) throw new DecodeError("a change outside a transaction");
     if (this.overflow) return void this.overflow.add(0, bytes, at, end);
-    if (this.log.unread - this.opened > MAX_OPEN_BYTES) {
+    if (this.log.unread - this.unreadAtBegin > MAX_OPEN_BYTES) {
       this.overflow = this.spools.open();
       return void this.overflow.add(0, bytes, at, end);
     }
@@ -147,24 +147,24 @@ export class Decoder {
 
   private row(bytes: Buffer, at: number, end: number): void {
     const kind = bytes[at]!;
-    if (kind === T) return void this.truncate(new Fields(bytes, at + 1, end));
+    if (kind === TRUNCATE) return void this.truncate(new FieldReader(bytes, at + 1, end));
     if (at + 6 > end) throw new DecodeError("truncated change message");
     const oid = bytes.readUInt32BE(at + 1);
     if (oid !== this.lastOid) {
-      this.last = this.known(oid);
+      this.last = this.relationFor(oid);
       this.lastOid = oid;
     }
     const relation = this.last!;
     const tuple = bytes[at + 5]!;
     switch (kind) {
-      case I:
+      case INSERT:
         if (tuple !== 78) throw new DecodeError("an insert without its row");
         this.ordinal += this.rows.insert(relation, bytes, at + 6, end, this.ordinal);
         return;
-      case U:
+      case UPDATE:
         this.ordinal += this.rows.update(relation, bytes, at + 5, end, this.ordinal);
         return;
-      case D:
+      case DELETE:
         if (tuple !== 75 && tuple !== 79) throw new DecodeError("a delete without its row");
         this.ordinal += this.rows.remove(relation, bytes, at + 6, end, this.ordinal);
         return;
@@ -173,21 +173,21 @@ export class Decoder {
     }
   }
 
-  private truncate(fields: Fields): void {
+  private truncate(fields: FieldReader): void {
     const count = fields.int();
     fields.byte();
-    for (let i = 0; i < count; i++) this.rows.truncate(this.known(fields.int()), this.ordinal++);
+    for (let i = 0; i < count; i++) this.rows.truncate(this.relationFor(fields.int()), this.ordinal++);
   }
 
-  private known(oid: number): Relation {
+  private relationFor(oid: number): Relation {
     const relation = this.relations.get(oid);
     if (!relation) throw new DecodeError(`a change of table ${oid}, which was not described`);
     return relation;
   }
 
-  private relation(fields: Fields): void {
+  private relation(fields: FieldReader): void {
     const described = readDescription(fields);
-    if (!described.isFull && described.columns.every(({ type }) => this.types.knows(type))) this.describe(described);
+    if (!described.isFull && described.columns.every(({ type }) => this.types.has(type))) this.describe(described);
     else this.pendingRelation = described;
   }
 
@@ -196,7 +196,7 @@ export class Decoder {
     this.lastOid = -1;
   }
 
-  private commit(fields: Fields): void {
+  private commit(fields: FieldReader): void {
     const lsn = readCommit(fields);
     if (!this.log.isOpen) throw new DecodeError("a commit without its transaction");
     const spool = this.overflow;
@@ -205,54 +205,54 @@ export class Decoder {
     this.replay = { spool, lsn, ordinal: this.ordinal };
   }
 
-  private startSegment(fields: Fields): void {
+  private startSegment(fields: FieldReader): void {
     const xid = fields.int();
     fields.byte();
     if (xid === 0 || this.log.isOpen) throw new DecodeError("unexpected stream segment");
-    this.streamed = xid;
-    if (!this.pieces.has(xid)) this.pieces.set(xid, this.spools.open());
+    this.streamedXid = xid;
+    if (!this.streamSpools.has(xid)) this.streamSpools.set(xid, this.spools.open());
   }
 
   /** In a stream segment, the message type is followed by the id of its transaction or subtransaction. */
   private spoolSegment(bytes: Buffer, at: number, end: number): void {
     const kind = bytes[at]!;
-    if (kind === Y || kind === O || kind === M) return;
-    if (kind !== I && kind !== U && kind !== D && kind !== T && kind !== R)
+    if (kind === TYPE || kind === ORIGIN || kind === MESSAGE) return;
+    if (kind !== INSERT && kind !== UPDATE && kind !== DELETE && kind !== TRUNCATE && kind !== RELATION)
       throw new DecodeError(`a message of the kind ${kind} in a stream segment`);
     if (at + 5 > end) throw new DecodeError("truncated message");
     const xid = bytes.readUInt32BE(at + 1);
     // Keep Relation messages of aborted subtransactions, because the server does not repeat them.
-    this.pieces.get(this.streamed)!.addWithout(kind === R ? 0 : xid, bytes, at, end);
+    this.streamSpools.get(this.streamedXid)!.addStreamed(kind === RELATION ? 0 : xid, bytes, at, end);
   }
 
-  private commitStreamed(fields: Fields): void {
+  private commitStreamed(fields: FieldReader): void {
     const xid = fields.int();
     const lsn = readCommit(fields);
-    const spool = this.pieces.get(xid);
+    const spool = this.streamSpools.get(xid);
     if (!spool) throw new DecodeError("commit of an unknown streamed transaction");
-    this.pieces.delete(xid);
+    this.streamSpools.delete(xid);
     this.replay = { spool, lsn, ordinal: 0 };
   }
 
-  private abort(fields: Fields): void {
+  private abort(fields: FieldReader): void {
     const xid = fields.int();
-    const part = fields.int();
-    const spool = this.pieces.get(xid);
+    const subtransaction = fields.int();
+    const spool = this.streamSpools.get(xid);
     if (!spool) return;
-    if (part !== xid) return void spool.exclude(part);
-    this.pieces.delete(xid);
+    if (subtransaction !== xid) return void spool.exclude(subtransaction);
+    this.streamSpools.delete(xid);
     void spool.discard();
   }
 }
 
-function readBegin(fields: Fields): void {
+function readBegin(fields: FieldReader): void {
   fields.long();
   fields.long();
   fields.int();
 }
 
 /** Returns the end position of the commit. */
-function readCommit(fields: Fields): bigint {
+function readCommit(fields: FieldReader): bigint {
   fields.byte();
   fields.long();
   const lsn = fields.long();

@@ -1,7 +1,6 @@
-import { type ChangedTable, changedTable } from "@mqb/sql";
+import { type ChangedTable, changedTable, DecodeError } from "@mqb/sql";
 import type { UserTypes } from "../../user-types.ts";
 import { type Column, columnOf } from "./column.ts";
-import { DecodeError } from "./decode-error.ts";
 
 /** A table, as the server describes it before its first change and after a schema change. */
 export interface Relation extends ChangedTable {
@@ -15,7 +14,7 @@ export interface Relation extends ChangedTable {
 }
 
 /** Reads the fields of a message, with bounds checks. */
-export class Fields {
+export class FieldReader {
   at: number;
   private readonly bytes: Buffer;
   private readonly end: number;
@@ -71,7 +70,7 @@ export interface RelationMessage {
 }
 
 /** Reads a Relation message after its type byte. */
-export function readDescription(fields: Fields): RelationMessage {
+export function readDescription(fields: FieldReader): RelationMessage {
   const oid = fields.int();
   const schema = fields.text();
   const table = fields.text();

@@ -1,6 +1,15 @@
-import { type ChangeChunk, type ChangeLog, DELETE, INSERT, RowIndexer, extrasOf, UPDATE } from "@mqb/sql";
-import { countEscapes, KIND, writeNull } from "./column.ts";
-import { DecodeError } from "./decode-error.ts";
+import {
+  type ChangeChunk,
+  type ChangeLog,
+  countEscapes,
+  DecodeError,
+  DELETE,
+  extrasOf,
+  INSERT,
+  RowIndexer,
+  UPDATE,
+} from "@mqb/sql";
+import { KIND, writeNull } from "./column.ts";
 import type { Relation } from "./relation.ts";
 import { writeValue } from "./value.ts";
 
@@ -10,7 +19,7 @@ export const TEXT = 116;
 const UNCHANGED = 117;
 const [OPEN, CLOSE, LETTER_N] = [123, 125, 110];
 /** Up to this message size, reserve the worst case instead of counting escapes. */
-const SMALL = 16 * 1024;
+const SMALL_ROW_BYTES = 16 * 1024;
 
 /** Writes changes into the log as JSON lines, without parsing their values. */
 export class RowWriter {
@@ -90,8 +99,8 @@ export class RowWriter {
     ordinal: number,
   ): ChangeChunk {
     const size = end - begin;
-    const worst = size < SMALL ? 6 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
-    const chunk = this.log.reserve(2 * (worst + relation.overhead));
+    const maxBytes = size < SMALL_ROW_BYTES ? 6 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
+    const chunk = this.log.reserve(2 * (maxBytes + relation.overhead));
     const out = chunk.bytes;
     const { columns } = relation;
     const { keyRanges } = this.indexer;
@@ -144,18 +153,18 @@ export class RowWriter {
     row: readonly number[],
     old?: readonly number[],
   ): string[] {
-    const texts: string[] = [];
+    const values: string[] = [];
     for (const [i, column] of columns.entries()) {
       if (!keyColumns.includes(column.name)) continue;
       const tuple = old && row[3 * i] === UNCHANGED ? old : row;
       const [kind, from, to] = [tuple[3 * i], tuple[3 * i + 1]!, tuple[3 * i + 2]!];
-      if (kind !== TEXT) texts.push("null");
+      if (kind !== TEXT) values.push("null");
       else {
         const out = Buffer.allocUnsafe(6 * (to - from) + 8);
-        texts.push(out.toString("utf8", 0, writeValue(column, bytes, from, to, out, 0)));
+        values.push(out.toString("utf8", 0, writeValue(column, bytes, from, to, out, 0)));
       }
     }
-    return texts;
+    return values;
   }
 
   /** Locates the values of a tuple, and returns its end offset. */

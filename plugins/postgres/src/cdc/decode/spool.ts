@@ -3,10 +3,10 @@ import { type FileHandle, open, unlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-const BLOCK = 256 * 1024;
-const HEAD = 8;
+const BLOCK_BYTES = 256 * 1024;
+const HEADER_BYTES = 8;
 /** The number of blocks that may be queued for writing. */
-const MAX_WAITING = 8;
+const MAX_PENDING_BLOCKS = 8;
 
 /** The spool files of one stream. They are unlinked when opened, so a killed process leaves none behind. */
 export class Spools {
@@ -38,10 +38,10 @@ export class Spools {
   }
 
   /** The write queue is full, so reading should pause. */
-  get isBehind(): boolean {
+  get isBacklogged(): boolean {
     // This runs for every message, so avoid allocating an iterator.
     if (this.spools.size === 0) return false;
-    for (const spool of this.spools) if (spool.isBehind) return true;
+    for (const spool of this.spools) if (spool.isBacklogged) return true;
     return false;
   }
 
@@ -61,9 +61,9 @@ interface Hooks {
 export class Spool {
   private readonly path: string;
   private readonly hooks: Hooks;
-  private block: Buffer = Buffer.allocUnsafe(BLOCK);
+  private block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES);
   private used = 0;
-  private waiting = 0;
+  private pendingBlocks = 0;
   /** Written blocks, pooled to avoid garbage. */
   private readonly free: Buffer[] = [];
   private writing: Promise<void> = Promise.resolve();
@@ -77,8 +77,8 @@ export class Spool {
     this.hooks = hooks;
   }
 
-  get isBehind(): boolean {
-    return this.waiting > MAX_WAITING;
+  get isBacklogged(): boolean {
+    return this.pendingBlocks > MAX_PENDING_BLOCKS;
   }
 
   /** Appends a message of the subtransaction `xid`. */
@@ -88,7 +88,7 @@ export class Spool {
   }
 
   /** Like `add`, but omits the transaction id after the type byte. */
-  addWithout(xid: number, bytes: Buffer, at: number, end: number): void {
+  addStreamed(xid: number, bytes: Buffer, at: number, end: number): void {
     const to = this.reserve(xid, end - at - 4);
     this.block[to] = bytes[at]!;
     bytes.copy(this.block, to + 1, at + 5, end);
@@ -107,10 +107,13 @@ export class Spool {
     this.free.length = 0;
     let rest: Buffer = EMPTY;
     // Two buffers alternate, because the tail of one block is copied to the start of the next.
-    let [next, other] = [Buffer.allocUnsafe(2 * BLOCK), Buffer.allocUnsafe(2 * BLOCK)];
+    let [next, other] = [Buffer.allocUnsafe(2 * BLOCK_BYTES), Buffer.allocUnsafe(2 * BLOCK_BYTES)];
     for (let at = 0; at < this.size; ) {
-      const want = Math.max(BLOCK, rest.length < HEAD ? 0 : rest.readUInt32BE(0) + HEAD - rest.length);
-      const size = rest.length + Math.min(want, this.size - at);
+      const needed = Math.max(
+        BLOCK_BYTES,
+        rest.length < HEADER_BYTES ? 0 : rest.readUInt32BE(0) + HEADER_BYTES - rest.length,
+      );
+      const size = rest.length + Math.min(needed, this.size - at);
       const bytes = size > next.length ? Buffer.allocUnsafe(size) : next.subarray(0, size);
       [next, other] = [other, next];
       rest.copy(bytes);
@@ -120,11 +123,11 @@ export class Spool {
       const end = rest.length + bytesRead;
       let from = 0;
       const block: number[] = [];
-      while (end - from >= HEAD) {
+      while (end - from >= HEADER_BYTES) {
         const size = bytes.readUInt32BE(from);
-        if (end - from < HEAD + size) break;
-        if (!excluded?.has(bytes.readUInt32BE(from + 4))) block.push(from + HEAD, from + HEAD + size);
-        from += HEAD + size;
+        if (end - from < HEADER_BYTES + size) break;
+        if (!excluded?.has(bytes.readUInt32BE(from + 4))) block.push(from + HEADER_BYTES, from + HEADER_BYTES + size);
+        from += HEADER_BYTES + size;
       }
       rest = bytes.subarray(from, end);
       if (block.length > 0) yield { bytes, ranges: block };
@@ -145,16 +148,18 @@ export class Spool {
   }
 
   private reserve(xid: number, size: number): number {
-    if (this.used + HEAD + size > this.block.length) {
+    if (this.used + HEADER_BYTES + size > this.block.length) {
       if (this.used > 0) this.flush();
       this.block =
-        HEAD + size > BLOCK ? Buffer.allocUnsafe(HEAD + size) : (this.free.pop() ?? Buffer.allocUnsafe(BLOCK));
+        HEADER_BYTES + size > BLOCK_BYTES
+          ? Buffer.allocUnsafe(HEADER_BYTES + size)
+          : (this.free.pop() ?? Buffer.allocUnsafe(BLOCK_BYTES));
     }
     const { block, used } = this;
     block.writeUInt32BE(size, used);
     block.writeUInt32BE(xid, used + 4);
-    this.used += HEAD + size;
-    return used + HEAD;
+    this.used += HEADER_BYTES + size;
+    return used + HEADER_BYTES;
   }
 
   private flush(): void {
@@ -164,11 +169,11 @@ export class Spool {
     this.size += part.length;
     this.used = 0;
     this.block = EMPTY;
-    this.waiting++;
+    this.pendingBlocks++;
     this.writing = this.writing
       .then(() => this.write(part, at))
       .then(() => {
-        if (block.length === BLOCK && this.free.length < MAX_WAITING) this.free.push(block);
+        if (block.length === BLOCK_BYTES && this.free.length < MAX_PENDING_BLOCKS) this.free.push(block);
       })
       .catch((error: unknown) => this.hooks.failed(error));
   }
@@ -181,8 +186,8 @@ export class Spool {
       done += bytesWritten;
     }
     this.hooks.wrote(part.length);
-    this.waiting--;
-    if (this.waiting === MAX_WAITING) this.hooks.drained();
+    this.pendingBlocks--;
+    if (this.pendingBlocks === MAX_PENDING_BLOCKS) this.hooks.drained();
   }
 }
 

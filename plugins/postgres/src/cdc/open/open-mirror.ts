@@ -1,10 +1,16 @@
 import { randomBytes } from "node:crypto";
 import type { Consumer } from "@mqb/core/plugin";
-import { MirrorConsumer, MirrorState, rejectSelfMirror, sourceTableName, type SnapshotReader } from "@mqb/sql";
+import {
+  consumeOf,
+  MirrorConsumer,
+  MirrorState,
+  rejectSelfMirror,
+  type SnapshotReader,
+  sourceTableName,
+} from "@mqb/sql";
 import type pg from "pg";
+import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import { rawRows } from "../../raw.ts";
-import { consumeOf } from "../config.ts";
 import { syncPublications } from "../server/publication.ts";
 import { findSelectedTables, type SelectedTable } from "../server/selected-tables.ts";
 import { identifyServer } from "../server/server.ts";
@@ -13,7 +19,7 @@ import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
 import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import type { Resources } from "./resources.ts";
-import { ACKED, PART } from "./session.ts";
+import { ACKED, PARTIAL_TRANSACTION } from "./session.ts";
 
 export async function openMirror(resources: Resources, admin: pg.Client): Promise<Consumer> {
   const { config, context, target, slot } = resources;
@@ -31,7 +37,7 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
     state.invalidateAll();
     await state.save();
     context.session.delete(ACKED);
-    context.session.delete(PART);
+    context.session.delete(PARTIAL_TRANSACTION);
     await warnOfIdleSlots(resources, admin);
     await createMainSlot(resources, false);
   } else if (state.isNew) {
@@ -92,7 +98,7 @@ async function beginExactSnapshot(resources: Resources): Promise<SnapshotReader>
   const client = await beginSnapshot(resources, { client: replication, name: snapshot!, lsn });
   // Read in the snapshot, so that it includes a column that was added a moment ago.
   const { tables } = await findSelectedTables(client, config);
-  await types.ask(
+  await types.load(
     client,
     tables.flatMap(({ columns }) => columns.map(({ type }) => type)),
   );

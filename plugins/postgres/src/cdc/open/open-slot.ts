@@ -1,12 +1,12 @@
-import { creationLog } from "@mqb/sql";
+import { consumeOf, creationLog } from "@mqb/sql";
 import type pg from "pg";
+import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import { rawRows } from "../../raw.ts";
+import { publicationsOf } from "../config.ts";
 import type { SlotState } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { identifyServer } from "../server/server.ts";
 import { createSlot } from "../server/slot.ts";
-import { consumeOf, publicationsOf } from "../config.ts";
 import type { Resources } from "./resources.ts";
 import { PINNED, PROCESS } from "./session.ts";
 
@@ -36,9 +36,9 @@ export async function createMainSlot(resources: Resources, exports: boolean): Pr
 /** A new snapshot does not close the gap either: it contains no deletes. */
 async function rejectGap(resources: Resources): Promise<void> {
   const { context, target, slot, checkpoint } = resources;
-  if (context.session.has(PROCESS) || context.session.has(PINNED)) throw errors.SLOT_GONE({ slot, target });
+  if (context.session.has(PROCESS) || context.session.has(PINNED)) throw errors.SLOT_DROPPED({ slot, target });
   if ((await checkpoint?.readPosition(parseLsn)) || (await resources.progress()))
-    throw errors.SLOT_GONE({ slot, target });
+    throw errors.SLOT_DROPPED({ slot, target });
 }
 
 function logCreation({ config, context, slot, target }: Resources, lsn: bigint, wasPromoted: boolean): void {

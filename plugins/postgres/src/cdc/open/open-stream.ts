@@ -1,16 +1,17 @@
-import { type ChangeFilter, LatestWriter, quoteIdentifier } from "@mqb/sql";
+import { checkpointErrors } from "@mqb/sdk";
+import { type ChangeFilter, consumeOf, LatestWriter, quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
-import { consumeOf, publicationsOf } from "../config.ts";
-import { type SlotState, versionOf, primaryKeyOf } from "../server/catalog.ts";
+import { publicationsOf } from "../config.ts";
+import { primaryKeyOf, type SlotState, versionOf } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
-import { currentPosition, endOfLog, senderTimeout, identifyServer } from "../server/server.ts";
+import { currentPosition, endOfLog, identifyServer, senderTimeout } from "../server/server.ts";
 import { existingSlot } from "../server/slot.ts";
-import { heartbeatOf } from "../stream/heartbeat.ts";
+import { heartbeatOf } from "../stream/keep-alive.ts";
 import { StreamConsumer } from "../stream/stream-consumer.ts";
-import { terminateOwnSender, createMainSlot } from "./open-slot.ts";
+import { createMainSlot, terminateOwnSender } from "./open-slot.ts";
 import type { Resources } from "./resources.ts";
-import { ACKED, PART, SERVER } from "./session.ts";
+import { ACKED, PARTIAL_TRANSACTION, SERVER } from "./session.ts";
 
 interface StreamOptions {
   /** A snapshot relies on the slot, so a missing one must not be created. */
@@ -25,7 +26,7 @@ export async function openStream(
 ): Promise<StreamConsumer> {
   const { config, context, target, slot, checkpoint } = resources;
   const found = await existingSlot(admin, config, target);
-  if (!found && requiresSlot) throw errors.SLOT_GONE({ slot, target });
+  if (!found && requiresSlot) throw errors.SLOT_DROPPED({ slot, target });
   if (found) await terminateOwnSender(resources, admin, found);
   else await createMainSlot(resources, false);
   const client = await resources.connect(true);
@@ -63,7 +64,7 @@ export async function openStream(
     types: resources.types,
     queryCatalog: ({ oid, columns }) =>
       resources.withConnection(async (other) => {
-        await resources.types.ask(
+        await resources.types.load(
           other,
           columns.map(({ type }) => type),
         );
@@ -103,19 +104,19 @@ async function positionOf(
       `${target} is a different server or was restored: continuing from the position of the slot "${name}", so changes may be redelivered`,
     );
     session.delete(ACKED);
-    session.delete(PART);
+    session.delete(PARTIAL_TRANSACTION);
   }
-  const known = [
+  const candidates = [
     slot?.confirmed == null ? undefined : parseLsn(slot.confirmed),
     session.get(ACKED) as bigint | undefined,
     isForeign ? undefined : stored?.value,
   ];
   let position = 0n;
-  for (const lsn of known) if (lsn !== undefined && lsn > position) position = lsn;
+  for (const lsn of candidates) if (lsn !== undefined && lsn > position) position = lsn;
   const end = await currentPosition(admin);
   if (position > end) {
     const reason = `its position ${formatLsn(position)} belongs to another server: the log of ${target} ends at ${formatLsn(end)}`;
-    throw errors.CHECKPOINT({ id: config.cursor_id ?? name, reason });
+    throw checkpointErrors.INVALID({ id: config.cursor_id ?? name, reason });
   }
   return position;
 }

@@ -1,7 +1,7 @@
 import type { Consumer } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { LatestWriter, PhasedConsumer, type SnapshotProgress } from "@mqb/sql";
 import type pg from "pg";
-import { errors } from "../../errors.ts";
 import type { PartialProgress, Progress } from "../positions.ts";
 import type { PublishedTable } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
@@ -50,7 +50,7 @@ export async function readSnapshot(
       await checkpoint?.clear();
       context.session.delete(PROGRESS);
     },
-    end: context.draining ? undefined : errors.SNAPSHOT_END({ target }),
+    end: context.draining ? undefined : commonErrors.FINISHED({ target: `the snapshot of ${target}` }),
   });
 }
 

@@ -1,7 +1,8 @@
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
+import { consumeOf } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
-import { type CdcConfig, consumeOf } from "../config.ts";
+import type { CdcConfig } from "../config.ts";
 import type { PublishedTable } from "../server/catalog.ts";
 import { describeTables } from "../server/describe.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
@@ -73,7 +74,7 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   }
   if (consume === "mirror") return openMirror(resources, admin);
   const tables = await prepareTables(resources, admin, table);
-  await resources.types.ask(
+  await resources.types.load(
     admin,
     tables.flatMap(({ columns }) => columns.map(({ type }) => type)),
   );

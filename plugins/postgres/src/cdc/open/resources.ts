@@ -1,7 +1,7 @@
 import type { OpenContext } from "@mqb/core/plugin";
 import type { ChangeCheckpoint } from "@mqb/sql";
 import type pg from "pg";
-import { cut } from "../../client/connect.ts";
+import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { UserTypes } from "../../user-types.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
@@ -64,7 +64,7 @@ export class Resources {
   /** Interrupts pending work, such as a slot creation that waits for open transactions. */
   abort(): void {
     this.aborted.abort();
-    for (const client of this.clients) cut(client);
+    for (const client of this.clients) destroyConnection(client);
   }
 
   async dispose(): Promise<void> {
@@ -85,8 +85,8 @@ export class Resources {
   }
 
   async progress(): Promise<Progress | undefined> {
-    const known = this.context.session.get(PROGRESS) as Progress | undefined;
-    return known ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
+    const cached = this.context.session.get(PROGRESS) as Progress | undefined;
+    return cached ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
   }
 
   async saveProgress(progress: Progress): Promise<void> {

@@ -3,7 +3,7 @@
 /** The last acked position of the stream. */
 export const ACKED = "postgres_cdc acked";
 /** The acked rows of the next transaction. */
-export const PART = "postgres_cdc part";
+export const PARTIAL_TRANSACTION = "postgres_cdc part";
 /** The id of the server process that last held the slot. */
 export const PROCESS = "postgres_cdc process";
 /** The snapshot progress. */

@@ -1,6 +1,6 @@
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
-import { rawRows } from "../../raw.ts";
+import { rawRows } from "../../client/query.ts";
 
 export interface PublishedTable {
   readonly schema: string;
@@ -59,10 +59,10 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
   const tables: PublishedTable[] = [];
   for (let at = 0; at < rows.length; ) {
     const [schema, table, rowFilter, identity, , , , , kind] = rows[at]!;
-    const own: (typeof rows)[number][] = [];
-    while (at < rows.length && rows[at]![0] === schema && rows[at]![1] === table) own.push(rows[at++]!);
+    const tableRows: (typeof rows)[number][] = [];
+    while (at < rows.length && rows[at]![0] === schema && rows[at]![1] === table) tableRows.push(rows[at++]!);
     const isFull = identity === "f";
-    const columns = own.map(([, , , , column, type, , isIdentity]) => ({
+    const columns = tableRows.map(([, , , , column, type, , isIdentity]) => ({
       name: column!,
       type: Number(type),
       isKey: isFull || isIdentity === "t",
@@ -71,7 +71,7 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
       schema: schema!,
       table: table!,
       columns,
-      primaryKey: own.filter((row) => row[6] === "t").map((row) => row[4]!),
+      primaryKey: tableRows.filter((row) => row[6] === "t").map((row) => row[4]!),
       filter: rowFilter ?? undefined,
       lacksIdentity: changes && !columns.some(({ isKey }) => isKey),
       isFull,

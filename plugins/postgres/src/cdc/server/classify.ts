@@ -1,7 +1,7 @@
 import { isMqbError } from "@mqb/core/plugin";
-import { classify, shown } from "../../client/classify.ts";
+import { DecodeError } from "@mqb/sql";
+import { classify, redactError } from "../../client/classify.ts";
 import { errors } from "../../errors.ts";
-import { DecodeError } from "../decode/decode-error.ts";
 
 const OBJECT_IN_USE = "55006";
 export const DUPLICATE_OBJECT = "42710";
@@ -11,15 +11,15 @@ const INSUFFICIENT_PRIVILEGE = "42501";
 export function classifyCdcError(error: unknown, target: string, slot = ""): Error {
   if (isMqbError(error)) return error;
   if (error instanceof DecodeError) return errors.STREAM({ target, reason: error.message }, { cause: error });
-  const { reason, cause } = shown(error);
+  const { reason, cause } = redactError(error);
   const options = { cause };
   switch (codeOf(error)) {
     case INSUFFICIENT_PRIVILEGE:
-      return errors.NO_RIGHT({ target, reason }, options);
+      return errors.PERMISSION_DENIED({ target, reason }, options);
     case OBJECT_IN_USE:
       return errors.SLOT_IN_USE({ slot, target, reason }, options);
     case "42704":
-      if (/^replication slot /.test(reason)) return errors.SLOT_GONE({ slot, target }, options);
+      if (/^replication slot /.test(reason)) return errors.SLOT_DROPPED({ slot, target }, options);
       return slot !== "" && /^publication /.test(reason)
         ? errors.PUBLICATION_LATE({ slot, target, reason }, options)
         : errors.STREAM({ target, reason }, options);
@@ -27,7 +27,7 @@ export function classifyCdcError(error: unknown, target: string, slot = ""): Err
       if ((error as { readonly routine?: unknown }).routine === "LoadPublications")
         return errors.PUBLICATION_LATE({ slot, target, reason }, options);
       return /can no longer|invalidated|obsolete/.test(reason)
-        ? errors.SLOT_LOST({ slot, target }, options)
+        ? errors.SLOT_INVALIDATED({ slot, target }, options)
         : errors.STREAM({ target, reason }, options);
     default:
       return classify(error, target);

@@ -1,8 +1,15 @@
 import type { MqbError, OpenContext } from "@mqb/core/plugin";
 import { type TlsConfig, tlsFailure } from "@mqb/net";
 import type pg from "pg";
-import { classify, shown } from "../../client/classify.ts";
-import { type Candidate, candidatesOf, cut, establish, SESSION_SETTINGS, tryCandidates } from "../../client/connect.ts";
+import { classify, redactError } from "../../client/classify.ts";
+import {
+  type Candidate,
+  candidatesOf,
+  destroyConnection,
+  establish,
+  SESSION_SETTINGS,
+  tryCandidates,
+} from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { errors } from "../../errors.ts";
 
@@ -35,7 +42,7 @@ export async function connect(address: Address, context: ConnectContext, replica
     context.signal.throwIfAborted();
     const options = [candidate.config.options ?? [], settings].flat().join(" ");
     const client = new driver.Client({ ...candidate.config, options, ...(replication && { replication: "database" }) });
-    const abort = (): void => cut(client);
+    const abort = (): void => destroyConnection(client);
     context.signal.addEventListener("abort", abort, { once: true });
     try {
       await establish(client, candidate, () => client.connect());
@@ -47,9 +54,9 @@ export async function connect(address: Address, context: ConnectContext, replica
   const explain = (error: unknown): MqbError => {
     context.signal.throwIfAborted();
     const { code } = error as { readonly code?: unknown };
-    const { reason, cause } = shown(error);
-    if (replication && code === "42501") return errors.NO_RIGHT({ target, reason }, { cause });
-    if (replication && code === "53300") return errors.NO_SENDER({ target, reason }, { cause });
+    const { reason, cause } = redactError(error);
+    if (replication && code === "42501") return errors.PERMISSION_DENIED({ target, reason }, { cause });
+    if (replication && code === "53300") return errors.WAL_SENDER_LIMIT({ target, reason }, { cause });
     return tlsFailure(error, target, tls) ?? classify(error, target);
   };
   return tryCandidates(candidates, target, attempt, explain);
@@ -57,7 +64,7 @@ export async function connect(address: Address, context: ConnectContext, replica
 
 /** Closes the connection gracefully, or destroys it after a timeout. */
 export async function disconnect(client: pg.Client): Promise<void> {
-  const late = setTimeout(() => cut(client), 500);
+  const timer = setTimeout(() => destroyConnection(client), 500);
   await client.end().catch(() => {});
-  clearTimeout(late);
+  clearTimeout(timer);
 }

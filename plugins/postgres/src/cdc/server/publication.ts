@@ -1,8 +1,8 @@
 import type { Logger } from "@mqb/core/plugin";
-import { creationLog, sourceTableName, quoteIdentifier, type SourceTable } from "@mqb/sql";
+import { creationLog, quoteIdentifier, type SourceTable, sourceTableName, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
+import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import { rawRows } from "../../raw.ts";
 import { type CdcConfig, publicationsOf } from "../config.ts";
 import { findPublication, type Publication, tableSql, versionOf } from "./catalog.ts";
 import { classifyCdcError, codeOf, DUPLICATE_OBJECT } from "./classify.ts";
@@ -37,7 +37,7 @@ export async function preparePublication(
       );
   }
   // One statement each: a partitioned table is listed by its partitions, so it may already be a member.
-  for (const table of found ? wanted.filter((one) => !found.tables.map(tableSql).includes(one)) : [])
+  for (const table of found ? wanted.filter((item) => !found.tables.map(tableSql).includes(item)) : [])
     await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ${table}`, target);
   return (await findPublication(client, name)) ?? { forAll: false, tables: [] };
 }
@@ -65,13 +65,16 @@ export async function syncPublications(
       [name],
     );
     if (found && found[0] !== COMMENT)
-      throw errors.CONFIG({
+      throw sqlErrors.INVALID_OPTION({
         field: "slot_name",
         reason: `the publication "${name}" was not created by mqb; use another name`,
       });
     if (!found) {
       if ((await versionOf(client)) < 130_000)
-        throw errors.CONFIG({ field: "tables", reason: "it requires PostgreSQL 13 or newer; use publication" });
+        throw sqlErrors.INVALID_OPTION({
+          field: "tables",
+          reason: "it requires PostgreSQL 13 or newer; use publication",
+        });
       const options = `publish_via_partition_root = true${isInsertOnly ? ", publish = 'insert, truncate'" : ""}`;
       await execute(
         client,
@@ -88,9 +91,9 @@ export async function syncPublications(
       );
     const members = await listMembers();
     const wanted = tables.filter(({ lacksIdentity }) => lacksIdentity === isInsertOnly);
-    for (const [, , table] of members.filter(([oid]) => !wanted.some((one) => one.oid === oid)))
+    for (const [, , table] of members.filter(([oid]) => !wanted.some((candidate) => candidate.oid === oid)))
       await execute(client, `ALTER PUBLICATION ${quoted} DROP TABLE ONLY ${table}`, target);
-    for (const table of wanted.filter((one) => !members.some(([oid]) => one.oid === oid)))
+    for (const table of wanted.filter((item) => !members.some(([oid]) => item.oid === oid)))
       await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ONLY ${tableSql(table)}`, target);
     for (const [table, membership] of await listMembers()) memberships.set(table!, membership!);
   }
@@ -158,9 +161,9 @@ export function publicationWarnings({ tables }: Publication, name: string, table
     warnings.push(
       `${lacking.join(", ")}: no primary key and no replica identity; PostgreSQL rejects UPDATE and DELETE on these tables while they are in publication "${name}"`,
     );
-  const isNamed = (one: SourceTable): boolean =>
-    [sourceTableName(one), one.table].some((written) => written.toLowerCase() === table?.toLowerCase());
-  const others = table === undefined ? [] : tables.filter((one) => !isNamed(one)).map(sourceTableName);
+  const isNamed = (candidate: SourceTable): boolean =>
+    [sourceTableName(candidate), candidate.table].some((written) => written.toLowerCase() === table?.toLowerCase());
+  const others = table === undefined ? [] : tables.filter((table) => !isNamed(table)).map(sourceTableName);
   const more = others.length > MAX_LISTED_TABLES ? [`${others.length - MAX_LISTED_TABLES} more`] : [];
   if (others.length > 0)
     warnings.push(

@@ -1,6 +1,6 @@
 import { type MirrorTable, type TablePart, TablePatterns } from "@mqb/sql";
 import type pg from "pg";
-import { rawRows } from "../../raw.ts";
+import { rawRows } from "../../client/query.ts";
 import type { CdcConfig } from "../config.ts";
 import type { PublishedTable } from "./catalog.ts";
 
@@ -144,9 +144,10 @@ function identityKey(details: Details): readonly string[] | undefined {
   const key = { d: primaryKey, f: primaryKey ?? [], i: details.identityIndex, n: null }[identity];
   if (key === null) return undefined;
   // PostgreSQL 18 rejects updates if the identity includes a generated column that is not published.
-  const includesAll = serverVersion >= 180_000 && [details, ...partitions].some((one) => one.identity === "f");
+  const includesAll =
+    serverVersion >= 180_000 && [details, ...partitions].some((candidate) => candidate.identity === "f");
   if (columns.some(({ name, isGenerated }) => isGenerated && (includesAll || key.includes(name)))) return undefined;
   // Future partitions inherit the primary key, but not the REPLICA IDENTITY setting.
-  const usesPrimaryKey = primaryKey !== null && [details, ...partitions].every((one) => "df".includes(one.identity));
+  const usesPrimaryKey = primaryKey !== null && [details, ...partitions].every((item) => "df".includes(item.identity));
   return isPartitioned && !usesPrimaryKey ? undefined : key;
 }

@@ -1,8 +1,8 @@
 import type pg from "pg";
+import { lastRows, rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import { lastRows, rawRows } from "../../raw.ts";
-import { parseLsn } from "./lsn.ts";
 import { classifyCdcError } from "./classify.ts";
+import { parseLsn } from "./lsn.ts";
 
 /** Throws if the server's settings do not allow change capture. */
 export async function checkServer(client: pg.ClientBase, target: string): Promise<void> {
@@ -38,11 +38,11 @@ export async function senderTimeout(client: pg.ClientBase): Promise<number> {
 }
 
 const PAGE = 8192n;
-const PAGE_HEADS: readonly bigint[] = [24n, 40n];
+const PAGE_HEADER_SIZES: readonly bigint[] = [24n, 40n];
 
 /** The end of the log. A position just after a page header is moved before it, because no change reaches it. */
 export async function endOfLog(client: pg.ClientBase): Promise<bigint> {
   const end = await currentPosition(client);
   const inPage = end % PAGE;
-  return PAGE_HEADS.includes(inPage) ? end - inPage : end;
+  return PAGE_HEADER_SIZES.includes(inPage) ? end - inPage : end;
 }

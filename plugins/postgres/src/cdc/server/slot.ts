@@ -1,9 +1,9 @@
 import { type OpenContext, sleep } from "@mqb/core/plugin";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
-import { shown } from "../../client/classify.ts";
+import { redactError } from "../../client/classify.ts";
+import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
-import { rawRows } from "../../raw.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
 import { findSlot, type SlotState } from "./catalog.ts";
 import { classifyCdcError, codeOf, DUPLICATE_OBJECT } from "./classify.ts";
@@ -22,11 +22,11 @@ export async function checkSlot(
 ): Promise<void> {
   const [row] = await rawRows(client, "SELECT current_database()");
   const name = { slot: slotOf(config), target };
-  const unusable = (reason: string): Error => errors.SLOT_OTHER({ ...name, reason });
+  const unusable = (reason: string): Error => errors.SLOT_UNUSABLE({ ...name, reason });
   if (!slot.isLogical) throw unusable("it is a physical slot");
   if (slot.plugin !== "pgoutput") throw unusable(`its plugin is ${slot.plugin} instead of pgoutput`);
   if (slot.database !== row![0]) throw unusable(`it belongs to the database ${slot.database}`);
-  if (slot.isLost) throw errors.SLOT_LOST(name);
+  if (slot.isLost) throw errors.SLOT_INVALIDATED(name);
 }
 
 interface SlotOptions {
@@ -58,8 +58,8 @@ export async function createSlot(
     const code = codeOf(error);
     if (code === DUPLICATE_OBJECT) throw errors.SLOT_IN_USE({ slot, target, reason: "another process is creating it" });
     if (code !== CONFIGURATION_LIMIT_EXCEEDED) throw classifyCdcError(error, target);
-    const { reason, cause } = shown(error);
-    throw errors.NO_SLOT_FREE({ slot, target, reason }, { cause });
+    const { reason, cause } = redactError(error);
+    throw errors.SLOT_LIMIT({ slot, target, reason }, { cause });
   } finally {
     cancel();
   }

@@ -1,9 +1,9 @@
-import { DecodeError } from "../decode/decode-error.ts";
+import { DecodeError } from "@mqb/sql";
 import { NULL_VALUE, TEXT } from "../decode/row-writer.ts";
 
-const [TAB, NEWLINE, BACKSLASH, NULL_SIGN] = [9, 10, 92, 78];
+const [TAB, NEWLINE, BACKSLASH, NULL_MARKER] = [9, 10, 92, 78];
 /** The backslash escapes of COPY. */
-const LETTERS: ReadonlyMap<number, number> = new Map([
+const ESCAPES: ReadonlyMap<number, number> = new Map([
   [98, 8],
   [102, 12],
   [110, 10],
@@ -88,8 +88,8 @@ export class CopyText {
         out[size++] = byte;
       } else {
         const letter = chunk[++i]!;
-        if (letter === NULL_SIGN) isNull = true;
-        else out[size++] = LETTERS.get(letter) ?? letter;
+        if (letter === NULL_MARKER) isNull = true;
+        else out[size++] = ESCAPES.get(letter) ?? letter;
       }
     }
     this.bytes = out;

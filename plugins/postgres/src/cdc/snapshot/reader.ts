@@ -1,15 +1,15 @@
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
-import { ChangeIds, sourceTableName, quoteIdentifier, type SnapshotReader } from "@mqb/sql";
+import { ChangeIds, consumeOf, quoteIdentifier, type SnapshotReader, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
-import { cut, setStatements } from "../../client/connect.ts";
+import { destroyConnection, setStatements } from "../../client/connect.ts";
+import { arrayText } from "../../convert.ts";
 import { literal } from "../../source/row-json.ts";
-import { arrayText } from "../../types.ts";
-import { consumeOf, publicationsOf } from "../config.ts";
+import { publicationsOf } from "../config.ts";
 import { relationOf } from "../decode/relation.ts";
 import { RowWriter } from "../decode/row-writer.ts";
-import { NAMES } from "../names.ts";
 import type { ExportedSnapshot } from "../open/open-slot.ts";
 import type { Resources } from "../open/resources.ts";
+import { METADATA_NAMES } from "../positions.ts";
 import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { CDC_SETTINGS, disconnect } from "../server/connection.ts";
@@ -49,7 +49,7 @@ export function snapshotReader(
   resources.transfer(client);
   return {
     position,
-    fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: NAMES, source: slot, sourceMetadata },
+    fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: METADATA_NAMES, source: slot, sourceMetadata },
     status: { target: `${target} ${publication}`, details: { slot, publication } },
     async read(scan, output) {
       const table = byName.get(sourceTableName(scan));
@@ -77,7 +77,7 @@ export function snapshotReader(
     },
     classify: (error) => classifyCdcError(error, target, slot),
     async close() {
-      if (isCopying) cut(client);
+      if (isCopying) destroyConnection(client);
       await disconnect(client);
     },
   };

@@ -1,6 +1,6 @@
-import { DecodeError } from "../decode/decode-error.ts";
+import { DecodeError } from "@mqb/sql";
 
-const HEAD = 5;
+const HEADER_BYTES = 5;
 /** The server's limit on message size. */
 const MAX_MESSAGE_BYTES = 0x4000_0000 + 1024;
 
@@ -15,7 +15,7 @@ export class Frames {
   private limit = 0;
   /** The chunks of an incomplete message after `bytes`. */
   private pieces: Buffer[] = [];
-  private waiting = 0;
+  private pendingBytes = 0;
 
   push(chunk: Buffer): void {
     if (this.at === this.limit && this.pieces.length === 0) {
@@ -25,29 +25,29 @@ export class Frames {
       return;
     }
     this.pieces.push(chunk);
-    this.waiting += chunk.length;
+    this.pendingBytes += chunk.length;
   }
 
   /** Advances to the next message. Returns `false` if it is incomplete. */
   next(): boolean {
     for (;;) {
-      const have = this.limit - this.at;
-      const size = have >= HEAD ? this.bytes.readUInt32BE(this.at + 1) + 1 : HEAD;
-      if (size < HEAD || size > MAX_MESSAGE_BYTES) throw new DecodeError(`a message of ${size} bytes`);
-      if (have >= HEAD && have >= size) {
+      const available = this.limit - this.at;
+      const size = available >= HEADER_BYTES ? this.bytes.readUInt32BE(this.at + 1) + 1 : HEADER_BYTES;
+      if (size < HEADER_BYTES || size > MAX_MESSAGE_BYTES) throw new DecodeError(`a message of ${size} bytes`);
+      if (available >= HEADER_BYTES && available >= size) {
         this.kind = this.bytes[this.at]!;
-        this.start = this.at + HEAD;
+        this.start = this.at + HEADER_BYTES;
         this.end = this.at + size;
         this.at = this.end;
         return true;
       }
       // Concatenate only once the message is complete, to avoid quadratic copying.
-      if (this.waiting === 0 || have + this.waiting < size) return false;
+      if (this.pendingBytes === 0 || available + this.pendingBytes < size) return false;
       this.bytes = Buffer.concat([this.bytes.subarray(this.at, this.limit), ...this.pieces]);
       this.at = 0;
       this.limit = this.bytes.length;
       this.pieces = [];
-      this.waiting = 0;
+      this.pendingBytes = 0;
     }
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import type { ChangeLog } from "@mqb/sql";
 import { errors } from "../../errors.ts";
-import type { Heartbeat } from "./heartbeat.ts";
 import type { Replication } from "./replication.ts";
 
 export interface KeepAliveSetup extends Heartbeat {
@@ -15,7 +15,7 @@ export interface KeepAliveHost {
   /** Aborts when the stream ends. */
   readonly signal: AbortSignal;
   /** Fails the stream. */
-  lost(error: unknown): void;
+  onError(error: unknown): void;
 }
 
 /** The minimum interval between updates of an idle slot. */
@@ -23,7 +23,7 @@ const IDLE_MS = 500;
 /** The minimum interval for `serverEnd`, which opens a connection. */
 const SERVER_END_POLL_MS = 2000;
 /** A server that keeps requesting replies is shutting down, and waits for the changes in flight. */
-const STOPPING = { soonMs: 60, pauseMs: 150, times: 20 };
+const SHUTDOWN = { repeatWithinMs: 60, replyDelayMs: 150, maxRequests: 20 };
 
 /** Sends status updates, tracks the end of the server's log and detects timeouts. */
 export class KeepAlive {
@@ -62,8 +62,8 @@ export class KeepAlive {
 
   /** The last known end of the server's log. */
   get serverEnd(): bigint {
-    const seen = (BigInt(this.walHigh) << 32n) | BigInt(this.walLow);
-    return seen > this.end ? seen : this.end;
+    const lastDataEnd = (BigInt(this.walHigh) << 32n) | BigInt(this.walLow);
+    return lastDataEnd > this.end ? lastDataEnd : this.end;
   }
 
   /** Called for each data message. Two numbers avoid allocating a bigint. */
@@ -82,14 +82,14 @@ export class KeepAlive {
       if (sinceMs >= IDLE_MS) this.confirmNew();
       return;
     }
-    if (this.log.isIdle || sinceMs > STOPPING.soonMs + STOPPING.pauseMs) {
+    if (this.log.isIdle || sinceMs > SHUTDOWN.repeatWithinMs + SHUTDOWN.replyDelayMs) {
       this.replyRequests = 0;
       return void this.confirm();
     }
     // The server repeats its request after each reply, so delay the replies.
     this.replyRequests++;
-    if (this.replyRequests > STOPPING.times) return void this.host.lost(errors.STOPPING({ target }));
-    this.cancelReply ??= clock.timer(STOPPING.pauseMs, () => {
+    if (this.replyRequests > SHUTDOWN.maxRequests) return void this.host.onError(errors.SHUTTING_DOWN({ target }));
+    this.cancelReply ??= clock.timer(SHUTDOWN.replyDelayMs, () => {
       this.cancelReply = undefined;
       this.confirm();
     });
@@ -112,7 +112,7 @@ export class KeepAlive {
     if (this.host.signal.aborted) return;
     const sinceMs = clock.monotonic() - stream.lastReceivedAt;
     if (stream.isReading && sinceMs > idleTimeoutMs)
-      return void this.host.lost(errors.SILENT({ target, ms: Math.round(sinceMs) }));
+      return void this.host.onError(commonErrors.TIMEOUT({ target, reason: `no data for ${Math.round(sinceMs)} ms` }));
     this.confirm(stream.isReading && sinceMs > tickMs / 2);
     if (!stream.isReading) void this.pollServerEnd();
     this.cancelTick = clock.timer(tickMs, () => this.tick());
@@ -132,4 +132,29 @@ export class KeepAlive {
     }
     this.serverEndPolledAt = this.setup.clock.monotonic();
   }
+}
+
+const INTERVAL_MS = 10_000;
+/** The number of status updates per timeout. */
+const TICKS = 3;
+const MIN_IDLE_TIMEOUT_MS = 1000;
+/** Used if `wal_sender_timeout` is disabled. */
+const TIMEOUT_MS = 60_000;
+
+export interface Heartbeat {
+  /** The maximum interval between status updates. */
+  readonly tickMs: number;
+  /** The connection fails after this long without a response. */
+  readonly idleTimeoutMs: number;
+}
+
+/**
+ * `timeoutMs` is the server's `wal_sender_timeout`, or 0. The server may not respond while it decodes, so the default
+ * idle timeout is at least that long.
+ */
+export function heartbeatOf(interval: number | null | undefined, timeoutMs: number): Heartbeat {
+  const wanted = interval ?? INTERVAL_MS;
+  const tickMs = timeoutMs > 0 ? Math.min(wanted, Math.ceil(timeoutMs / TICKS)) : wanted;
+  const idleTimeoutMs = Math.max(TICKS * tickMs, MIN_IDLE_TIMEOUT_MS, interval == null ? timeoutMs || TIMEOUT_MS : 0);
+  return { tickMs, idleTimeoutMs };
 }

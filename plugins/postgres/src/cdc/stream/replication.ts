@@ -1,8 +1,7 @@
-import type { Clock } from "@mqb/core/plugin";
-import { sleep } from "@mqb/core/plugin";
+import { type Clock, sleep } from "@mqb/core/plugin";
+import { DecodeError } from "@mqb/sql";
 import type pg from "pg";
-import { cut, socketOf } from "../../client/connect.ts";
-import { DecodeError } from "../decode/decode-error.ts";
+import { destroyConnection, socketOf } from "../../client/connect.ts";
 import { disconnect } from "../server/connection.ts";
 import { Frames } from "./frames.ts";
 
@@ -34,9 +33,9 @@ export class ServerError extends Error {
 
 export interface StreamHost {
   /** Data was received. */
-  arrived(): void;
+  onData(): void;
   /** The stream has failed. */
-  lost(error: unknown): void;
+  onError(error: unknown): void;
 }
 
 /**
@@ -80,7 +79,7 @@ export class Replication {
     socket.on("data", (chunk: Buffer) => stream.data(chunk));
     socket.on("close", () => stream.fail(new Error("the connection has ended")));
     socket.on("error", (error) => stream.fail(error));
-    const begun = new Promise<void>((resolve, reject) => {
+    const starting = new Promise<void>((resolve, reject) => {
       stream.started = { resolve, reject };
     });
     if (socket.destroyed) stream.fail(new Error("the connection has ended"));
@@ -90,9 +89,9 @@ export class Replication {
     query.writeUInt32BE(4 + text.length, 1);
     socket.write(Buffer.concat([query, text]));
     try {
-      await begun;
+      await starting;
     } catch (error) {
-      cut(client);
+      destroyConnection(client);
       throw error;
     }
     return stream;
@@ -154,21 +153,21 @@ export class Replication {
    * Returns whether that command completed before the timeout.
    */
   async close(then?: string): Promise<boolean> {
-    if (this.state !== "streaming") return this.leave();
+    if (this.state !== "streaming") return this.destroy();
     this.state = "ending";
     const done = new Promise<void>((resolve) => {
       this.ended = resolve;
     });
     this.socket.resume();
     this.socket.write(Buffer.from([COPY_DONE, 0, 0, 0, 4]));
-    this.drop();
+    this.discardUntilReady();
     const stopped = new AbortController();
     const inTime = await Promise.race([
       done.then(() => true),
       sleep(this.clock, CLOSE_MS, stopped.signal).then(() => false),
     ]);
     stopped.abort();
-    if (!inTime || this.isStopped) return this.leave();
+    if (!inTime || this.isStopped) return this.destroy();
     const isDone = then !== undefined && (await this.run(then));
     await disconnect(this.client);
     this.state = "over";
@@ -179,9 +178,9 @@ export class Replication {
     return this.state === "over";
   }
 
-  private leave(): false {
+  private destroy(): false {
     this.state = "over";
-    cut(this.client);
+    destroyConnection(this.client);
     return false;
   }
 
@@ -204,8 +203,8 @@ export class Replication {
     this.lastReceivedAt = this.clock.monotonic();
     if (this.state === "over") return;
     this.frames.push(chunk);
-    if (this.state === "streaming") return void this.host.arrived();
-    if (this.state === "ending") return void this.drop();
+    if (this.state === "streaming") return void this.host.onData();
+    if (this.state === "ending") return void this.discardUntilReady();
     this.begin();
   }
 
@@ -228,7 +227,7 @@ export class Replication {
   }
 
   /** Discards messages until the connection is ready for a command. */
-  private drop(): void {
+  private discardUntilReady(): void {
     try {
       while (this.frames.next()) {
         if (this.frames.kind === COMPLETE) this.isComplete = true;
@@ -238,7 +237,7 @@ export class Replication {
       }
     } catch {
       this.ended?.();
-      this.leave();
+      this.destroy();
     }
   }
 
@@ -248,8 +247,8 @@ export class Replication {
     this.state = "over";
     this.started?.reject(error);
     this.ended?.();
-    cut(this.client);
-    if (state === "streaming") this.host.lost(error);
+    destroyConnection(this.client);
+    if (state === "streaming") this.host.onError(error);
   }
 
   private errorOf({ bytes, start, end }: Frames): ServerError {

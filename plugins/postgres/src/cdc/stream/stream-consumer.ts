@@ -1,23 +1,24 @@
-import { type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/core/plugin";
+import { type Delivery, endOfInput, type EndpointStatus, isMqbError } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import {
   ChangeIds,
   ChangeLog,
   type ChangeStream,
-  EMPTY_DELIVERY,
+  type CommitResult,
+  DecodeError,
   DeliveryQueue,
-  type Part,
-  quoteIdentifier,
-  type Settled,
+  EMPTY_DELIVERY,
   FlowControl,
+  type PartialTransaction,
+  quoteIdentifier,
 } from "@mqb/sql";
 import { errors } from "../../errors.ts";
 import { Decoder } from "../decode/decoder.ts";
-import { DecodeError } from "../decode/decode-error.ts";
 import { Spools } from "../decode/spool.ts";
-import { NAMES } from "../names.ts";
-import { ACKED, PART, PROCESS } from "../open/session.ts";
-import { formatLsn } from "../server/lsn.ts";
+import { ACKED, PARTIAL_TRANSACTION, PROCESS } from "../open/session.ts";
+import { METADATA_NAMES } from "../positions.ts";
 import { classifyCdcError } from "../server/classify.ts";
+import { formatLsn } from "../server/lsn.ts";
 import { KeepAlive, type KeepAliveHost } from "./keep-alive.ts";
 import { Replication, type StreamHost } from "./replication.ts";
 import type { StreamSetup } from "./setup.ts";
@@ -39,20 +40,26 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
   private closing: Promise<void> | undefined;
   private readonly stopped: AbortController = new AbortController();
   private isReplaying = false;
-  private isWorking = false;
+  private isDecoding = false;
   /** The last commit contained a nack. */
   private hasNacked = false;
 
   private constructor(setup: StreamSetup) {
     const { slot, sourceMetadata, idHash } = setup;
     this.setup = setup;
-    this.log = new ChangeLog(setup.position, setup.session.get(PART) as Part | undefined);
-    const fields = { ids: new ChangeIds(idHash), names: NAMES, source: slot, sourceMetadata, isSnapshot: false };
+    this.log = new ChangeLog(setup.position, setup.session.get(PARTIAL_TRANSACTION) as PartialTransaction | undefined);
+    const fields = {
+      ids: new ChangeIds(idHash),
+      names: METADATA_NAMES,
+      source: slot,
+      sourceMetadata,
+      isSnapshot: false,
+    };
     this.deliveries = new DeliveryQueue(this.log, fields, (settled) => this.settled(settled), setup.skips);
     this.spools = new Spools({
       failed: (cause) =>
-        this.lost(errors.SPOOL({ folder: this.spools.folder, reason: (cause as Error).message }, { cause })),
-      drained: () => this.work(),
+        this.onError(errors.SPOOL({ folder: this.spools.folder, reason: (cause as Error).message }, { cause })),
+      drained: () => this.decodeAvailable(),
     });
     this.decoder = new Decoder(this.log, this.spools, setup.splitsKeyChange, setup.types, setup.isMirror);
   }
@@ -68,14 +75,14 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     session.set(PROCESS, consumer.stream.processId);
     consumer.keepAlive = new KeepAlive(setup, consumer.log, consumer.stream, consumer);
     if (!consumer.isStopped) consumer.keepAlive.begin();
-    consumer.work();
+    consumer.decodeAvailable();
     return consumer;
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
       if (this.failure) throw this.failure.error;
-      if (this.closing) throw errors.CLOSED({ target: this.setup.target });
+      if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
       const delivery = this.deliveries.next(max);
       if (delivery) {
         this.onCapacity();
@@ -122,11 +129,11 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     return this.stopped.signal;
   }
 
-  arrived(): void {
-    this.work();
+  onData(): void {
+    this.decodeAvailable();
   }
 
-  lost(error: unknown): void {
+  onError(error: unknown): void {
     if (this.isStopped) return;
     const { target, slot } = this.setup;
     this.failure = { error: classifyCdcError(error, target, slot) };
@@ -137,10 +144,10 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
   }
 
   /** Decodes the received messages while the log has capacity. */
-  private work(): void {
+  private decodeAvailable(): void {
     const { stream, decoder, keepAlive } = this;
-    if (!keepAlive || this.isWorking || this.isStopped) return;
-    this.isWorking = true;
+    if (!keepAlive || this.isDecoding || this.isStopped) return;
+    this.isDecoding = true;
     try {
       while (!this.isBlocked && stream.next()) {
         const { bytes, start, end } = stream.frames;
@@ -155,9 +162,9 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
         }
       }
     } catch (error) {
-      this.lost(error);
+      this.onError(error);
     } finally {
-      this.isWorking = false;
+      this.isDecoding = false;
     }
     if (this.failure) return;
     if (this.isBlocked) stream.pause();
@@ -172,7 +179,7 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
       decoder.replay !== undefined ||
       decoder.pendingRelation !== undefined ||
       log.isFull ||
-      spools.isBehind
+      spools.isBacklogged
     );
   }
 
@@ -197,7 +204,7 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
       this.flow.notifyRows();
     } catch (error) {
       const { folder } = this.spools;
-      this.lost(
+      this.onError(
         error instanceof DecodeError || isMqbError(error)
           ? error
           : errors.SPOOL({ folder, reason: (error as Error).message }, { cause: error }),
@@ -207,7 +214,7 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     }
     // All rows of the transaction may have been rolled back or already acked.
     this.keepAlive.confirmNew();
-    this.work();
+    this.decodeAvailable();
   }
 
   /** Resolves a relation that needs a catalog query. */
@@ -215,9 +222,9 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     try {
       await this.queryCatalog();
     } catch (error) {
-      this.lost(error);
+      this.onError(error);
     }
-    this.work();
+    this.decodeAvailable();
   }
 
   private async queryCatalog(): Promise<void> {
@@ -229,13 +236,13 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     return this.closing !== undefined || this.failure !== undefined;
   }
 
-  private settled({ taken, to, hasNacked, hasMoved }: Settled): Promise<void> {
+  private settled({ range, to, hasNacked, hasAdvanced }: CommitResult): Promise<void> {
     const { log } = this;
     const { session, checkpointer } = this.setup;
-    if (to > taken.from) session.set(PART, log.partOf(taken, to));
+    if (to > range.from) session.set(PARTIAL_TRANSACTION, log.ackedPartOf(range, to));
     this.hasNacked = hasNacked;
     if (hasNacked) this.flow.notifyRows();
-    if (!hasMoved) return DONE;
+    if (!hasAdvanced) return DONE;
     session.set(ACKED, log.confirmed);
     // If the stream has failed, the next one resumes from the session.
     this.keepAlive.confirm();
@@ -252,18 +259,18 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     const { end, clock } = this.setup;
     let cancelRequest: () => void = () => {};
     // An idle server reports its position only on request.
-    const ask = (): void => {
+    const requestPosition = (): void => {
       if (!this.isBlocked) this.keepAlive.confirm(true);
-      cancelRequest = clock.timer(DRAIN_POLL_MS, ask);
+      cancelRequest = clock.timer(DRAIN_POLL_MS, requestPosition);
     };
-    if (end !== undefined) cancelRequest = clock.timer(DRAIN_POLL_MS, ask);
+    if (end !== undefined) cancelRequest = clock.timer(DRAIN_POLL_MS, requestPosition);
     await this.flow.waitForRows(signal);
     cancelRequest();
   }
 
   private onCapacity(): void {
     if (this.flow.notifyCapacity()) return;
-    if (this.stream && !this.stream.isReading && !this.isBlocked) queueMicrotask(() => this.work());
+    if (this.stream && !this.stream.isReading && !this.isBlocked) queueMicrotask(() => this.decodeAvailable());
   }
 
   private async end(): Promise<void> {

@@ -9,14 +9,14 @@ interface Column {
 /** Writes rows as JSON objects, with the columns in their order. */
 export class RowJson {
   private readonly columns: readonly Column[];
-  private readonly textsAreJson: boolean;
+  private readonly stringsAreQuoted: boolean;
 
-  /** @param textsAreJson The database returns strings quoted and escaped. */
+  /** @param stringsAreQuoted The database returns strings quoted and escaped. */
   constructor(
     columns: readonly { readonly name: string; readonly type: string | null }[],
-    { textsAreJson = false }: { readonly textsAreJson?: boolean } = {},
+    { stringsAreQuoted = false }: { readonly stringsAreQuoted?: boolean } = {},
   ) {
-    this.textsAreJson = textsAreJson;
+    this.stringsAreQuoted = stringsAreQuoted;
     this.columns = columns.map(({ name, type }) => ({
       key: JSON.stringify(name),
       quotesNumbers: quotesNumbers(type ?? ""),
@@ -43,7 +43,7 @@ export class RowJson {
   }
 
   private value(index: number, value: unknown): string {
-    const text = this.textsAreJson && typeof value === "string" ? value : valueText(value);
+    const text = this.stringsAreQuoted && typeof value === "string" ? value : valueText(value);
     const isNumber = typeof value === "bigint" || Number.isFinite(value);
     return isNumber && this.columns[index]!.quotesNumbers ? `"${text}"` : text;
   }

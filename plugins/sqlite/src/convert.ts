@@ -1,13 +1,12 @@
 import { FieldKind, JsonNumber, numberText, plainNumber } from "@mqb/json";
-import type { Bound, ColumnInfo, Encoder } from "@mqb/sql";
-import { readText, sqlErrors } from "@mqb/sql";
+import { type Bound, type ColumnInfo, type Encoder, readText, sqlErrors } from "@mqb/sql";
 import { realValue, textValue } from "./cast.ts";
 
 const BYTES = /blob|binary/i;
 /** The smallest normal double. Smaller ones have less precision. */
 const MIN_NORMAL_DOUBLE = 2 ** -1022;
-const MOST = 2n ** 63n - 1n;
-const LEAST = -(2n ** 63n);
+const MAX_INT64 = 2n ** 63n - 1n;
+const MIN_INT64 = -(2n ** 63n);
 
 /** A column's type affinity: https://www.sqlite.org/datatype3.html, section 3.1. */
 export type Affinity = "integer" | "text" | "blob" | "real" | "numeric";
@@ -25,7 +24,7 @@ export function holdsBytes({ type }: ColumnInfo): boolean {
 }
 
 /** Whether the column stores every string unchanged. */
-export function keepsText({ type }: ColumnInfo): boolean {
+export function storesStringsVerbatim({ type }: ColumnInfo): boolean {
   return !BYTES.test(type) && /^(?:text|blob)$/.test(affinityOf(type));
 }
 
@@ -87,8 +86,8 @@ function isNumeric(affinity: Affinity): boolean {
 }
 
 function numberOf(bytes: Buffer, start: number, end: number, affinity: Affinity, column: string): Bound {
-  const whole = affinity === "text" ? undefined : smallInteger(bytes, start, end);
-  if (whole !== undefined) return BigInt(whole);
+  const integer = affinity === "text" ? undefined : smallInteger(bytes, start, end);
+  if (integer !== undefined) return BigInt(integer);
   // A fast path for a number with few digits that the driver will not mistake for an integer.
   const real = affinity !== "text" && end - start <= 16 ? plainNumber(bytes, start, end) : Number.NaN;
   if (real - Math.floor(real) >= Number.EPSILON) return real;
@@ -114,7 +113,7 @@ function numberValue(text: string, affinity: Affinity, column: string): Bound {
   if (/^-?\d+$/.test(text)) {
     const value = BigInt(text);
     if (affinity === "text") return text;
-    if (value >= LEAST && value <= MOST) return value;
+    if (value >= MIN_INT64 && value <= MAX_INT64) return value;
     if (isNumeric(affinity)) throw sqlErrors.OUT_OF_RANGE({ column });
     return text;
   }
@@ -128,10 +127,11 @@ function numberValue(text: string, affinity: Affinity, column: string): Bound {
   // A string may have leading zeros.
   const number = new JsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1"));
   // SQLite would convert it to an integer through a double.
-  const whole =
+  const integer =
     Math.abs(double) > Number.MAX_SAFE_INTEGER && Math.abs(double) <= 2 ** 63 ? number.toBigInt() : undefined;
   const isDouble = Number.isFinite(double) && JsonNumber.of(double).equals(number);
-  if (whole !== undefined && whole >= LEAST && whole <= MOST && (isNumeric(affinity) || !isDouble)) return whole;
+  if (integer !== undefined && integer >= MIN_INT64 && integer <= MAX_INT64 && (isNumeric(affinity) || !isDouble))
+    return integer;
   if (isDouble) return realValue(double, text);
   if (isNumeric(affinity)) throw sqlErrors.OUT_OF_RANGE({ column });
   return text;

@@ -1,7 +1,7 @@
-import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
-import type { Session } from "./client/session.ts";
+import { type Claim, sqlErrors, type SqlQueue, type TableInfo } from "@mqb/sql";
+import type { Session } from "../client/session.ts";
+import { affinityOf } from "../convert.ts";
 import { textAsBytes } from "./row-json.ts";
-import { affinityOf } from "./values.ts";
 
 const NOW = "strftime('%Y-%m-%d %H:%M:%f', 'now')";
 const LATER = "strftime('%Y-%m-%d %H:%M:%f', 'now', ?)";
@@ -12,8 +12,8 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
   const { target } = session;
   for (const name of ["id", "payload", "locked_until"]) {
     if (columns.some((column) => column.name.toLowerCase() === name)) continue;
-    const have = columns.map((column) => column.name);
-    throw sqlErrors.NO_COLUMN({ field: "a queue", column: name, target, columns: have });
+    const names = columns.map((column) => column.name);
+    throw sqlErrors.NO_COLUMN({ field: "a queue", column: name, target, columns: names });
   }
   const id = columns.find(({ name }) => name.toLowerCase() === "id")!;
   if (affinityOf(id.type) !== "integer") {
@@ -24,16 +24,16 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
   }
   const free = `locked_until IS NULL OR locked_until <= ${NOW}`;
   const lease = (ms: number): string => `+${(ms / 1000).toFixed(3)} seconds`;
-  const owned = async (
+  const updateLeased = async (
     ids: readonly string[],
     token: string,
-    statement: (marks: string) => string,
+    statement: (placeholders: string) => string,
     first: unknown[],
   ): Promise<void> => {
     await session.transaction(() => {
       for (let at = 0; at < ids.length; at += MAX_IDS) {
-        const some = ids.slice(at, at + MAX_IDS).map(BigInt);
-        session.prepare(statement(some.map(() => "?").join(", "))).run(...first, ...some, token);
+        const chunk = ids.slice(at, at + MAX_IDS).map(BigInt);
+        session.prepare(statement(chunk.map(() => "?").join(", "))).run(...first, ...chunk, token);
       }
     });
   };
@@ -50,25 +50,34 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
           )
           .all(token, BigInt(max)) as [bigint, unknown][];
         rows.sort(([a], [b]) => (a < b ? -1 : 1));
-        return { ids: rows.map(([one]) => String(one)), payloads: rows.map(([, payload]) => bytesOf(payload)), token };
+        return {
+          ids: rows.map(([item]) => String(item)),
+          payloads: rows.map(([, payload]) => bytesOf(payload)),
+          token,
+        };
       });
     },
     takeUncertain: () => [],
     remove: ({ token }, ids) =>
-      owned(ids, token, (marks) => `DELETE FROM ${sql} WHERE id IN (${marks}) AND locked_until = ?`, []),
-    release: ({ token }, ids) =>
-      owned(
+      updateLeased(
         ids,
         token,
-        (marks) => `UPDATE ${sql} SET locked_until = NULL WHERE id IN (${marks}) AND locked_until = ?`,
+        (placeholders) => `DELETE FROM ${sql} WHERE id IN (${placeholders}) AND locked_until = ?`,
+        [],
+      ),
+    release: ({ token }, ids) =>
+      updateLeased(
+        ids,
+        token,
+        (placeholders) => `UPDATE ${sql} SET locked_until = NULL WHERE id IN (${placeholders}) AND locked_until = ?`,
         [],
       ),
     async renew(claim, ids, leaseMs): Promise<Claim> {
       const [token] = (await session.use(() => session.prepare(`SELECT ${LATER}`).get(lease(leaseMs)))) as [string];
-      await owned(
+      await updateLeased(
         ids,
         claim.token,
-        (marks) => `UPDATE ${sql} SET locked_until = ? WHERE id IN (${marks}) AND locked_until = ?`,
+        (placeholders) => `UPDATE ${sql} SET locked_until = ? WHERE id IN (${placeholders}) AND locked_until = ?`,
         [token],
       );
       return { ...claim, token };

@@ -1,6 +1,6 @@
 import { type ColumnInfo, quoteIdentifier } from "@mqb/sql";
+import { affinityOf, holdsBytes } from "../convert.ts";
 import { quotesNumbers, valueText } from "./row-json.ts";
-import { affinityOf, holdsBytes } from "./values.ts";
 
 /** Columns per piece, to stay below SQLite's limit on expression depth. */
 const COLUMNS_PER_PIECE = 100;

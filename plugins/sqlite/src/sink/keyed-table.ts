@@ -6,9 +6,9 @@ import {
   type TableInfo,
   type TableTransaction,
 } from "@mqb/sql";
-import type { Session } from "./client/session.ts";
+import type { Session } from "../client/session.ts";
+import { columnEncoder } from "../convert.ts";
 import { columnStatement, sqlOf, valuesOf } from "./insert.ts";
-import { columnEncoder } from "./values.ts";
 
 export function keyedTable(session: Session, { sql: table }: TableInfo, key: readonly string[]): KeyedTable {
   const run = (pieces: StatementPieces, values: readonly Bound[]): unknown[][] => {

@@ -8,7 +8,7 @@ const MAX_DECODE_BYTES = 1 << 24;
 export interface FlatStatement {
   readonly encoders: readonly Encoder[];
   /** For each value, whether its encoder leaves a string without escapes unchanged. */
-  readonly keepsTexts: readonly boolean[];
+  readonly storesVerbatim: readonly boolean[];
   run(values: readonly Bound[]): Promise<void>;
 }
 
@@ -30,7 +30,7 @@ export class FlatRows implements RowWriter {
 
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
     const { statement, values, text } = this;
-    if (kind === FieldKind.string && statement.keepsTexts[value] && text.copy(bytes, start + 1, end - 1)) {
+    if (kind === FieldKind.string && statement.storesVerbatim[value] && text.copy(bytes, start + 1, end - 1)) {
       this.offsets.push(values.push(null) - 1, text.length);
       return;
     }

@@ -1,10 +1,10 @@
 import type { FindService, InputCapabilities, TableDescription } from "@mqb/core/plugin";
-import { type SourceTable, sourceTableName } from "./changes/table-pattern.ts";
-import type { SqlxConfig } from "./config.ts";
-import type { ChangeCapture, ChangeSettings, Dialect, SqlDriver, TableInfo } from "./contract.ts";
-import { toDescription } from "./description.ts";
-import { driverFor } from "./driver.ts";
-import { errors } from "./errors.ts";
+import type { SqlxConfig } from "../config.ts";
+import type { ChangeCapture, ChangeSettings, Dialect, SqlDriver, TableInfo } from "../contract.ts";
+import { toDescription } from "../database.ts";
+import { driverFor } from "../driver.ts";
+import { errors } from "../errors.ts";
+import { type SourceTable, sourceTableName } from "./table-pattern.ts";
 
 /** The capabilities of every change source. */
 export const CHANGES: InputCapabilities = {
@@ -15,6 +15,18 @@ export const CHANGES: InputCapabilities = {
   positions: "replayable",
   bounded: true,
 };
+
+/** The values of the `consume` option of a CDC endpoint. */
+export const CONSUME_MODES = ["capture_new", "capture_all", "snapshot", "mirror"] as const;
+type ConsumeMode = (typeof CONSUME_MODES)[number];
+
+/** Returns the `consume` option of a CDC endpoint, or its default. */
+export function consumeOf(config: {
+  readonly consume?: ConsumeMode | null | undefined;
+  readonly tables?: unknown;
+}): ConsumeMode {
+  return config.consume ?? (config.tables == null ? "capture_new" : "mirror");
+}
 
 export interface Changes {
   readonly capture: ChangeCapture;
@@ -29,7 +41,7 @@ export function changesOf(config: SqlxConfig, service: FindService): Changes | u
 
 export function captureOf({ changes, dialect }: SqlDriver): ChangeCapture {
   if (changes) return changes;
-  throw errors.NOT_HERE({ field: "publication", reason: `${dialect} has no publications` });
+  throw errors.UNSUPPORTED({ field: "publication", reason: `${dialect} has no publications` });
 }
 
 export function settingsOf(config: SqlxConfig, publication: string): ChangeSettings {
@@ -47,8 +59,8 @@ export function settingsOf(config: SqlxConfig, publication: string): ChangeSetti
 }
 
 /** Whether the raw options of a CDC endpoint stream the changes of `tables`, which requires a stored position. */
-export function selectsChangedTables(written: Readonly<Record<string, unknown>>): boolean {
-  return written["tables"] != null && written["consume"] !== "snapshot";
+export function selectsChangedTables(options: Readonly<Record<string, unknown>>): boolean {
+  return options["tables"] != null && options["consume"] !== "snapshot";
 }
 
 /** Only the key is described as NOT NULL, because the source can drop a column or its constraint at any time. */

@@ -2,24 +2,24 @@ import type { Slab } from "@mqb/core/unstable";
 import {
   type ColumnInfo,
   cursorColumns,
+  PageBufferPool,
   type PageSource,
+  positionValues,
   type PreparedPages,
   type PreparedScan,
-  positionValues,
+  quoteIdentifier,
   type RowPage,
   type ScanSource,
-  quoteIdentifier,
-  PageBufferPool,
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql";
-import { isTransient } from "./client/classify.ts";
-import type { Session } from "./client/session.ts";
-import { neutralType } from "./column-types.ts";
+import { isTransient } from "../client/classify.ts";
+import type { Session } from "../client/session.ts";
+import { neutralType } from "../column-types.ts";
+import { affinityOf, holdsBytes } from "../convert.ts";
 import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
 import { INEXACT, rowLine } from "./row-line.ts";
 import { RowPieces } from "./row-pieces.ts";
-import { affinityOf, holdsBytes } from "./values.ts";
 
 const NEWLINE = Buffer.from("\n");
 const SCAN_PAGE_BYTES = 1024 * 1024;
@@ -130,7 +130,7 @@ function rowReader(
   buffers: PageBufferPool,
 ): (from: string, values: readonly unknown[]) => Promise<RowPage> {
   const pieces = new RowPieces(columns);
-  const json = new RowJson(columns, { textsAreJson: true });
+  const json = new RowJson(columns, { stringsAreQuoted: true });
   const line = rowLine(columns);
   const all = columns.map(({ name }) => quotingText(quoteIdentifier(name))).join(", ");
   const allAsBytes = columns.map(({ name }) => quotingBytes(quoteIdentifier(name))).join(", ");
@@ -155,8 +155,8 @@ function rowReader(
       strategy = "pieces";
     }
     if (strategy === "pieces") {
-      const texts = textsOf(await rows(select(pieces.sql)), pieces);
-      if (texts) return exact(texts.join("\n"));
+      const lines = linesOf(await rows(select(pieces.sql)), pieces);
+      if (lines) return exact(lines.join("\n"));
       strategy = "values";
     }
     const found = await rows(select(all));
@@ -194,14 +194,14 @@ async function kindOf(session: Session, tableSql: string, { name, type }: Column
 }
 
 /** Returns `undefined` if a row must be read value by value. */
-function textsOf(rows: readonly unknown[][], pieces: RowPieces): string[] | undefined {
-  const texts = new Array<string>(rows.length);
+function linesOf(rows: readonly unknown[][], pieces: RowPieces): string[] | undefined {
+  const lines = new Array<string>(rows.length);
   for (const [i, row] of rows.entries()) {
     const text = pieces.text(row);
     if (text === undefined) return undefined;
-    texts[i] = text;
+    lines[i] = text;
   }
-  return texts;
+  return lines;
 }
 
 /** Rows are separated by line feeds, which their JSON does not contain. */

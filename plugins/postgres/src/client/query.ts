@@ -1,6 +1,6 @@
 import type pg from "pg";
 
-const TEXTS = { getTypeParser: () => (value: string) => value } as unknown as pg.CustomTypesConfig;
+const RAW_TEXT_TYPES = { getTypeParser: () => (value: string) => value } as unknown as pg.CustomTypesConfig;
 
 export interface RawResult {
   readonly rows: readonly (readonly (string | null)[])[];
@@ -27,7 +27,7 @@ export async function raw(
     text,
     values: [...values],
     rowMode: "array",
-    types: TEXTS,
+    types: RAW_TEXT_TYPES,
     ...(name === undefined || isBehindPooler(client) ? {} : { name }),
   } as const;
   const result = await client.query<(string | null)[]>(query);
@@ -44,7 +44,7 @@ export async function rawRows(
 
 /** Runs several statements without parameters in one round trip, and returns the rows of the last one. */
 export async function lastRows(client: pg.ClientBase, text: string): Promise<RawResult["rows"]> {
-  const result: unknown = await client.query({ text, rowMode: "array", types: TEXTS });
+  const result: unknown = await client.query({ text, rowMode: "array", types: RAW_TEXT_TYPES });
   const results = (Array.isArray(result) ? result : [result]) as readonly RawResult[];
   return results.at(-1)!.rows;
 }
@@ -52,4 +52,9 @@ export async function lastRows(client: pg.ClientBase, text: string): Promise<Raw
 /** Joins the fragments of a statement with the placeholders `$1`, `$2`, …. */
 export function numbered(pieces: readonly (string | number)[]): string {
   return pieces.map((piece) => (typeof piece === "number" ? `$${piece + 1}` : piece)).join("");
+}
+
+/** Formats integer ids as an array literal. */
+export function arrayOf(ids: readonly string[]): string {
+  return `{${ids.join(",")}}`;
 }

@@ -2,17 +2,17 @@ import { FieldKind, JsonNumber, numberText } from "@mqb/json";
 import { type Bound, type ColumnInfo, type Encoder, readText, sqlErrors } from "@mqb/sql";
 import { hexLiteral, textLiteral } from "./literal.ts";
 
-const WHOLE = /^(?:tinyint|smallint|mediumint|int|bigint)$/;
+const INTEGER = /^(?:tinyint|smallint|mediumint|int|bigint)$/;
 const BYTES = /^(?:binary|varbinary|tinyblob|blob|mediumblob|longblob|vector)$/;
 const GEOMETRY =
   /^(?:geometry|point|linestring|polygon|multipoint|multilinestring|multipolygon|geometrycollection|geomcollection)$/;
 
 /** The category of a column type, which selects its encoder. */
-export type Kind = "whole" | "real" | "bit" | "bytes" | "geometry" | "json" | "label" | "year" | "other";
+export type Kind = "integer" | "real" | "bit" | "bytes" | "geometry" | "json" | "label" | "year" | "other";
 
 export function kindOf({ base, type }: ColumnInfo): Kind {
   const name = base ?? type;
-  if (WHOLE.test(name)) return "whole";
+  if (INTEGER.test(name)) return "integer";
   if (BYTES.test(name)) return "bytes";
   if (GEOMETRY.test(name)) return "geometry";
   switch (name) {
@@ -101,7 +101,7 @@ function stringLiteral(text: string, kind: Kind, column: string): Bound {
       return /^[\u0000-\u00ff]*$/.test(text)
         ? hexLiteral(Buffer.from(text, "latin1").toString("hex"))
         : textLiteral(text);
-    case "whole": {
+    case "integer": {
       // The server would round it.
       const number = numberIn(text);
       return number === undefined ? textLiteral(text) : numberLiteral(number, kind, column);
@@ -116,13 +116,13 @@ function numberIn(text: string): string | undefined {
   const found = /^[\t-\r ]*([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?([eE][+-]?\d+)?[\t-\r ]*$/.exec(text);
   if (!found) return undefined;
   const [, sign, whole = "", fraction = "", exponent = ""] = found;
-  const behind = fraction === "" ? "" : `.${fraction}`;
-  return `${sign === "-" ? "-" : ""}${whole.replace(/^0+(?=\d)/, "") || "0"}${behind}${exponent}`;
+  const decimals = fraction === "" ? "" : `.${fraction}`;
+  return `${sign === "-" ? "-" : ""}${whole.replace(/^0+(?=\d)/, "") || "0"}${decimals}${exponent}`;
 }
 
 function numberLiteral(text: string, kind: Kind, column: string): Bound {
   switch (kind) {
-    case "whole":
+    case "integer":
     case "bit": {
       const whole = /^-?\d+$/.test(text) ? text : integerText(text);
       // The server would round a fraction, and read an overlong number as a double.

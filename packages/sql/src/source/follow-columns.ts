@@ -1,4 +1,4 @@
-import type { PreparedPages } from "./contract.ts";
+import type { PreparedPages } from "../contract.ts";
 
 /**
  * Prepares the pages again after a migration, so that a running cursor does not omit a new column.
@@ -9,20 +9,20 @@ export async function followColumns(
   signature: (signal?: AbortSignal) => Promise<string>,
   prepare: () => Promise<PreparedPages>,
 ): Promise<PreparedPages> {
-  let known = await signature();
+  let lastSignature = await signature();
   let pages = await prepare();
   return {
     ...pages,
     recycle: (slab) => pages.recycle?.(slab),
     async read(after, limit, signal, upTo) {
       for (;;) {
-        const preparedFor = known;
+        const preparedFor = lastSignature;
         const slab = await pages.read(after, limit, signal, upTo);
         if (slab.starts.length === 0) return slab;
         const current = await signature(signal);
         if (current === preparedFor) return slab;
         pages = await prepare();
-        known = current;
+        lastSignature = current;
       }
     },
   };

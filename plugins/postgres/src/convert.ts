@@ -34,9 +34,9 @@ export function isElement(type: PgType): boolean {
 }
 
 /** How scalars are encoded for a type: unchanged, unchanged except that `1.0` becomes `1`, or converted. */
-export type Reading = "plain" | "integer" | "encoded";
+export type Conversion = "plain" | "integer" | "encoded";
 
-export function readingOf(type: PgType): Reading {
+export function conversionOf(type: PgType): Conversion {
   const { base } = type;
   if (isArray(type) || /\.(?:jsonb?|bytea)$/.test(base)) return "encoded";
   return /\.int[248]$/.test(base) ? "integer" : "plain";
@@ -60,7 +60,7 @@ export function tokenEncoder(type: PgType): Encoder {
 }
 
 function valueEncoder(type: PgType, what: string): Encoder {
-  const isInteger = readingOf(type) === "integer";
+  const isInteger = conversionOf(type) === "integer";
   const takesArray = isArray(type);
   const holdsJson = /\._jsonb?$/.test(type.base);
   return (kind, bytes, start, end) => {
@@ -107,8 +107,8 @@ function textOf(kind: number, bytes: Buffer, start: number, end: number): string
 function integerText(text: string): string {
   if (/^-?\d+$/.test(text)) return text;
   const number = new JsonNumber(text);
-  const whole = number.toBigInt();
-  return whole === undefined ? text : String(whole);
+  const integer = number.toBigInt();
+  return integer === undefined ? text : String(integer);
 }
 
 /** Accepts an array literal, or the JSON text of an array, as a CSV export contains it. */

@@ -7,25 +7,25 @@ import {
   quoteIdentifier,
   type StatementPieces,
 } from "@mqb/sql";
-import { Cast, hasCast, textValue } from "./cast.ts";
-import { GroupCommit } from "./client/group-commit.ts";
-import type { Session } from "./client/session.ts";
+import { Cast, hasCast, textValue } from "../cast.ts";
+import { GroupCommit } from "../client/group-commit.ts";
+import type { Session } from "../client/session.ts";
+import { columnEncoder, storesStringsVerbatim, tokenEncoder } from "../convert.ts";
 import { FlatRows } from "./flat-rows.ts";
-import { columnEncoder, keepsText, tokenEncoder } from "./values.ts";
 
 /** The maximum number of values per statement. Larger statements are slower. */
 const MAX_VALUES = 256;
 
 /** Writes rows with several statements in one transaction. */
 export function prepareInsert(session: Session, plan: InsertPlan): PreparedInsert {
-  const { encoders, keepsTexts, whole, repeated } =
+  const { encoders, storesVerbatim, whole, repeated } =
     plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
   const width = encoders.length;
   // A power of two divides the usual batch sizes evenly.
   const rowsPerStatement =
     repeated === undefined ? 1 : 2 ** Math.max(0, Math.floor(Math.log2(MAX_VALUES / Math.max(1, width))));
   const single = sqlOf(whole);
-  const many =
+  const multiRow =
     repeated === undefined || rowsPerStatement === 1 ? undefined : repeatedSql(repeated, width, rowsPerStatement);
   const commits = new GroupCommit(session);
   // `values` contains the values of all rows in order.
@@ -33,13 +33,13 @@ export function prepareInsert(session: Session, plan: InsertPlan): PreparedInser
     commits.write(() => {
       for (let at = 0; at < rows; at += rowsPerStatement) {
         const count = Math.min(rowsPerStatement, rows - at);
-        const some = values.slice(at * width, (at + count) * width);
-        if (many !== undefined && count === rowsPerStatement && !hasCast(some)) {
-          session.prepare(many).run(...some);
+        const chunk = values.slice(at * width, (at + count) * width);
+        if (multiRow !== undefined && count === rowsPerStatement && !hasCast(chunk)) {
+          session.prepare(multiRow).run(...chunk);
           continue;
         }
         for (let i = 0; i < count; i++) {
-          const row = some.slice(i * width, (i + 1) * width);
+          const row = chunk.slice(i * width, (i + 1) * width);
           const { sql, order } = hasCast(row) ? sqlOf(whole, row) : single;
           session.prepare(sql).run(...valuesOf(order, row));
         }
@@ -49,7 +49,7 @@ export function prepareInsert(session: Session, plan: InsertPlan): PreparedInser
     encoders,
     text: (_value, text) => textValue(text),
     bytes: (_value, bytes) => bytes,
-    ...(width > 0 && { writer: () => new FlatRows({ encoders, keepsTexts, run }) }),
+    ...(width > 0 && { writer: () => new FlatRows({ encoders, storesVerbatim, run }) }),
     ...(plan.kind === "template" &&
       plan.payloadsInto !== undefined && { executePayloads: (batch) => run(payloadsOf(batch)) }),
     execute: (rows) => run(rows.flat(), rows.length),
@@ -71,14 +71,14 @@ export function valuesOf(order: readonly number[], row: readonly Bound[]): Bound
 
 interface InsertStatement {
   readonly encoders: readonly Encoder[];
-  readonly keepsTexts: readonly boolean[];
+  readonly storesVerbatim: readonly boolean[];
   readonly whole: StatementPieces;
   readonly repeated: Extract<InsertPlan, { readonly kind: "template" }>["repeated"];
 }
 
 function templateStatement(plan: Extract<InsertPlan, { readonly kind: "template" }>): InsertStatement {
   const encoders = new Array<Encoder>(plan.values).fill(tokenEncoder);
-  return { encoders, keepsTexts: encoders.map(() => true), whole: plan.whole, repeated: plan.repeated };
+  return { encoders, storesVerbatim: encoders.map(() => true), whole: plan.whole, repeated: plan.repeated };
 }
 
 export function columnStatement(plan: Extract<InsertPlan, { readonly kind: "columns" }>): InsertStatement {
@@ -95,7 +95,7 @@ export function columnStatement(plan: Extract<InsertPlan, { readonly kind: "colu
       : "";
   return {
     encoders: columns.map(columnEncoder),
-    keepsTexts: columns.map(keepsText),
+    storesVerbatim: columns.map(storesStringsVerbatim),
     whole: [head, ...row, tail],
     repeated: { head, row, tail },
   };
@@ -122,8 +122,8 @@ export function sqlOf(pieces: StatementPieces, row: readonly Bound[] = []): Sql 
   for (const piece of pieces) {
     if (typeof piece === "number") order.push(piece);
     const value = typeof piece === "number" ? row[piece] : undefined;
-    const place = value instanceof Cast ? `CAST(? AS ${value.type})` : "?";
-    sql += typeof piece === "number" ? place : piece;
+    const placeholder = value instanceof Cast ? `CAST(? AS ${value.type})` : "?";
+    sql += typeof piece === "number" ? placeholder : piece;
   }
   return { sql, order };
 }

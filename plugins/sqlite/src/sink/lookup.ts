@@ -1,10 +1,9 @@
-import type { Bound, Encoder } from "@mqb/sql";
-import { type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
-import { hasCast, textValue } from "./cast.ts";
-import type { Session } from "./client/session.ts";
+import { type Bound, type Encoder, type PreparedLookup, sqlErrors, type StatementPieces } from "@mqb/sql";
+import { hasCast, textValue } from "../cast.ts";
+import type { Session } from "../client/session.ts";
+import { tokenEncoder } from "../convert.ts";
+import { quotingBytes, quotingText, RowJson } from "../source/row-json.ts";
 import { sqlOf, valuesOf } from "./insert.ts";
-import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
-import { tokenEncoder } from "./values.ts";
 
 /** Runs the lookups of a batch in one transaction, so that each sees the writes of earlier ones. */
 export async function prepareLookup(session: Session, query: StatementPieces): Promise<PreparedLookup> {
@@ -17,7 +16,7 @@ export async function prepareLookup(session: Session, query: StatementPieces): P
     });
   }
   const reads = /^\s*(?:select|with)\b/i.test(sql) && !/\b(?:insert|update|delete|replace)\b/i.test(sql);
-  const json = new RowJson(columns, { textsAreJson: reads });
+  const json = new RowJson(columns, { stringsAreQuoted: reads });
   const first = (row: readonly Bound[], quote: (field: string) => string): unknown[] | undefined => {
     const text = hasCast(row) ? sqlOf(query, row).sql : sql;
     const statement = session.prepare(reads ? quoting(text, columns.length, quote) : text);
@@ -28,8 +27,8 @@ export async function prepareLookup(session: Session, query: StatementPieces): P
     text: (_value, text) => textValue(text),
     // A statement that writes cannot be run again to fetch the bytes.
     replacesInvalidUtf8: !reads,
-    async ask(rows) {
-      const look = (): (Buffer | undefined)[] => {
+    async execute(rows) {
+      const lookUpAll = (): (Buffer | undefined)[] => {
         return rows.map((row) => {
           const found = first(row, quotingText);
           if (!found) return undefined;
@@ -40,7 +39,7 @@ export async function prepareLookup(session: Session, query: StatementPieces): P
           return exact && json.bytes(exact);
         });
       };
-      return reads ? session.use(look) : session.transaction(look);
+      return reads ? session.use(lookUpAll) : session.transaction(lookUpAll);
     },
   };
 }

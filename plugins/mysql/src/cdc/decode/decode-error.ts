@@ -1,2 +1,0 @@
-/** The binary log is malformed. The route reconnects. */
-export class DecodeError extends Error {}
