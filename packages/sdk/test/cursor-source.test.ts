@@ -114,11 +114,11 @@ describe("cursorSource", () => {
     expect((await checkpoint.read())?.value).toBe("2");
   });
 
-  it("reads without a lease or retries if the checkpoint can never be written", async () => {
-    const { openSource, storage, context } = setup();
+  it("does not read if the lease cannot be written", async () => {
+    const { openSource, storage, clients } = setup();
     storage.error = errors.INVALID_CONFIG({ target: "the store" });
-    await (await (await openSource()).receive(1, never)).commit();
-    expect(context.log.at("warn")).toEqual([expect.stringContaining("lease"), expect.stringContaining("position")]);
+    await expect(openSource()).rejects.toMatchObject({ kind: "config", message: expect.stringContaining("the store") });
+    expect(clients[0]!.closed).toBe(true);
   });
 
   it.each([

@@ -28,14 +28,10 @@ export class Checkpointer {
    * Acquires the checkpoint's lease, waiting as a standby if necessary, and restores the position. After a reconnect the
    * session's position wins, because its last write may have failed, unless another process has moved the checkpoint.
    * @param onLost Called if another process takes the lease.
+   * @throws If the lease cannot be written. Without it, two processes could read and overwrite each other's position.
    */
   async load(onLost: LeaseContext["onLost"]): Promise<string | undefined> {
-    await this.checkpoint?.acquire?.({ ...this.context, onLost }).catch((error: unknown) => {
-      const isOwnError = codeOf(error)?.startsWith("MQB_CHECKPOINT_") === true;
-      // A store that can never be written cannot coordinate readers either, so read without a lease.
-      if (isOwnError || this.context.signal.aborted || isTransient(error)) throw error;
-      this.context.log.warn(`failed to lease the checkpoint of ${this.checkpoint?.source}`, { error });
-    });
+    await this.checkpoint?.acquire?.({ ...this.context, onLost });
     this.saved = (await this.checkpoint?.read())?.value;
     const previous = this.context.session.get(SESSION_KEY) as Checkpointer | undefined;
     this.acked = previous && previous.saved === this.saved ? previous.acked : this.saved;
