@@ -102,6 +102,11 @@ export class CheckpointLease {
     return this.update(() => text, true);
   }
 
+  /** @throws `MQB_CHECKPOINT_LEASE_LOST` if another process has changed the record. */
+  renew(): Promise<void> {
+    return this.update(() => this.text, true);
+  }
+
   /** Removes the lease, so that a standby takes over at once. */
   async release(): Promise<void> {
     if (this.state !== "held") return;
@@ -143,7 +148,7 @@ export class CheckpointLease {
     this.cancelRenewal?.();
     this.cancelRenewal = this.context.clock.timer(RENEW_MS, () => {
       // While the store is unreachable the route continues. A takeover then causes duplicates, but no loss.
-      this.update(() => this.text, true).catch(() => this.state === "held" && this.scheduleRenewal());
+      this.renew().catch(() => this.state === "held" && this.scheduleRenewal());
     });
   }
 }

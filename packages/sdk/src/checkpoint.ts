@@ -28,6 +28,14 @@ export interface CheckpointOptions {
   parse?(value: string): string;
 }
 
+export interface StoredCheckpoint extends Checkpoint {
+  /**
+   * Confirms that the lease, if one was acquired, is still held.
+   * @throws `MQB_CHECKPOINT_LEASE_LOST`.
+   */
+  renew(): Promise<void>;
+}
+
 /** Returns mq-bridge's key for a cursor: the source name with other characters than `[A-Za-z0-9_]` replaced, and the id. */
 export function checkpointKey(sourceName: string, cursorId: string): string {
   return `${sourceName.replace(/[^A-Za-z0-9_]/g, "_")}:${cursorId}`;
@@ -70,7 +78,7 @@ export function stateStorage(store: StateStore): CheckpointStorage {
  * Creates a checkpoint in mq-bridge's format: `{"mqb_checkpoint":1,"source":…,"value":…,"updated_at_ms":…}`. A bare
  * value written by an older version is also read. While a route holds the checkpoint, the record also has a `lease`.
  */
-export function storedCheckpoint(options: CheckpointOptions, now: () => number): Checkpoint {
+export function storedCheckpoint(options: CheckpointOptions, now: () => number): StoredCheckpoint {
   const { key, source } = options;
   const parse = (value: string): string => options.parse?.(value) ?? value;
   let opening: Promise<CheckpointStorage> | undefined;
@@ -113,6 +121,9 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
       // A dry run in the process of the running route would otherwise take its lease.
       isDryRun = context.local?.("mqb:dry-run", () => false) ?? false;
       if (!isDryRun) lease = await CheckpointLease.acquire(record, context);
+    },
+    async renew() {
+      await lease?.renew();
     },
     async close() {
       // A lease that cannot be released expires.

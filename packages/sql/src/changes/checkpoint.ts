@@ -8,7 +8,10 @@ import {
   type StateStore,
   storeScheme,
 } from "@mqb/core/plugin";
-import { type Checkpoint, stateStorage, storedCheckpoint } from "@mqb/sdk";
+import { type StoredCheckpoint, stateStorage, storedCheckpoint } from "@mqb/sdk";
+
+/** The session key of the position that this route last read or wrote. */
+const KNOWN_POSITION = "sql change position";
 
 /** The checkpoint format of mq-bridge. */
 interface Envelope {
@@ -16,6 +19,7 @@ interface Envelope {
   readonly source: string;
   readonly value: string;
   readonly updated_at_ms: number;
+  readonly lease?: unknown;
 }
 
 export interface ChangeCheckpointSetup {
@@ -39,19 +43,25 @@ export interface StoredPosition {
 type Document = "backfill" | "tables";
 type Context = Pick<CheckpointContext, "baseDir" | "clock" | "openStore">;
 
-/** The log position of a change source and its related documents, in a state store. */
+/**
+ * The log position of a change source and its related documents, in a state store. The position's record holds the
+ * lease, which also fences the documents.
+ */
 export class ChangeCheckpoint {
   private readonly store: StateStore;
   private readonly setup: ChangeCheckpointSetup;
   private readonly context: Context;
   private readonly leaseLost = new AbortController();
-  private lease: Checkpoint | undefined;
+  private readonly position: StoredCheckpoint;
+  private session: OpenContext["session"] | undefined;
   private writtenServer: string | undefined;
 
   private constructor(store: StateStore, setup: ChangeCheckpointSetup, context: Context) {
     this.store = store;
     this.setup = setup;
     this.context = context;
+    const open = async () => ({ ...stateStorage(store), close: async () => {} });
+    this.position = storedCheckpoint({ key: setup.key, source: setup.source, open }, () => context.clock.now());
   }
 
   static async open(setup: ChangeCheckpointSetup, context: Context): Promise<ChangeCheckpoint> {
@@ -59,20 +69,19 @@ export class ChangeCheckpoint {
     return new ChangeCheckpoint(await context.openStore(url), setup, context);
   }
 
-  /** Waits as a standby while another process reads the source, and then holds a lease until `close`. */
-  async acquire(context: OpenContext): Promise<void> {
-    const { key, source } = this.setup;
-    const open = async () => ({ ...stateStorage(this.store), close: async () => {} });
-    this.lease = storedCheckpoint({ key: `${key}:lease`, source, open }, () => context.clock.now());
-    const { route, clock, signal, draining, standby } = context;
-    await this.lease.acquire!({
-      route,
-      clock,
-      signal,
-      draining,
-      standby,
-      onLost: (error) => this.leaseLost.abort(error),
-    });
+  /**
+   * Waits as a standby while another process reads the source, and then holds a lease until `close`.
+   * @param progressKeys The session values that are obsolete if another process has moved the position in the meantime.
+   */
+  async acquire(context: OpenContext, progressKeys: readonly string[]): Promise<void> {
+    // Reports an invalid record with the connector's error.
+    await this.read("");
+    await this.position.acquire!({ ...context, onLost: (error) => this.leaseLost.abort(error) });
+    const { session } = context;
+    const stored = (await this.read(""))?.value;
+    if (stored !== undefined && session.has(KNOWN_POSITION) && session.get(KNOWN_POSITION) !== stored)
+      for (const key of progressKeys) session.delete(key);
+    this.session = session.set(KNOWN_POSITION, stored);
   }
 
   /** Makes the consumer fail when another process takes the lease. */
@@ -93,7 +102,10 @@ export class ChangeCheckpoint {
   }
 
   async writePosition(text: string, server: string): Promise<void> {
-    await this.write({ "": text, ...(this.writtenServer !== server && { ":server": server }) });
+    // In the other order, a crash in between would attribute the old position to the new server.
+    await this.position.write(text);
+    this.session?.set(KNOWN_POSITION, text);
+    if (this.writtenServer !== server) await this.write(":server", server);
     this.writtenServer = server;
   }
 
@@ -103,7 +115,7 @@ export class ChangeCheckpoint {
   }
 
   writeDocument(name: Document, value: unknown): Promise<void> {
-    return this.write({ [`:${name}`]: JSON.stringify(value) });
+    return this.write(`:${name}`, JSON.stringify(value));
   }
 
   /** A mirror keeps the names of its tables, so that the next copy replaces their rows. */
@@ -117,20 +129,21 @@ export class ChangeCheckpoint {
   }
 
   async close(): Promise<void> {
-    await this.lease?.close?.();
+    await this.position.close!();
     await this.store.close();
   }
 
-  private async read(suffix: string): Promise<Omit<Envelope, "mqb_checkpoint" | "source"> | undefined> {
+  private async read(suffix: string): Promise<Pick<Envelope, "value" | "updated_at_ms"> | undefined> {
     const [entry] = await this.store.getMany([this.setup.key + suffix]);
     if (!entry) return undefined;
     const text = Buffer.from(entry.value).toString("utf8");
     // Older versions of mq-bridge store the bare position.
     if (!text.startsWith("{")) return { value: text, updated_at_ms: 0 };
-    const { mqb_checkpoint: version, source, value, updated_at_ms: at } = this.parse<Partial<Envelope>>(text);
-    if (version !== 1 || typeof source !== "string" || typeof value !== "string")
+    const { mqb_checkpoint: version, source, value, updated_at_ms: at, lease } = this.parse<Partial<Envelope>>(text);
+    if (version !== 1 || typeof source !== "string" || (typeof value !== "string" && !lease))
       throw this.setup.invalid("it is not an mqb checkpoint");
     if (source !== this.setup.source) throw this.setup.invalid(`it belongs to ${source}, not to ${this.setup.source}`);
+    if (value === undefined) return undefined;
     return { value, updated_at_ms: typeof at === "number" ? at : 0 };
   }
 
@@ -142,15 +155,17 @@ export class ChangeCheckpoint {
     }
   }
 
-  private async write(values: Readonly<Record<string, string>>): Promise<void> {
-    this.leaseLost.signal.throwIfAborted();
-    const { key, source } = this.setup;
-    const now = this.context.clock.now();
-    await this.store.putMany(
-      Object.entries(values).map(([suffix, value]) => {
-        const envelope: Envelope = { mqb_checkpoint: 1, source, value, updated_at_ms: now };
-        return { key: key + suffix, value: Buffer.from(JSON.stringify(envelope)) };
-      }),
-    );
+  /** The version is read while the lease is still held, so the write cannot replace a value of a later leader. */
+  private async write(suffix: string, value: string): Promise<void> {
+    const key = this.setup.key + suffix;
+    const { source } = this.setup;
+    const envelope: Envelope = { mqb_checkpoint: 1, source, value, updated_at_ms: this.context.clock.now() };
+    const record = { key, value: Buffer.from(JSON.stringify(envelope)) };
+    for (;;) {
+      const [current] = await this.store.getMany([key]);
+      await this.position.renew();
+      const [result] = await this.store.putMany([{ ...record, expectedVersion: current?.version ?? null }]);
+      if (result?.type === "written") return;
+    }
   }
 }
