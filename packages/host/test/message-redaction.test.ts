@@ -37,3 +37,14 @@ it("route_send redacts a binary reply", async () => {
     await running;
   }
 });
+
+it("route_test redacts binary payloads and credential headers", async () => {
+  const input = [{ payload: BINARY.toString("base64"), encoding: "base64", metadata: { authorization: "Bearer x" } }];
+  const output = [{ payload: "other", metadata: { authorization: "none" } }];
+  const document = JSON.stringify({ tests: [{ name: "t", input, output }] });
+  const [result] = await setUp({ file: { path: "out.jsonl" } }).execute(operations.routeTest, { document });
+  expect(result?.failures).toEqual([
+    `output[0]: expected other, got ${REDACTED.payload}`,
+    'output[0]: expected metadata authorization to be "none", got "***"',
+  ]);
+});

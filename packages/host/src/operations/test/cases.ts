@@ -1,11 +1,11 @@
-import { isUtf8 } from "node:buffer";
-import { exactJson } from "@mqb/config";
+import { exactJson, isSecretName, type Redactor } from "@mqb/config";
 import { Message } from "@mqb/core/plugin";
 import { jsonEquals, parseJson } from "@mqb/json";
 import { parse } from "yaml";
 import * as z from "zod";
 import { hostErrors } from "../../errors.ts";
 import { toMessage } from "../message.ts";
+import { toMessageView } from "../message-view.ts";
 
 const scalar = z.union([z.string(), z.bigint(), z.number(), z.boolean()]).transform(String);
 const fields = z.strictObject({
@@ -61,22 +61,31 @@ export function messageOf({ payload, encoding, metadata }: z.output<typeof field
 }
 
 /** Describes how the written messages differ from the expected ones. */
-export function differences(label: string, wanted: readonly Expected[], written: readonly Written[]): string[] {
+export function differences(
+  label: string,
+  wanted: readonly Expected[],
+  written: readonly Written[],
+  redactor: Redactor,
+): string[] {
   return Array.from({ length: Math.max(wanted.length, written.length) }, (_, index) => {
     const [want, got] = [wanted[index], written[index]];
-    if (want && got) return compare(want, got);
-    return got ? [`unexpected ${show(got.message)} at ${got.sink}`] : [`missing ${showExpected(want!)}`];
+    if (want && got) return compare(want, got, redactor);
+    return got
+      ? [`unexpected ${show(got.message, redactor)} at ${got.sink}`]
+      : [`missing ${showExpected(want!, redactor)}`];
   }).flatMap((lines, index) => lines.map((line) => `${label}[${index}]: ${line}`));
 }
 
-function compare(want: Expected, { sink, message }: Written): string[] {
+function compare(want: Expected, { sink, message }: Written, redactor: Redactor): string[] {
   const found: string[] = [];
   if (want.sink !== undefined && want.sink !== sink) found.push(`expected the sink ${want.sink}, got ${sink}`);
-  if (!hasPayload(message, want)) found.push(`expected ${showExpected(want)}, got ${show(message)}`);
+  if (!hasPayload(message, want))
+    found.push(`expected ${showExpected(want, redactor)}, got ${show(message, redactor)}`);
   for (const [key, value] of Object.entries(want.metadata)) {
     const actual = message.metadata.get(key);
-    if (actual !== value)
-      found.push(`expected metadata ${key} to be ${JSON.stringify(value)}, got ${JSON.stringify(actual) ?? "none"}`);
+    if (actual === value) continue;
+    const shown = actual === undefined ? "none" : JSON.stringify(isSecretName(key) ? "***" : redactor.text(actual));
+    found.push(`expected metadata ${key} to be ${JSON.stringify(redactor.text(value))}, got ${shown}`);
   }
   return found;
 }
@@ -93,11 +102,11 @@ function hasPayload({ payload }: Message, want: Expected): boolean {
   }
 }
 
-function show({ payload }: Message): string {
-  const bytes = Buffer.from(payload);
-  return isUtf8(bytes) ? bytes.toString() || "an empty payload" : `base64:${bytes.toString("base64")}`;
+function show({ payload: bytes, metadata }: Message, redactor: Redactor): string {
+  const { payload, encoding } = toMessageView(bytes, metadata, redactor, bytes.length, bytes.length);
+  return encoding === "utf8" ? payload || "an empty payload" : `base64:${payload}`;
 }
 
-function showExpected(want: Expected): string {
-  return want.payload === undefined ? "a message" : show(messageOf(want));
+function showExpected(want: Expected, redactor: Redactor): string {
+  return want.payload === undefined ? "a message" : show(messageOf(want), redactor);
 }

@@ -49,7 +49,7 @@ async function runCase(
   testCase: TestCase,
   configured: ConfiguredRoute,
   loaded: LoadedConfiguration,
-  { signal, bridgeOptions }: OperationContext,
+  { signal, bridgeOptions, redactor }: OperationContext,
 ): Promise<string[]> {
   const { name, config, plan } = configured;
   if (!plan) throw invalidConfiguration(loaded.name, errorsOf(configured));
@@ -94,8 +94,8 @@ async function runCase(
     );
   return [
     ...new Set(failures),
-    ...differences("output", testCase.output, written.output),
-    ...differences("dead_letters", testCase.dead_letters, written.dead_letters),
+    ...differences("output", testCase.output, written.output, redactor),
+    ...differences("dead_letters", testCase.dead_letters, written.dead_letters, redactor),
   ];
 }
 
