@@ -138,6 +138,60 @@ describe("dlq_replay", () => {
     expect([read("one.txt"), read("two.txt")]).toEqual(["a\n", "a2\n"]);
   });
 
+  describe("after the outputs were edited", () => {
+    const branch = (path: string, text = path) => ({ picky: { path }, middlewares: [{ suffix: { text } }, DLQ] });
+    async function rejectedBySecondBranch() {
+      const lab = setUp(["a"], { fanout: [branch("1"), branch("2")] });
+      lab.setRules({ a2: "permanent" });
+      await lab.drain();
+      lab.setRules({});
+      return lab;
+    }
+
+    it("follows a branch that has moved", async () => {
+      const { configure, replay, read } = await rejectedBySecondBranch();
+      configure({ fanout: [branch("2"), branch("1")] });
+      await replay();
+      expect([read("1"), read("2")]).toEqual(["a1\n", "a2\n"]);
+    });
+
+    it("distinguishes branches that differ only in their middlewares", async () => {
+      const { configure, replay, read } = await rejectedBySecondBranch();
+      configure({ fanout: [branch("2"), branch("2", "x")] });
+      await replay();
+      expect(read("2")).toBe("a2\n");
+    });
+
+    it.each([
+      ["removed", [branch("1")]],
+      ["replaced", [branch("3"), branch("1")]],
+      ["split", [branch("2", "x"), branch("2", "y")]],
+    ])("keeps a letter whose branch was %s", async (_, fanout) => {
+      const { configure, replay, listed } = await rejectedBySecondBranch();
+      configure({ fanout });
+      const errors = [{ error: expect.stringContaining("--to output.fanout[0].middlewares[1]") }];
+      expect(await replay()).toMatchObject({ replayed: 0, failed: 1, errors });
+      expect(await listed()).toEqual(["a"]);
+    });
+
+    it("sends such a letter to the dlq that the caller names", async () => {
+      const { configure, replay, read } = await rejectedBySecondBranch();
+      configure({ fanout: [branch("3"), branch("1")] });
+      await expect(replay({ to: "output" })).rejects.toThrow("it has no dlq at output");
+      await replay({ to: "output.fanout[0].middlewares[1].dlq" });
+      expect([read("1"), read("3")]).toEqual(["a1\n", "a3\n"]);
+    });
+
+    it("uses the corrected options of the route's own output", async () => {
+      const { setRules, drain, configure, replay, read } = setUp(["a"], branch("1"));
+      setRules({ a1: "permanent" });
+      await drain();
+      configure(branch("2"));
+      await replay();
+      expect(read("2")).toBe("a2\n");
+    });
+  });
+
   it("keeps every undelivered letter when the output fails during the replay", async () => {
     const { setRules, drain, listed, replay, read } = setUp(["a", "b"]);
     setRules({ a: "permanent", b: "permanent" });

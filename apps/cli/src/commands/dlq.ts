@@ -44,18 +44,27 @@ export const dlqShow = defineCommand({
   },
 });
 
-export const dlqReplay = defineCommand<{ readonly all?: true; readonly reason?: string }>({
+export const dlqReplay = defineCommand<{ readonly to?: string; readonly all?: true; readonly reason?: string }>({
   name: "dlq replay",
   summary: "Send dead letters to the output that rejected them",
   description:
     "A letter passes only through the middlewares that are listed before its dlq. Replayed letters are recorded in a file, topic or stream with the suffix .replayed, and are not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
   arguments: [ROUTE, new Argument("[id...]", "ids from `mqb dlq list`")],
-  options: [...CONFIG_OPTIONS, REASON, new Option("--all", "replay every letter").conflicts("reason"), JSON_OPTION],
+  options: [
+    ...CONFIG_OPTIONS,
+    REASON,
+    new Option("--all", "replay every letter").conflicts("reason"),
+    new Option(
+      "--to <path>",
+      "the config path of the dlq whose output receives the letters, if their branch has changed",
+    ),
+    JSON_OPTION,
+  ],
   examples: ["mqb dlq replay orders --all", "mqb dlq replay orders 3f9c2a7e51b0d846"],
-  async run({ args: [route = "", ...ids], options: { all = false, reason }, host, output, runtime }) {
+  async run({ args: [route = "", ...ids], options: { all = false, reason, to }, host, output, runtime }) {
     if (all === (ids.length > 0 || reason !== undefined))
       throw cliErrors.USAGE({ message: "select the letters either with ids or --reason, or with --all" });
-    const input = { route, reason, ids: ids.length > 0 ? ids : undefined };
+    const input = { route, reason, to, ids: ids.length > 0 ? ids : undefined };
     const result = await host.execute(operations.dlqReplay, input, { signal: runtime.stop });
     output.print(result, ({ replayed, failed, errors }) => [
       `replayed ${plural(replayed, "dead letter")}${failed > 0 ? `; ${failed} failed again` : ""}`,

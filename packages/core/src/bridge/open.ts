@@ -36,7 +36,7 @@ export async function openConsumer(
   const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
   const wrap: Wrap<Consumer, InputCapabilities> = (one, inner, around) =>
     one.definition.input!(inner, one.config, around);
-  const consumer = await wrapped(transport, middlewares.toReversed(), "input", scope, wrap);
+  const consumer = await wrapped(transport, resolved, middlewares.toReversed(), scope, wrap);
   if (consumer === opened || !opened.describe) return consumer;
   return {
     finite: opened.finite,
@@ -68,7 +68,7 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
     const below = isShared ? shareForReplay(inner, around.below.ordered, around.path, reentries) : inner;
     return one.definition.output!(below, one.config, around);
   };
-  return await wrapped(transport, middlewares, "output", scope, wrap);
+  return await wrapped(transport, resolved, middlewares, scope, wrap);
 }
 
 /** A structural endpoint needs none: the sources nested in it have their own. */
@@ -82,18 +82,19 @@ type Wrap<T, C> = (one: ResolvedMiddleware, inner: T, context: MiddlewareContext
 /** Applies middlewares from the inside out. Closes the partial chain if one fails to open. */
 async function wrapped<T extends Closable, C>(
   transport: T,
+  { type, config, side }: ResolvedEndpoint,
   middlewares: readonly ResolvedMiddleware[],
-  side: Side,
   scope: OpenScope,
   wrap: Wrap<T, C>,
 ): Promise<T> {
   let end = transport;
   try {
-    for (const one of middlewares) {
+    for (const [index, one] of middlewares.entries()) {
       const inner = end;
       // Output middlewares recycle their own buffers if the sink allows it.
       const below = scope.bridge.reuseBuffers ? one.below : { ...one.below, unsafeBufferReuse: false };
-      const context = { ...contextFor(one, side, scope), below: below as C, children: one.children };
+      const endpoint = { type, config, middlewares: middlewares.slice(0, index) };
+      const context = { ...contextFor(one, side, scope), endpoint, below: below as C, children: one.children };
       end = await openUnlessAborted(scope, () => wrap(one, inner, context));
     }
     return end;

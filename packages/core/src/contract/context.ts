@@ -2,6 +2,7 @@ import type { Path } from "../config/path.ts";
 import type { Accounting } from "../route/accounting.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
+import type { WrappedEndpoint } from "./dead-letter.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { Logger } from "./log.ts";
@@ -87,6 +88,8 @@ export interface OpenContext {
 
 /** Passed to a middleware each time it is opened. */
 export interface MiddlewareContext<Capabilities> extends OpenContext {
+  /** The endpoint and the middlewares that this middleware wraps. */
+  readonly endpoint: WrappedEndpoint;
   /** The capabilities of the wrapped consumer or publisher, including inner middlewares. */
   readonly below: Capabilities;
   /** The resolved nested endpoints, in the order returned by `MiddlewareDefinition.children`. */

@@ -91,6 +91,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
       return compiler;
     },
     service: (name) => plugins.find((plugin) => plugin.services?.[name])?.services?.[name],
+    endpoint: { type: "test", config: {}, middlewares: [] },
     children: [],
     ...rest,
     below: { ...INPUT, ...OUTPUT, ...below },

@@ -1,4 +1,4 @@
-import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext, outputDigest } from "@mqb/core/plugin";
 import { Budget, type BudgetLimits } from "./budget.ts";
 import { type DlqSettings, dlqSchema, thresholdOf } from "./config.ts";
 import { DlqPublisher, type DlqState } from "./publisher.ts";
@@ -12,6 +12,7 @@ export const dlq = defineMiddleware({
   async output(inner, settings, context) {
     const { route, path, clock, log } = context;
     const limits = limitsOf(settings);
+    let digest: string | undefined;
     return new DlqPublisher({
       inner,
       letters: await context.openPublisher(settings.endpoint, "endpoint"),
@@ -19,6 +20,7 @@ export const dlq = defineMiddleware({
       limits,
       route,
       path,
+      output: () => (digest ??= outputDigest(route, context.endpoint)),
       clock,
       log,
     });

@@ -9,6 +9,7 @@ export interface Failure {
   readonly attempts: number;
   readonly route: string;
   readonly path: string;
+  readonly output: string;
   readonly time: number;
 }
 
@@ -23,6 +24,7 @@ export function deadLetterMetadata(original: Metadata, failure: Failure): Record
     [DEAD_LETTER.attempts]: String(failure.attempts),
     [DEAD_LETTER.position]: position.length > 0 ? position.join(" ") : undefined,
     [DEAD_LETTER.path]: failure.path,
+    [DEAD_LETTER.output]: failure.output,
   };
 }
 

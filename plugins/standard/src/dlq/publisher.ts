@@ -36,6 +36,8 @@ export interface DlqSetup {
   readonly route: string;
   /** The config path of the middleware. */
   readonly path: string;
+  /** Returns the digest of the wrapped endpoint. */
+  readonly output: () => string;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -171,9 +173,10 @@ export class DlqPublisher implements Publisher {
   ): Promise<readonly (Failed | undefined)[]> {
     if (letters.length === 0) return [];
     const { clock, route, path } = this.setup;
+    const origin = { route, path, output: this.setup.output() };
     const annotated = letters.map(({ index, error, attempts }) =>
       batch.at(index).with({
-        metadata: deadLetterMetadata(batch.metadata(index), { error, attempts, route, path, time: clock.now() }),
+        metadata: deadLetterMetadata(batch.metadata(index), { error, attempts, ...origin, time: clock.now() }),
       }),
     );
     try {

@@ -44,6 +44,7 @@ it("adds the error, route and time, and preserves the rest of the message", asyn
       "mqb.dlq.code": rejected.code,
       "mqb.dlq.attempts": "1",
       "mqb.dlq.path": expect.any(String),
+      "mqb.dlq.output": expect.stringMatching(/^[\da-f]{16}-[\da-f]{16}$/),
     },
     expect.objectContaining({
       "mq_bridge.dlq.error": "retryable error: Retries exhausted after 2 attempts: retryable error: the sink is busy",

@@ -69,7 +69,12 @@ export const dlqReplay = defineOperation({
   name: "dlq_replay",
   description: "Send dead letters to the output that rejected them. Letters that fail again remain.",
   mutates: true,
-  input: selection,
+  input: selection.extend({
+    to: z
+      .string()
+      .optional()
+      .describe("The config path of a dlq. Its output receives the letters, whichever rejected them."),
+  }),
   output: z.object({
     replayed: z.number(),
     failed: z.number(),
@@ -79,7 +84,13 @@ export const dlqReplay = defineOperation({
   async run(input, context) {
     const { queues, target } = await resolveRoute(input.route, context);
     const { isSelected, unseen } = selector(input, context);
-    const replay = new Replay(target, context.signal);
+    const captures = queues.flatMap((queue) => queue.captures);
+    const capture = captures.find(({ path }) => path === input.to);
+    if (input.to !== undefined && !capture) {
+      const reason = `it has no dlq at ${input.to}, only at ${captures.map(({ path }) => path).join(", ")}`;
+      throw hostErrors.CANNOT_REPLAY({ route: input.route, reason });
+    }
+    const replay = new Replay({ ...target, capture }, context.signal);
     for (const queue of queues) await replay.run(queue, isSelected);
     return { ...replay.result, missing: [...unseen] };
   },

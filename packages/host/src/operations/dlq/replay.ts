@@ -11,6 +11,7 @@ import {
   type Message,
   type MessageBatch,
   type Outcome,
+  outputDigest,
   type Publisher,
 } from "@mqb/core/plugin";
 import { acquireFileLock } from "@mqb/state";
@@ -27,6 +28,8 @@ export interface ReplayTarget {
   readonly baseDir: string;
   /** The route's latest run in this process. */
   readonly route?: Route | undefined;
+  /** Receives every letter, whichever output rejected it. */
+  readonly capture?: Capture | undefined;
 }
 
 /** Sends dead letters to the publishers that rejected them. A letter is journaled only after it was accepted. */
@@ -46,12 +49,15 @@ export class Replay {
     const lock = await this.lock(queue);
     let journal: Journal | undefined;
     try {
+      const { name, capture: chosen } = this.target;
+      const captures = chosen ? [chosen] : queue.captures;
+      const digests = captures.map(({ below }) => outputDigest(name, below));
       for await (const pending of queue.pending(this.signal)) {
-        const groups = new Map<Capture, Letter[]>(queue.captures.map((capture) => [capture, []]));
+        const groups = new Map<Capture, Letter[]>(captures.map((capture) => [capture, []]));
         for (const letter of pending.filter(isSelected)) {
-          const capture = captureOf(letter.message, queue.captures);
+          const capture = chosen ?? captureOf(letter.message, captures, digests);
           if (capture) groups.get(capture)!.push(letter);
-          else this.fail(letter, "several outputs share the dead-letter endpoint, and none matches this letter");
+          else this.fail(letter, unknownOutput(captures));
         }
         for (const [capture, letters] of groups) {
           if (letters.length === 0) continue;
@@ -133,11 +139,30 @@ export class Replay {
   }
 }
 
-/** Finds the middleware that captured a letter. Editing the list of middlewares changes its index, but not its endpoint. */
-function captureOf({ metadata }: Message, captures: readonly Capture[]): Capture | undefined {
-  const path = metadata.get(DEAD_LETTER.path) ?? "";
+/**
+ * Finds the middleware that captured a letter. Branches can be reordered, so a branch is recognized only by its options.
+ * The route's own output is also recognized after its options were corrected.
+ */
+function captureOf(
+  { metadata }: Message,
+  captures: readonly Capture[],
+  digests: readonly string[],
+): Capture | undefined {
+  const path = metadata.get(DEAD_LETTER.path);
+  // mq-bridge records no origin.
+  if (path === undefined) return captures.length === 1 ? captures[0] : undefined;
   const endpointOf = (of: string): string => of.slice(0, of.lastIndexOf(".middlewares["));
-  const candidates = path === "" ? captures : captures.filter((one) => endpointOf(one.path) === endpointOf(path));
-  if (candidates.length === 1) return candidates[0];
-  return captures.length === 1 ? captures[0] : candidates.find((one) => one.path === path);
+  const digest = metadata.get(DEAD_LETTER.output) ?? "";
+  const identical = captures.filter((_, index) => digests[index] === digest);
+  if (identical.length > 0) return identical.find((one) => one.path === path) ?? identical[0];
+  const sameEndpoint = captures.filter((_, index) => digests[index]!.split("-")[0] === digest.split("-")[0]);
+  const own = endpointOf(path) === "output" ? captures.filter((one) => endpointOf(one.path) === "output") : [];
+  const candidates = sameEndpoint.length > 0 ? sameEndpoint : own;
+  if (new Set(candidates.map((one) => endpointOf(one.path))).size !== 1) return undefined;
+  return candidates.length === 1 ? candidates[0] : candidates.find((one) => one.path === path);
+}
+
+function unknownOutput(captures: readonly Capture[]): string {
+  const choices = captures.map(({ path }) => `--to ${path}`).join(" or ");
+  return `the output that rejected it was changed, removed or is ambiguous; select one with mqb dlq replay ${choices}`;
 }
