@@ -83,6 +83,7 @@ function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: 
     source: { file, text, initialFile, initialText },
     plugins: options.plugin ?? [],
     reservesStdio,
+    remoteCallers: options.transport !== undefined,
     redactor: output.redactor,
     createLogger(request: LoggerRequest) {
       const toStdout = environment["MQB_LOG_STDOUT"] === "1" && !request.stdoutInUse && !reservesStdio;

@@ -43,6 +43,8 @@ export interface CheckedConfiguration {
 export interface CheckOptions {
   /** Formats the install command for a missing package. Default: `install @mqb/kafka`. */
   readonly install?: Install;
+  /** Never inspects the file system, so that the problems reveal nothing about this machine. URIs are then invalid. */
+  readonly isolated?: boolean;
 }
 
 /** Checks every enabled route against the installed plugins. Opens nothing. */
@@ -72,6 +74,11 @@ export function checkConfiguration(
  */
 export function concernsOneRoute(problem: DocumentProblem): boolean {
   return isNotInstalled(problem);
+}
+
+/** A URI scheme may read files, as `static:?body_file=` does. */
+function withoutUris(registry: Registry): Registry {
+  return { ...registry, service: (name) => (name === "uris" ? undefined : registry.service(name)) };
 }
 
 /** A configuration without routes is valid but probably unintended. */
@@ -106,7 +113,7 @@ class Check {
 
   constructor(configuration: Configuration, registry: Registry, defaults: RouteDefaults, options: CheckOptions) {
     this.configuration = configuration;
-    this.registry = withSchemasOnce(registry);
+    this.registry = withSchemasOnce(options.isolated ? withoutUris(registry) : registry);
     this.defaults = defaults;
     this.options = options;
     const endpoints: Record<string, unknown> = Object.create(null);
@@ -184,6 +191,7 @@ class Check {
   private where(route: WrittenRoute): Written {
     const { place: root } = this.configuration;
     return {
+      isolated: this.options.isolated ?? false,
       isInClear: (path) => {
         const { place, found } = nearestNode(root, documentPath(route, path));
         return found && isText(place.source) && !place.filled;

@@ -41,6 +41,8 @@ export interface HostContext {
   readonly plugins: readonly string[];
   /** The front end uses standard input and output for a protocol, so routes must not. */
   readonly reservesStdio?: boolean;
+  /** The inputs of operations come from another program, so the URIs of a copy must not load code. */
+  readonly remoteCallers?: boolean;
   readonly clock: Clock;
   /** Learns the secrets of every configuration that the host reads. */
   readonly redactor: Redactor;

@@ -1,9 +1,13 @@
-import { describe, expect, it } from "vitest";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
 import { createHost, operations } from "../src/index.ts";
-import { installation } from "./support.ts";
+import { installation, scratchFolder } from "./support.ts";
 
-const host = (environment = {}) => createHost({ installation, cwd: "/", environment });
+const plugins = [fileURLToPath(new URL("fixtures/picky.mjs", import.meta.url))];
+const host = (environment = {}) => createHost({ installation, cwd: "/", environment, plugins });
 
 describe("operations", () => {
   it("have unique names, and schemas that convert to JSON Schema", () => {
@@ -35,6 +39,35 @@ describe("operations", () => {
 describe("a submitted configuration", () => {
   it("cannot load code", async () => {
     await expect(host().execute(operations.check, { document: "plugins: [./evil.mjs]" })).rejects.toThrow(/"plugins"/);
+  });
+
+  it("cannot run a middleware that loads code, at any depth", async () => {
+    const publisher = { fanout: [{ middlewares: [{ script: {} }] }] };
+    const publishing = host().execute(operations.publish, { publisher, message: { payload: "x" } });
+    await expect(publishing).rejects.toThrow("the script middleware loads code");
+    const remote = createHost({ installation, cwd: "/", environment: {}, plugins, remoteCallers: true });
+    const copying = remote.execute(operations.copy, { source: "static:?body=x", target: "null:|script", limit: 1 });
+    await expect(copying).rejects.toThrow("the script middleware loads code");
+  });
+
+  it("cannot read the environment through a plugin's own syntax", async () => {
+    vi.stubEnv("PLANTED", "planted-value");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const document = "r: { input: { static: x }, output: { middlewares: [{ variable: { name: PLANTED } }] } }";
+    const { problems } = await host().execute(operations.check, { document });
+    expect(problems).toContainEqual(expect.objectContaining({ message: "it is undefined" }));
+    expect(process.env["PLANTED"]).toBe("planted-value");
+  });
+
+  it("cannot find out whether a directory exists", async () => {
+    const { path, remove } = scratchFolder();
+    onTestFinished(remove);
+    writeFileSync(join(path, "known"), "");
+    const file = (name: string) => ({ file: { path: `${path}/${name}` } });
+    const document = JSON.stringify({ r: { input: file("known"), output: file("private/../known") } });
+    const before = await host().execute(operations.check, { document });
+    mkdirSync(join(path, "private"));
+    expect(await host().execute(operations.check, { document })).toEqual(before);
   });
 
   it("cannot read the environment", async () => {

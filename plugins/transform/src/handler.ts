@@ -42,6 +42,7 @@ type Settings = z.output<typeof handlerSchema>;
 export const handler = defineMiddleware<Settings>({
   description: "Calls a function of a TypeScript or JavaScript module for each message, and sends what it returns",
   schema: handlerSchema,
+  loadsCode: true,
   async output(inner, settings, context) {
     const handle = await load(settings, context);
     return wrapPublisher(inner, {

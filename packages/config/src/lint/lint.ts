@@ -20,6 +20,8 @@ export interface FoundInRoute {
 
 /** Information about the origin of values. */
 export interface Written {
+  /** The author must not learn anything about the files of this machine. */
+  readonly isolated?: boolean;
   /** Whether the value is a literal in a source text, without variables. */
   isInClear(path: Path): boolean;
 }

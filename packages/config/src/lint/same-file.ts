@@ -1,14 +1,15 @@
 import { type BigIntStats, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Problem } from "@mqb/core";
-import { problem } from "./lint.ts";
+import { problem, type Written } from "./lint.ts";
 import { type EndpointPart, fieldsMarked, leavesOf, type Subject, settingOf } from "./subject.ts";
 
 /**
  * Rejects a route that writes to its own input file, including through links and redirected standard streams.
  * `x-mqb-file` annotates path fields.
  */
-export function sameFile({ endpoints }: Subject): Problem[] {
+export function sameFile({ endpoints }: Subject, { isolated }: Written): Problem[] {
+  const filesOf = (part: EndpointPart): NamedFile[] => namedFiles(part, isolated ? identityByName : identityOf);
   const sources = endpoints.filter((one) => one.side === "input").flatMap(filesOf);
   const targets = endpoints.filter((one) => one.side === "output").flatMap(filesOf);
   return targets.flatMap(({ part, field, file }) => {
@@ -25,10 +26,10 @@ interface NamedFile {
   readonly file: string;
 }
 
-function filesOf(part: EndpointPart): NamedFile[] {
+function namedFiles(part: EndpointPart, identify: typeof identityOf): NamedFile[] {
   return fieldsMarked(part, "file").flatMap((field) => {
     const path = settingOf(part, field);
-    const file = typeof path === "string" ? identityOf(path === "-" ? STREAMS[part.side] : path) : undefined;
+    const file = typeof path === "string" ? identify(path === "-" ? STREAMS[part.side] : path) : undefined;
     return file === undefined ? [] : [{ part, field, file }];
   });
 }
@@ -43,7 +44,11 @@ function identityOf(path: string): string | undefined {
   } catch {
     // Fall back to comparing paths.
   }
-  if (found) return found.isFile() ? `${found.dev}:${found.ino}` : undefined;
+  if (!found) return identityByName(path);
+  return found.isFile() ? `${found.dev}:${found.ino}` : undefined;
+}
+
+function identityByName(path: string): string | undefined {
   return path.startsWith("/dev/") ? undefined : resolve(path);
 }
 

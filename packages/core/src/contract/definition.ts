@@ -168,6 +168,8 @@ export interface MiddlewareDefinition<C = unknown> {
    * sends them to the wrapped publisher again.
    */
   readonly deadLetters?: boolean;
+  /** Imports a module that its options name. A host rejects it in a route that a remote caller submits. */
+  readonly loadsCode?: boolean;
   input?(inner: Consumer, config: C, context: MiddlewareContext<InputCapabilities>): MaybePromise<Consumer>;
   output?(inner: Publisher, config: C, context: MiddlewareContext<OutputCapabilities>): MaybePromise<Publisher>;
   /** Returns the capabilities of the wrapped consumer. Default: unchanged. */

@@ -17,6 +17,7 @@ import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { discoverPlugins, type FoundPlugin } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
+import { rejectCode, withoutEnvironment } from "./isolation.ts";
 import { type ConfigurationDocument, parseSubmitted, readConfiguration } from "./read.ts";
 import { checkStdio } from "./stdio.ts";
 
@@ -37,10 +38,19 @@ export interface LoadOptions {
 
 /**
  * Reads and checks a configuration, imports the plugins that it uses, and registers its secrets with the redactor.
- * Invalid content and missing plugins are returned as `problems`.
+ * Invalid content and missing plugins are returned as `problems`. A submitted configuration is checked without access to
+ * the environment and the file system.
  * @throws A `config` error if the file cannot be read or a plugin cannot be imported.
  */
-export async function load(context: HostContext, options: LoadOptions = {}): Promise<LoadedConfiguration> {
+export function load(context: HostContext, options: LoadOptions = {}): Promise<LoadedConfiguration> {
+  return readAndCheck(context, options, options.document !== undefined);
+}
+
+async function readAndCheck(
+  context: HostContext,
+  options: LoadOptions,
+  isolated: boolean,
+): Promise<LoadedConfiguration> {
   const document =
     options.document === undefined ? await readConfiguration(context) : parseSubmitted(options.document, context.cwd);
   const configuration = options.drain ? withExitOnEmpty(document.configuration) : document.configuration;
@@ -61,20 +71,24 @@ export async function load(context: HostContext, options: LoadOptions = {}): Pro
   });
   const found = discoverPlugins(context, document.folder, available);
   const registry = await loadRegistry(found, namesUsedBy(configuration));
-  const checked = checkConfiguration(configuration, registry, ROUTE_DEFAULTS);
+  const check = () => checkConfiguration(configuration, registry, ROUTE_DEFAULTS, { isolated });
+  const checked = isolated ? withoutEnvironment(check) : check();
   context.redactor.addLater(() => secretsOfPlans(checked.routes.flatMap((route) => route.plan ?? [])));
   return { ...document, configuration, ...checked, registry, problems: [...missing, ...checked.problems] };
 }
 
 /**
- * Like {@link load}, for callers that open routes.
+ * Like {@link load}, for callers that open routes, which have the access of the process.
  * @throws A `config` error that lists all errors, unless each only prevents a single route from starting.
  */
 export async function loadRunnable(context: HostContext, options: LoadOptions = {}): Promise<LoadedConfiguration> {
-  const loaded = await load(context, options);
+  const loaded = await readAndCheck(context, options, false);
   const errors = errorsOf(loaded);
   if (!errors.every(concernsOneRoute)) throw invalidConfiguration(loaded.name, errors);
-  for (const { plan } of loaded.routes) if (plan) checkStdio(plan, context);
+  for (const plan of loaded.routes.flatMap((route) => route.plan ?? [])) {
+    checkStdio(plan, context);
+    if (options.document !== undefined) rejectCode(plan);
+  }
   return loaded;
 }
 

@@ -9,6 +9,7 @@ import {
   secretsOfPlan,
 } from "@mqb/config";
 import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
+import { rejectCode } from "../../configuration/isolation.ts";
 import { checkStdio } from "../../configuration/stdio.ts";
 import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
@@ -84,6 +85,7 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
   const { plan } = route;
   redactor.addLater(() => secretsOfPlan(plan));
   checkStdio(plan, context);
+  if (context.remoteCallers) rejectCode(plan);
   return {
     registry,
     ...route,
