@@ -11,7 +11,7 @@ import { isPattern, type KafkaConfig, topicsOf } from "./config.ts";
 const OPTION = "MQB_KAFKA_OPTION";
 const ONE_TOPIC = "MQB_KAFKA_ONE_TOPIC";
 const LOGIN = "MQB_KAFKA_LOGIN";
-const TRANSACTION = "MQB_KAFKA_TRANSACTION_UNFIT";
+const TRANSACTION = "MQB_KAFKA_TRANSACTION_CONFLICT";
 
 /** Middlewares that remove messages from a batch. A transaction cannot commit an offset past a removed message. */
 const REMOVING_MIDDLEWARES: ReadonlySet<string> = new Set([
@@ -26,20 +26,20 @@ const REMOVING_MIDDLEWARES: ReadonlySet<string> = new Set([
 /** Reports invalid combinations of options, and options without effect. */
 export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnostic[] {
   const { side, route } = context;
-  const found: Diagnostic[] = [];
+  const diagnostics: Diagnostic[] = [];
   const error = (path: Diagnostic["path"], code: string, message: string, hint?: string): void => {
-    found.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
+    diagnostics.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
   };
   const producer = producerOptions(config.producer_options);
   const consumer = consumerOptions(config.consumer_options);
-  found.push(...optionFindings("producer_options", producer.problems));
-  found.push(...optionFindings("consumer_options", consumer.problems));
-  found.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
+  diagnostics.push(...optionDiagnostics("producer_options", producer.problems));
+  diagnostics.push(...optionDiagnostics("consumer_options", consumer.problems));
+  diagnostics.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
 
-  const [topic, ...more] = topicsOf(config, route);
-  if (side === "output" && (more.length > 0 || isPattern(topic!)))
+  const [topic, ...otherTopics] = topicsOf(config, route);
+  if (side === "output" && (otherTopics.length > 0 || isPattern(topic!)))
     error(["topic"], ONE_TOPIC, "an output writes to one topic");
-  for (const name of [topic!, ...more]) found.push(...checkDestination(name, "topic", side));
+  for (const name of [topic!, ...otherTopics]) diagnostics.push(...checkDestination(name, "topic", side));
   const options = side === "input" ? consumer.options : producer.options;
   const { sasl } = securityOf(config, options);
   const [login, extra] = (["username", "oauth2", "token_provider"] as const).filter((name) => config[name] != null);
@@ -53,7 +53,7 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
   if (config.username == null && config.password != null) error(["username"], LOGIN, "`password` needs a `username`");
   if (login && !sasl) {
     const message = `\`security.protocol\` does not use SASL, so \`${login}\` would not be used`;
-    error([login], LOGIN, message, 'say "sasl_ssl" or "sasl_plaintext"');
+    error([login], LOGIN, message, 'set it to "sasl_ssl" or "sasl_plaintext"');
   }
   if (side === "output" && config.transactional_id != null) {
     const rejectOption = (message: string, hint?: string): void =>
@@ -67,10 +67,10 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
       rejectOption(message, "move it to a separate route before or after this one");
     }
   }
-  return found;
+  return diagnostics;
 }
 
-function optionFindings(field: string, problems: readonly OptionProblem[]): Diagnostic[] {
+function optionDiagnostics(field: string, problems: readonly OptionProblem[]): Diagnostic[] {
   return problems.map(({ index, level, message }) => ({
     level,
     path: [field, Math.max(0, index)],

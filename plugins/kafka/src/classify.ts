@@ -1,5 +1,6 @@
 import { codeOf, describeError, isMqbError, MqbError } from "@mqb/core/plugin";
 import { type TlsConfig, tlsFailure } from "@mqb/net";
+import { errors } from "@mqb/sdk";
 import { kafkaErrors } from "./errors.ts";
 
 /** The Kafka protocol error codes that this package handles. */
@@ -61,12 +62,12 @@ export const CODE = {
 const NAMES = new Map<number, string>(Object.entries(CODE).map(([name, code]) => [code, name]));
 
 /** `NOT_LEADER_OR_FOLLOWER`, or `error 123`. */
-export function nameOf(code: number): string {
+export function errorName(code: number): string {
   return NAMES.get(code) ?? `error ${code}`;
 }
 
 /** The partition leader has changed. Nothing was written; refresh the metadata and retry. */
-const MOVED: ReadonlySet<number> = new Set([
+const LEADER_CHANGE_ERRORS: ReadonlySet<number> = new Set([
   CODE.UNKNOWN_TOPIC_OR_PARTITION,
   CODE.LEADER_NOT_AVAILABLE,
   CODE.NOT_LEADER_OR_FOLLOWER,
@@ -77,8 +78,8 @@ const MOVED: ReadonlySet<number> = new Set([
   CODE.OFFSET_NOT_AVAILABLE,
 ]);
 
-export function hasMoved(code: number): boolean {
-  return MOVED.has(code);
+export function isLeaderChange(code: number): boolean {
+  return LEADER_CHANGE_ERRORS.has(code);
 }
 
 /**
@@ -95,18 +96,18 @@ export function isSequenceError(code: number): boolean {
 }
 
 /** The broker may or may not have stored the records. */
-const AMBIGUOUS: ReadonlySet<number> = new Set([
+const AMBIGUOUS_ERRORS: ReadonlySet<number> = new Set([
   CODE.REQUEST_TIMED_OUT,
   CODE.NOT_ENOUGH_REPLICAS,
   CODE.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
 ]);
 
 export function isAmbiguous(code: number): boolean {
-  return AMBIGUOUS.has(code);
+  return AMBIGUOUS_ERRORS.has(code);
 }
 
 /** Errors that a retry cannot fix. */
-const FINAL: ReadonlySet<number> = new Set([
+const FATAL_ERRORS: ReadonlySet<number> = new Set([
   CODE.INVALID_TOPIC,
   CODE.INVALID_REQUIRED_ACKS,
   CODE.UNSUPPORTED_VERSION,
@@ -117,8 +118,8 @@ const FINAL: ReadonlySet<number> = new Set([
   CODE.UNSUPPORTED_COMPRESSION,
 ]);
 
-export function isFinal(code: number): boolean {
-  return FINAL.has(code);
+export function isFatal(code: number): boolean {
+  return FATAL_ERRORS.has(code);
 }
 
 /** Another producer has taken over the transactional id, or the broker has aborted the transaction. */
@@ -127,14 +128,14 @@ export function isFenced(code: number): boolean {
 }
 
 /** Returns a `config` error for an authorization failure, or undefined for any other code. */
-export function authorizationError(code: number, what: string): MqbError | undefined {
+export function authorizationError(code: number, resource: string): MqbError | undefined {
   const known: readonly number[] = [
     CODE.TOPIC_AUTHORIZATION_FAILED,
     CODE.GROUP_AUTHORIZATION_FAILED,
     CODE.CLUSTER_AUTHORIZATION_FAILED,
     CODE.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
   ];
-  return known.includes(code) ? kafkaErrors.NOT_ALLOWED({ what, reason: nameOf(code) }) : undefined;
+  return known.includes(code) ? kafkaErrors.NOT_AUTHORIZED({ resource, reason: errorName(code) }) : undefined;
 }
 
 /**
@@ -144,14 +145,15 @@ export function authorizationError(code: number, what: string): MqbError | undef
 export function asEnvironmentFault(error: unknown): unknown {
   if (!isMqbError(error) || error.kind !== "config") return error;
   const { code, message, hint } = error;
-  if (code === kafkaErrors.NOT_OUR_INPUT.code || code === kafkaErrors.NO_OFFSET.code) return error;
+  if (code === kafkaErrors.TRANSACTION_INPUT.code || code === kafkaErrors.NO_OFFSET.code) return error;
   return new MqbError(code, "connection", message, { cause: error, ...(hint === undefined ? {} : { hint }) });
 }
 
 /** Whether a broker was unreachable or did not respond, as opposed to rejecting the request. */
 export function isNetworkFailure(error: unknown): boolean {
-  const { UNREACHABLE, LOST, REQUEST_FAILED, NO_LEADER } = kafkaErrors;
-  return [UNREACHABLE, LOST, REQUEST_FAILED, NO_LEADER].some(({ code }) => code === codeOf(error));
+  return [errors.CONNECT_FAILED, errors.CONNECTION_LOST, kafkaErrors.REQUEST_FAILED, kafkaErrors.NO_LEADER].some(
+    ({ code }) => code === codeOf(error),
+  );
 }
 
 export interface Peer {
@@ -173,7 +175,13 @@ export function connectFailure(error: unknown, peer: Peer): MqbError {
     type === "SASL_AUTHENTICATION_FAILED"
   ) {
     const reason = describeError(error);
-    return kafkaErrors.NOT_LOGGED_IN({ target, mechanism: mechanism ?? "SASL", reason }, { cause: error });
+    return kafkaErrors.AUTH_FAILED({ target, mechanism: mechanism ?? "SASL", reason }, { cause: error });
   }
-  return kafkaErrors.UNREACHABLE({ target, reason: describeError(error) }, { cause: error });
+  return errors.CONNECT_FAILED(
+    { target: `Kafka at ${target}`, reason: describeError(error) },
+    {
+      cause: error,
+      hint: "check that the broker is running, and that the port, TLS and SASL settings match its listener",
+    },
+  );
 }

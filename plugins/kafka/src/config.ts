@@ -193,9 +193,9 @@ export const kafkaSchema = z
     };
     if (url != null && brokers != null)
       return rejectOption("brokers", "`brokers` is an alias of `url`: set only one of them");
-    const written = url ?? brokers;
-    if (written == null) return rejectOption("url", "a kafka endpoint needs a `url`");
-    return { ...rest, url: written };
+    const bootstrap = url ?? brokers;
+    if (bootstrap == null) return rejectOption("url", "a kafka endpoint needs a `url`");
+    return { ...rest, url: bootstrap };
   });
 
 export type KafkaConfig = z.output<typeof kafkaSchema>;

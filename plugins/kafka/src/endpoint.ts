@@ -2,10 +2,10 @@ import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCa
 import type {} from "@mqb/core/unstable";
 import { checkKafka } from "./check.ts";
 import { asEnvironmentFault } from "./classify.ts";
-import { openConsumer } from "./consumer/open.ts";
+import { openConsumer } from "./source/open.ts";
 import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
-import { openPublisher } from "./publisher/open.ts";
+import { openPublisher } from "./sink/open.ts";
 import { type KafkaConfig, kafkaSchema } from "./config.ts";
 import { retainedLog } from "./retained-log.ts";
 

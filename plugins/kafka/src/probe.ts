@@ -4,7 +4,7 @@ import type { KafkaClient } from "./client/client.ts";
 import { usesOAuth } from "./client/oauth.ts";
 import { createClient } from "./client/open.ts";
 import { findTopic } from "./client/topic.ts";
-import { matchTopics } from "./consumer/subscription.ts";
+import { matchTopics } from "./source/subscription.ts";
 import { kafkaErrors } from "./errors.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import { producerOptions } from "./options/producer.ts";
@@ -17,24 +17,23 @@ export async function probeKafka(config: KafkaConfig, context: ProbeContext): Pr
     side === "input" ? consumerOptions(config.consumer_options) : producerOptions(config.producer_options);
   const limited = { ...options, connectTimeoutMs: Math.min(options.connectTimeoutMs, 5000) };
   let client: KafkaClient | undefined;
-  const aborted = (): void => client?.close();
-  signal.addEventListener("abort", aborted, { once: true });
+  const onAbort = (): void => client?.close();
+  signal.addEventListener("abort", onAbort, { once: true });
   try {
     client = await createClient(config, limited, context);
     const broker = await client.anyBroker();
-    const found: ProbeResult[] = [{ check: "reachable", ok: true, detail: `Kafka responds at ${broker.target}` }];
+    const results: ProbeResult[] = [{ check: "reachable", ok: true, detail: `Kafka responds at ${broker.target}` }];
     if (config.username != null || usesOAuth(config))
-      found.push({ check: "credentials", ok: true, detail: `${config.username ?? "the OAuth client"} is logged in` });
-    for (const topic of topicsOf(config, context.route)) found.push(await probeTopic(client, topic, config, side));
-    return found;
+      results.push({ check: "credentials", ok: true, detail: `${config.username ?? "the OAuth client"} is logged in` });
+    for (const topic of topicsOf(config, context.route)) results.push(await probeTopic(client, topic, config, side));
+    return results;
   } catch (error) {
     signal.throwIfAborted();
-    const isLogin =
-      isMqbError(error) &&
-      [kafkaErrors.NOT_LOGGED_IN, kafkaErrors.TOKEN_DENIED].some(({ code }) => code === error.code);
-    return [failing(isLogin ? "credentials" : "reachable", error)];
+    const isAuthFailure =
+      isMqbError(error) && [kafkaErrors.AUTH_FAILED, kafkaErrors.TOKEN_DENIED].some(({ code }) => code === error.code);
+    return [failedProbe(isAuthFailure ? "credentials" : "reachable", error)];
   } finally {
-    signal.removeEventListener("abort", aborted);
+    signal.removeEventListener("abort", onAbort);
     client?.close();
   }
 }
@@ -53,20 +52,20 @@ async function probeTopic(
   const identity = `kafka ${client.target} ${topic}`;
   try {
     const { leaders } = await findTopic(client, topic, side);
-    const without = leaders.filter((leader) => leader < 0).length;
+    const leaderless = leaders.filter((leader) => leader < 0).length;
     const detail = `topic ${topic} has ${leaders.length} partition${leaders.length === 1 ? "" : "s"}`;
-    if (without === 0) return { check: "exists", ok: true, detail, identity };
-    return { check: "exists", ok: false, detail: `${detail}, ${without} of them without a leader`, identity };
+    if (leaderless === 0) return { check: "exists", ok: true, detail, identity };
+    return { check: "exists", ok: false, detail: `${detail}, ${leaderless} of them without a leader`, identity };
   } catch (error) {
     const isMissing = isMqbError(error) && error.code === kafkaErrors.NO_TOPIC.code;
     if (!isMissing || side === "input" || config.create_topic === false)
-      return { ...failing("exists", error), identity };
+      return { ...failedProbe("exists", error), identity };
     const detail = `topic ${topic} is created when the route starts, with ${config.partitions ?? DEFAULT_PARTITIONS} partitions`;
     return { check: "exists", ok: true, detail, identity };
   }
 }
 
-function failing(check: string, error: unknown): ProbeResult {
+function failedProbe(check: string, error: unknown): ProbeResult {
   const hint = isMqbError(error) ? error.hint : undefined;
   return { check, ok: false, detail: describeError(error), ...(hint === undefined ? {} : { hint }) };
 }

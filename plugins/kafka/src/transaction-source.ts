@@ -1,10 +1,10 @@
 import type { MessageBatch, OpenContext } from "@mqb/core/plugin";
-import type { CommittedOffset } from "./consumer/group.ts";
+import type { CommittedOffset } from "./source/group.ts";
 
-/** Offsets to commit in a transaction. `taken` is called after the commit. */
+/** Offsets to commit in a transaction. `onCommitted` is called after the commit. */
 export interface TransactionOffsets {
   readonly offsets: readonly CommittedOffset[];
-  taken(): void;
+  onCommitted(): void;
 }
 
 /** What a transaction needs from the route's input: offsets and the group membership. */

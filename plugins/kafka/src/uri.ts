@@ -1,17 +1,16 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
 import { parseBrokers } from "./client/settings.ts";
-import { kafkaErrors } from "./errors.ts";
 
 /** `kafka://host:port,host:port/topic?group_id=…`. The topic can also be a parameter. */
 export const kafkaScheme: SchemeDefinition = {
   endpoint: "kafka",
   config({ body, params }: EndpointUri) {
-    const found = /^\/\/(?:([^@/]*)@)?([^/]*)(?:\/(.*))?$/s.exec(body);
-    if (!found) throw kafkaErrors.BAD_URI({ reason: "it must start with kafka://" });
-    const [, login, brokers = "", path = ""] = found;
+    const match = /^\/\/(?:([^@/]*)@)?([^/]*)(?:\/(.*))?$/s.exec(body);
+    if (!match) throw invalidUri("it must start with kafka://");
+    const [, login, brokers = "", path = ""] = match;
     const hasUrl = params.some(([name]) => name === "url" || name === "brokers");
-    if (!hasUrl && parseBrokers(brokers) === undefined)
-      throw kafkaErrors.BAD_URI({ reason: "list the brokers as host:port,host:port" });
+    if (!hasUrl && parseBrokers(brokers) === undefined) throw invalidUri("list the brokers as host:port,host:port");
     const colon = login?.indexOf(":") ?? -1;
     const username = login === undefined ? undefined : decode(colon < 0 ? login : login.slice(0, colon));
     const password = colon < 0 ? undefined : decode(login!.slice(colon + 1));
@@ -29,6 +28,11 @@ export const kafkaScheme: SchemeDefinition = {
     return { scheme: "kafka", body: `//${url}${path}`, params: [] };
   },
 };
+
+function invalidUri(reason: string): Error {
+  const hint = "kafka://host:9092?topic=orders, or kafka://host1:9092,host2:9092/orders";
+  return errors.INVALID_URL({ target: "kafka", reason }, { hint });
+}
 
 function decode(text: string): string {
   try {

@@ -5,7 +5,7 @@ import {
   decodeSubscription,
   encodeAssignment,
   encodeSubscription,
-} from "../src/consumer/assignment.ts";
+} from "../src/source/assignment.ts";
 
 const members = [
   { id: "b", topics: ["t", "u"] },

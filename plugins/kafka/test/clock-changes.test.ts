@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { loadDriver, type RequestQueue, repairQueue, SILENT_LOGGER } from "../src/driver/driver.ts";
+import { loadDriver, type RequestQueue, patchRequestQueue, SILENT_LOGGER } from "../src/driver/driver.ts";
 
 const HOUR_MS = 3_600_000;
 const TIMEOUT_MS = 1000;
@@ -21,7 +21,7 @@ async function openQueue(): Promise<RequestQueue> {
       throw new Error("nothing connects here");
     },
   });
-  repairQueue(Object.assign(queue, { isConnected: () => true }));
+  patchRequestQueue(Object.assign(queue, { isConnected: () => true }));
   queue.scheduleRequestTimeoutCheck();
   return queue;
 }

@@ -21,7 +21,7 @@ function recordsAt(...deltas: readonly number[]): Buffer {
   return Buffer.concat(deltas.map((delta) => Buffer.from([12, 0, 0, delta * 2, 1, 1, 0])));
 }
 
-async function read(bytes: Buffer, more: { readonly maxUnpackedBytes?: number } = {}) {
+async function read(bytes: Buffer, more: { readonly maxDecompressedBytes?: number } = {}) {
   const options = { codecs, checks: false, aborted: [], ...more };
   return (await FetchedRecords.scan(bytes, 0, bytes.length, 0, options))!.read();
 }
@@ -54,8 +54,8 @@ describe("a record batch", () => {
     const writer = new RecordWriter();
     writer.plain(null, Buffer.alloc(100_000), []);
     const packed = await (await codecs.load(codec)).compress(writer.written());
-    await expect(read(batchOf(packed, 1, codec), { maxUnpackedBytes: 50_000 })).rejects.toThrow();
-    expect((await read(batchOf(packed, 1, codec), { maxUnpackedBytes: 200_000 })).count).toBe(1);
+    await expect(read(batchOf(packed, 1, codec), { maxDecompressedBytes: 50_000 })).rejects.toThrow();
+    expect((await read(batchOf(packed, 1, codec), { maxDecompressedBytes: 200_000 })).count).toBe(1);
   });
 
   it("is corrupt if its snappy blocks together exceed the limit", async () => {

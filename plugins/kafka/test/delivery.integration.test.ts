@@ -77,7 +77,7 @@ await withKafka(() => {
       const failures = outcomes!.flatMap((outcome, n) =>
         outcome.type === "failed" ? [[n, codeOf(outcome.error)]] : [],
       );
-      expect(failures).toEqual([[4, "MQB_KAFKA_TOO_LARGE"]]);
+      expect(failures).toEqual([[4, "MQB_MESSAGE_TOO_LARGE"]]);
       await publisher.close();
       const stored = (await readAll(topic)).map(({ message }) => message.value!.toString());
       expect(stored).toEqual(["0", "1", "2", "3", "5", "6", "7", "8"]);

@@ -1,10 +1,10 @@
 import { systemClock } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import type { KafkaClient } from "../src/client/client.ts";
-import { Assigned } from "../src/consumer/assigned.ts";
-import { encodeAssignment } from "../src/consumer/assignment.ts";
-import { Generations } from "../src/consumer/generations.ts";
-import { GroupMember, type Joined, type GenerationEnd } from "../src/consumer/group.ts";
+import { AssignedPartitions } from "../src/source/assigned.ts";
+import { encodeAssignment } from "../src/source/assignment.ts";
+import { Generations } from "../src/source/generations.ts";
+import { GroupMember, type Joined, type GenerationEnd } from "../src/source/group.ts";
 import { consumerOptions } from "../src/options/consumer.ts";
 
 const NOTHING_TO_COMMIT = { add() {}, hold() {}, resume() {}, flush: async () => {} };
@@ -18,7 +18,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
   };
   const broker = { isLost: false, request: async (name: string) => responses[name]!() };
   const client = { clock: systemClock, coordinator: async () => broker } as unknown as KafkaClient;
-  const assigned = new Assigned();
+  const assigned = new AssignedPartitions();
   const { options } = consumerOptions(null);
   const settings = {
     groupId: "g",
@@ -26,7 +26,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
     options,
     counts: async () => new Map(),
     memberId: "",
-    remember() {},
+    saveMemberId() {},
   };
   const member = new GroupMember(client, settings);
   let over = false;
@@ -36,7 +36,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
   };
   const generations = new Generations({
     client,
-    settings: { ...settings, isSubscriber: false, stamps: true },
+    settings: { ...settings, isSubscriber: false, addsSourceMetadata: true },
     draining: false,
     membership: {
       member,
@@ -46,15 +46,15 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
         return response;
       },
       untilGenerationEnds: onGenerationEnd,
-      stopBeating() {},
+      stopHeartbeats() {},
     },
     assigned,
     commits: NOTHING_TO_COMMIT,
-    subscriberPositions: { positions: new Map([["0 t", 5]]), keep() {} },
+    subscriberPositions: { positions: new Map([["0 t", 5]]), store() {} },
     signal: new AbortController().signal,
-    isOver: () => over,
-    began() {},
-    ended() {},
+    isStopped: () => over,
+    onAssigned() {},
+    onRebalance() {},
   } as unknown as ConstructorParameters<typeof Generations>[0]);
   return { generations, assigned, member };
 }
@@ -64,18 +64,18 @@ it.each([
   [3, "lost"],
 ])("generation %i after 1: a partition is %s before anything is committed under it", async (next, result) => {
   const seen: number[] = [];
-  const began: (readonly [number, string])[] = [];
+  const onAssigned: (readonly [number, string])[] = [];
   const { generations, assigned, member } = memberIn([1, next], ({ generation }) => seen.push(generation));
   const { begin } = member;
   member.begin = (joined) => {
     const first = assigned.partitions.get("0 t");
-    began.push([joined.generation, first ? "kept" : "lost"]);
+    onAssigned.push([joined.generation, first ? "kept" : "lost"]);
     begin.call(member, joined);
   };
   await generations.run();
   // A generation applies only after `begin`.
   expect(seen).toEqual([-1, 1]);
-  expect(began).toEqual([
+  expect(onAssigned).toEqual([
     [1, "lost"],
     [next, result],
   ]);

@@ -15,7 +15,7 @@ export function metadataOf(headers: readonly Header[], onInexactHeaders = (): vo
   return withoutRecordFields(fields.metadata(builder.build(bytes, 1, bytes.length), 0));
 }
 
-export const FIELDS = { stamps: false, showsPositions: false, onInexactHeaders(): void {} };
+export const FIELDS = { addsSourceMetadata: false, exposesPositions: false, onInexactHeaders(): void {} };
 
 /** Metadata without the record's key, timestamp and position. */
 export function withoutRecordFields(metadata: Iterable<readonly [string, string]>): Metadata {

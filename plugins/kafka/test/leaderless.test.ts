@@ -1,8 +1,8 @@
 import { systemClock } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import type { KafkaClient } from "../src/client/client.ts";
-import { Fetcher } from "../src/consumer/fetcher.ts";
-import { Partition } from "../src/consumer/partition.ts";
+import { Fetcher } from "../src/source/fetcher.ts";
+import { Partition } from "../src/source/partition.ts";
 import { consumerOptions } from "../src/options/consumer.ts";
 import { Codecs } from "../src/wire/codecs.ts";
 
@@ -34,7 +34,7 @@ it("reads other partitions while one has no leader, and that one once it has", a
     client,
     options: consumerOptions(null).options,
     codecs: new Codecs(),
-    arrived: () => {},
+    notifyReceiver: () => {},
     failed: (error) => {
       throw error;
     },

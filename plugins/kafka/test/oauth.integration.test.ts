@@ -35,7 +35,7 @@ await withKafka(() => {
       });
       await failure({ oauth2: { ...oauth2, scope: "other" } }).toThrow("insufficient_scope");
       await failure({ token_provider: () => jwt(-60) }).toMatchObject({
-        code: "MQB_KAFKA_NOT_LOGGED_IN",
+        code: "MQB_KAFKA_AUTH_FAILED",
         kind: "config",
       });
       state.isDown = true;
@@ -48,7 +48,7 @@ await withKafka(() => {
       const session = new Map<string, unknown>();
       await (await openOutput({ ...options, token_provider: () => jwt(3600) }, { session })).close();
       await expect(openOutput({ ...options, token_provider: () => jwt(-60) }, { session })).rejects.toMatchObject({
-        code: "MQB_KAFKA_NOT_LOGGED_IN",
+        code: "MQB_KAFKA_AUTH_FAILED",
         kind: "connection",
       });
     });

@@ -1,7 +1,7 @@
 import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { Partition } from "../src/consumer/partition.ts";
-import { TransactionPositions } from "../src/consumer/positions.ts";
+import { Partition } from "../src/source/partition.ts";
+import { TransactionPositions } from "../src/source/positions.ts";
 import { partitionKey } from "../src/wire/produce.ts";
 
 function message(offset: number): Message {
@@ -21,12 +21,12 @@ function partitionWith(...deliveries: readonly (readonly number[])[]) {
     const batch = messages(...offsets);
     const delivery = { batch, partition, epoch: 0, runs: [], offsets: [...offsets], next, transacted: 0 };
     partition.open.push(delivery);
-    positions.handOut(batch, [delivery]);
+    positions.register(batch, [delivery]);
     return delivery;
   });
   const commit = (batch = messages()) => {
     const made = positions.of(batch, "id");
-    made.taken();
+    made.onCommitted();
     return made.offsets.map(({ offset }) => offset);
   };
   return { partition, open, commit, positions, settled };

@@ -1,6 +1,6 @@
 import { batchOf, idFromBigInt, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { encodeBatch } from "../src/publisher/encode.ts";
+import { encodeBatch } from "../src/sink/encode.ts";
 import { CODECS, Codecs } from "../src/wire/codecs.ts";
 import { crc32c } from "../src/wire/crc32c.ts";
 import { parseId, RecordFields } from "../src/wire/fields.ts";

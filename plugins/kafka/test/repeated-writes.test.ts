@@ -1,10 +1,10 @@
 import { batchOf, Message, systemClock } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
 import type { KafkaClient } from "../src/client/client.ts";
-import { kafkaErrors } from "../src/errors.ts";
 import { producerOptions } from "../src/options/producer.ts";
-import { encodeBatch } from "../src/publisher/encode.ts";
-import { Producer, type Written } from "../src/publisher/producer.ts";
+import { encodeBatch } from "../src/sink/encode.ts";
+import { Producer, type WriteResult } from "../src/sink/producer.ts";
 import { partitionerOf } from "../src/wire/partitioner.ts";
 
 /** A produce response for one partition of the topic "t". */
@@ -53,7 +53,7 @@ function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [
     let isLost = false;
     const waiting: (() => void)[] = [];
     connections += 1;
-    const lost = () => kafkaErrors.LOST({ target: "t:1", reason: "cut" });
+    const lost = () => errors.CONNECTION_LOST({ target: "t:1", reason: "cut" });
     return {
       target: "t:1",
       get isLost() {
@@ -90,15 +90,15 @@ function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [
     clock: systemClock,
     topics: async () => new Map([["t", { error: 0, leaders: [1] }]]),
     broker: async () => {
-      if (connection.isLost && left-- > 0) throw kafkaErrors.UNREACHABLE({ target: "t:1", reason: "refused" });
+      if (connection.isLost && left-- > 0) throw errors.CONNECT_FAILED({ target: "t:1", reason: "refused" });
       return connection.isLost ? (connection = connect()) : connection;
     },
     anyBroker: async () => connection,
   } as unknown as KafkaClient;
   const { options } = producerOptions([["retry.backoff.ms", "1"], ...more]);
   const producer = new Producer(client, options);
-  producer.learn("t", { error: 0, leaders: [1] });
-  const write = async (...texts: readonly string[]): Promise<Written[]> => {
+  producer.cacheTopic("t", { error: 0, leaders: [1] });
+  const write = async (...texts: readonly string[]): Promise<WriteResult[]> => {
     const batch = batchOf(texts.map((text) => new Message(`<${text}>`)));
     const chunks = encodeBatch(batch, {
       partitions: 1,
@@ -107,7 +107,7 @@ function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [
       maxRecords: 1,
       maxBytes: 1e6,
     });
-    const all: Written[] = [];
+    const all: WriteResult[] = [];
     await producer.write("t", chunks, (_, one) => all.push(one));
     return all;
   };
@@ -123,7 +123,7 @@ function twoLeaders() {
   });
   let cut: () => void = () => {};
   const first = new Promise<Buffer>((_, reject) => {
-    cut = () => reject(kafkaErrors.LOST({ target: "t:1", reason: "cut" }));
+    cut = () => reject(errors.CONNECTION_LOST({ target: "t:1", reason: "cut" }));
   });
   let requests = 0;
   const brokerOf = (leader: number) => ({
@@ -146,15 +146,15 @@ function twoLeaders() {
     anyBroker: async () => brokerOf(1),
   } as unknown as KafkaClient;
   const producer = new Producer(client, producerOptions([["retry.backoff.ms", "1"]]).options);
-  producer.learn("t", info);
-  const write = async (...records: readonly [number, string][]): Promise<Written[]> => {
+  producer.cacheTopic("t", info);
+  const write = async (...records: readonly [number, string][]): Promise<WriteResult[]> => {
     const chunks = records.map(([partition, text], at) => ({
       partition,
       body: Buffer.from(`<${text}>`),
       codec: 0,
       positions: [at],
     }));
-    const all: Written[] = [];
+    const all: WriteResult[] = [];
     await producer.write("t", chunks, (_, one) => all.push(one));
     return all;
   };
@@ -261,8 +261,8 @@ describe("an idempotent producer without a response", () => {
     const sent = write("a");
     await lostOnce;
     await new Promise((resolve) => setImmediate(resolve));
-    expect(producer.retryCause).toMatch(/was lost/);
-    expect(await sent).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_KAFKA_LOST" }) }]);
+    expect(producer.retryCause).toMatch(/lost the connection/);
+    expect(await sent).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_CONNECTION_LOST" }) }]);
     expect(producer.retryCause).toBeUndefined();
     expect(seen).toEqual([]);
   });
@@ -278,5 +278,7 @@ describe("an idempotent producer without a response", () => {
 
 it("a producer without idempotence leaves retries to the route", async () => {
   const { write } = brokerWith(["stored, answer lost"], [["enable.idempotence", "false"]]);
-  expect(await write("a")).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_KAFKA_LOST" }) }]);
+  expect(await write("a")).toEqual([
+    { type: "failed", error: expect.objectContaining({ code: "MQB_CONNECTION_LOST" }) },
+  ]);
 });

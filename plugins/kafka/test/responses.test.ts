@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { Message, systemClock } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import type { KafkaClient } from "../src/client/client.ts";
-import { Replier } from "../src/consumer/replies.ts";
+import { Replier } from "../src/source/replies.ts";
 
 const LIMIT = 300_000;
 

@@ -1,12 +1,13 @@
 import { batchOf, Message, type MessageBatch, type MqbError, systemClock } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
 import { kafkaErrors } from "../src/errors.ts";
 import { producerOptions } from "../src/options/producer.ts";
-import type { Outcomes } from "../src/publisher/outcomes.ts";
-import { Producer, type Transaction } from "../src/publisher/producer.ts";
-import type { KafkaPublisher } from "../src/publisher/publisher.ts";
-import type { RecordBatches } from "../src/publisher/record-batches.ts";
-import { TransactionalPublisher } from "../src/publisher/transactional.ts";
+import type { Outcomes } from "../src/sink/outcomes.ts";
+import { Producer, type Transaction } from "../src/sink/producer.ts";
+import type { KafkaPublisher } from "../src/sink/publisher.ts";
+import type { RecordBatches } from "../src/sink/record-batches.ts";
+import { TransactionalPublisher } from "../src/sink/transactional.ts";
 
 const forever = () => new AbortController().signal;
 const BATCH = batchOf([new Message("a"), new Message("b")]);
@@ -35,8 +36,8 @@ function outputOn(failure: MqbError | "never", codes: Record<string, number> = {
     producer: { client, options: producerOptions(null).options },
     status: () => ({ healthy: true }),
     close: async () => closed(),
-    write: async (batch: MessageBatch, outcomes: Outcomes, { announce }: Transaction) => {
-      await announce("t", [0]);
+    write: async (batch: MessageBatch, outcomes: Outcomes, { addPartitions }: Transaction) => {
+      await addPartitions("t", [0]);
       announced();
       if (failure === "never") await closing;
       else if (batch.at(0).text() === "a") outcomes.set([0], failure);
@@ -51,8 +52,8 @@ function outputOn(failure: MqbError | "never", codes: Record<string, number> = {
     memberId: "m",
     generation: 1,
     clusterId: "c",
-    positionsOf: () => ({ offsets: [], taken() {} }),
-    settledPositions: () => ({ offsets: [{ topic: "t", partition: 0, offset: 1 }], taken() {} }),
+    positionsOf: () => ({ offsets: [], onCommitted() {} }),
+    settledPositions: () => ({ offsets: [{ topic: "t", partition: 0, offset: 1 }], onCommitted() {} }),
   };
   return { calls, begun, output: new TransactionalPublisher(inner, inner, "id", { source, sink: undefined }, false) };
 }
@@ -71,17 +72,17 @@ describe("a failed transaction", () => {
   });
 
   it("is retried without the message that the broker rejects permanently", async () => {
-    const { output, calls } = outputOn(kafkaErrors.TOO_LARGE({ topic: "t", bytes: 1 }));
+    const { output, calls } = outputOn(errors.MESSAGE_TOO_LARGE({ target: "t" }));
     const outcomes = await output.send(BATCH, forever());
     expect(outcomes!.map((one) => (one.type === "failed" ? (one.error as MqbError).code : one.type))).toEqual([
-      "MQB_KAFKA_TOO_LARGE",
+      "MQB_MESSAGE_TOO_LARGE",
       "accepted",
     ]);
     expect(calls.slice(2)).toEqual(["EndTxn false", "InitProducerId", "AddPartitionsToTxn", "EndTxn true"]);
   });
 
   it("is left to the next epoch if requests may still be in flight", async () => {
-    const { output, calls } = outputOn(kafkaErrors.LOST({ target: "t:1", reason: "r" }));
+    const { output, calls } = outputOn(errors.CONNECTION_LOST({ target: "t:1", reason: "r" }));
     await output.send(BATCH, forever());
     expect(calls).toEqual(["InitProducerId", "AddPartitionsToTxn"]);
   });
@@ -95,7 +96,7 @@ describe("a failed transaction", () => {
   });
 
   it("prevents further writes and commits if its result is unknown", async () => {
-    const { output, calls } = outputOn(kafkaErrors.LOST({ target: "t:1", reason: "r" }), { EndTxn: 47 });
+    const { output, calls } = outputOn(errors.CONNECTION_LOST({ target: "t:1", reason: "r" }), { EndTxn: 47 });
     const lost = { code: "MQB_KAFKA_TRANSACTION_LOST", kind: "connection" };
     const sent = output.send(batchOf([new Message("b")]), forever());
     const behind = expect(output.send(batchOf([new Message("c")]), forever())).rejects.toMatchObject(lost);
@@ -108,14 +109,14 @@ describe("a failed transaction", () => {
   it("is not retried after close", async () => {
     const { output, calls } = outputOn("never");
     await output.close();
-    await expect(output.send(BATCH, forever())).rejects.toMatchObject({ code: "MQB_KAFKA_CLOSED" });
-    await expect(output.commitPositions()).rejects.toMatchObject({ code: "MQB_KAFKA_CLOSED" });
+    await expect(output.send(BATCH, forever())).rejects.toMatchObject({ code: "MQB_CLOSED" });
+    await expect(output.commitPositions()).rejects.toMatchObject({ code: "MQB_CLOSED" });
     expect(calls).toEqual([]);
   });
 
   it("is a configuration error if the broker can never accept it", async () => {
     const { output } = outputOn("never", { InitProducerId: 50 });
-    await expect(output.begin()).rejects.toMatchObject({ code: "MQB_KAFKA_TRANSACTION_REFUSED", kind: "config" });
+    await expect(output.begin()).rejects.toMatchObject({ code: "MQB_KAFKA_TRANSACTION_REJECTED", kind: "config" });
   });
 });
 
@@ -129,11 +130,11 @@ it("reports fencing when a broker rejects its epoch", async () => {
   const broker = { supports: () => true, ready: () => undefined, raw: async () => response };
   const client = { clock: systemClock, broker: async () => broker };
   const producer = new Producer(client as never, producerOptions(null).options);
-  producer.learn("t", { error: 0, leaders: [1] });
+  producer.cacheTopic("t", { error: 0, leaders: [1] });
   const identity = { producer: { id: 1n, epoch: 0 }, take: () => 0 };
   const chunk = { partition: 0, body: Buffer.from("x"), codec: 0, positions: [0] };
   const written: unknown[] = [];
-  const transaction = { id: "id", identity, announce: async () => {} } as unknown as Transaction;
+  const transaction = { id: "id", identity, addPartitions: async () => {} } as unknown as Transaction;
   await producer.write("t", [chunk], (_, one) => written.push(one), transaction);
   expect(written).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_KAFKA_FENCED" }) }]);
 });

@@ -60,7 +60,7 @@ await withKafka(() => {
   const rejected: Readonly<Record<string, readonly [Partial<KafkaOptions>, string, RegExp?]>> = {
     "a wrong password": [
       { url: SASL_URL, ...login, password: "wrong", producer_options: plainLogin },
-      "MQB_KAFKA_NOT_LOGGED_IN",
+      "MQB_KAFKA_AUTH_FAILED",
     ],
     "a wrong password of SCRAM": [
       {
@@ -69,11 +69,11 @@ await withKafka(() => {
         password: "wrong",
         producer_options: [...plainLogin, ["sasl.mechanism", "SCRAM-SHA-512"]],
       },
-      "MQB_KAFKA_NOT_LOGGED_IN",
+      "MQB_KAFKA_AUTH_FAILED",
     ],
     "an unknown user": [
       { url: SASL_TLS_URL, ...login, username: "x", tls: { ca_file: CA_FILE } },
-      "MQB_KAFKA_NOT_LOGGED_IN",
+      "MQB_KAFKA_AUTH_FAILED",
     ],
     "an untrusted authority": [{ url: TLS_URL, tls: { required: true } }, "MQB_TLS_UNTRUSTED"],
     "another authority": [

@@ -1,7 +1,7 @@
 import { systemClock } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
-import { Partition } from "../src/consumer/partition.ts";
-import { TransactionCommits } from "../src/consumer/transaction-commits.ts";
+import { Partition } from "../src/source/partition.ts";
+import { TransactionCommits } from "../src/source/transaction-commits.ts";
 
 /** Commits the settled offsets, and calls `meanwhile` once before finishing. */
 function commitsWith(meanwhile: () => void, fails = false) {

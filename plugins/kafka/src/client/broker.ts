@@ -2,6 +2,7 @@ import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { describeError, isMqbError } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
+import { errors } from "@mqb/sdk";
 import { connectFailure, type Peer } from "../classify.ts";
 import {
   type ApiName,
@@ -9,7 +10,7 @@ import {
   type Driver,
   type DriverConnection,
   type DriverRequest,
-  repairQueue,
+  patchRequestQueue,
   SILENT_LOGGER,
   type SocketFactory,
 } from "../driver/driver.ts";
@@ -53,13 +54,13 @@ export class BrokerConnection {
   private readonly connection: DriverConnection;
   private readonly peer: Peer;
   private readonly clientId: Buffer;
-  private readonly writeLimitMs: number;
+  private readonly writeTimeoutMs: number;
   private versions: ApiVersions = {};
   private socket: Socket | undefined;
   private socketError: Error | undefined;
   private failure: Error | undefined;
   private readonly lost: Promise<never>;
-  private lose: (error: Error) => void = () => {};
+  private rejectLost: (error: Error) => void = () => {};
 
   private constructor(address: BrokerAddress, options: BrokerOptions) {
     const { driver, settings } = options;
@@ -68,9 +69,9 @@ export class BrokerConnection {
     this.target = describeBroker(address);
     this.peer = { target: this.target, tls: options.tlsConfig, mechanism: settings.sasl?.mechanism };
     this.clientId = Buffer.from(settings.clientId);
-    this.writeLimitMs = settings.requestTimeoutMs;
+    this.writeTimeoutMs = settings.requestTimeoutMs;
     this.lost = new Promise((_, reject) => {
-      this.lose = reject;
+      this.rejectLost = reject;
     });
     this.lost.catch(() => {});
     this.connection = new driver.Connection({
@@ -82,25 +83,25 @@ export class BrokerConnection {
       connectionTimeout: settings.connectTimeoutMs,
       requestTimeout: settings.requestTimeoutMs,
       maxInFlightRequests: options.inFlight ?? null,
-      socketFactory: (wanted) => this.watch(openSocket(wanted, settings), settings),
+      socketFactory: (socketOptions) => this.attach(openSocket(socketOptions, settings), settings),
     });
-    repairQueue(this.connection.requestQueue);
+    patchRequestQueue(this.connection.requestQueue);
   }
 
   /** Connects and authenticates. Rejects with a classified error; `signal` aborts the attempt. */
   static async open(address: BrokerAddress, options: BrokerOptions, signal: AbortSignal): Promise<BrokerConnection> {
-    const made = new BrokerConnection(address, options);
-    const aborted = (): void => made.close();
-    signal.addEventListener("abort", aborted, { once: true });
+    const broker = new BrokerConnection(address, options);
+    const onAbort = (): void => broker.close();
+    signal.addEventListener("abort", onAbort, { once: true });
     try {
-      if (signal.aborted) throw kafkaErrors.CLOSED({ what: "client" });
-      await Promise.race([made.connect(options.settings.sasl !== undefined), made.lost]);
-      return made;
+      if (signal.aborted) throw errors.CLOSED({ target: "the Kafka client" });
+      await Promise.race([broker.connect(options.settings.sasl !== undefined), broker.lost]);
+      return broker;
     } catch (error) {
-      made.close();
-      throw connectFailure(made.socketError ?? error, made.peer);
+      broker.close();
+      throw connectFailure(broker.socketError ?? error, broker.peer);
     } finally {
-      signal.removeEventListener("abort", aborted);
+      signal.removeEventListener("abort", onAbort);
     }
   }
 
@@ -146,7 +147,7 @@ export class BrokerConnection {
     const correlationId = this.connection.nextCorrelationId();
     const head = this.head(request, correlationId, flexible);
     const { socket } = this;
-    const leaving = responses ? undefined : new WriteFlush(this.writeLimitMs);
+    const flush = responses ? undefined : new WriteFlush(this.writeTimeoutMs);
     const responded = new Promise<{ readonly payload: Buffer | null }>((resolve, reject) => {
       this.connection.requestQueue.push({
         entry: { apiKey, apiName: name, apiVersion: version, correlationId, resolve, reject },
@@ -156,25 +157,25 @@ export class BrokerConnection {
           socket!.cork();
           socket!.write(head);
           for (const part of body) socket!.write(part);
-          if (leaving) socket!.write(EMPTY, leaving.left);
+          if (flush) socket!.write(EMPTY, flush.onWritten);
           socket!.uncork();
         },
       });
     });
     try {
       const { payload } = await responded;
-      await leaving?.done;
+      await flush?.done;
       return payload === null ? EMPTY : flexible ? payload.subarray(1) : payload;
     } catch (error) {
-      throw this.failed(error, name);
+      throw this.classifyFailure(error, name);
     } finally {
-      leaving?.end();
+      flush?.end();
     }
   }
 
   /** Fails pending requests at once, and allows one second for buffered writes. Idempotent. */
   close(): void {
-    this.fail(kafkaErrors.CLOSED({ what: `connection to ${this.target}` }));
+    this.fail(errors.CLOSED({ target: `the connection to Kafka at ${this.target}` }));
     const { socket } = this;
     if (!socket || socket.connecting || socket.writableLength === 0) {
       // kafkajs clears its connect timer, which keeps the process alive, only on an error.
@@ -182,26 +183,26 @@ export class BrokerConnection {
       return;
     }
     socket.end();
-    const limit = setTimeout(() => socket.destroy(), CLOSE_FLUSH_MS);
-    socket.once("close", () => clearTimeout(limit));
+    const timer = setTimeout(() => socket.destroy(), CLOSE_FLUSH_MS);
+    socket.once("close", () => clearTimeout(timer));
   }
 
-  private async connect(withLogin: boolean): Promise<void> {
+  private async connect(withSasl: boolean): Promise<void> {
     await this.connection.connect();
-    this.versions = await this.askVersions();
+    this.versions = await this.requestVersions();
     this.connection.setVersions(this.versions);
     const { apiKeys } = this.driver;
     this.connection.setSupportAuthenticationProtocol(this.supports(apiKeys.SaslAuthenticate, 0));
-    if (withLogin) await this.connection.authenticate();
+    if (withSasl) await this.connection.authenticate();
   }
 
-  private async askVersions(): Promise<ApiVersions> {
+  private async requestVersions(): Promise<ApiVersions> {
     const { requests } = this.driver;
     const { request, response } = requests.ApiVersions.protocol({ version: 0 })();
     const result = (await this.send("ApiVersions", { request, response }, undefined)) as {
       readonly apiVersions: readonly { apiKey: number; minVersion: number; maxVersion: number }[];
     };
-    return Object.fromEntries(result.apiVersions.map((one) => [one.apiKey, one]));
+    return Object.fromEntries(result.apiVersions.map((api) => [api.apiKey, api]));
   }
 
   private async send(
@@ -213,7 +214,7 @@ export class BrokerConnection {
     timeoutMs: number | undefined,
   ): Promise<unknown> {
     if (this.failure) throw this.failure;
-    let unencodable: unknown;
+    let encodeError: unknown;
     const { encode } = call.request;
     const request = {
       ...call.request,
@@ -221,7 +222,7 @@ export class BrokerConnection {
         try {
           return await encode();
         } catch (error) {
-          unencodable = error;
+          encodeError = error;
           throw error;
         }
       },
@@ -235,12 +236,12 @@ export class BrokerConnection {
       });
     } catch (error) {
       // Nothing was sent, so the connection is still usable.
-      if (unencodable !== undefined) throw unencodable;
-      throw this.failed(error, name);
+      if (encodeError !== undefined) throw encodeError;
+      throw this.classifyFailure(error, name);
     }
   }
 
-  private failed(error: unknown, request: string): Error {
+  private classifyFailure(error: unknown, request: string): Error {
     if (isMqbError(error)) return error;
     if (this.failure) return this.failure;
     const { name } = error as Error;
@@ -261,22 +262,22 @@ export class BrokerConnection {
   private fail(error: Error): void {
     if (this.failure) return;
     this.failure = error;
-    this.lose(error);
+    this.rejectLost(error);
     const { requestQueue } = this.connection;
     requestQueue.rejectAll(error);
     requestQueue.destroy();
   }
 
-  private watch(socket: Socket, { socket: wanted }: ConnectionSettings): Socket {
+  private attach(socket: Socket, { socket: socketOptions }: ConnectionSettings): Socket {
     this.socket = socket;
-    socket.setNoDelay(wanted.noDelay);
-    socket.setKeepAlive(wanted.keepAlive, KEEP_ALIVE_MS);
+    socket.setNoDelay(socketOptions.noDelay);
+    socket.setKeepAlive(socketOptions.keepAlive, KEEP_ALIVE_MS);
     socket.on("error", (error) => {
       this.socketError ??= error;
     });
     socket.on("close", () => {
       const reason = this.socketError ? describeError(this.socketError) : "closed by the broker";
-      this.fail(kafkaErrors.LOST({ target: this.target, reason }, { cause: this.socketError }));
+      this.fail(errors.CONNECTION_LOST({ target: `Kafka at ${this.target}`, reason }, { cause: this.socketError }));
     });
     return socket;
   }
@@ -300,29 +301,29 @@ class WriteTimeoutError extends Error {}
 /** Waits, with a timeout, until the operating system has accepted a write. */
 class WriteFlush {
   readonly done: Promise<void>;
-  readonly left: (error?: Error | null) => void;
-  private readonly limit: NodeJS.Timeout;
+  readonly onWritten: (error?: Error | null) => void;
+  private readonly timer: NodeJS.Timeout;
 
-  constructor(limitMs: number) {
+  constructor(timeoutMs: number) {
     let settle: { readonly resolve: () => void; readonly reject: (error: Error) => void };
     this.done = new Promise((resolve, reject) => {
       settle = { resolve, reject };
     });
     this.done.catch(() => {});
-    this.left = (error) => (error ? settle.reject(error) : settle.resolve());
-    this.limit = setTimeout(
-      () => settle.reject(new WriteTimeoutError(`it accepted no data for ${limitMs} ms`)),
-      limitMs,
+    this.onWritten = (error) => (error ? settle.reject(error) : settle.resolve());
+    this.timer = setTimeout(
+      () => settle.reject(new WriteTimeoutError(`it accepted no data for ${timeoutMs} ms`)),
+      timeoutMs,
     );
   }
 
   end(): void {
-    clearTimeout(this.limit);
+    clearTimeout(this.timer);
   }
 }
 
-function openSocket(wanted: Parameters<SocketFactory>[0], settings: ConnectionSettings): Socket {
-  const { host, port, ssl, onConnect } = wanted;
+function openSocket(socketOptions: Parameters<SocketFactory>[0], settings: ConnectionSettings): Socket {
+  const { host, port, ssl, onConnect } = socketOptions;
   const { family } = settings.socket;
   if (!ssl) return connect({ host, port, family }, onConnect);
   const servername = isIP(host) ? {} : { servername: host };

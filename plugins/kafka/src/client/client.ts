@@ -1,8 +1,8 @@
 import { type Clock, kindOf, sleep } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
-import { CODE, isNetworkFailure, nameOf, authorizationError } from "../classify.ts";
+import { errors } from "@mqb/sdk";
+import { CODE, isNetworkFailure, errorName, authorizationError } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
-import { kafkaErrors } from "../errors.ts";
 import { BrokerConnection } from "./broker.ts";
 import { type BrokerAddress, type ConnectionSettings, describeBroker } from "./settings.ts";
 
@@ -15,7 +15,7 @@ export interface TopicInfo {
 }
 
 /** A coordinator is not available immediately after its first use or a cluster restart. */
-const COORDINATOR_PAUSE_MS = 200;
+const COORDINATOR_BACKOFF_MS = 200;
 const COORDINATOR_ATTEMPTS = 50;
 /** Delay before the next bootstrap address is tried in parallel. */
 const BOOTSTRAP_STAGGER_MS = 250;
@@ -91,7 +91,10 @@ export class KafkaClient {
    */
   broker(nodeId: number, purpose: string, inFlight?: number): Promise<BrokerConnection> {
     const address = this.brokers.get(nodeId);
-    if (!address) return Promise.reject(kafkaErrors.UNREACHABLE({ target: `broker ${nodeId}`, reason: "unknown" }));
+    if (!address)
+      return Promise.reject(
+        errors.CONNECT_FAILED({ target: `Kafka broker ${nodeId}`, reason: "it is not in the cluster metadata" }),
+      );
     return this.connectionTo(address, `${purpose} ${describeBroker(address)}`, inFlight);
   }
 
@@ -102,8 +105,8 @@ export class KafkaClient {
   }
 
   /** The coordinator of a group or transactional id. */
-  coordinator(of: "group" | "transaction", key: string, signal: AbortSignal): Promise<BrokerConnection> {
-    return this.withFailover(() => this.findCoordinator(of, key, signal), signal);
+  coordinator(type: "group" | "transaction", key: string, signal: AbortSignal): Promise<BrokerConnection> {
+    return this.withFailover(() => this.findCoordinator(type, key, signal), signal);
   }
 
   /** Retries an idempotent operation while its broker is down and the rest of the cluster is reachable. */
@@ -114,18 +117,18 @@ export class KafkaClient {
         return await operation();
       } catch (error) {
         if (!this.isCluster || !isNetworkFailure(error) || this.clock.monotonic() > deadline) throw error;
-        if (!(await sleep(this.clock, COORDINATOR_PAUSE_MS, signal))) throw error;
+        if (!(await sleep(this.clock, COORDINATOR_BACKOFF_MS, signal))) throw error;
         await this.anyBroker();
       }
     }
   }
 
   private async findCoordinator(
-    of: "group" | "transaction",
+    type: "group" | "transaction",
     key: string,
     signal: AbortSignal,
   ): Promise<BrokerConnection> {
-    const coordinatorType = of === "group" ? 0 : 1;
+    const coordinatorType = type === "group" ? 0 : 1;
     for (let attempt = 1; ; attempt++) {
       const broker = await this.anyBroker();
       const response = await broker.request<{
@@ -134,15 +137,18 @@ export class KafkaClient {
       }>("GroupCoordinator", { groupId: key, coordinatorType });
       if (response.errorCode === 0) {
         const { host, port } = response.coordinator;
-        return this.connectionTo({ host, port }, `${of} ${describeBroker({ host, port })}`);
+        return this.connectionTo({ host, port }, `${type} ${describeBroker({ host, port })}`);
       }
-      const what = `the ${of === "group" ? "consumer group" : "transactional id"} "${key}"`;
-      const rejected = authorizationError(response.errorCode, what);
+      const resource = `the ${type === "group" ? "consumer group" : "transactional id"} "${key}"`;
+      const rejected = authorizationError(response.errorCode, resource);
       if (rejected) throw rejected;
-      const waits = [CODE.COORDINATOR_NOT_AVAILABLE, CODE.COORDINATOR_LOAD_IN_PROGRESS] as number[];
-      const error = kafkaErrors.NO_COORDINATOR({ of: what, reason: nameOf(response.errorCode) });
-      if (attempt >= COORDINATOR_ATTEMPTS || !waits.includes(response.errorCode)) throw error;
-      if (!(await sleep(this.clock, COORDINATOR_PAUSE_MS, signal))) throw error;
+      const retriable = [CODE.COORDINATOR_NOT_AVAILABLE, CODE.COORDINATOR_LOAD_IN_PROGRESS] as number[];
+      const error = errors.UNAVAILABLE({
+        target: `the coordinator of ${resource}`,
+        reason: errorName(response.errorCode),
+      });
+      if (attempt >= COORDINATOR_ATTEMPTS || !retriable.includes(response.errorCode)) throw error;
+      if (!(await sleep(this.clock, COORDINATOR_BACKOFF_MS, signal))) throw error;
     }
   }
 
@@ -150,7 +156,9 @@ export class KafkaClient {
   async anyBroker(): Promise<BrokerConnection> {
     if (this.control && !this.control.isLost) return this.control;
     const { brokers } = this.settings;
-    const known = [...this.brokers.values()].filter((one) => !brokers.some((other) => same(one, other)));
+    const known = [...this.brokers.values()].filter(
+      (address) => !brokers.some((other) => isSameAddress(address, other)),
+    );
     const attempts: Promise<BrokerConnection>[] = [];
     const done = new AbortController();
     try {
@@ -162,9 +170,9 @@ export class KafkaClient {
       }
       return (this.control = await Promise.any(attempts));
     } catch (failure) {
-      const { errors } = failure as AggregateError;
+      const failures = (failure as AggregateError).errors;
       // A rejected login explains more than an unreachable address.
-      throw errors.find((error) => kindOf(error, "connection") === "config") ?? errors.at(-1);
+      throw failures.find((error) => kindOf(error, "connection") === "config") ?? failures.at(-1);
     } finally {
       done.abort();
     }
@@ -182,13 +190,13 @@ export class KafkaClient {
   }
 
   private async connectionTo(address: BrokerAddress, key: string, inFlight?: number): Promise<BrokerConnection> {
-    const before = this.connections.get(key);
-    if (before) {
-      const connection = await before;
+    const cached = this.connections.get(key);
+    if (cached) {
+      const connection = await cached;
       if (!connection.isLost) return connection;
-      if (this.connections.get(key) !== before) return this.connectionTo(address, key, inFlight);
+      if (this.connections.get(key) !== cached) return this.connectionTo(address, key, inFlight);
     }
-    if (this.closing.signal.aborted) throw kafkaErrors.CLOSED({ what: "client" });
+    if (this.closing.signal.aborted) throw errors.CLOSED({ target: "the Kafka client" });
     const { driver, settings, tlsConfig } = this.options;
     const options = { driver, settings, tlsConfig, ...(inFlight === undefined ? {} : { inFlight }) };
     const opening = BrokerConnection.open(address, options, this.closing.signal);
@@ -200,6 +208,6 @@ export class KafkaClient {
   }
 }
 
-function same(a: BrokerAddress, b: BrokerAddress): boolean {
+function isSameAddress(a: BrokerAddress, b: BrokerAddress): boolean {
   return a.host === b.host && a.port === b.port;
 }

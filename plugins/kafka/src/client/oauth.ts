@@ -30,7 +30,7 @@ export function oauthBearer(config: KafkaConfig, timeoutMs: number, clock: Clock
         if (!challenge) return;
         credentials?.invalidate();
         const reason = challenge.replaceAll(token, "***");
-        throw kafkaErrors.NOT_LOGGED_IN({ target: `${host}:${port}`, mechanism: "OAUTHBEARER", reason });
+        throw kafkaErrors.AUTH_FAILED({ target: `${host}:${port}`, mechanism: "OAUTHBEARER", reason });
       },
     }),
   };

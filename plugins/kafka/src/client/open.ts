@@ -36,11 +36,11 @@ export async function createClient(
   const location = { baseDir: context.baseDir, path: `${context.path}.kafka.tls`, role: "client" } as const;
   const [driver, material] = await Promise.all([loadDriver(), readTls(tlsConfig, location)]);
   const { sasl } = securityOf(config, options);
-  const { ciphers, checksName, family } = options;
+  const { ciphers, verifiesHostname, family } = options;
   const tls = material && {
     ...withoutContext(material, ciphers),
     ...(ciphers === undefined ? {} : { ciphers }),
-    ...(checksName ? {} : { checkServerIdentity: () => undefined }),
+    ...(verifiesHostname ? {} : { checkServerIdentity: () => undefined }),
   };
   const login = usesOAuth(config)
     ? oauthBearer(config, options.connectTimeoutMs, context.clock)

@@ -1,10 +1,11 @@
 import { codeOf, sleep } from "@mqb/core/plugin";
-import { CODE, nameOf, authorizationError } from "../classify.ts";
+import { errors } from "@mqb/sdk";
+import { CODE, errorName, authorizationError } from "../classify.ts";
 import { kafkaErrors } from "../errors.ts";
 import type { KafkaClient, TopicInfo } from "./client.ts";
 
 const CREATE_TOPICS = 19;
-const PAUSE_MS = 100;
+const BACKOFF_MS = 100;
 /** A new topic takes time to reach every broker's metadata. */
 const ATTEMPTS = 100;
 const MISSING_ATTEMPTS = 50;
@@ -20,14 +21,14 @@ export async function findTopic(client: KafkaClient, topic: string, side: TopicS
   if (rejected) throw rejected;
   if (code === CODE.INVALID_TOPIC) throw kafkaErrors.INVALID_TOPIC({ topic });
   if (code === CODE.UNKNOWN_TOPIC_OR_PARTITION) throw kafkaErrors.NO_TOPIC({ topic, side });
-  throw kafkaErrors.NO_LEADER({ topic, partition: 0, reason: nameOf(code) });
+  throw kafkaErrors.NO_LEADER({ topic, partition: 0, reason: errorName(code) });
 }
 
 /**
  * Like `findTopic`, but retries for five seconds, because a broker that has just started may not know an existing topic
  * yet.
  */
-export async function findTopicAgain(
+export async function findTopicWithRetry(
   client: KafkaClient,
   topic: string,
   side: TopicSide,
@@ -38,7 +39,7 @@ export async function findTopicAgain(
       return await findTopic(client, topic, side);
     } catch (error) {
       if (codeOf(error) !== kafkaErrors.NO_TOPIC.code || attempt >= MISSING_ATTEMPTS) throw error;
-      if (!(await sleep(client.clock, PAUSE_MS, signal))) throw error;
+      if (!(await sleep(client.clock, BACKOFF_MS, signal))) throw error;
     }
   }
 }
@@ -68,7 +69,7 @@ export async function ensureTopic(
       throw kafkaErrors.NO_LEADER({ topic, partition: found?.leaders.indexOf(-1) ?? 0, reason: "it has none yet" });
     }
     if (isMissing) await create(client, topic, layout);
-    if (!(await sleep(client.clock, PAUSE_MS, signal))) throw kafkaErrors.CLOSED({ what: "client" });
+    if (!(await sleep(client.clock, BACKOFF_MS, signal))) throw errors.CLOSED({ target: "the Kafka client" });
   }
 }
 
@@ -76,15 +77,15 @@ async function create(client: KafkaClient, topic: string, { partitions, replicas
   const broker = await client.controller();
   // Brokers since 2.4 read -1 as their default (KIP-464).
   const replicationFactor = replicas ?? (broker.supports(CREATE_TOPICS, 4) ? -1 : 1);
-  const wanted = { topic, numPartitions: partitions, replicationFactor, replicaAssignment: [], configEntries: [] };
+  const request = { topic, numPartitions: partitions, replicationFactor, replicaAssignment: [], configEntries: [] };
   const response = await broker.request<{
     readonly topicErrors: readonly { readonly errorCode: number; readonly errorMessage?: string | null }[];
-  }>("CreateTopics", { topics: [wanted], validateOnly: false, timeout: 10_000 });
+  }>("CreateTopics", { topics: [request], validateOnly: false, timeout: 10_000 });
   const { errorCode = 0, errorMessage } = response.topicErrors[0] ?? {};
   // Another client created it first, or the controller changed. The next metadata request resolves both.
-  const fine: readonly number[] = [0, CODE.TOPIC_ALREADY_EXISTS, CODE.NOT_CONTROLLER, CODE.REQUEST_TIMED_OUT];
-  if (fine.includes(errorCode)) return;
+  const ignored: readonly number[] = [0, CODE.TOPIC_ALREADY_EXISTS, CODE.NOT_CONTROLLER, CODE.REQUEST_TIMED_OUT];
+  if (ignored.includes(errorCode)) return;
   if (errorCode === CODE.INVALID_TOPIC) throw kafkaErrors.INVALID_TOPIC({ topic });
   const rejected = authorizationError(errorCode, `to create the topic "${topic}"`);
-  throw rejected ?? kafkaErrors.NOT_CREATED({ topic, reason: errorMessage || nameOf(errorCode) });
+  throw rejected ?? kafkaErrors.NOT_CREATED({ topic, reason: errorMessage || errorName(errorCode) });
 }

@@ -6,7 +6,7 @@ export interface Driver {
   readonly requests: Readonly<Record<ApiName, RequestDefinition>>;
   readonly apiKeys: Readonly<Record<ApiName, number>>;
   /** Selects the newest version that kafkajs and the broker support. Throws if there is none. */
-  readonly lookup: (versions: ApiVersions) => (apiKey: number, definition: RequestDefinition) => RequestMaker;
+  readonly lookup: (versions: ApiVersions) => (apiKey: number, definition: RequestDefinition) => RequestFactory;
 }
 
 export type ApiName =
@@ -33,7 +33,7 @@ export type ApiVersions = Readonly<
 
 export interface RequestDefinition {
   readonly versions: readonly string[];
-  readonly protocol: (version: { readonly version: number }) => RequestMaker;
+  readonly protocol: (version: { readonly version: number }) => RequestFactory;
 }
 
 export interface DriverRequest {
@@ -43,7 +43,7 @@ export interface DriverRequest {
   readonly encode: () => unknown;
 }
 
-export type RequestMaker = (parameters?: object) => {
+export type RequestFactory = (parameters?: object) => {
   readonly request: DriverRequest;
   readonly response: { readonly decode: (bytes: Buffer) => Promise<unknown> };
   readonly requestTimeout?: number;
@@ -153,7 +153,7 @@ export async function loadDriver(): Promise<Driver> {
  * negative delay forever, which costs a tenth of a core per idle connection. It also measures timeouts and throttling
  * with the wall clock, so adjusting the clock breaks both.
  */
-export function repairQueue(queue: RequestQueue): void {
+export function patchRequestQueue(queue: RequestQueue): void {
   const { sendSocketRequest } = queue;
   const now = (): number => performance.now();
   queue.throttledUntil = Number.NEGATIVE_INFINITY;
@@ -178,12 +178,12 @@ export function repairQueue(queue: RequestQueue): void {
   };
   queue.scheduleRequestTimeoutCheck = () => {
     queue.destroy();
-    const look = (): void => {
+    const checkTimeouts = (): void => {
       for (const request of [...queue.inflight.values()])
         if (now() - request.sentAt! > request.requestTimeout) request.timeoutRequest();
       if (!queue.isConnected()) queue.destroy();
     };
-    queue.requestTimeoutIntervalId = setInterval(look, Math.min(queue.requestTimeout, MAX_POLL_INTERVAL_MS));
+    queue.requestTimeoutIntervalId = setInterval(checkTimeouts, Math.min(queue.requestTimeout, MAX_POLL_INTERVAL_MS));
   };
 }
 

@@ -7,7 +7,7 @@ export interface ConnectionOptions {
   protocol?: "plaintext" | "ssl" | "sasl_plaintext" | "sasl_ssl";
   mechanism?: SaslMechanism;
   verifies?: boolean;
-  checksName: boolean;
+  verifiesHostname: boolean;
   ciphers?: string;
   connectTimeoutMs: number;
   requestTimeoutMs: number;
@@ -20,7 +20,7 @@ export interface ConnectionOptions {
 export function connectionDefaults(): ConnectionOptions {
   return {
     clientId: "mqb",
-    checksName: true,
+    verifiesHostname: true,
     connectTimeoutMs: 30_000,
     requestTimeoutMs: 30_000,
     family: 0,
@@ -32,8 +32,8 @@ export function connectionDefaults(): ConnectionOptions {
 
 const mechanism = choice<ConnectionOptions, SaslMechanism>(
   Object.fromEntries(SASL_MECHANISMS.map((name) => [name.toLowerCase(), name])),
-  (into, value) => {
-    into.mechanism = value;
+  (options, value) => {
+    options.mechanism = value;
   },
 );
 const field = (name: string) => ({ rejected: `use the field \`${name}\`` });
@@ -62,50 +62,50 @@ export const CONNECTION_OPTIONS: OptionTable<ConnectionOptions> = {
   ...FIELDS,
   ...RECONNECTS,
   "client.id": {
-    take(value, into) {
-      into.clientId = value;
+    apply(value, options) {
+      options.clientId = value;
       return undefined;
     },
   },
   "security.protocol": choice(
     { plaintext: "plaintext", ssl: "ssl", sasl_plaintext: "sasl_plaintext", sasl_ssl: "sasl_ssl" } as const,
-    (into, value) => {
-      into.protocol = value;
+    (options, value) => {
+      options.protocol = value;
     },
   ),
   "sasl.mechanism": mechanism,
   "sasl.mechanisms": mechanism,
-  "enable.ssl.certificate.verification": flag((into, value) => {
-    into.verifies = value;
+  "enable.ssl.certificate.verification": flag((options, value) => {
+    options.verifies = value;
   }),
-  "ssl.endpoint.identification.algorithm": choice({ https: true, none: false }, (into, value) => {
-    into.checksName = value;
+  "ssl.endpoint.identification.algorithm": choice({ https: true, none: false }, (options, value) => {
+    options.verifiesHostname = value;
   }),
   "ssl.cipher.suites": {
-    take(value, into) {
-      into.ciphers = value;
+    apply(value, options) {
+      options.ciphers = value;
       return undefined;
     },
   },
-  "socket.connection.setup.timeout.ms": number(1000, 2_147_483_647, (into, value) => {
-    into.connectTimeoutMs = value;
+  "socket.connection.setup.timeout.ms": number(1000, 2_147_483_647, (options, value) => {
+    options.connectTimeoutMs = value;
   }),
-  "socket.timeout.ms": number(10, 300_000, (into, value) => {
-    into.requestTimeoutMs = value;
+  "socket.timeout.ms": number(10, 300_000, (options, value) => {
+    options.requestTimeoutMs = value;
   }),
-  "broker.address.family": choice({ any: 0, v4: 4, v6: 6 } as const, (into, value) => {
-    into.family = value;
+  "broker.address.family": choice({ any: 0, v4: 4, v6: 6 } as const, (options, value) => {
+    options.family = value;
   }),
-  "socket.keepalive.enable": flag((into, value) => {
-    into.keepAlive = value;
+  "socket.keepalive.enable": flag((options, value) => {
+    options.keepAlive = value;
   }),
-  "socket.nagle.disable": flag((into, value) => {
-    into.noDelay = value;
+  "socket.nagle.disable": flag((options, value) => {
+    options.noDelay = value;
   }),
-  "topic.metadata.refresh.interval.ms": number(1000, 3_600_000, (into, value) => {
-    into.metadataMaxAgeMs = value;
+  "topic.metadata.refresh.interval.ms": number(1000, 3_600_000, (options, value) => {
+    options.metadataMaxAgeMs = value;
   }),
   "allow.auto.create.topics": choice({ false: false }, () => {}),
-  "statistics.interval.ms": { idle: "see the route's status and metrics" },
-  "log.connection.close": { idle: "lost connections are always logged" },
+  "statistics.interval.ms": { ignored: "see the route's status and metrics" },
+  "log.connection.close": { ignored: "lost connections are always logged" },
 };

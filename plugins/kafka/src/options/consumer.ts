@@ -31,8 +31,8 @@ export interface ConsumerOptions extends ConnectionOptions {
   checksums: boolean;
 }
 
-const partitionBytes = number<ConsumerOptions>(1, 1_000_000_000, (into, value) => {
-  into.maxPartitionBytes = value;
+const partitionBytes = number<ConsumerOptions>(1, 1_000_000_000, (options, value) => {
+  options.maxPartitionBytes = value;
 });
 const RESETS = {
   earliest: "earliest",
@@ -45,53 +45,53 @@ const RESETS = {
 } as const;
 
 const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
-  "auto.offset.reset": choice<ConsumerOptions, "earliest" | "latest" | "error">(RESETS, (into, value) => {
-    into.reset = value;
+  "auto.offset.reset": choice<ConsumerOptions, "earliest" | "latest" | "error">(RESETS, (options, value) => {
+    options.reset = value;
   }),
-  "isolation.level": choice({ read_committed: true, read_uncommitted: false }, (into, value) => {
-    into.readsCommitted = value;
+  "isolation.level": choice({ read_committed: true, read_uncommitted: false }, (options, value) => {
+    options.readsCommitted = value;
   }),
-  "session.timeout.ms": number(1, 3_600_000, (into, value) => {
-    into.sessionTimeoutMs = value;
+  "session.timeout.ms": number(1, 3_600_000, (options, value) => {
+    options.sessionTimeoutMs = value;
   }),
-  "heartbeat.interval.ms": number(1, 3_600_000, (into, value) => {
-    into.heartbeatMs = value;
+  "heartbeat.interval.ms": number(1, 3_600_000, (options, value) => {
+    options.heartbeatMs = value;
   }),
-  "max.poll.interval.ms": number(1, 86_400_000, (into, value) => {
-    into.rebalanceTimeoutMs = value;
+  "max.poll.interval.ms": number(1, 86_400_000, (options, value) => {
+    options.rebalanceTimeoutMs = value;
   }),
   "partition.assignment.strategy": {
-    take(value, into) {
+    apply(value, options) {
       const words = value.split(",").map((word) => word.trim());
       const known = words.filter((word): word is Strategy => STRATEGIES.some((one) => one === word));
       if (known.length < words.length)
         return `${STRATEGIES.join(", ")} are supported; both keep reading partitions that stay assigned`;
-      into.strategies = known;
+      options.strategies = known;
       return undefined;
     },
   },
-  "fetch.min.bytes": number(1, 100_000_000, (into, value) => {
-    into.minBytes = value;
+  "fetch.min.bytes": number(1, 100_000_000, (options, value) => {
+    options.minBytes = value;
   }),
-  "fetch.wait.max.ms": number(0, 10_000, (into, value) => {
-    into.maxWaitMs = value;
+  "fetch.wait.max.ms": number(0, 10_000, (options, value) => {
+    options.maxWaitMs = value;
   }),
-  "fetch.max.bytes": number(1, 2_147_483_135, (into, value) => {
-    into.maxBytes = value;
+  "fetch.max.bytes": number(1, 2_147_483_135, (options, value) => {
+    options.maxBytes = value;
   }),
   "max.partition.fetch.bytes": partitionBytes,
   "fetch.message.max.bytes": partitionBytes,
-  "queued.max.messages.kbytes": number(1, 2_097_151, (into, value) => {
-    into.queuedBytes = value * 1024;
+  "queued.max.messages.kbytes": number(1, 2_097_151, (options, value) => {
+    options.queuedBytes = value * 1024;
   }),
-  "queued.min.messages": { idle: "`queued.max.messages.kbytes` limits prefetching" },
-  "check.crcs": flag((into, value) => {
-    into.checksums = value;
+  "queued.min.messages": { ignored: "`queued.max.messages.kbytes` limits prefetching" },
+  "check.crcs": flag((options, value) => {
+    options.checksums = value;
   }),
   "enable.auto.commit": fixed("false", "offsets are committed when the output has accepted the messages"),
   "enable.auto.offset.store": fixed("false", "offsets are stored when the output has accepted the messages"),
   "enable.partition.eof": fixed("true", "a drain needs it"),
-  "auto.commit.interval.ms": { idle: "offsets are committed as soon as the output has accepted the messages" },
+  "auto.commit.interval.ms": { ignored: "offsets are committed as soon as the output has accepted the messages" },
   "group.protocol": fixed("classic", "the newer protocol is not supported"),
   "group.id": { rejected: "use the field `group_id`" },
   "group.instance.id": { rejected: "static membership is not supported" },

@@ -18,8 +18,8 @@ export interface ProducerOptions extends ConnectionOptions {
   /** How long to wait for a partition without a leader. The option value 0 means no limit. */
   deliveryTimeoutMs: number;
   /** How long to retry a request without a response: a few seconds, or `deliveryTimeoutMs` if that was set. */
-  repeatTimeoutMs: number;
-  retryPauseMs: number;
+  retryTimeoutMs: number;
+  retryBackoffMs: number;
   maxInFlight: number;
   /** Maximum unconfirmed bytes with `delayed_ack`. */
   queuedBytes: number;
@@ -27,26 +27,26 @@ export interface ProducerOptions extends ConnectionOptions {
 }
 
 interface Draft extends ProducerOptions {
-  idempotenceSaid?: boolean;
+  isIdempotenceExplicit?: boolean;
 }
 
 const compression = choice<Draft, CompressionName>(
   Object.fromEntries(Object.keys(CODECS).map((name) => [name, name as CompressionName])),
-  (into, value) => {
-    into.compression = value;
+  (options, value) => {
+    options.compression = value;
   },
 );
-const acks = choice<Draft, -1 | 0 | 1>({ all: -1, "-1": -1, "0": 0, "1": 1 }, (into, value) => {
-  into.acks = value;
+const acks = choice<Draft, -1 | 0 | 1>({ all: -1, "-1": -1, "0": 0, "1": 1 }, (options, value) => {
+  options.acks = value;
 });
-const deliveryTimeout = number<Draft>(0, 2_147_483_647, (into, value) => {
-  into.deliveryTimeoutMs = value === 0 ? Number.POSITIVE_INFINITY : value;
-  into.repeatTimeoutMs = into.deliveryTimeoutMs;
+const deliveryTimeout = number<Draft>(0, 2_147_483_647, (options, value) => {
+  options.deliveryTimeoutMs = value === 0 ? Number.POSITIVE_INFINITY : value;
+  options.retryTimeoutMs = options.deliveryTimeoutMs;
 });
-const inFlight = number<Draft>(1, 1_000_000, (into, value) => {
-  into.maxInFlight = value;
+const inFlight = number<Draft>(1, 1_000_000, (options, value) => {
+  options.maxInFlight = value;
 });
-const lingers = { idle: "batches are sent immediately; the route's `batch_size` limits their size" };
+const lingers = { ignored: "batches are sent immediately; the route's `batch_size` limits their size" };
 const retries = {
   rejected: "leader changes are retried until `delivery.timeout.ms`; use the `retry` middleware for other errors",
 };
@@ -54,50 +54,50 @@ const retries = {
 const PRODUCER_OPTIONS: OptionTable<Draft> = {
   acks,
   "request.required.acks": acks,
-  "enable.idempotence": flag((into, value) => {
-    into.idempotent = value;
-    into.idempotenceSaid = true;
+  "enable.idempotence": flag((options, value) => {
+    options.idempotent = value;
+    options.isIdempotenceExplicit = true;
   }),
   "compression.type": compression,
   "compression.codec": compression,
   "compression.level": { rejected: "the compression level is fixed" },
   partitioner: choice(
     Object.fromEntries(PARTITIONERS.map((name) => [name, name])) as Record<string, PartitionerName>,
-    (into, value) => {
-      into.partitioner = value;
+    (options, value) => {
+      options.partitioner = value;
     },
   ),
-  "batch.num.messages": number(1, 1_000_000, (into, value) => {
-    into.maxBatchRecords = value;
+  "batch.num.messages": number(1, 1_000_000, (options, value) => {
+    options.maxBatchRecords = value;
   }),
-  "batch.size": number(1, 2_147_483_647, (into, value) => {
-    into.maxBatchBytes = value;
+  "batch.size": number(1, 2_147_483_647, (options, value) => {
+    options.maxBatchBytes = value;
   }),
-  "message.max.bytes": number(1000, 1_000_000_000, (into, value) => {
-    into.maxBatchBytes = value;
+  "message.max.bytes": number(1000, 1_000_000_000, (options, value) => {
+    options.maxBatchBytes = value;
   }),
-  "request.timeout.ms": number(1, 900_000, (into, value) => {
-    into.ackTimeoutMs = value;
-    into.requestTimeoutMs = Math.max(into.requestTimeoutMs, value);
+  "request.timeout.ms": number(1, 900_000, (options, value) => {
+    options.ackTimeoutMs = value;
+    options.requestTimeoutMs = Math.max(options.requestTimeoutMs, value);
   }),
   "delivery.timeout.ms": deliveryTimeout,
   "message.timeout.ms": deliveryTimeout,
-  "retry.backoff.ms": number(1, 300_000, (into, value) => {
-    into.retryPauseMs = value;
+  "retry.backoff.ms": number(1, 300_000, (options, value) => {
+    options.retryBackoffMs = value;
   }),
   "max.in.flight": inFlight,
   "max.in.flight.requests.per.connection": inFlight,
-  "queue.buffering.max.kbytes": number(1, 2_147_483_647, (into, value) => {
-    into.queuedBytes = value * 1024;
+  "queue.buffering.max.kbytes": number(1, 2_147_483_647, (options, value) => {
+    options.queuedBytes = value * 1024;
   }),
   "queue.buffering.max.messages": { rejected: "use queue.buffering.max.kbytes, which bounds memory" },
-  "transaction.timeout.ms": number(1000, 2_147_483_647, (into, value) => {
-    into.transactionTimeoutMs = value;
+  "transaction.timeout.ms": number(1000, 2_147_483_647, (options, value) => {
+    options.transactionTimeoutMs = value;
   }),
   "transactional.id": { rejected: "use the field `transactional_id`" },
   "linger.ms": lingers,
   "queue.buffering.max.ms": lingers,
-  "sticky.partitioning.linger.ms": { idle: "each record without a key goes to a random partition" },
+  "sticky.partitioning.linger.ms": { ignored: "each record without a key goes to a random partition" },
   retries,
   "message.send.max.retries": retries,
   "delivery.report.only.error": { rejected: "delivery reports are not exposed; see `delayed_ack`" },
@@ -120,8 +120,8 @@ export function producerOptions(list: OptionList | null | undefined): {
     maxBatchBytes: 1_000_000,
     ackTimeoutMs: 30_000,
     deliveryTimeoutMs: 30_000,
-    repeatTimeoutMs: 5000,
-    retryPauseMs: 100,
+    retryTimeoutMs: 5000,
+    retryBackoffMs: 100,
     maxInFlight: IDEMPOTENT_IN_FLIGHT,
     queuedBytes: 32 * 1024 * 1024,
     transactionTimeoutMs: 60_000,
@@ -131,7 +131,7 @@ export function producerOptions(list: OptionList | null | undefined): {
     problems.push({ index: (list ?? []).length - 1, level: "error", message });
   // As in librdkafka, weaker acks disable idempotence unless it was enabled explicitly.
   if (draft.acks !== -1) {
-    if (draft.idempotent && draft.idempotenceSaid) conflict('"enable.idempotence" needs "acks" to be all');
+    if (draft.idempotent && draft.isIdempotenceExplicit) conflict('"enable.idempotence" needs "acks" to be all');
     draft.idempotent = false;
   }
   if (draft.idempotent && draft.maxInFlight > IDEMPOTENT_IN_FLIGHT)

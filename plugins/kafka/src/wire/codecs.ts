@@ -26,11 +26,11 @@ export class Codecs {
 
   /** Rejects with a `config` error when the package of a codec cannot be loaded. */
   async load(codec: number): Promise<RecordCodec> {
-    const known = this.loaded.get(codec);
-    if (known) return known;
-    const made = await loadCodec(codec);
-    this.loaded.set(codec, made);
-    return made;
+    const cached = this.loaded.get(codec);
+    if (cached) return cached;
+    const created = await loadCodec(codec);
+    this.loaded.set(codec, created);
+    return created;
   }
 }
 

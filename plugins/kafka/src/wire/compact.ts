@@ -13,7 +13,7 @@ export function uvarint(value: number): Buffer {
   return Buffer.from(bytes);
 }
 
-export function compactText(text: string): Buffer {
+export function compactString(text: string): Buffer {
   const bytes = Buffer.from(text);
   return Buffer.concat([uvarint(bytes.length + 1), bytes]);
 }

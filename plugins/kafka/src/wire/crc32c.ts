@@ -2,8 +2,8 @@ const POLYNOMIAL = 0x82f63b78;
 const TABLES = createTables();
 
 /** Returns the CRC-32C of `bytes[start..end)`, continuing from a previous result or 0. */
-export function crc32c(bytes: Uint8Array, start: number, end: number, before = 0): number {
-  let crc = ~before;
+export function crc32c(bytes: Uint8Array, start: number, end: number, previous = 0): number {
+  let crc = ~previous;
   let at = start;
   // Slicing-by-8.
   for (const last = end - 7; at < last; at += 8) {
@@ -30,8 +30,8 @@ function createTables(): Int32Array {
     tables[byte] = crc;
   }
   for (let at = 256; at < tables.length; at++) {
-    const before = tables[at - 256]!;
-    tables[at] = (before >>> 8) ^ tables[before & 255]!;
+    const previous = tables[at - 256]!;
+    tables[at] = (previous >>> 8) ^ tables[previous & 255]!;
   }
   return tables;
 }

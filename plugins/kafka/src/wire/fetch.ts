@@ -25,37 +25,37 @@ export interface FetchedPartition {
 
 /** Encodes a fetch request. */
 export function fetchRequest(
-  wanted: ReadonlyMap<string, readonly { readonly partition: number; readonly offset: number }[]>,
+  topics: ReadonlyMap<string, readonly { readonly partition: number; readonly offset: number }[]>,
   limits: FetchLimits,
   version: number,
 ): Buffer {
-  const isNew = version >= 11;
+  const isV11 = version >= 11;
   let size = 64;
-  for (const [topic, partitions] of wanted) size += 6 + 3 * topic.length + 40 * partitions.length;
+  for (const [topic, partitions] of topics) size += 6 + 3 * topic.length + 40 * partitions.length;
   const bytes = Buffer.allocUnsafe(size);
   let at = bytes.writeInt32BE(-1, 0);
   at = bytes.writeInt32BE(limits.maxWaitMs, at);
   at = bytes.writeInt32BE(limits.minBytes, at);
   at = bytes.writeInt32BE(limits.maxBytes, at);
   at = bytes.writeInt8(limits.readsCommitted ? 1 : 0, at);
-  if (isNew) {
+  if (isV11) {
     at = bytes.writeInt32BE(0, at);
     at = bytes.writeInt32BE(-1, at);
   }
-  at = bytes.writeInt32BE(wanted.size, at);
-  for (const [topic, partitions] of wanted) {
+  at = bytes.writeInt32BE(topics.size, at);
+  for (const [topic, partitions] of topics) {
     const length = bytes.write(topic, at + 2);
     bytes.writeInt16BE(length, at);
     at = bytes.writeInt32BE(partitions.length, at + 2 + length);
     for (const { partition, offset } of partitions) {
       at = bytes.writeInt32BE(partition, at);
-      if (isNew) at = bytes.writeInt32BE(-1, at);
+      if (isV11) at = bytes.writeInt32BE(-1, at);
       at = bytes.writeBigInt64BE(BigInt(offset), at);
-      if (isNew) at = bytes.writeBigInt64BE(-1n, at);
+      if (isV11) at = bytes.writeBigInt64BE(-1n, at);
       at = bytes.writeInt32BE(limits.maxPartitionBytes, at);
     }
   }
-  if (isNew) {
+  if (isV11) {
     at = bytes.writeInt32BE(0, at);
     at = bytes.writeInt16BE(0, at);
   }
@@ -67,10 +67,10 @@ export function parseFetched(
   bytes: Buffer,
   version: number,
 ): { readonly error: number; readonly partitions: FetchedPartition[] } {
-  const isNew = version >= 11;
+  const isV11 = version >= 11;
   const partitions: FetchedPartition[] = [];
-  const error = isNew ? bytes.readInt16BE(4) : 0;
-  let at = isNew ? 10 : 4;
+  const error = isV11 ? bytes.readInt16BE(4) : 0;
+  let at = isV11 ? 10 : 4;
   let topics = bytes.readInt32BE(at);
   at += 4;
   for (; topics > 0; topics--) {
@@ -83,7 +83,7 @@ export function parseFetched(
       const partition = bytes.readInt32BE(at);
       const code = bytes.readInt16BE(at + 4);
       const highWatermark = readOffset(bytes, at + 6);
-      at += isNew ? 30 : 22;
+      at += isV11 ? 30 : 22;
       const aborted: AbortedTransaction[] = [];
       let transactions = bytes.readInt32BE(at);
       at += 4;
@@ -91,7 +91,7 @@ export function parseFetched(
         aborted.push({ producerId: bytes.readBigInt64BE(at), firstOffset: readOffset(bytes, at + 8) });
         at += 16;
       }
-      if (isNew) at += 4;
+      if (isV11) at += 4;
       const size = Math.max(0, bytes.readInt32BE(at));
       at += 4;
       partitions.push({ topic, partition, error: code, highWatermark, aborted, start: at, end: at + size });

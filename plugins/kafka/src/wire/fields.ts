@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { idFromBigInt, type MessageId, type Metadata } from "@mqb/core/plugin";
 import type { RecordChunk } from "./chunk.ts";
-import { keptHeaders, MAX_EXACT_LENGTH, MAX_HEADERS } from "./exact-headers.ts";
+import { serializeHeaders, MAX_EXACT_LENGTH, MAX_HEADERS } from "./exact-headers.ts";
 import { EXACT_HEADERS, FOREIGN_ID_HEADER, ID_HEADER, isReserved, RECORD, SOURCE, TOMBSTONE } from "./names.ts";
 import { Cursor } from "./record-reader.ts";
 
@@ -11,9 +11,9 @@ const CONTROL_CHARACTER = /\p{Cc}/u;
 
 export interface FieldOptions {
   /** Adds the position as `mqb.src.kafka_*`. */
-  readonly stamps: boolean;
+  readonly addsSourceMetadata: boolean;
   /** Adds the position as `mqb.kafka.*`. */
-  readonly showsPositions: boolean;
+  readonly exposesPositions: boolean;
   /** Called with the record's location when its headers exceed the limits of the exact form. */
   readonly onInexactHeaders: (record: string) => void;
 }
@@ -57,23 +57,23 @@ export class RecordFields {
     const count = headerCount(cursor);
     const start = cursor.at;
     const metadata = new Map<string, string>();
-    let isKept = true;
+    let isLossless = true;
     for (let left = count; left > 0; left--) {
       const name = text(cursor) ?? "";
       const value = text(cursor);
       // A producer must not be able to forge this metadata: a tombstone marker would erase the value in the next topic.
       if (isReserved(name) || name === EXACT_HEADERS || name === TOMBSTONE) continue;
-      if (name !== ID_HEADER) isKept &&= value !== undefined && !value.includes("\ufffd") && !metadata.has(name);
+      if (name !== ID_HEADER) isLossless &&= value !== undefined && !value.includes("\ufffd") && !metadata.has(name);
       metadata.set(name, value ?? "");
     }
-    if (!isKept && !keepExact(metadata, new Cursor(bytes, start), count))
+    if (!isLossless && !storeExactHeaders(metadata, new Cursor(bytes, start), count))
       options.onInexactHeaders(`offset ${offsets[at]} of partition ${partition} of "${topic}"`);
     if (nulls?.[at] === 1) metadata.set(TOMBSTONE, "true");
     if (keys[at]! < 0) metadata.set(RECORD.nullKey, "true");
     else setKey(metadata, bytes.subarray(keys[at], keyEnds[at]));
     if (timestamps[at]! >= 0) metadata.set(RECORD.timestamp, `${timestamps[at]}`);
-    if (options.stamps) this.setPosition(metadata, SOURCE, offsets[at]!);
-    if (options.showsPositions) this.setPosition(metadata, RECORD, offsets[at]!);
+    if (options.addsSourceMetadata) this.setPosition(metadata, SOURCE, offsets[at]!);
+    if (options.exposesPositions) this.setPosition(metadata, RECORD, offsets[at]!);
     return metadata;
   }
 
@@ -107,7 +107,7 @@ function text(cursor: Cursor): string | undefined {
 }
 
 /** `cursor` is at the first of `count` headers. Returns false if they exceed the limits. */
-function keepExact(metadata: Map<string, string>, cursor: Cursor, count: number): boolean {
+function storeExactHeaders(metadata: Map<string, string>, cursor: Cursor, count: number): boolean {
   if (count > MAX_HEADERS) return false;
   const headers: [name: string, value: Buffer | null][] = [];
   for (let left = count; left > 0; left--) {
@@ -117,10 +117,10 @@ function keepExact(metadata: Map<string, string>, cursor: Cursor, count: number)
     if (size > 0) cursor.at += size;
     headers.push([name, size < 0 ? null : cursor.bytes.subarray(start, cursor.at)]);
   }
-  const kept = keptHeaders(headers);
-  if (kept === undefined) return true;
-  if (kept.length > MAX_EXACT_LENGTH) return false;
-  metadata.set(EXACT_HEADERS, kept);
+  const serialized = serializeHeaders(headers);
+  if (serialized === undefined) return true;
+  if (serialized.length > MAX_EXACT_LENGTH) return false;
+  metadata.set(EXACT_HEADERS, serialized);
   return true;
 }
 
@@ -133,9 +133,9 @@ const HEX = /^[0-9a-f]{32}$/i;
 const MAX = (1n << 128n) - 1n;
 
 /** UUID, 32 hex digits, `0x` hex or decimal digits; undefined for anything else. */
-export function parseId(written: string): MessageId | undefined {
-  if (HEX.test(written)) return hyphenated(written.toLowerCase());
-  const lower = written.toLowerCase();
+export function parseId(input: string): MessageId | undefined {
+  if (HEX.test(input)) return hyphenated(input.toLowerCase());
+  const lower = input.toLowerCase();
   if (HYPHENATED.test(lower)) return lower;
   if (/^0x[0-9a-f]{1,32}$/.test(lower) || /^[0-9]{1,39}$/.test(lower)) {
     const value = BigInt(lower);

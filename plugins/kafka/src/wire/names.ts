@@ -4,7 +4,7 @@ export const ID_HEADER = "mq_bridge.message_id";
 export const FOREIGN_ID_HEADER = "message_id";
 /** Marks a message whose record value is null. */
 export const TOMBSTONE = "mqb.kafka.tombstone";
-/** Holds headers that metadata cannot represent. See `keptHeaders`. */
+/** Holds headers that metadata cannot represent. See `serializeHeaders`. */
 export const EXACT_HEADERS = "mqb.kafka.headers";
 /** Metadata that describes a record. It is never read from headers or written to them. */
 export const RECORD = {
@@ -38,7 +38,7 @@ export const SOURCE = {
   offset: `${RESERVED}kafka_offset`,
 } as const;
 
-/** Whether `keptHeaders` omits a header, because it is written separately or not at all. */
+/** Whether `serializeHeaders` omits a header, because it is written separately or not at all. */
 export function isUnlisted(name: string): boolean {
   return name === ID_HEADER || name === TOMBSTONE || name === EXACT_HEADERS || isReserved(name);
 }

@@ -15,7 +15,7 @@ export interface ReadOptions {
   /** Aborted transactions, whose records are skipped. */
   readonly aborted: readonly AbortedTransaction[];
   /** The maximum decompressed size of one batch. Default: 1 GiB. */
-  readonly maxUnpackedBytes?: number;
+  readonly maxDecompressedBytes?: number;
 }
 
 /** A batch that cannot be read. */
@@ -48,7 +48,7 @@ const LOG_APPEND_TIME = 8;
 /** The size of an empty record: a length and six one-byte fields. */
 const MIN_RECORD_BYTES = 7;
 /** Bytes to decompress at a time, unless one batch is larger. */
-const UNPACKED_AT_ONCE = 512 * 1024;
+const DECOMPRESS_CHUNK_BYTES = 512 * 1024;
 
 /**
  * One partition's batches in a fetch response. They are decompressed on demand, so that prefetched data stays
@@ -63,7 +63,7 @@ export class FetchedRecords {
   private readonly sections: readonly Section[];
   private readonly from: number;
   private readonly codecs: Codecs;
-  private readonly maxUnpackedBytes: number;
+  private readonly maxDecompressedBytes: number;
   private at = 0;
 
   private constructor(
@@ -72,7 +72,7 @@ export class FetchedRecords {
     from: number,
     next: number,
     sections: readonly Section[],
-    { codecs, maxUnpackedBytes = MAX_DECOMPRESSED_BYTES }: ReadOptions,
+    { codecs, maxDecompressedBytes = MAX_DECOMPRESSED_BYTES }: ReadOptions,
   ) {
     this.bytes = bytes;
     this.size = size;
@@ -80,7 +80,7 @@ export class FetchedRecords {
     this.next = next;
     this.sections = sections;
     this.codecs = codecs;
-    this.maxUnpackedBytes = maxUnpackedBytes;
+    this.maxDecompressedBytes = maxDecompressedBytes;
   }
 
   /**
@@ -111,7 +111,7 @@ export class FetchedRecords {
       const count = bytes.readInt32BE(at + 57);
       if (count > next - baseOffset)
         throw new CorruptBatchError(baseOffset, `it has ${count} records for ${next - baseOffset} offsets`);
-      if (next > from && filter.takes(bytes, at, baseOffset, attributes) && count > 0) {
+      if (next > from && filter.accepts(bytes, at, baseOffset, attributes) && count > 0) {
         const codec = attributes & CODEC_BITS;
         if (codec !== 0 && !codecs.get(codec)) await load(codecs, codec, baseOffset);
         const isAppendTime = (attributes & LOG_APPEND_TIME) !== 0;
@@ -142,32 +142,34 @@ export class FetchedRecords {
    */
   read(): RecordChunk {
     const { sections } = this;
-    const isPacked = sections[this.at]!.codec !== 0;
-    const unpacked = isPacked ? new GrowingBuffer(Math.min(UNPACKED_AT_ONCE, 4 * this.size)) : undefined;
+    const isCompressed = sections[this.at]!.codec !== 0;
+    const decompressed = isCompressed ? new GrowingBuffer(Math.min(DECOMPRESS_CHUNK_BYTES, 4 * this.size)) : undefined;
     const locations: Section[] = [];
     let count = 0;
     let size = 0;
     for (; this.at < sections.length; this.at++) {
       const section = sections[this.at]!;
-      const isFull = unpacked !== undefined && unpacked.length >= UNPACKED_AT_ONCE;
-      if ((section.codec !== 0) !== isPacked || isFull) break;
-      const location = unpacked ? this.unpack(section, unpacked) : section;
+      const isFull = decompressed !== undefined && decompressed.length >= DECOMPRESS_CHUNK_BYTES;
+      if ((section.codec !== 0) !== isCompressed || isFull) break;
+      const location = decompressed ? this.decompress(section, decompressed) : section;
       if (section.count * MIN_RECORD_BYTES > location.end - location.start)
         throw new CorruptBatchError(section.baseOffset, `it is too short for ${section.count} records`);
       locations.push(location);
       count += section.count;
       size += location.end - location.start;
     }
-    const bytes = unpacked?.written() ?? this.bytes;
+    const bytes = decompressed?.written() ?? this.bytes;
     const builder = new ChunkBuilder(count);
     for (const location of locations) readSection(bytes, location, this.from, builder);
     return builder.build(bytes, this.isEmpty ? this.next : locations.at(-1)!.next, size);
   }
 
-  private unpack(section: Section, into: GrowingBuffer): Section {
+  private decompress(section: Section, into: GrowingBuffer): Section {
     const start = into.length;
     try {
-      this.codecs.get(section.codec)!.decompress(this.bytes, section.start, section.end, into, this.maxUnpackedBytes);
+      this.codecs
+        .get(section.codec)!
+        .decompress(this.bytes, section.start, section.end, into, this.maxDecompressedBytes);
     } catch (cause) {
       throw new CorruptBatchError(section.baseOffset, (cause as Error).message, cause);
     }
@@ -191,7 +193,7 @@ function readSection(
   into: ChunkBuilder,
 ): void {
   const cursor = new Cursor(bytes, start);
-  let before = baseOffset - 1;
+  let previous = baseOffset - 1;
   for (let i = 0; i < count; i++) {
     const size = cursor.varint();
     const recordEnd = cursor.at + size;
@@ -201,9 +203,9 @@ function readSection(
     const timestamp = isAppendTime ? baseTimestamp : baseTimestamp + delta;
     const offset = baseOffset + cursor.varint();
     // Commits are derived from offsets, so one that jumps ahead would skip records.
-    if (offset <= before || offset >= next)
+    if (offset <= previous || offset >= next)
       throw new CorruptBatchError(baseOffset, `record ${i} has the offset ${offset}`);
-    before = offset;
+    previous = offset;
     const keySize = cursor.varint();
     const key = keySize < 0 ? -1 : cursor.at;
     if (keySize > 0) cursor.at += keySize;
@@ -261,7 +263,7 @@ class AbortedFilter {
     this.waiting = [...aborted].sort((a, b) => a.firstOffset - b.firstOffset);
   }
 
-  takes(bytes: Buffer, at: number, baseOffset: number, attributes: number): boolean {
+  accepts(bytes: Buffer, at: number, baseOffset: number, attributes: number): boolean {
     const isControl = (attributes & CONTROL) !== 0;
     if ((attributes & TRANSACTIONAL) === 0) return !isControl;
     while (this.waiting.length > 0 && this.waiting[0]!.firstOffset <= baseOffset)

@@ -1,20 +1,20 @@
 import type { Metadata } from "@mqb/core/plugin";
-import { exactHeaders, type Header } from "./exact-headers.ts";
+import { restoreHeaders, type Header } from "./exact-headers.ts";
 import { HEX_OF_BYTE, ID_HEADER, isReserved, TOMBSTONE } from "./names.ts";
 
 const ID_NAME = Buffer.from(ID_HEADER);
 const NO_HEADERS: readonly Header[] = [];
-const LEAST = 16 * 1024;
+const INITIAL_CAPACITY = 16 * 1024;
 /** Length prefix, attributes, deltas, lengths and the id header. */
 const RECORD_OVERHEAD = 128;
 
 /** Encodes the records of one batch into a growing buffer. */
 export class RecordWriter {
-  private bytes = Buffer.allocUnsafe(LEAST);
+  private bytes = Buffer.allocUnsafe(INITIAL_CAPACITY);
   length = 0;
   count = 0;
   /** The predicted size of the current record's length prefix. */
-  private guess = 0;
+  private prefixSize = 0;
 
   written(): Buffer {
     return this.bytes.subarray(0, this.length);
@@ -44,7 +44,7 @@ export class RecordWriter {
     else this.bytes[this.length++] = 1;
     if (metadata.get(TOMBSTONE) === "true") this.bytes[this.length++] = 1;
     else this.lengthAndBytes(payload);
-    const headers = metadata.size === 0 ? NO_HEADERS : (exactHeaders(metadata) ?? [...metadata].filter(isHeader));
+    const headers = metadata.size === 0 ? NO_HEADERS : (restoreHeaders(metadata) ?? [...metadata].filter(isHeader));
     this.varint(headers.length + 1);
     this.idHeader(id, idAt);
     for (const [name, value] of headers) this.header(name, value);
@@ -67,8 +67,8 @@ export class RecordWriter {
     this.reserve(capacity);
     const start = this.length;
     // Reserve the predicted size of the length prefix.
-    this.guess = varintSize(capacity - 40);
-    this.length += this.guess;
+    this.prefixSize = varintSize(capacity - 40);
+    this.length += this.prefixSize;
     this.bytes[this.length++] = 0; // attributes
     this.varint(timestampDelta);
     this.varint(this.count++);
@@ -76,12 +76,12 @@ export class RecordWriter {
   }
 
   private finish(start: number): void {
-    const guessed = this.guess;
-    const size = this.length - start - guessed;
+    const predicted = this.prefixSize;
+    const size = this.length - start - predicted;
     const needed = varintSize(size);
-    if (needed !== guessed) {
+    if (needed !== predicted) {
       this.reserve(5);
-      this.bytes.copyWithin(start + needed, start + guessed, this.length);
+      this.bytes.copyWithin(start + needed, start + predicted, this.length);
     }
     const end = start + needed + size;
     this.length = start;

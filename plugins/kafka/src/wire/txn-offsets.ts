@@ -1,4 +1,4 @@
-import { CompactReader, compactText, NO_TAGS, uvarint } from "./compact.ts";
+import { CompactReader, compactString, NO_TAGS, uvarint } from "./compact.ts";
 import type { ProducerIdentity } from "./record-batch.ts";
 
 export const TXN_OFFSET_COMMIT = 28;
@@ -22,11 +22,11 @@ export function txnOffsetsRequest(
   numbers.writeBigInt64BE(producer.id, 0);
   numbers.writeInt16BE(producer.epoch, 8);
   numbers.writeInt32BE(generation, 10);
-  const parts: Buffer[] = [compactText(transactionalId), compactText(groupId), numbers, compactText(memberId)];
+  const parts: Buffer[] = [compactString(transactionalId), compactString(groupId), numbers, compactString(memberId)];
   // No static member, then the topics.
   parts.push(uvarint(0), uvarint(topics.size + 1));
   for (const [topic, offsets] of topics) {
-    parts.push(compactText(topic), uvarint(offsets.length + 1));
+    parts.push(compactString(topic), uvarint(offsets.length + 1));
     for (const { partition, offset } of offsets) {
       const location = Buffer.allocUnsafe(16);
       location.writeInt32BE(partition, 0);

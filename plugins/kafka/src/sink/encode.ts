@@ -1,0 +1,113 @@
+import { idToBytes, type MessageBatch, type Metadata } from "@mqb/core/plugin";
+import { CHANGE_METADATA } from "@mqb/sdk";
+import { RECORD } from "../wire/names.ts";
+import type { Partitioner } from "../wire/partitioner.ts";
+import { RecordWriter } from "../wire/record-writer.ts";
+import type { Identity } from "./identity.ts";
+
+/** The records of one record batch for one partition. */
+export interface Chunk {
+  readonly partition: number;
+  /** The encoded records, possibly compressed. */
+  body: Buffer;
+  /** The codec id of `body`; 0 means uncompressed. */
+  codec: number;
+  /** The indexes of the messages in the route's batch. */
+  readonly positions: readonly number[];
+  /** Absent if the records get the time of sending. */
+  readonly timestamps?: { readonly first: number; readonly max: number } | undefined;
+  /** A record has a key other than its id, so consumers may depend on the order. */
+  readonly isKeyed?: boolean;
+  /** The producer id and sequence of an idempotent write. They are kept while the broker may have stored the batch. */
+  sequencing?: ProducerSequence | undefined;
+}
+
+export interface ProducerSequence {
+  readonly identity: Identity;
+  /** The sequence number of the first record. */
+  readonly sequence: number;
+}
+
+export interface EncodeOptions {
+  readonly partitions: number;
+  readonly partitioner: Partitioner;
+  /** The metadata entry that holds the key. */
+  readonly keyField: string | undefined;
+  /** Whether `mqb.kafka.timestamp` becomes the record's timestamp. */
+  readonly preservesTimestamps?: boolean;
+  readonly maxRecords: number;
+  readonly maxBytes: number;
+}
+
+/** Approximate bytes per record in addition to the payload. */
+export const OVERHEAD = 100;
+
+/** Encodes the messages at `positions` (default: all), preserving their order within each partition. */
+export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positions?: readonly number[]): Chunk[] {
+  const open = new Map<number, Draft>();
+  const drafts: Draft[] = [];
+  const { partitions, partitioner, keyField, maxRecords, maxBytes } = options;
+  const ids = batch.idBytes?.();
+  const count = positions?.length ?? batch.length;
+  for (let n = 0; n < count; n++) {
+    const i = positions ? positions[n]! : n;
+    const id = ids ?? idToBytes(batch.id(i));
+    const idAt = ids ? 16 * i : 0;
+    const metadata = batch.metadata(i);
+    const ownKey = keyOf(metadata, keyField);
+    const key = ownKey === undefined ? id.subarray(idAt, idAt + 16) : ownKey;
+    const partition = partitioner(key, 0, key?.length ?? 0, partitions);
+    const payload = batch.payload(i);
+    const timestamp = options.preservesTimestamps ? timestampOf(metadata) : undefined;
+    let draft = open.get(partition);
+    if (
+      !draft ||
+      draft.writer.count >= maxRecords ||
+      draft.writer.length + payload.length + OVERHEAD > maxBytes ||
+      (draft.timestamps === undefined) !== (timestamp === undefined)
+    ) {
+      const timestamps = timestamp === undefined ? undefined : { first: timestamp, max: timestamp };
+      draft = { partition, writer: new RecordWriter(), positions: [], timestamps, isKeyed: false };
+      open.set(partition, draft);
+      drafts.push(draft);
+    }
+    const { timestamps } = draft;
+    if (timestamps) timestamps.max = Math.max(timestamps.max, timestamp!);
+    draft.writer.message(id, idAt, key, payload, metadata, timestamps ? timestamp! - timestamps.first : 0);
+    draft.positions.push(i);
+    draft.isKeyed ||= ownKey !== undefined;
+  }
+  return drafts.map(({ writer, ...rest }) => ({ ...rest, body: writer.written(), codec: 0 }));
+}
+
+interface Draft {
+  readonly partition: number;
+  readonly writer: RecordWriter;
+  readonly positions: number[];
+  readonly timestamps: { readonly first: number; max: number } | undefined;
+  isKeyed: boolean;
+}
+
+/** The record key: null for no key, undefined for the message id. */
+function keyOf(metadata: Metadata, keyField: string | undefined): Buffer | null | undefined {
+  if (metadata.size === 0) return undefined;
+  const key = metadata.get(keyField ?? RECORD.key);
+  if (key !== undefined) return Buffer.from(key);
+  if (keyField !== undefined && keyField !== RECORD.key) return undefined;
+  const binary = metadata.get(RECORD.keyBase64);
+  if (binary !== undefined) return Buffer.from(binary, "base64");
+  if (metadata.get(RECORD.nullKey) === "true") return null;
+  const primaryKey = metadata.get(CHANGE_METADATA.key);
+  return primaryKey === undefined ? undefined : Buffer.from(primaryKey);
+}
+
+function timestampOf(metadata: Metadata): number | undefined {
+  const value = metadata.get(RECORD.timestamp);
+  return value !== undefined && /^\d+$/.test(value) && Number(value) < 2 ** 52 ? Number(value) : undefined;
+}
+
+/** Bisects a rejected batch, to isolate the invalid record. */
+export function halves(positions: readonly number[]): (readonly number[])[] {
+  const middle = positions.length >> 1;
+  return [positions.slice(0, middle), positions.slice(middle)];
+}

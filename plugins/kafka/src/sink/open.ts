@@ -1,0 +1,124 @@
+import { createHash } from "node:crypto";
+import type { OpenContext, Publisher, Shared } from "@mqb/core/plugin";
+import { isTemplate, once, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
+import { createClient } from "../client/open.ts";
+import { findTopic, ensureTopic } from "../client/topic.ts";
+import { kafkaErrors } from "../errors.ts";
+import { producerOptions } from "../options/producer.ts";
+import { outputTopics } from "../output-topics.ts";
+import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../config.ts";
+import { transactionLink } from "../transaction-source.ts";
+import { Producer } from "./producer.ts";
+import { KafkaPublisher } from "./publisher.ts";
+import { RecordBatches } from "./record-batches.ts";
+import { TransactionalPublisher } from "./transactional.ts";
+
+/** Connects, and finds or creates the topic. The topics of a template are prepared when their first message arrives. */
+export async function openPublisher(
+  config: KafkaConfig,
+  context: OpenContext,
+  isReopened: boolean,
+): Promise<Publisher> {
+  if (config.transactional_id != null && context.path !== "output") {
+    const reason = "the output is nested in another endpoint";
+    throw kafkaErrors.TRANSACTION_INPUT({ id: config.transactional_id, reason });
+  }
+  const topic = topicsOf(config, context.route)[0]!;
+  const shared = await producerFor(config, context);
+  const { value: producer } = shared;
+  const onAbort = (): void => void shared.release();
+  context.signal.addEventListener("abort", onAbort, { once: true });
+  try {
+    if (isTemplate(topic)) await producer.client.topics([]);
+    else await prepareTopic(producer, topic, config, context.signal);
+  } catch (error) {
+    await shared.release();
+    throw error;
+  } finally {
+    context.signal.removeEventListener("abort", onAbort);
+  }
+  outputTopics(context).set(context.path, { clusterId: producer.client.clusterId, topic });
+  const release = (): Promise<void> => {
+    outputTopics(context).delete(context.path);
+    return shared.release();
+  };
+  const recordOptions = {
+    keyField: config.partition_key ?? undefined,
+    // Retention goes by timestamp: a dead letter must not expire early because its record was old.
+    preservesTimestamps: config.preserve_timestamp ?? !context.path.includes(".dlq."),
+  };
+  const settings = { delayedAck: config.delayed_ack ?? false, isReopened, route: context.route, log: context.log };
+  if (isTemplate(topic)) {
+    const open = async (name: string): Promise<Publisher> => {
+      await prepareTopic(producer, name, config, context.signal);
+      const writer = new RecordBatches(producer, name, recordOptions);
+      return new KafkaPublisher(writer, { ...settings, topic: name, release: async () => {} });
+    };
+    const templated = new TemplatedPublisher({ template: topic, target: topic, validate: topicProblem, open }, context);
+    return wrapPublisher(templated, {
+      send: (batch, signal) => templated.send(batch, signal),
+      close: once(async () => {
+        try {
+          await templated.close();
+        } finally {
+          await release();
+        }
+      }),
+    });
+  }
+  const records = new RecordBatches(producer, topic, recordOptions);
+  const publisher = new KafkaPublisher(records, { ...settings, topic, release });
+  if (config.transactional_id == null) return publisher;
+  const transactional = new TransactionalPublisher(
+    publisher,
+    records,
+    config.transactional_id,
+    transactionLink(context),
+    context.draining,
+  );
+  try {
+    await transactional.begin();
+    return transactional;
+  } catch (error) {
+    await transactional.close();
+    throw error;
+  }
+}
+
+async function prepareTopic(
+  producer: Producer,
+  topic: string,
+  config: KafkaConfig,
+  signal: AbortSignal,
+): Promise<void> {
+  const layout = {
+    partitions: config.partitions ?? DEFAULT_PARTITIONS,
+    replicas: config.replication_factor ?? undefined,
+  };
+  const info =
+    config.create_topic === false
+      ? await findTopic(producer.client, topic, "output")
+      : await ensureTopic(producer.client, topic, layout, signal);
+  producer.cacheTopic(topic, info);
+}
+
+function topicProblem(name: string): string | undefined {
+  if (name.startsWith("__")) return "names that start with __ are reserved for Kafka";
+  return TOPIC.test(name) ? undefined : "a topic has 1 to 249 letters, digits, dots, underscores and hyphens";
+}
+
+/** Returns the producer for these connection settings, which is shared unless `shared` is false. */
+async function producerFor(config: KafkaConfig, context: OpenContext): Promise<Shared<Producer>> {
+  const { options } = producerOptions(config.producer_options);
+  const create = async (): Promise<Producer> => new Producer(await createClient(config, options, context), options);
+  // A function cannot be part of the sharing key.
+  if (config.shared === false || config.token_provider) {
+    const value = await create();
+    return { value, release: async () => value.close() };
+  }
+  const { url, username, password, oauth2, tls } = config;
+  const settings = JSON.stringify([url, username, password, oauth2, tls, options, context.baseDir]);
+  // Hashed, because the settings include the password.
+  const key = `kafka producer ${createHash("sha256").update(settings).digest("hex")}`;
+  return context.share(key, create, async (producer) => producer.close());
+}

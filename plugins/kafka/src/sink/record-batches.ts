@@ -1,0 +1,128 @@
+import type { Clock, MessageBatch, MqbError } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
+import { CODE, errorName } from "../classify.ts";
+import { partitionerOf } from "../wire/partitioner.ts";
+import { type Chunk, type EncodeOptions, encodeBatch, halves } from "./encode.ts";
+import { layers } from "./layers.ts";
+import type { Outcomes } from "./outcomes.ts";
+import type { Producer, Transaction, WriteResult } from "./producer.ts";
+import type { BatchWriter } from "./publisher.ts";
+
+type Mapping = Pick<EncodeOptions, "keyField" | "preservesTimestamps">;
+
+interface Job {
+  readonly batch: MessageBatch;
+  readonly outcomes: Outcomes;
+  readonly transaction: Transaction | undefined;
+}
+
+/** Encodes messages as record batches and writes them through kafkajs connections. */
+export class RecordBatches implements BatchWriter {
+  readonly producer: Producer;
+  private readonly topic: string;
+  private readonly mapping: Mapping;
+  /** Resolves when the next write may begin. */
+  private previous: Promise<void> = Promise.resolve();
+  private readonly partitioner;
+
+  constructor(producer: Producer, topic: string, mapping: Mapping) {
+    this.producer = producer;
+    this.topic = topic;
+    this.mapping = mapping;
+    this.partitioner = partitionerOf(producer.options.partitioner);
+  }
+
+  get clock(): Clock {
+    return this.producer.client.clock;
+  }
+
+  get target(): string {
+    return this.producer.client.target;
+  }
+
+  get queuedBytes(): number {
+    return this.producer.options.queuedBytes;
+  }
+
+  get retryCause(): string | undefined {
+    return this.producer.retryCause;
+  }
+
+  /** Batches reach the producer in call order, however long each takes to compress. */
+  async write(batch: MessageBatch, outcomes: Outcomes, transaction?: Transaction): Promise<void> {
+    const job = { batch, outcomes, transaction };
+    const { previous } = this;
+    let release = (): void => {};
+    this.previous = new Promise((resolve) => {
+      release = () => resolve(previous);
+    });
+    try {
+      const chunks = await this.encode(job);
+      await previous;
+      if (transaction || chunks.some(({ isKeyed }) => isKeyed)) {
+        // No pipelining: later records would overtake those of a record batch that is rejected and has to be split.
+        for (const layer of layers(chunks)) await this.writeChunks(job, layer);
+      } else {
+        const written = this.writeChunks(job, chunks);
+        release();
+        await written;
+      }
+    } catch (error) {
+      outcomes.fail(error as Error);
+    } finally {
+      release();
+    }
+  }
+
+  /** Bisects rejected chunks to find the records at fault. Throws any other failure, so that no later record is written. */
+  private async writeChunks(job: Job, chunks: readonly Chunk[]): Promise<void> {
+    const { batch, outcomes, transaction } = job;
+    if (outcomes.isComplete) return;
+    const rejected: (readonly number[])[] = [];
+    let failure: MqbError | undefined;
+    const settled = (chunk: Chunk, written: WriteResult): void => {
+      if (written.type === "failed") failure ??= written.error;
+      if (written.type === "rejected" && chunk.positions.length > 1) rejected.push(chunk.positions);
+      else outcomes.set(chunk.positions, this.errorOf(batch, chunk, written));
+    };
+    await this.producer.write(this.topic, chunks, settled, transaction);
+    if (failure) throw failure;
+    for (const half of rejected.flatMap(halves)) {
+      for (const layer of layers(await this.encode(job, half))) await this.writeChunks(job, layer);
+    }
+  }
+
+  private async encode({ batch, outcomes }: Job, positions?: readonly number[]): Promise<Chunk[]> {
+    const { producer, partitioner, mapping } = this;
+    const { leaders } = await producer.topic(this.topic);
+    // After `send` was aborted, the source may have reused the batch's buffer.
+    if (outcomes.isComplete) return [];
+    const { maxBatchRecords: maxRecords, maxBatchBytes: maxBytes } = producer.options;
+    const options = { partitions: leaders.length, partitioner, ...mapping, maxRecords, maxBytes };
+    const chunks = encodeBatch(batch, options, positions);
+    for (const chunk of chunks) await producer.compress(chunk);
+    return chunks;
+  }
+
+  private errorOf(batch: MessageBatch, chunk: Chunk, written: WriteResult): MqbError | undefined {
+    const target = `the topic "${this.topic}"`;
+    if (written.type === "stored") return undefined;
+    if (written.type === "failed") return written.error;
+    const tooLarge: readonly number[] = [CODE.MESSAGE_TOO_LARGE, CODE.RECORD_LIST_TOO_LARGE];
+    if (tooLarge.includes(written.code)) {
+      const reason = `its payload has ${batch.payload(chunk.positions[0]!).length} bytes`;
+      return errors.MESSAGE_TOO_LARGE({ target, reason }, { hint: "raise max.message.bytes of the topic" });
+    }
+    if (written.code === CODE.INVALID_TIMESTAMP)
+      return errors.REJECTED(
+        { target, reason: `the timestamp ${chunk.timestamps!.first} is out of range` },
+        {
+          hint: "set `preserve_timestamp: false`, or raise message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic",
+        },
+      );
+    return errors.REJECTED(
+      { target: `partition ${chunk.partition} of ${target}`, reason: errorName(written.code) },
+      { hint: "a compacted topic requires a key: set `partition_key` if the source has records without one" },
+    );
+  }
+}

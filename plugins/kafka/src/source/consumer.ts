@@ -1,0 +1,294 @@
+import {
+  batchOf,
+  type Consumer,
+  type Delivery,
+  type EndpointStatus,
+  endOfInput,
+  type OpenContext,
+} from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
+import { asEnvironmentFault } from "../classify.ts";
+import type { KafkaClient } from "../client/client.ts";
+import type { ConsumerOptions } from "../options/consumer.ts";
+import { outputTopics } from "../output-topics.ts";
+import { type TransactionLink, transactionLink } from "../transaction-source.ts";
+import { Codecs } from "../wire/codecs.ts";
+import type { FieldOptions } from "../wire/fields.ts";
+import { TOMBSTONE } from "../wire/names.ts";
+import { AssignedPartitions } from "./assigned.ts";
+import { type Commits, MemberCommits } from "./commits.ts";
+import { toBatch } from "./delivery.ts";
+import { Fetcher, type FetchHost } from "./fetcher.ts";
+import { Generations } from "./generations.ts";
+import { Membership } from "./membership.ts";
+import type { Partition, Segment } from "./partition.ts";
+import { TransactionPositions } from "./positions.ts";
+import type { ConsumerSettings } from "./settings.ts";
+import { Settler } from "./settler.ts";
+import { resetOffset } from "./start-offsets.ts";
+import { SubscriberPositions } from "./subscriber-positions.ts";
+import { Subscription } from "./subscription.ts";
+import { TransactionCommits } from "./transaction-commits.ts";
+import { TransactionInput } from "./transaction-input.ts";
+import { pollHighWatermarks } from "./watermarks.ts";
+
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: () => Promise.resolve() };
+const LEAVE_TIMEOUT_MS = 1000;
+const FLUSH_TIMEOUT_MS = 800;
+
+/**
+ * Reads topics as a member of a consumer group. A delivery holds the queued records of any partitions. Offsets are
+ * committed in the background, so a crash can repeat slightly more than was in flight, but loses nothing.
+ */
+export class KafkaConsumer implements Consumer, FetchHost {
+  readonly client: KafkaClient;
+  readonly options: ConsumerOptions;
+  readonly codecs = new Codecs();
+  private readonly settings: ConsumerSettings;
+  private readonly context: OpenContext;
+  private readonly assigned = new AssignedPartitions();
+  private readonly subscription: Subscription;
+  private readonly fieldOptions: FieldOptions;
+  private inexactHeaders = 0;
+  private readonly membership: Membership;
+  private readonly commits: Commits;
+  private readonly positions: TransactionPositions;
+  private readonly settler: Settler;
+  private readonly generations: Generations;
+  private readonly link: TransactionLink | undefined;
+  private readonly source: TransactionInput;
+  private fetcher: Fetcher | undefined;
+  private readonly stopping = new AbortController();
+  private failure: { readonly error: unknown } | undefined;
+  /** Nothing is delivered while there is no assignment. */
+  private paused = true;
+  private joined: () => void = () => {};
+  private readonly joining: Promise<void>;
+  private wakeReceive: (() => void) | undefined;
+  private closed: Promise<void> | undefined;
+
+  constructor(client: KafkaClient, settings: ConsumerSettings, context: OpenContext) {
+    this.client = client;
+    this.settings = settings;
+    this.options = settings.options;
+    this.context = context;
+    const { assigned, stopping } = this;
+    const { isSubscriber, groupId, topics, options } = settings;
+    const failed = (error: unknown): void => this.failed(error);
+    this.joining = new Promise((resolve) => {
+      this.joined = resolve;
+    });
+    this.fieldOptions = {
+      addsSourceMetadata: settings.addsSourceMetadata,
+      exposesPositions: settings.exposesPositions,
+      onInexactHeaders: (record) => this.warnAboutHeaders(record),
+    };
+    this.subscription = new Subscription(client, topics, context);
+    this.membership = new Membership(client, {
+      subscription: this.subscription,
+      groupId,
+      options,
+      session: context.session,
+      signal: stopping.signal,
+      failed,
+      onGenerationEnd: (reason) => this.generations.onGenerationEnd(reason),
+    });
+    const { member } = this.membership;
+    const link = isSubscriber ? undefined : transactionLink(context);
+    if (link?.sink) {
+      const commits = new TransactionCommits({ link, clock: client.clock, failed });
+      this.commits = commits;
+      this.positions = new TransactionPositions(assigned.partitions, () => commits.pending());
+    } else {
+      this.commits = new MemberCommits({
+        member,
+        clock: client.clock,
+        failed,
+        onGenerationEnd: (reason) => this.membership.end(reason),
+      });
+      this.positions = new TransactionPositions(assigned.partitions, () => []);
+    }
+    this.source = new TransactionInput(groupId, client, member, this.positions);
+    if (link && context.path === "input") {
+      this.link = link;
+      link.source = this.source;
+    }
+    const subscriberPositions = isSubscriber ? new SubscriberPositions(context.session) : undefined;
+    const parts = { client, settings, assigned, subscriberPositions, commits: this.commits };
+    this.settler = new Settler({
+      ...parts,
+      context,
+      failure: () => this.failure,
+      failed,
+      onPartitionIdle: () => {
+        this.fetcher?.wake();
+        this.generations.wake();
+      },
+    });
+    this.generations = new Generations({
+      ...parts,
+      draining: context.draining,
+      membership: this.membership,
+      subscription: this.subscription,
+      signal: stopping.signal,
+      isStopped: () => this.isStopped,
+      onAssigned: () => this.begin(),
+      onRebalance: () => {
+        this.paused = true;
+        this.fetcher?.stop();
+      },
+    });
+  }
+
+  /** Checks the topics and starts to join. A subscriber waits for its assignment, so that it misses no later record. */
+  async open(signal: AbortSignal): Promise<void> {
+    await this.subscription.open();
+    this.generations.run().catch((error: unknown) => this.failed(error));
+    const staleAfterMs = 2 * this.options.maxWaitMs;
+    void pollHighWatermarks(this.client, this.assigned.partitions, staleAfterMs, this.stopping.signal);
+    if (!this.settings.isSubscriber) return;
+    const aborted = new Promise<void>((resolve) => {
+      if (signal.aborted) resolve();
+      else signal.addEventListener("abort", () => resolve(), { once: true });
+    });
+    await Promise.race([this.joining, aborted]);
+    if (this.failure) throw this.failure.error;
+  }
+
+  async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    for (;;) {
+      if (this.failure) throw this.failure.error;
+      if (this.closed) throw errors.CLOSED({ target: "the Kafka input" });
+      const delivery = this.paused ? undefined : this.take(max);
+      if (delivery) return delivery;
+      if (signal.aborted) return EMPTY_DELIVERY;
+      if (this.isDrained()) throw endOfInput();
+      await this.waitForRecords(signal);
+    }
+  }
+
+  close(): Promise<void> {
+    return (this.closed ??= this.shutdown());
+  }
+
+  status(): EndpointStatus {
+    const { topics, groupId, isSubscriber } = this.settings;
+    const error = this.failure?.error ?? this.fetcher?.errors.values().next().value;
+    const { hasJoined, rebalances } = this.generations;
+    const { lateCommits } = this.settler;
+    return {
+      healthy: error === undefined && !this.closed,
+      target: topics.join(","),
+      ...(hasJoined ? { pending: this.assigned.lag } : {}),
+      capacity: this.options.queuedBytes,
+      ...(error instanceof Error ? { error: error.message } : {}),
+      details: {
+        brokers: this.client.target,
+        group: groupId,
+        mode: isSubscriber ? "subscriber" : "group",
+        assigned: this.assigned.names,
+        rebalances,
+        ...(this.inexactHeaders > 0 ? { inexact_headers: this.inexactHeaders } : {}),
+        ...(lateCommits > 0 ? { late_commits: lateCommits } : {}),
+      },
+    };
+  }
+
+  notifyReceiver(): void {
+    const wake = this.wakeReceive;
+    this.wakeReceive = undefined;
+    wake?.();
+  }
+
+  failed(error: unknown): void {
+    if (this.failure || this.closed) return;
+    this.failure = { error: asEnvironmentFault(error) };
+    this.fetcher?.stop();
+    this.joined();
+    this.notifyReceiver();
+    this.membership.end("rebalance");
+  }
+
+  async outOfRange(partition: Partition): Promise<void> {
+    const { position, topic, number } = partition;
+    // Wherever the input started, the oldest remaining record skips the least.
+    const reset = this.options.reset ?? "earliest";
+    const offset = await resetOffset(this.client, partition, reset, this.options.readsCommitted, this.stopping.signal);
+    this.context.log.warn(
+      `offset ${position} of partition ${number} of "${topic}" is out of range; continuing at ${offset}`,
+      { route: this.context.route, topic, partition: number },
+    );
+  }
+
+  private begin(): void {
+    this.fetcher = new Fetcher(this.assigned.updateOrder(), this);
+    this.fetcher.start();
+    this.paused = false;
+    this.joined();
+    this.notifyReceiver();
+  }
+
+  private take(max: number): Delivery | undefined {
+    const segments = this.assigned.take(max);
+    this.fetcher?.wake();
+    if (segments.length === 0) return undefined;
+    const batch = toBatch(segments, this.fieldOptions);
+    if (this.settings.addsSourceMetadata) this.positions.register(batch, segments);
+    this.warnAboutTombstones(segments);
+    return { batch, commit: (dispositions) => this.settler.settle(batch, segments, dispositions) };
+  }
+
+  private warnAboutTombstones(segments: readonly Segment[]): void {
+    const found = segments.find(({ runs }) => runs.some(({ chunk }) => chunk.nulls));
+    const { session, log, route } = this.context;
+    if (!found || session.has(TOMBSTONE) || outputTopics(this.context).has("output")) return;
+    session.set(TOMBSTONE, true);
+    log.warn(
+      `the topic "${found.partition.topic}" contains tombstones. They are delivered as empty payloads with the metadata ${TOMBSTONE}; an output that omits metadata, such as format: raw, writes them as empty records`,
+      { route },
+    );
+  }
+
+  private warnAboutHeaders(record: string): void {
+    if (this.inexactHeaders++ > 0) return;
+    const { log, route } = this.context;
+    log.warn(
+      `the record at ${record} has too many or too large headers to preserve: binary, null and repeated ones are reduced to strings`,
+      { route },
+    );
+  }
+
+  private isDrained(): boolean {
+    return this.context.draining && !this.paused && this.assigned.isDrained;
+  }
+
+  private waitForRecords(signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        signal.removeEventListener("abort", wake);
+        resolve();
+      };
+      this.wakeReceive = wake;
+      signal.addEventListener("abort", wake, { once: true });
+    });
+  }
+
+  private get isStopped(): boolean {
+    return this.closed !== undefined || this.failure !== undefined;
+  }
+
+  private async shutdown(): Promise<void> {
+    this.fetcher?.stop();
+    this.stopping.abort();
+    this.notifyReceiver();
+    this.joined();
+    this.generations.wake();
+    this.membership.end("rebalance");
+    if (!this.settings.isSubscriber && this.generations.hasJoined) await this.commits.flush(FLUSH_TIMEOUT_MS);
+    this.commits.hold();
+    if (this.link?.source === this.source) this.link.source = undefined;
+    this.assigned.revokeAll();
+    await this.membership.member.leave(LEAVE_TIMEOUT_MS);
+    this.client.close();
+  }
+}

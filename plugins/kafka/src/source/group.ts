@@ -1,0 +1,312 @@
+import { codeOf, sleep } from "@mqb/core/plugin";
+import { bestEffort, errors } from "@mqb/sdk";
+import { CODE, errorName, authorizationError } from "../classify.ts";
+import type { BrokerConnection } from "../client/broker.ts";
+import type { KafkaClient } from "../client/client.ts";
+import { kafkaErrors } from "../errors.ts";
+import { groupBy } from "../group-by.ts";
+import type { ConsumerOptions, Strategy } from "../options/consumer.ts";
+import {
+  type Assignment,
+  assign,
+  decodeAssignment,
+  decodeSubscription,
+  encodeAssignment,
+  encodeSubscription,
+} from "./assignment.ts";
+
+export interface Joined {
+  readonly assignment: Assignment;
+  readonly generation: number;
+  /** The membership was continuous, so no other member has read the partitions that are still assigned. */
+  readonly isContinuous: boolean;
+}
+
+export interface CommittedOffset {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** Why a generation ended: a rebalance, or the eviction of this member. */
+export type GenerationEnd = "rebalance" | "lost";
+
+export interface GroupSettings {
+  readonly groupId: string;
+  readonly subscription: { readonly topics: readonly string[] };
+  readonly options: ConsumerOptions;
+  /** Returns the current partition count of each topic. */
+  readonly counts: (topics: readonly string[]) => Promise<ReadonlyMap<string, number>>;
+  /** The member id before a reconnect. Reusing it avoids waiting for the old session to expire. */
+  readonly memberId: string;
+  readonly saveMemberId: (memberId: string) => void;
+}
+
+const BACKOFF_MS = 200;
+const ATTEMPTS = 150;
+const EVICTION_ERRORS: ReadonlySet<number> = new Set([
+  CODE.ILLEGAL_GENERATION,
+  CODE.UNKNOWN_MEMBER_ID,
+  CODE.FENCED_INSTANCE_ID,
+]);
+const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
+  CODE.NOT_COORDINATOR,
+  CODE.COORDINATOR_NOT_AVAILABLE,
+  CODE.COORDINATOR_LOAD_IN_PROGRESS,
+]);
+const JOIN_CONFIG_ERRORS: ReadonlySet<number> = new Set([
+  CODE.INCONSISTENT_GROUP_PROTOCOL,
+  CODE.INVALID_GROUP_ID,
+  CODE.INVALID_SESSION_TIMEOUT,
+  CODE.GROUP_MAX_SIZE_REACHED,
+]);
+
+interface JoinResponse {
+  readonly errorCode: number;
+  readonly generationId: number;
+  readonly groupProtocol: string;
+  readonly leaderId: string;
+  readonly memberId: string;
+  readonly members: readonly { readonly memberId: string; readonly memberMetadata: Buffer }[];
+}
+
+/** A consumer group member: joins, heartbeats, commits and leaves. Only commits may overlap other calls. */
+export class GroupMember {
+  /** The generation used for commits, set by `begin`. */
+  generation = -1;
+  memberId: string;
+  /** The leader assigns partitions and watches for new ones. */
+  isLeader = false;
+  /** The topics sent in the last join request. */
+  joinedWith: readonly string[] = [];
+  private readonly client: KafkaClient;
+  private readonly settings: GroupSettings;
+  private readonly leaving = new AbortController();
+  private coordinator: BrokerConnection | undefined;
+
+  constructor(client: KafkaClient, settings: GroupSettings) {
+    this.client = client;
+    this.settings = settings;
+    this.memberId = settings.memberId;
+  }
+
+  /**
+   * Joins until there is an assignment; call `begin` next. The request is repeated after a session timeout without a
+   * response, because the connection may be dead. Rejects with a `connection` error if the coordinator is unreachable
+   * or the rebalance times out.
+   */
+  async join(): Promise<Joined> {
+    const [memberBefore, generationBefore] = [this.memberId, this.generation];
+    const { clock } = this.client;
+    const deadline = clock.monotonic() + this.settings.options.rebalanceTimeoutMs;
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const broker = await this.findCoordinator();
+      try {
+        const joined = await this.joinAndSync(broker);
+        if (!joined) continue;
+        const isContinuous = this.memberId === memberBefore && joined.generation === generationBefore + 1;
+        return { ...joined, isContinuous };
+      } catch (error) {
+        if (!isRequestTimeout(error) || this.leaving.signal.aborted || clock.monotonic() > deadline) throw error;
+        this.coordinator = undefined;
+      }
+    }
+    throw this.failed("be joined", "the group kept rebalancing");
+  }
+
+  /** Adopts a generation. Drop revoked partitions first, so that their offsets are not committed under it. */
+  begin({ generation }: Joined): void {
+    this.generation = generation;
+  }
+
+  /** Sends a heartbeat. Returns undefined while the generation continues. */
+  async heartbeat(): Promise<GenerationEnd | undefined> {
+    const broker = await this.findCoordinator();
+    const { errorCode: code } = await broker.request<{ readonly errorCode: number }>("Heartbeat", {
+      groupId: this.settings.groupId,
+      groupGenerationId: this.generation,
+      memberId: this.memberId,
+    });
+    if (code === 0) return undefined;
+    if (code === CODE.REBALANCE_IN_PROGRESS) return "rebalance";
+    if (EVICTION_ERRORS.has(code)) return "lost";
+    if (COORDINATOR_ERRORS.has(code)) {
+      this.coordinator = undefined;
+      return undefined;
+    }
+    throw (
+      authorizationError(code, `the consumer group "${this.settings.groupId}"`) ??
+      this.failed("receive a heartbeat", errorName(code))
+    );
+  }
+
+  /** Commits offsets under the current generation. Returns undefined on success. */
+  commit(offsets: readonly CommittedOffset[]): Promise<GenerationEnd | undefined> {
+    // A retry must not commit under a later generation, in which the partition may belong to another member.
+    const { generation } = this;
+    return this.client.withFailover(() => this.sendCommit(offsets, generation), this.leaving.signal);
+  }
+
+  private async sendCommit(
+    offsets: readonly CommittedOffset[],
+    generation: number,
+  ): Promise<GenerationEnd | undefined> {
+    const topics = [...groupBy(offsets, ({ topic }) => topic)].map(([topic, entries]) => ({
+      topic,
+      partitions: entries.map(({ partition, offset }) => ({ partition, offset: `${offset}`, metadata: null })),
+    }));
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const broker = await this.findCoordinator();
+      const { responses } = await broker.request<{
+        readonly responses: readonly { readonly partitions: readonly { readonly errorCode: number }[] }[];
+      }>("OffsetCommit", {
+        groupId: this.settings.groupId,
+        groupGenerationId: generation,
+        memberId: this.memberId,
+        topics,
+      });
+      const codes = responses.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode));
+      const code = codes.find((code) => code !== 0) ?? 0;
+      if (code === 0) return undefined;
+      if (code === CODE.REBALANCE_IN_PROGRESS) return "rebalance";
+      if (EVICTION_ERRORS.has(code)) return "lost";
+      const rejected = authorizationError(code, `the consumer group "${this.settings.groupId}" to commit`);
+      if (rejected) throw rejected;
+      if (!COORDINATOR_ERRORS.has(code) && code !== CODE.REQUEST_TIMED_OUT)
+        throw this.failed("commit", errorName(code));
+      this.coordinator = undefined;
+      await this.backoff();
+    }
+    throw this.failed("commit", "its coordinator keeps changing");
+  }
+
+  /** Leaves the group, so that the others need not wait for a session timeout. Best effort, within `timeoutMs`. */
+  async leave(timeoutMs: number): Promise<void> {
+    this.leaving.abort();
+    if (this.memberId === "") return;
+    if (await bestEffort(this.client.clock, timeoutMs, () => this.sendLeave())) this.settings.saveMemberId("");
+  }
+
+  private async sendLeave(): Promise<void> {
+    const { groupId } = this.settings;
+    // A pending join blocks its connection.
+    if (this.isJoining) this.coordinator?.close();
+    const broker = await this.client.coordinator("group", groupId, new AbortController().signal);
+    await broker.request("LeaveGroup", { groupId, memberId: this.memberId });
+  }
+
+  private isJoining = false;
+
+  private async joinAndSync(broker: BrokerConnection): Promise<Omit<Joined, "isContinuous"> | undefined> {
+    this.isJoining = true;
+    try {
+      const response = await this.sendJoin(broker);
+      return response && (await this.sync(broker, response));
+    } finally {
+      this.isJoining = false;
+    }
+  }
+
+  private async sendJoin(broker: BrokerConnection): Promise<JoinResponse | undefined> {
+    const { groupId, subscription, options } = this.settings;
+    const { sessionTimeoutMs, rebalanceTimeoutMs, strategies } = options;
+    this.joinedWith = subscription.topics;
+    const metadata = encodeSubscription(this.joinedWith);
+    const call = {
+      groupId,
+      sessionTimeout: sessionTimeoutMs,
+      rebalanceTimeout: rebalanceTimeoutMs,
+      memberId: this.memberId,
+      protocolType: "consumer",
+      groupProtocols: strategies.map((name) => ({ name, metadata })),
+    };
+    const response = await broker.request<JoinResponse>("JoinGroup", call, sessionTimeoutMs);
+    const { errorCode: code } = response;
+    if (code === 0) {
+      this.setMember(response.memberId);
+      return response;
+    }
+    if (code === CODE.MEMBER_ID_REQUIRED) this.setMember(response.memberId);
+    else if (EVICTION_ERRORS.has(code)) this.setMember("");
+    else if (COORDINATOR_ERRORS.has(code)) {
+      this.coordinator = undefined;
+      await this.backoff();
+    } else if (JOIN_CONFIG_ERRORS.has(code))
+      throw kafkaErrors.JOIN_REJECTED({ group: groupId, reason: errorName(code) });
+    else if (code !== CODE.REBALANCE_IN_PROGRESS)
+      throw authorizationError(code, `the consumer group "${groupId}"`) ?? this.failed("be joined", errorName(code));
+    return undefined;
+  }
+
+  private async sync(
+    broker: BrokerConnection,
+    joined: JoinResponse,
+  ): Promise<Omit<Joined, "isContinuous"> | undefined> {
+    const { groupId } = this.settings;
+    this.isLeader = joined.leaderId === joined.memberId;
+    const assignments = this.isLeader ? await this.assignPartitions(joined) : [];
+    const response = await broker.request<{ readonly errorCode: number; readonly memberAssignment: Buffer | null }>(
+      "SyncGroup",
+      {
+        groupId,
+        generationId: joined.generationId,
+        memberId: joined.memberId,
+        groupAssignment: assignments,
+      },
+      this.settings.options.sessionTimeoutMs,
+    );
+    const { errorCode: code } = response;
+    if (code === 0) {
+      const assignment = decodeAssignment(response.memberAssignment ?? Buffer.alloc(0));
+      return { assignment, generation: joined.generationId };
+    }
+    if (EVICTION_ERRORS.has(code)) this.setMember("");
+    else if (COORDINATOR_ERRORS.has(code)) {
+      this.coordinator = undefined;
+      await this.backoff();
+    } else if (code !== CODE.REBALANCE_IN_PROGRESS)
+      throw (
+        authorizationError(code, `the consumer group "${groupId}"`) ??
+        this.failed("assign its partitions", errorName(code))
+      );
+    return undefined;
+  }
+
+  private async assignPartitions(joined: JoinResponse): Promise<{ memberId: string; memberAssignment: Buffer }[]> {
+    const members = joined.members.map(({ memberId, memberMetadata }) => ({
+      id: memberId,
+      topics: decodeSubscription(memberMetadata),
+    }));
+    const subscribed = new Set(members.flatMap(({ topics }) => topics));
+    const assignments = assign(joined.groupProtocol as Strategy, members, await this.settings.counts([...subscribed]));
+    return [...assignments].map(([memberId, assignment]) => ({
+      memberId,
+      memberAssignment: encodeAssignment(assignment),
+    }));
+  }
+
+  private async findCoordinator(): Promise<BrokerConnection> {
+    if (!this.coordinator || this.coordinator.isLost)
+      this.coordinator = await this.client.coordinator("group", this.settings.groupId, this.leaving.signal);
+    return this.coordinator;
+  }
+
+  private setMember(memberId: string): void {
+    this.memberId = memberId;
+    this.settings.saveMemberId(memberId);
+  }
+
+  private async backoff(): Promise<void> {
+    if (!(await sleep(this.client.clock, BACKOFF_MS, this.leaving.signal)))
+      throw errors.CLOSED({ target: "the Kafka input" });
+  }
+
+  private failed(action: string, reason: string): Error {
+    return kafkaErrors.GROUP_FAILED({ group: this.settings.groupId, action, reason });
+  }
+}
+
+function isRequestTimeout(error: unknown): boolean {
+  const { cause } = error as { readonly cause?: { readonly name?: unknown } };
+  return codeOf(error) === kafkaErrors.REQUEST_FAILED.code && cause?.name === "KafkaJSRequestTimeoutError";
+}

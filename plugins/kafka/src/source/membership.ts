@@ -1,0 +1,121 @@
+import { sleep } from "@mqb/core/plugin";
+import { withTimeout } from "@mqb/sdk";
+import type { KafkaClient } from "../client/client.ts";
+import { findTopicWithRetry } from "../client/topic.ts";
+import type { ConsumerOptions } from "../options/consumer.ts";
+import { GroupMember, type Joined, type GenerationEnd } from "./group.ts";
+import { notJoined } from "./settings.ts";
+import type { Subscription } from "./subscription.ts";
+
+export interface MembershipSettings {
+  readonly subscription: Pick<Subscription, "topics" | "refresh">;
+  readonly groupId: string;
+  readonly options: ConsumerOptions;
+  readonly session: Map<string, unknown>;
+  /** Aborts all waits. */
+  readonly signal: AbortSignal;
+  readonly failed: (error: unknown) => void;
+  /** Called once when a generation ends, before `untilGenerationEnds` resolves. */
+  readonly onGenerationEnd: (reason: GenerationEnd) => void;
+}
+
+const MEMBER = "kafka member";
+
+/** Joins the group, sends heartbeats and detects the end of each generation. */
+export class Membership {
+  readonly member: GroupMember;
+  private readonly client: KafkaClient;
+  private readonly settings: MembershipSettings;
+  private resolveEnd: ((reason: GenerationEnd) => void) | undefined;
+  /** Stops the current generation's heartbeats. */
+  private heartbeats = new AbortController();
+  /** Partition counts by topic at the time of the last assignment. */
+  private counts: ReadonlyMap<string, number> = new Map();
+  /** The topics of all members. */
+  private groupTopics: readonly string[];
+
+  constructor(client: KafkaClient, settings: MembershipSettings) {
+    this.client = client;
+    this.settings = settings;
+    const { session, groupId, subscription, options } = settings;
+    this.groupTopics = subscription.topics;
+    this.member = new GroupMember(client, {
+      groupId,
+      subscription,
+      options,
+      counts: async (topics) => {
+        this.groupTopics = topics;
+        return (this.counts = await this.countPartitions());
+      },
+      memberId: (session.get(MEMBER) as string | undefined) ?? "",
+      saveMemberId: (memberId) => session.set(MEMBER, memberId),
+    });
+  }
+
+  /** Joins or rejoins the group. Rejects after `timeoutMs`. */
+  async join(timeoutMs?: number): Promise<Joined> {
+    if (timeoutMs === undefined) return this.member.join();
+    const { groupId } = this.settings;
+    return withTimeout(this.client.clock, timeoutMs, this.member.join(), () => notJoined(groupId, timeoutMs));
+  }
+
+  /** Resolves at a rebalance or eviction. Heartbeats continue until `stopHeartbeats`. */
+  untilGenerationEnds(): Promise<GenerationEnd> {
+    const onGenerationEnd = new Promise<GenerationEnd>((resolve) => {
+      this.resolveEnd = resolve;
+    });
+    this.heartbeats = new AbortController();
+    const signal = AbortSignal.any([this.heartbeats.signal, this.settings.signal]);
+    this.sendHeartbeats(signal).catch(this.settings.failed);
+    this.watchPartitions(signal).catch(this.settings.failed);
+    return onGenerationEnd;
+  }
+
+  /** Ends the current generation. */
+  end(reason: GenerationEnd): void {
+    const end = this.resolveEnd;
+    this.resolveEnd = undefined;
+    this.settings.onGenerationEnd(reason);
+    end?.(reason);
+  }
+
+  stopHeartbeats(): void {
+    this.heartbeats.abort();
+  }
+
+  private async sendHeartbeats(signal: AbortSignal): Promise<void> {
+    while (await sleep(this.client.clock, this.settings.options.heartbeatMs, signal)) {
+      const reason = await this.client.withFailover(() => this.member.heartbeat(), signal);
+      if (reason && !signal.aborted) this.end(reason);
+      if (reason === "lost") return;
+    }
+  }
+
+  /** Starts a rebalance when a pattern matches other topics or, in the group leader, when partitions were added. */
+  private async watchPartitions(signal: AbortSignal): Promise<void> {
+    while (await sleep(this.client.clock, this.settings.options.metadataMaxAgeMs, signal)) {
+      await this.settings.subscription.refresh();
+      if (!signal.aborted && this.member.joinedWith !== this.settings.subscription.topics) this.end("rebalance");
+      if (!this.member.isLeader) continue;
+      const counts = await this.countPartitions();
+      if (!signal.aborted && [...counts].some(([topic, count]) => this.counts.get(topic) !== count))
+        this.end("rebalance");
+    }
+  }
+
+  /** Keeps the previous count of a topic that a freshly started broker does not know yet. */
+  private async countPartitions(): Promise<ReadonlyMap<string, number>> {
+    const { subscription, signal } = this.settings;
+    const infos = await this.client.topics(this.groupTopics);
+    const counts = new Map<string, number>();
+    for (const topic of this.groupTopics) {
+      const reported = infos.get(topic)?.leaders.length ?? 0;
+      let count = reported > 0 ? reported : (this.counts.get(topic) ?? 0);
+      // A missing topic is an error only if this member subscribes to it.
+      if (count === 0 && subscription.topics.includes(topic))
+        count = (await findTopicWithRetry(this.client, topic, "input", signal)).leaders.length;
+      if (count > 0) counts.set(topic, count);
+    }
+    return counts;
+  }
+}

@@ -1,0 +1,53 @@
+import { type Consumer, freshId, type OpenContext } from "@mqb/core/plugin";
+import { createClient } from "../client/open.ts";
+import { consumerOptions } from "../options/consumer.ts";
+import { type KafkaConfig, topicsOf } from "../config.ts";
+import { KafkaConsumer } from "./consumer.ts";
+import type { ConsumerSettings } from "./settings.ts";
+
+const DRAIN_JOIN_MS = 30_000;
+const SUBSCRIBER = "kafka subscriber";
+
+/** Connects and starts to join the group. */
+export async function openConsumer(config: KafkaConfig, context: OpenContext): Promise<Consumer> {
+  const { options } = consumerOptions(config.consumer_options);
+  const isSubscriber = config.group_id == null;
+  const settings: ConsumerSettings = {
+    topics: topicsOf(config, context.route),
+    groupId: config.group_id ?? subscriberGroup(context),
+    isSubscriber,
+    addsSourceMetadata: config.source_metadata === true || context.positions,
+    exposesPositions: config.source_metadata === true,
+    start: config.start_from ?? options.reset ?? (isSubscriber && !context.draining ? "latest" : "earliest"),
+    options,
+    drainJoinMs: drainJoinMs(options.sessionTimeoutMs),
+  };
+  const client = await createClient(config, options, context);
+  const consumer = new KafkaConsumer(client, settings, context);
+  const onAbort = (): void => client.close();
+  context.signal.addEventListener("abort", onAbort, { once: true });
+  try {
+    await consumer.open(context.signal);
+    return consumer;
+  } catch (error) {
+    await consumer.close();
+    throw error;
+  } finally {
+    context.signal.removeEventListener("abort", onAbort);
+  }
+}
+
+/** A unique group id that is stable across reconnects. */
+function subscriberGroup({ session }: OpenContext): string {
+  const stored = session.get(SUBSCRIBER) as string | undefined;
+  const name = stored ?? `event-sub-${freshId()}`;
+  session.set(SUBSCRIBER, name);
+  return name;
+}
+
+function drainJoinMs(sessionTimeoutMs: number): number {
+  // After a crash the group waits for the old member's session to expire.
+  const fallback = sessionTimeoutMs + DRAIN_JOIN_MS;
+  const configured = Number(process.env["MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS"] || fallback);
+  return Number.isFinite(configured) && configured >= 0 ? configured : fallback;
+}

@@ -1,0 +1,169 @@
+import type { RecordChunk } from "../wire/chunk.ts";
+import { partitionKey } from "../wire/produce.ts";
+import type { FetchedRecords } from "../wire/record-reader.ts";
+
+/** Approximate memory that a queued response needs besides its records; it dominates under live traffic. */
+const RESPONSE_OVERHEAD = 1024;
+
+/** The records of one partition within a delivery. */
+export interface Segment {
+  readonly partition: Partition;
+  /** The partition's epoch when the records were taken. */
+  readonly epoch: number;
+  readonly runs: RecordRun[];
+  readonly offsets: number[];
+  /** The offset to commit once all records are acked. */
+  next: number;
+  /** How many leading records transactions have already committed. */
+  transacted: number;
+}
+
+/** Consecutive records of one chunk. */
+export interface RecordRun {
+  readonly chunk: RecordChunk;
+  readonly from: number;
+  readonly to: number;
+  readonly next: number;
+}
+
+/**
+ * One assignment of a partition: its fetch position, prefetched records and settled offset. Once it is revoked, its
+ * offsets are no longer committed.
+ */
+export class Partition {
+  readonly topic: string;
+  readonly number: number;
+  readonly key: string;
+  /** The next offset to fetch. */
+  position: number;
+  /** The offset to commit. All earlier records are settled. */
+  settled: number;
+  /** The last committed offset, or -1 if unknown. */
+  committed: number;
+  /** Unsettled deliveries, in order. */
+  readonly open: Segment[] = [];
+  /** The offset at which a drain ends. */
+  end: number | undefined;
+  highWatermark: number;
+  /** When the high watermark was reported, on the monotonic clock. */
+  highWatermarkAt = Number.NEGATIVE_INFINITY;
+  isLost = false;
+  /** Incremented by a rewind, which invalidates earlier deliveries. */
+  epoch = 0;
+  /** After a rewind, fetching waits until all deliveries are settled, so that no message is in flight twice. */
+  private awaitsSettlement = false;
+  /** The previous assignment of this partition, if it still has deliveries in flight. */
+  private readonly previous: Partition | undefined;
+  private readonly queue: FetchedRecords[] = [];
+  /** The chunk being delivered. */
+  private current: RecordChunk | undefined;
+  private consumed = 0;
+  queuedBytes = 0;
+
+  constructor(topic: string, number: number, position: number, previous: Partition | undefined) {
+    this.topic = topic;
+    this.number = number;
+    this.key = partitionKey(topic, number);
+    this.position = position;
+    this.settled = position;
+    this.committed = position;
+    this.highWatermark = position;
+    this.previous = previous;
+  }
+
+  /** The number of unsettled deliveries. */
+  get inFlightCount(): number {
+    return this.open.length;
+  }
+
+  get hasRecords(): boolean {
+    return this.current !== undefined || this.queue.length > 0;
+  }
+
+  get mayFetch(): boolean {
+    if (this.awaitsSettlement && this.inFlightCount === 0) this.awaitsSettlement = false;
+    // Otherwise a live producer could keep a drain running forever.
+    if (this.end !== undefined && this.position >= this.end) return false;
+    return !this.isLost && !this.awaitsSettlement && (this.previous === undefined || this.previous.inFlightCount === 0);
+  }
+
+  get isDrained(): boolean {
+    return !this.hasRecords && !this.awaitsSettlement && this.end !== undefined && this.position >= this.end;
+  }
+
+  /** The approximate number of unsettled messages. */
+  get lag(): number {
+    return Math.max(0, this.highWatermark - this.settled);
+  }
+
+  /** Records the high watermark reported at time `at`. */
+  updateHighWatermark(highWatermark: number, at: number): void {
+    this.highWatermark = highWatermark;
+    this.highWatermarkAt = at;
+  }
+
+  add(fetched: FetchedRecords): void {
+    this.position = fetched.next;
+    // A response with only markers and aborted records produces no delivery.
+    if (!fetched.isEmpty) {
+      this.queue.push(fetched);
+      this.queuedBytes += fetched.size + RESPONSE_OVERHEAD;
+    } else if (!this.hasRecords && this.inFlightCount === 0) this.settled = fetched.next;
+  }
+
+  /**
+   * Takes up to `max` consecutive records. Returns undefined if all prefetched records were skipped.
+   * @throws {CorruptBatchError}
+   */
+  take(max: number): RecordRun | undefined {
+    const chunk = (this.current ??= this.read());
+    const from = this.consumed;
+    const to = Math.min(chunk.count, from + max);
+    if (to < chunk.count) {
+      this.consumed = to;
+      return { chunk, from, to, next: chunk.offsets[to - 1]! + 1 };
+    }
+    this.current = undefined;
+    this.consumed = 0;
+    if (from < to) return { chunk, from, to, next: chunk.next };
+    // Compaction removed the rest of the batch. A delivery in flight advances past the gap when it is settled.
+    if (this.inFlightCount === 0) this.settled = chunk.next;
+    return undefined;
+  }
+
+  private read(): RecordChunk {
+    const first = this.queue[0]!;
+    const chunk = first.read();
+    if (first.isEmpty) {
+      this.queue.shift();
+      this.queuedBytes -= first.size + RESPONSE_OVERHEAD;
+    }
+    return chunk;
+  }
+
+  /** Rereads from an offset. */
+  rewind(offset: number): void {
+    this.epoch += 1;
+    this.position = offset;
+    // The committed offset may be ahead of the new position and must be overwritten.
+    this.committed = -1;
+    this.queue.length = 0;
+    this.current = undefined;
+    this.consumed = 0;
+    this.queuedBytes = 0;
+    this.awaitsSettlement = this.inFlightCount > 0;
+  }
+
+  /** Continues at `offset` after an out-of-range fetch. Prefetched records that the broker has since deleted are kept. */
+  reset(offset: number): void {
+    const isBackwards = offset < this.position;
+    if (isBackwards) this.rewind(offset);
+    this.position = offset;
+    if (isBackwards || (!this.hasRecords && this.inFlightCount === 0)) this.settled = offset;
+  }
+
+  revoke(): void {
+    this.isLost = true;
+    this.rewind(this.settled);
+  }
+}

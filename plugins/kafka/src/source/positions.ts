@@ -1,0 +1,134 @@
+import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import { kafkaErrors } from "../errors.ts";
+import type { TransactionOffsets } from "../transaction-source.ts";
+import { SOURCE } from "../wire/names.ts";
+import { partitionKey } from "../wire/produce.ts";
+import type { CommittedOffset } from "./group.ts";
+import type { Partition, Segment } from "./partition.ts";
+
+/**
+ * Computes the offsets to commit with a transactional batch: for each partition, the first delivered record that is in
+ * neither this transaction nor an earlier one.
+ */
+export class TransactionPositions {
+  private readonly partitions: ReadonlyMap<string, Partition>;
+  /** Partitions with offsets settled outside a transaction. */
+  private readonly pending: () => readonly Partition[];
+  /** A fast path for batches that reach the output unchanged. */
+  private readonly byBatch = new WeakMap<MessageBatch, readonly Segment[]>();
+
+  constructor(partitions: ReadonlyMap<string, Partition>, pending: () => readonly Partition[]) {
+    this.partitions = partitions;
+    this.pending = pending;
+  }
+
+  register(batch: MessageBatch, segments: readonly Segment[]): void {
+    this.byBatch.set(batch, segments);
+  }
+
+  of(batch: MessageBatch, id: string): TransactionOffsets {
+    const segments = this.byBatch.get(batch);
+    const sent = segments
+      ? new Map(segments.map(({ partition, offsets }) => [partition.key, new Set(offsets)]))
+      : offsetsIn(batch, id);
+    const result = new Offsets();
+    for (const [key, offsetSet] of sent) {
+      const partition = this.partitions.get(key);
+      if (!partition || partition.isLost) throw notWritable(id, "a partition was reassigned to another member");
+      const { position, mark } = nextPosition(partition, offsetSet, id);
+      result.add(partition, position);
+      result.marks.push(mark);
+    }
+    for (const partition of this.pending()) if (!sent.has(partition.key)) result.add(partition, partition.settled);
+    return result;
+  }
+
+  /** Settled offsets that no transaction has committed. */
+  settled(): TransactionOffsets {
+    const result = new Offsets();
+    for (const partition of this.pending()) result.add(partition, partition.settled);
+    return result;
+  }
+}
+
+class Offsets implements TransactionOffsets {
+  readonly offsets: CommittedOffset[] = [];
+  readonly marks: (() => void)[] = [];
+
+  add(partition: Partition, offset: number): void {
+    if (offset <= partition.committed) return;
+    this.offsets.push({ topic: partition.topic, partition: partition.number, offset });
+    const { epoch } = partition;
+    this.marks.push(() => {
+      // After a rewind, a lower offset may have to be committed again.
+      if (partition.epoch === epoch) partition.committed = Math.max(partition.committed, offset);
+    });
+  }
+
+  onCommitted(): void {
+    for (const mark of this.marks) mark();
+  }
+}
+
+/** Throws if the transaction would expose records that may be redelivered, because they follow an unsettled one. */
+function nextPosition(
+  partition: Partition,
+  sent: ReadonlySet<number>,
+  id: string,
+): { readonly position: number; mark(): void } {
+  let position = partition.settled;
+  let hasGap = false;
+  let unmatched = sent.size;
+  const marks: (() => void)[] = [];
+  for (const delivery of partition.open) {
+    const { offsets, next } = delivery;
+    let included = 0;
+    for (const offset of offsets) if (sent.has(offset)) included += 1;
+    unmatched -= included;
+    const isCurrent = delivery.epoch === partition.epoch;
+    if (included > 0 && !isCurrent)
+      throw notWritable(id, "an earlier message was nacked, so these will be redelivered");
+    if (included > 0 && hasGap) throw notWritable(id, "earlier messages are neither written nor settled yet");
+    if (hasGap || !isCurrent) {
+      hasGap = true;
+      continue;
+    }
+    let count = delivery.transacted;
+    while (count < offsets.length && sent.has(offsets[count]!)) count += 1;
+    marks.push(() => {
+      delivery.transacted = count;
+    });
+    hasGap = count < offsets.length;
+    position = hasGap ? offsets[count]! : next;
+  }
+  if (unmatched > 0) throw notWritable(id, "its messages are already acked or nacked");
+  const mark = (): void => {
+    for (const apply of marks) apply();
+  };
+  return { position, mark };
+}
+
+function notWritable(id: string, reason: string): Error {
+  return kafkaErrors.TRANSACTION({ id, action: "be written", reason });
+}
+
+function offsetsIn(batch: MessageBatch, id: string): Map<string, Set<number>> {
+  const sent = new Map<string, Set<number>>();
+  for (let i = 0; i < batch.length; i++) {
+    const location = locationOf(batch.metadata(i));
+    if (!location) {
+      const reason = "a message has no source position, because a middleware or handler created it";
+      throw kafkaErrors.TRANSACTION_INPUT({ id, reason });
+    }
+    const known = sent.get(location.key);
+    if (known) known.add(location.offset);
+    else sent.set(location.key, new Set([location.offset]));
+  }
+  return sent;
+}
+
+function locationOf(metadata: Metadata): { readonly key: string; readonly offset: number } | undefined {
+  const [topic, partition, offset] = [SOURCE.topic, SOURCE.partition, SOURCE.offset].map((name) => metadata.get(name));
+  if (topic === undefined || partition === undefined || offset === undefined) return undefined;
+  return { key: partitionKey(topic, Number(partition)), offset: Number(offset) };
+}

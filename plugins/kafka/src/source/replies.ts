@@ -1,0 +1,102 @@
+import { codeOf, type Logger, type Message, type Metadata } from "@mqb/core/plugin";
+import { errorName } from "../classify.ts";
+import type { KafkaClient } from "../client/client.ts";
+import { kafkaErrors } from "../errors.ts";
+import { groupBy } from "../group-by.ts";
+import { producerOptions } from "../options/producer.ts";
+import { type Chunk, halves, OVERHEAD } from "../sink/encode.ts";
+import { Producer } from "../sink/producer.ts";
+import { TOPIC } from "../config.ts";
+import { CORRELATION_ID, REPLY_TO } from "../wire/names.ts";
+import { partitionerOf } from "../wire/partitioner.ts";
+import { RecordWriter } from "../wire/record-writer.ts";
+
+export interface Reply {
+  readonly request: Metadata;
+  readonly message: Message;
+}
+
+const MAX_LOGGED_LENGTH = 100;
+
+/** Sends replies to the topics named by `reply_to`. */
+export class Replier {
+  private readonly producer: Producer;
+  private readonly log: Logger;
+  private readonly route: string;
+  private readonly partitioner = partitionerOf("random");
+
+  constructor(client: KafkaClient, log: Logger, route: string) {
+    this.producer = new Producer(client, producerOptions(null).options);
+    this.log = log;
+    this.route = route;
+  }
+
+  /** Resolves when the brokers have confirmed every deliverable reply. */
+  async send(replies: readonly Reply[]): Promise<void> {
+    const byTopic = groupBy(replies, ({ request }) => request.get(REPLY_TO));
+    for (const [topic, group] of byTopic) {
+      if (topic === undefined || topic === "") {
+        this.log.debug(`${group.length} replies have no ${REPLY_TO}`, { route: this.route });
+      } else if (TOPIC.test(topic)) await this.sendTo(topic, group);
+      else this.drop(truncate(topic), group.length, "the topic name is invalid");
+    }
+  }
+
+  private async sendTo(topic: string, replies: readonly Reply[]): Promise<void> {
+    let failure: Error | undefined;
+    try {
+      const { leaders } = await this.producer.topic(topic);
+      const partition = this.partitioner(null, 0, 0, leaders.length);
+      let parts: (readonly number[])[] = [[...replies.keys()]];
+      while (parts.length > 0 && !failure) {
+        const rejected: (readonly number[])[] = [];
+        const chunks = parts.flatMap((part) => this.encode(replies, part, partition));
+        for (const chunk of chunks) await this.producer.compress(chunk);
+        await this.producer.write(topic, chunks, ({ positions }, written) => {
+          if (written.type === "failed") failure ??= written.error;
+          else if (written.type === "rejected" && positions.length > 1) rejected.push(positions);
+          else if (written.type === "rejected") this.drop(topic, 1, errorName(written.code));
+        });
+        parts = rejected.flatMap(halves);
+      }
+    } catch (error) {
+      failure = error as Error;
+    }
+    if (!failure) return;
+    // The topic comes from a message, so retrying cannot help and must not block the route.
+    const { NO_TOPIC, INVALID_TOPIC, NOT_AUTHORIZED, WRITE_REJECTED } = kafkaErrors;
+    if ([NO_TOPIC, INVALID_TOPIC, NOT_AUTHORIZED, WRITE_REJECTED].some(({ code }) => code === codeOf(failure)))
+      this.drop(topic, replies.length, failure.message);
+    else throw failure;
+  }
+
+  private encode(replies: readonly Reply[], part: readonly number[], partition: number): Chunk[] {
+    const { maxBatchRecords, maxBatchBytes } = this.producer.options;
+    const chunks: Chunk[] = [];
+    const writer = new RecordWriter();
+    let positions: number[] = [];
+    const finishChunk = (): void => {
+      if (positions.length > 0) chunks.push({ partition, body: writer.written(), codec: 0, positions });
+      positions = [];
+      writer.restart();
+    };
+    for (const position of part) {
+      const { request, message } = replies[position]!;
+      const size = message.payload.length + OVERHEAD;
+      if (writer.count >= maxBatchRecords || writer.length + size > maxBatchBytes) finishChunk();
+      const id = message.metadata.get(CORRELATION_ID) ?? request.get(CORRELATION_ID);
+      writer.plain(null, message.payload, id === undefined ? [] : [[CORRELATION_ID, id]]);
+      positions.push(position);
+    }
+    finishChunk();
+    return chunks;
+  }
+
+  private drop(topic: string, count: number, reason: string): void {
+    this.log.warn(`${count} replies to "${topic}" cannot be delivered: ${reason}`, { route: this.route });
+  }
+}
+
+function truncate(name: string): string {
+  return name.length > MAX_LOGGED_LENGTH ? `${name.slice(0, MAX_LOGGED_LENGTH)}…` : name;
+}

@@ -1,0 +1,80 @@
+import type { KafkaClient } from "../client/client.ts";
+import { kafkaErrors } from "../errors.ts";
+import { partitionKey } from "../wire/produce.ts";
+import { committedOffsets, EARLIEST, LATEST, listOffsets, type TopicPartition } from "./offsets.ts";
+import type { Partition } from "./partition.ts";
+import type { Start } from "./settings.ts";
+
+export interface StartOffset extends TopicPartition {
+  /** The first offset to read. */
+  readonly position: number;
+  /** The offset at which a drain ends. */
+  readonly end: number | undefined;
+  /** There is no committed offset, so the position comes from the settings. */
+  readonly isNew: boolean;
+}
+
+export interface StartOffsetSettings {
+  readonly groupId: string;
+  readonly start: Start;
+  /** Whether a partition was created after the route started. */
+  readonly isAdded: (location: TopicPartition) => boolean;
+  /** Positions by partition that override the group's offsets. */
+  readonly known: ReadonlyMap<string, number> | undefined;
+  readonly readsCommitted: boolean;
+  /** Whether to look up the end offsets. */
+  readonly withEndOffsets: boolean;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Returns the start offsets of newly assigned partitions: the known or committed offset, otherwise the configured
+ * start.
+ */
+export async function findStartOffsets(
+  client: KafkaClient,
+  locations: readonly TopicPartition[],
+  settings: StartOffsetSettings,
+): Promise<StartOffset[]> {
+  const { groupId, start, readsCommitted, signal } = settings;
+  const positions = settings.known ?? (await committedOffsets(client, groupId, locations, signal));
+  const unknown = locations.filter(({ topic, partition }) => !positions.has(partitionKey(topic, partition)));
+  const [first] = unknown;
+  if (first && start === "error")
+    throw kafkaErrors.NO_OFFSET({ topic: first.topic, partition: first.partition, group: groupId });
+  const list = (partitions: readonly TopicPartition[], timestamp: number) =>
+    listOffsets(client, partitions, timestamp, readsCommitted, signal);
+  const defaults = await list(unknown, start === "earliest" ? EARLIEST : LATEST);
+  if (typeof start === "number") {
+    // The ends were listed first, so a record that arrives between the two requests is not skipped.
+    for (const [key, offset] of await list(unknown, start)) if (offset >= 0) defaults.set(key, offset);
+  } else if (start === "latest") {
+    for (const [key, offset] of await list(unknown.filter(settings.isAdded), EARLIEST)) defaults.set(key, offset);
+  }
+  const ends = settings.withEndOffsets
+    ? await listOffsets(client, locations, LATEST, readsCommitted, signal)
+    : undefined;
+  return locations.map(({ topic, partition }) => {
+    const key = partitionKey(topic, partition);
+    const known = positions.get(key);
+    return { topic, partition, position: known ?? defaults.get(key)!, end: ends?.get(key), isNew: known === undefined };
+  });
+}
+
+/** Resets a partition whose offset is out of range, as configured, and returns the new offset. */
+export async function resetOffset(
+  client: KafkaClient,
+  partition: Partition,
+  reset: Exclude<Start, number>,
+  readsCommitted: boolean,
+  signal: AbortSignal,
+): Promise<number> {
+  const { topic, number, position } = partition;
+  if (reset === "error") throw kafkaErrors.OFFSET_OUT_OF_RANGE({ topic, partition: number, offset: position });
+  const timestamp = reset === "earliest" ? EARLIEST : LATEST;
+  const found = await listOffsets(client, [{ topic, partition: number }], timestamp, readsCommitted, signal);
+  const offset = found.get(partition.key)!;
+  // A nack may have rewound it meanwhile; the next fetch finds out whether that offset exists.
+  if (partition.position === position) partition.reset(offset);
+  return offset;
+}
