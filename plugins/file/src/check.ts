@@ -9,22 +9,22 @@ const MESSAGE_TOKEN = /\$\{[A-Za-z_][\w.]*:[^}]*\}/;
 
 /** Validates constraints that the schema cannot express, without accessing the file system. */
 export function checkFile(config: FileConfig, context: Pick<CheckContext, "side" | "service">): Diagnostic[] {
-  const findings: Diagnostic[] = [];
-  const add: Add = (level, path, code, message, hint) => {
-    findings.push({ level, path, code: `MQB_FILE_${code}`, message, ...(hint ? { hint } : {}) });
+  const diagnostics: Diagnostic[] = [];
+  const add: AddDiagnostic = (level, path, code, message, hint) => {
+    diagnostics.push({ level, path, code: `MQB_FILE_${code}`, message, ...(hint ? { hint } : {}) });
   };
-  if (config.encryption != null) findings.push(...checkEncryption(config.encryption, context));
+  if (config.encryption != null) diagnostics.push(...checkEncryption(config.encryption, context));
   for (const field of ["path", "group_id"] as const) {
     const token = MESSAGE_TOKEN.exec(field === "path" ? literalsOf(config.path).join("") : (config[field] ?? ""))?.[0];
     if (token === undefined) continue;
     const message = `file.${field} contains ${token}, which is not supported here and would become part of the file name`;
     add("error", [field], "TEMPLATE", message, "a variable is written ${NAME}, without a colon");
   }
-  findings.push(...checkDestination(config.path, "path", context.side));
+  diagnostics.push(...checkDestination(config.path, "path", context.side));
   if (isTemplate(config.path) && context.side === "output") checkTemplatedSink(config, add);
   if (parseDelimiter(config.delimiter) === undefined)
     add("error", ["delimiter"], "DELIMITER", "file.delimiter must have 1 to 16 bytes");
-  if (config.format === "csv") findings.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
+  if (config.format === "csv") diagnostics.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
   else if (config.csv != null && !config.infer_format)
     add(
       "warning",
@@ -33,7 +33,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
       `the csv block has no effect with format: ${config.format}`,
       "set format: csv",
     );
-  for (const { field, side, unset } of ONE_SIDED) {
+  for (const { field, side, unset } of SINGLE_SIDE_FIELDS) {
     const value = config[field];
     if (side === context.side || value == null || value === unset) continue;
     const message = `file.${field} has no effect on an ${context.side}, only on an ${side}`;
@@ -44,11 +44,11 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   if (config.format === "parquet") checkParquet(config, add);
   else if (context.side === "input") checkSource(config, add);
   else checkSink(config, add);
-  return findings;
+  return diagnostics;
 }
 
 /** Fields that apply to only one side, and their no-op values. */
-const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown }[] = [
+const SINGLE_SIDE_FIELDS: readonly { field: keyof FileConfig; side: Side; unset?: unknown }[] = [
   { field: "mode", side: "input" },
   { field: "delete", side: "input", unset: false },
   { field: "group_id", side: "input" },
@@ -64,9 +64,9 @@ const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown
 ];
 
 type Code = keyof typeof problemCodes extends `MQB_FILE_${infer Code}` ? Code : never;
-type Add = (level: Diagnostic["level"], path: string[], code: Code, message: string, hint?: string) => void;
+type AddDiagnostic = (level: Diagnostic["level"], path: string[], code: Code, message: string, hint?: string) => void;
 
-function checkTemplatedSink(config: FileConfig, add: Add): void {
+function checkTemplatedSink(config: FileConfig, add: AddDiagnostic): void {
   // A part's name covers a range of positions, so parts can only be written to one directory.
   if (writesParts(config)) add("error", ["path"], "TEMPLATE", "name_by: source_position requires a constant path");
   // A file that is reopened must get the same columns.
@@ -84,7 +84,7 @@ function lineOptions(config: FileConfig): Record<string, boolean> {
   };
 }
 
-function checkJsonArray(config: FileConfig, side: Side, add: Add): void {
+function checkJsonArray(config: FileConfig, side: Side, add: AddDiagnostic): void {
   const appends = side === "output" && !writesParts(config);
   const unsupported = {
     ...lineOptions(config),
@@ -96,7 +96,7 @@ function checkJsonArray(config: FileConfig, side: Side, add: Add): void {
     if (isSet) add("error", [field], "JSON_ARRAY", `this file.${field} is not supported with format: json_array`, hint);
 }
 
-function checkInferred(config: FileConfig, add: Add): void {
+function checkInferred(config: FileConfig, add: AddDiagnostic): void {
   const unsupported = {
     ...lineOptions(config),
     format: config.format !== "normal",
@@ -114,7 +114,7 @@ function checkInferred(config: FileConfig, add: Add): void {
       );
 }
 
-function checkParquet(config: FileConfig, add: Add): void {
+function checkParquet(config: FileConfig, add: AddDiagnostic): void {
   const unsupported = {
     ...lineOptions(config),
     group_id: config.group_id != null,
@@ -130,7 +130,7 @@ function checkParquet(config: FileConfig, add: Add): void {
     if (isSet) add("error", [field], "PARQUET", `this file.${field} is not supported with format: parquet`, hint);
 }
 
-function checkSource(config: FileConfig, add: Add): void {
+function checkSource(config: FileConfig, add: AddDiagnostic): void {
   const mode = modeOf(config);
   if (mode === "group_subscribe" && config.group_id == null)
     add("error", ["group_id"], "GROUP", "file.mode: group_subscribe needs file.group_id");
@@ -171,7 +171,12 @@ function checkSource(config: FileConfig, add: Add): void {
     );
 }
 
-function checkPacked(field: "compression" | "encryption", done: string, config: FileConfig, add: Add): void {
+function checkPacked(
+  field: "compression" | "encryption",
+  adjective: string,
+  config: FileConfig,
+  add: AddDiagnostic,
+): void {
   const mode = modeOf(config);
   const code = field === "compression" ? "COMPRESSED_MODE" : "ENCRYPTED_MODE";
   if (mode !== "consume")
@@ -181,7 +186,7 @@ function checkPacked(field: "compression" | "encryption", done: string, config: 
       "error",
       [field],
       code,
-      `file.${field} cannot be combined with delete: true: records cannot be removed from ${done} data`,
+      `file.${field} cannot be combined with delete: true: records cannot be removed from ${adjective} data`,
     );
 }
 
@@ -189,7 +194,7 @@ function modeHint(field: string): string {
   return field === "delete" ? "add mode: consume" : "add mode: group_subscribe";
 }
 
-function checkSink(config: FileConfig, add: Add): void {
+function checkSink(config: FileConfig, add: AddDiagnostic): void {
   if (config.idempotency != null) {
     add(
       "warning",

@@ -19,7 +19,7 @@ import {
 import * as z from "zod";
 
 /** Maximum size of a CSV header. */
-export const HEADER_MAX = 1024 * 1024;
+export const MAX_HEADER_BYTES = 1024 * 1024;
 
 export const DEFAULT_MAX_MESSAGE = 64 * 1024 * 1024;
 

@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-interface OnPath {
+interface PathFailure {
   readonly path: string;
   /** The system error, e.g. `ENOSPC: no space left on device`. */
   readonly reason: string;
@@ -27,10 +27,10 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `cannot append to ${p.path}, because it does not end with the closing bracket of a JSON array`,
     hint: "write to another file, or replace it with mqb copy --overwrite; a compressed array must be one that mqb wrote",
   }),
-  JSON_LOCKED: errorRow<{ path: string; holder: string }>({
+  LOCKED: errorRow<{ path: string; holder: string }>({
     kind: "connection",
     message: (p) => `${p.path} is being written by ${p.holder}`,
-    hint: "a JSON array has one writer; several processes can append to a .jsonl file",
+    hint: "a JSON array or Parquet file has one writer; for several, use a .jsonl file or the object_store endpoint",
   }),
   UNKNOWN_EXTENSION: errorRow<{ path: string; extension: string; supported: readonly string[] }>({
     kind: "config",
@@ -38,38 +38,34 @@ export const fileErrors = defineErrors("MQB_FILE", {
       `cannot infer the format of ${p.path}: ${p.extension === "" ? "it has no extension" : `"${p.extension}" is not supported`}`,
     hint: (p) => `use one of ${p.supported.join(", ")}, or append ?format=csv, or ?format=raw for one payload per line`,
   }),
-  NOT_READABLE: errorRow<OnPath>({
+  NOT_READABLE: errorRow<PathFailure>({
     kind: "connection",
     message: (p) => `${p.path} cannot be read: ${p.reason}`,
     hint: (p) => hintFor(p.reason, "check the path;"),
   }),
-  NOT_WRITABLE: errorRow<OnPath>({
+  NOT_WRITABLE: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `${p.path} cannot be opened for writing: ${p.reason}`,
     hint: (p) => hintFor(p.reason, "check that its directory exists;"),
   }),
-  NO_ROOM: errorRow<OnPath>({
-    kind: "connection",
-    message: (p) => `${p.path} cannot be opened for writing now: ${p.reason}`,
-  }),
-  OTHER_CODEC: errorRow<{ path: string; found: string; wanted: string }>({
+  CODEC_MISMATCH: errorRow<{ path: string; found: string; configured: string }>({
     kind: "config",
     message: (p) =>
-      `${p.path} holds ${p.found}, and ${p.wanted} would be appended, which would make the file unreadable`,
+      `${p.path} holds ${p.found}, and ${p.configured} would be appended, which would make the file unreadable`,
     hint: "set compression and encryption to what the file was written with, or write to another file",
   }),
-  OTHER_KEY: errorRow<{ path: string }>({
+  KEY_MISMATCH: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `${p.path} was encrypted with a different key under the same key_id`,
     hint: "correct encryption.key, or give the new key its own key_id",
   }),
-  OTHER_RECORDS: errorRow<{ path: string }>({
+  SETTINGS_CONFLICT: errorRow<{ path: string }>({
     kind: "config",
     message: (p) =>
       `${p.path} is already used by another output with a different format, delimiter, compression or encryption`,
     hint: "give both the same settings, or write to two files",
   }),
-  GROUP_TWICE: errorRow<{ path: string; group: string }>({
+  GROUP_IN_USE: errorRow<{ path: string; group: string }>({
     kind: "config",
     message: (p) => `the group "${p.group}" already reads ${p.path}: two readers would overwrite each other's position`,
     hint: "give each its own group_id",
@@ -79,12 +75,7 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `cannot append to ${p.path}, because it is not a Parquet file that mqb wrote`,
     hint: "write to another file, or replace it with mqb copy --overwrite",
   }),
-  PARQUET_LOCKED: errorRow<{ path: string; holder: string }>({
-    kind: "connection",
-    message: (p) => `${p.path} is being written by ${p.holder}`,
-    hint: "a Parquet file has one writer; use the object_store endpoint for several",
-  }),
-  PARQUET_UNFINISHED: errorRow<OnPath & { journal: string }>({
+  PARQUET_UNFINISHED: errorRow<PathFailure & { journal: string }>({
     kind: "connection",
     message: (p) => `cannot finish ${p.path}: ${p.reason}`,
     hint: (p) => `the rows are in ${p.journal}; the next run that appends to the file adds them`,
@@ -98,16 +89,16 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `${p.path}: skipped a record of ${p.size} bytes at byte ${p.offset}`,
     hint: "raise max_message_bytes",
   }),
-  READ_FAILED: errorRow<OnPath>({
+  READ_FAILED: errorRow<PathFailure>({
     kind: "connection",
     message: (p) => `reading ${p.path} failed: ${p.reason}`,
   }),
-  WRITE_FAILED: errorRow<OnPath & { partial: boolean }>({
+  WRITE_FAILED: errorRow<PathFailure & { partial: boolean }>({
     kind: "connection",
     message: (p) =>
       `writing to ${p.path} failed: ${p.reason}${p.partial ? "; part of the batch remains in the file, because another program has appended to it since" : ""}`,
   }),
-  SYNC_FAILED: errorRow<OnPath>({
+  SYNC_FAILED: errorRow<PathFailure>({
     kind: "connection",
     message: (p) => `syncing ${p.path} to disk failed: ${p.reason}`,
     hint: "data written since the last successful sync may be missing after a power failure",
@@ -120,15 +111,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
     kind: "connection",
     message: (p) => `no process has opened the pipe ${p.path} for reading`,
   }),
-  STREAM_ENDED: errorRow<{ path: string }>({
-    kind: "end",
-    message: (p) => `${p.path} has ended`,
-  }),
   NEEDS_REGULAR_FILE: errorRow<{ path: string; field: string }>({
     kind: "config",
     message: (p) => `${p.path} is a pipe or a device; ${p.field} needs a regular file`,
   }),
-  PART_DIRECTORY: errorRow<OnPath>({
+  PART_DIRECTORY: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `Failed to create part-file sink directory ${p.path}: ${p.reason}`,
     hint: "with name_by: source_position, path is the directory of the part files",
@@ -137,11 +124,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
     kind: "connection",
     message: (p) => `the part ${p.part} could not be written to ${p.path}: ${p.reason}`,
   }),
-  POSITION_UNREADABLE: errorRow<OnPath>({
+  POSITION_UNREADABLE: errorRow<PathFailure>({
     kind: "connection",
     message: (p) => `the stored position ${p.path} cannot be read: ${p.reason}`,
   }),
-  POSITION_FAILED: errorRow<OnPath>({
+  POSITION_FAILED: errorRow<PathFailure>({
     kind: "connection",
     message: (p) => `the position could not be stored in ${p.path}: ${p.reason}`,
   }),
@@ -150,29 +137,15 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `"${p.value}" cannot be the position: ${p.reason}`,
     hint: "a position must be the start of a record; mqb checkpoint reset reads from the beginning",
   }),
-  POSITION_UNUSABLE: errorRow<OnPath>({
+  POSITION_UNUSABLE: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `the position of the group cannot be stored in ${p.path}: ${p.reason}`,
     hint: "it is stored next to the input file, so this user needs write permission for that directory",
   }),
-  CLOSED: errorRow<{ path: string }>({
-    kind: "connection",
-    message: (p) => `${p.path} is closed`,
-  }),
-  NO_PATH: errorRow<{ uri: string }>({
-    kind: "config",
-    message: (p) => `the URI ${p.uri} names no file`,
-    hint: "write file:name, file:/abs/name or file:///abs/name",
-  }),
-  REMOTE_HOST: errorRow<{ host: string }>({
-    kind: "config",
-    message: (p) => `the file URI names the host "${p.host}"; only local files can be opened`,
-    hint: "a relative path is written file:name, an absolute one file:///name",
-  }),
 });
 
-function hintFor(reason: string, absent: string): string | undefined {
-  if (reason.startsWith("ENOENT")) return `${absent} a relative path starts at the working directory`;
+function hintFor(reason: string, missingHint: string): string | undefined {
+  if (reason.startsWith("ENOENT")) return `${missingHint} a relative path starts at the working directory`;
   if (reason.startsWith("EACCES")) return "check the permissions of the file and its parent directories";
   return undefined;
 }
@@ -184,7 +157,7 @@ export function reasonOf(error: unknown): string {
   return typeof path === "string" ? message.replace(`, ${String(syscall)} '${path}'`, "") : message;
 }
 
-export function codeOfSystem(error: unknown): string | undefined {
+export function systemCodeOf(error: unknown): string | undefined {
   const code = (error as { code?: unknown } | null)?.code;
   return typeof code === "string" ? code : undefined;
 }

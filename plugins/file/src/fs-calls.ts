@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 
 // Uses the callback API on raw descriptors, which costs half as much per call as `FileHandle`.
 
-const SEARCH = 64 * 1024;
+const SEARCH_BYTES = 64 * 1024;
 
 export function open(path: string, flags: number | string, mode?: number): Promise<number> {
   return new Promise((resolve, reject) => {
@@ -26,19 +26,19 @@ export function read(fd: number, buffer: Buffer, offset: number, length: number,
 /** Up to `length` bytes from `position` on. */
 export async function readAt(fd: number, position: number, length: number): Promise<Buffer> {
   const buffer = Buffer.allocUnsafe(length);
-  let filled = 0;
-  while (filled < length) {
-    const bytes = await read(fd, buffer, filled, length - filled, position + filled);
+  let total = 0;
+  while (total < length) {
+    const bytes = await read(fd, buffer, total, length - total, position + total);
     if (bytes === 0) break;
-    filled += bytes;
+    total += bytes;
   }
-  return buffer.subarray(0, filled);
+  return buffer.subarray(0, total);
 }
 
 /** Returns the offset after the last occurrence of `needle` in `[from, to)`, or undefined. */
 export async function endOfLast(fd: number, needle: Uint8Array, from: number, to: number): Promise<number | undefined> {
   for (let end = to; end > from; ) {
-    const start = Math.max(from, end - SEARCH);
+    const start = Math.max(from, end - SEARCH_BYTES);
     const found = (await readAt(fd, start, end - start)).lastIndexOf(needle);
     if (found >= 0) return start + found + needle.length;
     if (start === from) return undefined;
@@ -104,9 +104,9 @@ export async function syncDirectory(path: string): Promise<void> {
 
 /** Sets the mode and owner of a file. Rejects if the user lacks permission. */
 export async function copyOwnership(fd: number, stats: Pick<fs.BigIntStats, "mode" | "uid" | "gid">): Promise<void> {
-  const own = await fstat(fd);
+  const current = await fstat(fd);
   // Change the owner first, because that clears the set-id bits.
-  if (own.uid !== stats.uid || own.gid !== stats.gid) {
+  if (current.uid !== stats.uid || current.gid !== stats.gid) {
     await new Promise<void>((resolve, reject) => {
       fs.fchown(fd, Number(stats.uid), Number(stats.gid), (error) => (error ? reject(error) : resolve()));
     });

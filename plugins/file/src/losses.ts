@@ -17,9 +17,9 @@ export class Losses {
 
   /** Warns at the first record of a kind and whenever the total reaches another power of ten. */
   readonly add: OnLoss = (kind, count, describe) => {
-    const before = this.counts[kind] ?? 0;
-    const total = (this.counts[kind] = before + count);
-    if (before === 0 || String(total).length > String(before).length)
+    const previous = this.counts[kind] ?? 0;
+    const total = (this.counts[kind] = previous + count);
+    if (previous === 0 || String(total).length > String(previous).length)
       this.log.warn(`${this.path}: ${total} record(s) ${describe()}`, { kind });
   };
 }

@@ -22,8 +22,8 @@ export function pathLock(context: Pick<OpenContext, "local">, realPath: string):
     const evict = (path: string): void => void (all.get(path)?.deref() ?? all.delete(path));
     return { locks: all, registry: new FinalizationRegistry(evict) };
   });
-  const known = locks.get(realPath)?.deref();
-  if (known) return known;
+  const existing = locks.get(realPath)?.deref();
+  if (existing) return existing;
   const lock = new PathLock();
   locks.set(realPath, new WeakRef(lock));
   registry.register(lock, realPath);

@@ -15,19 +15,19 @@ import { isStdin } from "./source/stream-input.ts";
 /** Less free space is reported as a full disk. */
 const MIN_FREE_BYTES = 16 * 1024 * 1024;
 
-type Found = NonNullable<Awaited<ReturnType<typeof statIfExists>>>;
+type Stats = NonNullable<Awaited<ReturnType<typeof statIfExists>>>;
 
 /** Checks the file and its directory without creating them. For a pipe, only checks that it exists. */
 export async function probeFile(config: FileConfig, context: ProbeContext): Promise<ProbeResult[]> {
   if (isTemplate(config.path)) return [templateProbe("path")];
   const path = pathOf(config, context);
-  if (isStdin(path) || isStdout(path)) return [passing("exists", "it is a standard stream of the process")];
-  let found: Found | undefined;
+  if (isStdin(path) || isStdout(path)) return [passedCheck("exists", "it is a standard stream of the process")];
+  let stats: Stats | undefined;
   try {
-    found = await statIfExists(path);
+    stats = await statIfExists(path);
   } catch (error) {
     return [
-      failing(
+      failedCheck(
         "exists",
         `${config.path} cannot be accessed: ${reasonOf(error)}`,
         "check the permissions of its directories",
@@ -38,9 +38,9 @@ export async function probeFile(config: FileConfig, context: ProbeContext): Prom
   const listing = context.side === "input" ? await probeListing(config, context) : undefined;
   if (listing) return listing;
   const results =
-    context.side === "input" ? await probeSource(config, path, found) : await probeSink(config, path, found);
-  const identity = await identityOf(path, found);
-  return results.map((finding, index) => (index === 0 ? { ...finding, identity } : finding));
+    context.side === "input" ? await probeSource(config, path, stats) : await probeSink(config, path, stats);
+  const identity = await identityOf(path, stats);
+  return results.map((result, index) => (index === 0 ? { ...result, identity } : result));
 }
 
 /** Probes a directory or a pattern. Returns `undefined` for a single file. */
@@ -48,53 +48,57 @@ async function probeListing(config: FileConfig, { baseDir }: ProbeContext): Prom
   try {
     const files = await listFiles(config, { baseDir, draining: true });
     if (!files) return undefined;
-    if (files.length === 0) return [failing("exists", `no files were found for ${config.path}`, "check the path")];
-    const results = [passing("exists", `${config.path} has ${files.length} file(s)`)];
+    if (files.length === 0) return [failedCheck("exists", `no files were found for ${config.path}`, "check the path")];
+    const results = [passedCheck("exists", `${config.path} has ${files.length} file(s)`)];
     for (const { path } of files) {
-      const result = await permission("readable", resolve(baseDir, path), constants.R_OK);
+      const result = await probePermission("readable", resolve(baseDir, path), constants.R_OK);
       if (!result.ok) return [...results, result];
     }
-    return [...results, passing("readable", "all of them are readable")];
+    return [...results, passedCheck("readable", "all of them are readable")];
   } catch (error) {
-    return [failing("readable", reasonOf(error), "check the permissions of its directories")];
+    return [failedCheck("readable", reasonOf(error), "check the permissions of its directories")];
   }
 }
 
-async function probeSource(config: FileConfig, path: string, found: Found | undefined): Promise<ProbeResult[]> {
-  if (!found) {
+async function probeSource(config: FileConfig, path: string, stats: Stats | undefined): Promise<ProbeResult[]> {
+  if (!stats) {
     const hint = "check the path; a route that follows the file waits for it, one that drains fails";
-    return [failing("exists", `there is no file ${config.path}`, hint)];
+    return [failedCheck("exists", `there is no file ${config.path}`, hint)];
   }
   const results = [
-    passing(
+    passedCheck(
       "exists",
-      found.isFile() ? `${config.path} has ${found.size} bytes` : `${config.path} is a pipe or a device`,
+      stats.isFile() ? `${config.path} has ${stats.size} bytes` : `${config.path} is a pipe or a device`,
     ),
   ];
-  results.push(await permission("readable", path, constants.R_OK));
-  if (deletes(config)) results.push(await permission("writable", path, constants.W_OK));
+  results.push(await probePermission("readable", path, constants.R_OK));
+  if (deletes(config)) results.push(await probePermission("writable", path, constants.W_OK));
   // The position is stored in the same directory.
-  if (modeOf(config) === "group_subscribe") results.push(await permission("writable", dirname(path), constants.W_OK));
-  if (found.isFile() && found.size > 0n && !config.infer_format && results.every((one) => one.ok))
-    results.push(await codec(config, path, Number(found.size)));
+  if (modeOf(config) === "group_subscribe")
+    results.push(await probePermission("writable", dirname(path), constants.W_OK));
+  if (stats.isFile() && stats.size > 0n && !config.infer_format && results.every((result) => result.ok))
+    results.push(await probeCodec(config, path, Number(stats.size)));
   return results;
 }
 
-async function probeSink(config: FileConfig, path: string, found: Found | undefined): Promise<ProbeResult[]> {
+async function probeSink(config: FileConfig, path: string, stats: Stats | undefined): Promise<ProbeResult[]> {
   const parts = writesParts(config);
-  if (found && parts !== found.isDirectory()) {
-    const what = parts ? "no directory for part files" : "a directory, not a file";
-    return [failing("exists", `${config.path} is ${what}`, parts ? "name a directory" : "name a file")];
+  if (stats && parts !== stats.isDirectory()) {
+    const problem = parts ? "not a directory for part files" : "a directory, not a file";
+    return [failedCheck("exists", `${config.path} is ${problem}`, parts ? "name a directory" : "name a file")];
   }
-  const folder = await nearestDirectory(parts ? path : dirname(path));
-  const exists = passing("exists", found ? `${config.path} exists` : `${config.path} is created by the first write`);
-  const target = found ? path : folder;
-  return [exists, await permission("writable", target, constants.W_OK), await space(folder)];
+  const directory = await nearestDirectory(parts ? path : dirname(path));
+  const exists = passedCheck(
+    "exists",
+    stats ? `${config.path} exists` : `${config.path} is created by the first write`,
+  );
+  const target = stats ? path : directory;
+  return [exists, await probePermission("writable", target, constants.W_OK), await probeSpace(directory)];
 }
 
 /** Checks that the file's first bytes match the configured compression and encryption. */
-async function codec(config: FileConfig, path: string, size: number): Promise<ProbeResult> {
-  const wanted = config.compression === "none" ? undefined : config.compression;
+async function probeCodec(config: FileConfig, path: string, size: number): Promise<ProbeResult> {
+  const configured = config.compression === "none" ? undefined : config.compression;
   let head: Buffer;
   try {
     const fd = await open(path, "r");
@@ -104,38 +108,40 @@ async function codec(config: FileConfig, path: string, size: number): Promise<Pr
       await close(fd);
     }
   } catch (error) {
-    return failing("codec", `${config.path} cannot be read: ${reasonOf(error)}`, "check its permissions");
+    return failedCheck("codec", `${config.path} cannot be read: ${reasonOf(error)}`, "check its permissions");
   }
   if (looksSealed(head, size)) {
-    if (config.encryption != null) return passing("codec", "it begins like an encrypted file");
-    return failing("codec", "it begins like an encrypted file", "set encryption with the key that it was written with");
+    if (config.encryption != null) return passedCheck("codec", "it appears to be encrypted");
+    return failedCheck("codec", "it appears to be encrypted", "set encryption with the key that it was written with");
   }
-  if (config.encryption != null)
-    return failing("codec", "it does not begin like an encrypted file", "remove encryption");
+  if (config.encryption != null) return failedCheck("codec", "it does not appear to be encrypted", "remove encryption");
   const sniffed = sniffCodec(head);
-  if (sniffed === wanted)
-    return passing("codec", sniffed === undefined ? "it is not compressed" : `it begins like ${sniffed}`);
-  const detail = `it begins ${sniffed === undefined ? "like no compressed file" : `like ${sniffed}`}`;
-  return failing("codec", detail, `set compression: ${sniffed ?? "none"}`);
+  const detail = sniffed === undefined ? "it is not compressed" : `it is compressed with ${sniffed}`;
+  if (sniffed === configured) return passedCheck("codec", detail);
+  return failedCheck("codec", detail, `set compression: ${sniffed ?? "none"}`);
 }
 
-async function space(folder: string): Promise<ProbeResult> {
+async function probeSpace(directory: string): Promise<ProbeResult> {
   try {
-    const { bavail, bsize } = await statfs(folder);
+    const { bavail, bsize } = await statfs(directory);
     const free = bavail * bsize;
-    const detail = `${Math.floor(free / 1024 / 1024)} MiB are free in ${folder}`;
-    return free >= MIN_FREE_BYTES ? passing("space", detail) : failing("space", detail, "free up disk space");
+    const detail = `${Math.floor(free / 1024 / 1024)} MiB are free in ${directory}`;
+    return free >= MIN_FREE_BYTES ? passedCheck("space", detail) : failedCheck("space", detail, "free up disk space");
   } catch (error) {
-    return failing("space", `the free space of ${folder} is not known: ${reasonOf(error)}`, "check the file system");
+    return failedCheck(
+      "space",
+      `the free space of ${directory} is not known: ${reasonOf(error)}`,
+      "check the file system",
+    );
   }
 }
 
-async function permission(check: "readable" | "writable", path: string, mode: number): Promise<ProbeResult> {
+async function probePermission(check: "readable" | "writable", path: string, mode: number): Promise<ProbeResult> {
   try {
     await access(path, mode);
-    return passing(check, `${path} is ${check}`);
+    return passedCheck(check, `${path} is ${check}`);
   } catch (error) {
-    return failing(
+    return failedCheck(
       check,
       `${path} is not ${check}: ${reasonOf(error)}`,
       "check its permissions, and the user that runs mqb",
@@ -144,25 +150,25 @@ async function permission(check: "readable" | "writable", path: string, mode: nu
 }
 
 /** Returns the nearest existing ancestor directory; the sink creates the rest. */
-async function nearestDirectory(folder: string): Promise<string> {
-  for (let at = folder; ; at = dirname(at)) {
-    const found = await statIfExists(at).catch(() => undefined);
-    if (found || at === dirname(at)) return at;
+async function nearestDirectory(directory: string): Promise<string> {
+  for (let at = directory; ; at = dirname(at)) {
+    const stats = await statIfExists(at).catch(() => undefined);
+    if (stats || at === dirname(at)) return at;
   }
 }
 
 /** Identifies an existing file by device and inode, so that links match, and otherwise by its real path. */
-async function identityOf(path: string, found: Found | undefined): Promise<string> {
-  if (found) return `file ${found.dev}:${found.ino}`;
-  const folder = await nearestDirectory(dirname(path));
-  const real = await realpath(folder).catch(() => folder);
-  return `file ${join(real, path.slice(folder.length))}`;
+async function identityOf(path: string, stats: Stats | undefined): Promise<string> {
+  if (stats) return `file ${stats.dev}:${stats.ino}`;
+  const directory = await nearestDirectory(dirname(path));
+  const real = await realpath(directory).catch(() => directory);
+  return `file ${join(real, path.slice(directory.length))}`;
 }
 
-function passing(check: string, detail: string): ProbeResult {
+function passedCheck(check: string, detail: string): ProbeResult {
   return { check, ok: true, detail };
 }
 
-function failing(check: string, detail: string, hint: string): ProbeResult {
+function failedCheck(check: string, detail: string, hint: string): ProbeResult {
   return { check, ok: false, detail, hint };
 }

@@ -1,6 +1,6 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { codecOfPath, type ExtensionOptions, formatExtension, isJsonLinesPath } from "@mqb/formats";
-import { fileErrors } from "./errors.ts";
+import { errors } from "@mqb/sdk";
 import { formatOfPath, isDevice, LOSSLESS_CSV } from "./extensions.ts";
 
 /** `file:name`, `file:/abs/name`, `file:///abs/name`. The extension sets `compression`, and for a bare path also `format`. */
@@ -8,12 +8,12 @@ export const fileScheme: SchemeDefinition = {
   endpoint: "file",
   config(uri, side) {
     const path = pathOf(uri);
-    const given = (param: string): boolean => uri.params.some(([name]) => name === param);
-    const infers = uri.bare === true && !given("format");
+    const hasParam = (param: string): boolean => uri.params.some(([name]) => name === param);
+    const infers = uri.bare === true && !hasParam("format");
     if (infers && side === "input" && !isDevice(path) && hasVaryingExtension(path)) return { path, infer_format: true };
     const format: Partial<ExtensionOptions> = infers ? formatOfPath(path) : {};
     const columnCodec = format.format === "parquet" && side === "output" ? "zstd" : undefined;
-    const compression = given("compression") ? undefined : (codecOfPath(path) ?? columnCodec);
+    const compression = hasParam("compression") ? undefined : (codecOfPath(path) ?? columnCodec);
     const isCsv =
       uri.bare && (format.format === "csv" || uri.params.some(([name, value]) => name === "format" && value === "csv"));
     const csv = isCsv ? { csv: { ...LOSSLESS_CSV[side], ...format.csv } } : {};
@@ -46,15 +46,24 @@ function pathOf(uri: EndpointUri): string {
     const host = slash < 0 ? body.slice(2) : body.slice(2, slash);
     if (host !== "" && host !== "localhost" && host !== ".") {
       // Omit credentials before the host, which may contain any character.
-      throw fileErrors.REMOTE_HOST({ host: /^[^/:]*/.exec(body.slice(Math.max(1, body.lastIndexOf("@")) + 1))![0] });
+      const name = /^[^/:]*/.exec(body.slice(Math.max(1, body.lastIndexOf("@")) + 1))![0];
+      throw errors.INVALID_URL(
+        { target: "file", reason: `it names the host "${name}"; only local files can be opened` },
+        { hint: "a relative path is written file:name, an absolute one file:///name" },
+      );
     }
-    if (slash < 0) throw fileErrors.NO_PATH({ uri: `file:${body}` });
+    if (slash < 0) throw missingPath(`file:${body}`);
     // As in mq-bridge, `file://./name` is a relative path.
     body = host === "." ? `.${body.slice(slash)}` : body.slice(slash);
   }
   const path = decode(body);
-  if (path === "" || path === "/") throw fileErrors.NO_PATH({ uri: `file:${uri.body}` });
+  if (path === "" || path === "/") throw missingPath(`file:${uri.body}`);
   return path;
+}
+
+function missingPath(uri: string): Error {
+  const hint = "write file:name, file:/abs/name or file:///abs/name";
+  return errors.INVALID_URL({ target: "file", reason: `${uri} has no path` }, { hint });
 }
 
 function decode(text: string): string {

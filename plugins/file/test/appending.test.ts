@@ -146,7 +146,7 @@ describe("a sink that appends", () => {
     await using bench = await Workbench.make();
     using calls = new FailingCalls();
     calls.open(code);
-    await expect(bench.sink(raw)).rejects.toMatchObject({ code: "MQB_FILE_NO_ROOM", kind: "connection" });
+    await expect(bench.sink(raw)).rejects.toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
   });
 
   it("rejects a directory or an impossible path", async () => {
@@ -164,7 +164,7 @@ describe("a sink that appends", () => {
     const sink = await bench.sink(raw);
     await sink.close();
     await sink.close();
-    await expect(sink.send(message("x"))).rejects.toMatchObject({ code: "MQB_FILE_CLOSED" });
+    await expect(sink.send(message("x"))).rejects.toMatchObject({ code: "MQB_CLOSED" });
   });
 });
 

@@ -105,7 +105,7 @@ describe("two readers of one group", () => {
     const { scope } = bench.context();
     const first = await bench.source(group, bench.context({ scope }));
     const second = bench.source(group, bench.context({ scope }));
-    await expect(second).rejects.toMatchObject({ code: "MQB_FILE_GROUP_TWICE", kind: "config" });
+    await expect(second).rejects.toMatchObject({ code: "MQB_FILE_GROUP_IN_USE", kind: "config" });
     expect(await first.take()).toHaveLength(4);
     await bench.source({ ...group, group_id: "other" }, bench.context({ scope }));
     await first.close();

@@ -15,7 +15,7 @@ describe("an output to a file with different settings", () => {
     await using bench = await Workbench.make();
     await bench.dir.write("out", content);
     const opening = bench.sink({ path: "out", format: "raw", ...options });
-    await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_OTHER_CODEC", kind: "config" });
+    await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_CODEC_MISMATCH", kind: "config" });
     expect(await bench.dir.read("out")).toBe(content.toString());
   });
 
@@ -42,7 +42,7 @@ describe("an output to a file with different settings", () => {
     const { scope } = bench.context();
     const first = await bench.sink(one, bench.context({ scope, side: "output" }));
     await expect(bench.sink(other, bench.context({ scope, side: "output" }))).rejects.toMatchObject({
-      code: "MQB_FILE_OTHER_RECORDS",
+      code: "MQB_FILE_SETTINGS_CONFLICT",
       kind: "config",
     });
     await bench.sink(one, bench.context({ scope, side: "output" }));

@@ -106,7 +106,7 @@ describe("format: parquet", () => {
     const [first, second] = [await setUp(), await setUp()];
     const publisher = await first.bridge.openPublisher({ file: PARQUET });
     const rival = second.bridge.openPublisher({ file: { ...PARQUET, path: first.dir.file("out.parquet") } });
-    await expect(rival).rejects.toMatchObject({ code: "MQB_FILE_PARQUET_LOCKED" });
+    await expect(rival).rejects.toMatchObject({ code: "MQB_FILE_LOCKED" });
     await publisher.close();
   });
 

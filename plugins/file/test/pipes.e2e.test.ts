@@ -25,7 +25,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await writer.write("b\nlast");
     await writer.close();
     expect([...(await source.take()), ...(await source.take())]).toEqual(["bb", "last"]);
-    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FILE_STREAM_ENDED", kind: "end" });
+    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FINISHED", kind: "end" });
   });
 
   it("ends a drain with an empty batch", async () => {

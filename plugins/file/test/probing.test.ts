@@ -40,10 +40,10 @@ describe("a probe of a source", () => {
     await writeFile(bench.dir.file("in.gz"), gzipSync("a\n"));
     await writeFile(bench.dir.file("in.txt"), "a\n");
     const plain = await probe(bench, "input", { path: "in.gz" });
-    expect(failed(plain)).toEqual(["codec: it begins like gzip"]);
+    expect(failed(plain)).toEqual(["codec: it is compressed with gzip"]);
     expect(plain.at(-1)!.hint).toBe("set compression: gzip");
     expect(failed(await probe(bench, "input", { path: "in.txt", compression: "gzip" }))).toEqual([
-      "codec: it begins like no compressed file",
+      "codec: it is not compressed",
     ]);
     expect(failed(await probe(bench, "input", { path: "in.gz", compression: "gzip" }))).toEqual([]);
   });
@@ -80,7 +80,7 @@ describe("a probe of a sink", () => {
       "exists: folder is a directory, not a file",
     ]);
     expect(failed(await probe(bench, "output", { path: "file", name_by: "source_position" }))).toEqual([
-      "exists: file is no directory for part files",
+      "exists: file is not a directory for part files",
     ]);
   });
 });

@@ -32,7 +32,7 @@ describe("standard input and output", () => {
     const { child, said, ended } = start({ input: stdin, output: stdout });
     createReadStream(path).pipe(child.stdin);
     expect(await text(child.stdout)).toBe(all);
-    expect(await said).toMatchObject({ outcome: "completed", delivered: 400_000, code: "MQB_FILE_STREAM_ENDED" });
+    expect(await said).toMatchObject({ outcome: "completed", delivered: 400_000, code: "MQB_FINISHED" });
     expect(await ended).toBe(0);
   });
 

@@ -25,7 +25,7 @@ describe("a file URI", () => {
   });
 
   it.each([["//"], ["///"], [""], ["//localhost"]])("%j names no file", (body) => {
-    expect(() => config(body)).toThrow(expect.objectContaining({ code: "MQB_FILE_NO_PATH", kind: "config" }));
+    expect(() => config(body)).toThrow(expect.objectContaining({ code: "MQB_INVALID_URL", kind: "config" }));
   });
 
   it("does not reach other hosts", () => {

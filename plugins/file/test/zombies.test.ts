@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { eventually } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { isAlive } from "../src/process-mark.ts";
+import { isAlive } from "../src/process-stamp.ts";
 
 it.skipIf(process.platform !== "linux")("a zombie process counts as exited", async () => {
   // The shell becomes a program that does not wait for its children.

@@ -5,6 +5,7 @@ import { createDecoder, csvSettings } from "@mqb/formats";
 import { type JsonObject, writeJson } from "@mqb/json";
 import { CREATED_BY, ParquetWriter, parquetErrors, parseRow, RowSchema, rowNormalizer } from "@mqb/parquet";
 import {
+  errors,
   ACCEPTED,
   type ColumnDescription,
   failed,
@@ -41,11 +42,11 @@ const READ_BATCH = 1024;
 
 /** Opens a single Parquet file. Outputs of one bridge that name the same file share it. */
 export async function openParquetPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {
-  const given = pathOf(config, context);
-  const path = await realpath(given).catch(() => given);
+  const configured = pathOf(config, context);
+  const path = await realpath(configured).catch(() => configured);
   const stats = await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
-  if (isStdout(given) || (stats && !stats.isFile()))
+  if (isStdout(configured) || (stats && !stats.isFile()))
     throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "format: parquet" });
   const create = () => JournaledParquet.open(path, config, context);
   const { value: file, release } = await context.share(`file:parquet:${path}`, create, (opened) => opened.close());
@@ -63,7 +64,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
   };
   return {
     async send(batch) {
-      if (closed) throw fileErrors.CLOSED({ path: config.path });
+      if (closed) throw errors.CLOSED({ target: config.path });
       hasSent = true;
       sending += 1;
       return await describe()
@@ -143,7 +144,7 @@ class JournaledParquet {
       .catch((cause: unknown) => {
         throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
       });
-    if ("holder" in lock) throw fileErrors.PARQUET_LOCKED({ path: config.path, holder: lock.holder });
+    if ("holder" in lock) throw fileErrors.LOCKED({ path: config.path, holder: lock.holder });
     if (!context.draining)
       context.log.info(
         `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,
@@ -192,8 +193,8 @@ class JournaledParquet {
       try {
         if (!this.journal) {
           // An empty input yields a file without rows, but an input that was rejected completely yields none.
-          const isDue = (await sizeOf(this.path)) ? await statIfExists(journalOf(this.path)) : !this.hasRejected;
-          if (!isDue) return;
+          const needsWrite = (await sizeOf(this.path)) ? await statIfExists(journalOf(this.path)) : !this.hasRejected;
+          if (!needsWrite) return;
         }
         this.journal ??= await this.openJournal();
         if (this.journal.size > 0) {
@@ -237,12 +238,13 @@ class JournaledParquet {
     const stats = await statIfExists(this.path);
     const fd = await open(journalOf(this.path), "a+", stats ? Number(stats.mode) & 0o777 : 0o666);
     try {
-      const found = Number((await fstat(fd)).size);
+      const journalSize = Number((await fstat(fd)).size);
       this.hasUnseenRows = stats !== undefined && stats.size > 0n;
-      const size = this.hasUnseenRows ? ((await endOfLast(fd, NEWLINE, 0, found)) ?? 0) : 0;
+      const size = this.hasUnseenRows ? ((await endOfLast(fd, NEWLINE, 0, journalSize)) ?? 0) : 0;
       await truncate(fd, size);
       if (size > 0) this.log.info(`recovered ${size} bytes of rows from ${name}`);
-      if (!this.hasUnseenRows && found > 0) this.log.warn(`discarded ${name}, because its Parquet file was removed`);
+      if (!this.hasUnseenRows && journalSize > 0)
+        this.log.warn(`discarded ${name}, because its Parquet file was removed`);
       if (this.hasUnseenRows) await syncDirectory(dirname(this.path));
       else await this.replaceFile(new RowSchema(this.declared), []);
       return { fd, size };
@@ -276,13 +278,13 @@ class JournaledParquet {
     const decoder = createDecoder({ format: "raw", delimiter: NEWLINE, csv, source, offset: 0, ...limits });
     for await (const chunk of createReadStream(source, { highWaterMark: 1024 * 1024 })) {
       decoder.feed(chunk as Buffer);
-      for (let taken = decoder.take(READ_BATCH); taken; taken = decoder.take(READ_BATCH)) yield taken.batch;
+      for (let decoded = decoder.take(READ_BATCH); decoded; decoded = decoder.take(READ_BATCH)) yield decoded.batch;
     }
   }
 
   private async replaceFile(schema: RowSchema, batches: AsyncIterable<MessageBatch> | readonly never[]): Promise<void> {
-    const draft = `${journalOf(this.path)}.tmp`;
-    const fd = await open(draft, "w");
+    const temporary = `${journalOf(this.path)}.tmp`;
+    const fd = await open(temporary, "w");
     try {
       const stats = await statIfExists(this.path);
       if (stats) await copyOwnership(fd, stats);
@@ -299,11 +301,11 @@ class JournaledParquet {
       if (rows.length > 0) await writeAll(fd, this.writer.write(rows));
       await writeAll(fd, this.writer.finish());
       await sync(fd);
-      await rename(draft, this.path);
+      await rename(temporary, this.path);
       await syncDirectory(dirname(this.path));
     } finally {
       await close(fd);
-      await rm(draft, { force: true });
+      await rm(temporary, { force: true });
     }
   }
 

@@ -2,7 +2,8 @@ import { type BigIntStats, constants, fstatSync, statSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { OpenContext, Shared } from "@mqb/core/plugin";
-import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
+import { errors } from "@mqb/sdk";
+import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../path-lock.ts";
 import { TailMark, truncateTornTail } from "./torn-tail.ts";
@@ -49,7 +50,7 @@ export class AppendFile {
    * Opens the file, creating it and its directories if necessary, and truncates a partial record left by a crash.
    * Rejects with a `config` error, or a `connection` error if the failure may be transient.
    */
-  static async share(path: string, writing: WriteFormat, context: OpenContext): Promise<Shared<AppendFile>> {
+  static async share(path: string, format: WriteFormat, context: OpenContext): Promise<Shared<AppendFile>> {
     const fd = await openToAppend(path);
     let unused = true;
     try {
@@ -59,19 +60,19 @@ export class AppendFile {
       const shared = await context.share(
         `file:sink:${real}`,
         async () => {
-          const cut = await truncateTornTail(real, fd, writing.terminator);
-          if (cut > 0)
-            context.log.warn(`${path}: truncated ${cut} bytes of a partial record after an unclean shutdown`);
-          const file = new AppendFile(real, lock, writing.signature);
-          await file.use(fd);
+          const truncated = await truncateTornTail(real, fd, format.terminator);
+          if (truncated > 0)
+            context.log.warn(`${path}: truncated ${truncated} bytes of a partial record after an unclean shutdown`);
+          const file = new AppendFile(real, lock, format.signature);
+          await file.adopt(fd);
           unused = false;
           return file;
         },
         (file) => file.close(),
       );
-      if (shared.value.signature === writing.signature) return shared;
+      if (shared.value.signature === format.signature) return shared;
       await shared.release();
-      throw fileErrors.OTHER_RECORDS({ path });
+      throw fileErrors.SETTINGS_CONFLICT({ path });
     } finally {
       if (unused) await close(fd);
     }
@@ -97,7 +98,7 @@ export class AppendFile {
   }
 
   /** Determines the file's existing columns before the first row is encoded. */
-  learn(find: (state: FileState) => Promise<void>): Promise<void> {
+  inspect(find: (state: FileState) => Promise<void>): Promise<void> {
     return this.lock.run(async () => {
       await this.reopenIfMoved();
       const state: FileState = { size: this.size, columns: this.columns };
@@ -118,7 +119,7 @@ export class AppendFile {
   }
 
   /** Makes the file's name durable. */
-  async syncName(): Promise<void> {
+  async syncParentDirectory(): Promise<void> {
     try {
       await syncDirectory(dirname(this.path));
     } catch (cause) {
@@ -135,8 +136,8 @@ export class AppendFile {
     });
   }
 
-  private async use(fd: number): Promise<void> {
-    const before = this.fd;
+  private async adopt(fd: number): Promise<void> {
+    const previous = this.fd;
     this.fd = fd;
     this.version = this.lock.version;
     this.moved = false;
@@ -145,14 +146,14 @@ export class AppendFile {
     this.size = Number(size);
     this.ino = ino;
     this.dev = dev;
-    if (before !== undefined) await close(before);
+    if (previous !== undefined) await close(previous);
   }
 
   private async reopenIfMoved(): Promise<void> {
-    if (this.fd === undefined) throw fileErrors.CLOSED({ path: this.path });
+    if (this.fd === undefined) throw errors.CLOSED({ target: this.path });
     if (!this.moved && this.version === this.lock.version) return;
     try {
-      await this.use(await openToAppend(this.path));
+      await this.adopt(await openToAppend(this.path));
     } catch (cause) {
       // Retryable, because another process may be in the middle of rotating the file.
       throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause), partial: false }, { cause });
@@ -164,12 +165,12 @@ export class AppendFile {
    * Synchronous, because the call is much cheaper than a round trip through the thread pool.
    */
   private refresh(): void {
-    const named = statOf(this.path);
-    if (named === undefined || named.ino !== this.ino || named.dev !== this.dev) {
+    const stats = statOf(this.path);
+    if (stats === undefined || stats.ino !== this.ino || stats.dev !== this.dev) {
       this.moved = true;
       return;
     }
-    this.size = Number(named.size);
+    this.size = Number(stats.size);
     if (this.size === 0) this.columns = undefined;
   }
 
@@ -181,23 +182,23 @@ export class AppendFile {
   private async writeAll(chunks: readonly Buffer[]): Promise<void> {
     const fd = this.fd!;
     let written = 0;
-    let left = chunks;
+    let remaining = chunks;
     this.mark.begin(this.ino, this.size, lengthOf(chunks));
     try {
-      while (left.length > 0) {
-        const count = await write(fd, left, null);
+      while (remaining.length > 0) {
+        const count = await write(fd, remaining, null);
         written += count;
-        left = skipBytes(left, count);
+        remaining = skipBytes(remaining, count);
       }
     } catch (cause) {
-      const partial = await this.undo(fd, written);
+      const partial = await this.rollBack(fd, written);
       throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause), partial }, { cause });
     }
     this.size += written;
   }
 
   /** Rolls back a partial write. Returns true if that is not possible. */
-  private async undo(fd: number, written: number): Promise<boolean> {
+  private async rollBack(fd: number, written: number): Promise<boolean> {
     try {
       const { size } = await fstat(fd);
       if (Number(size) === this.size) return false;
@@ -226,14 +227,14 @@ async function openToAppend(path: string): Promise<number> {
   const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND;
   try {
     return await open(path, flags).catch(async (error: unknown) => {
-      if (codeOfSystem(error) !== "ENOENT") throw error;
+      if (systemCodeOf(error) !== "ENOENT") throw error;
       await mkdir(dirname(path), { recursive: true });
       return open(path, flags);
     });
   } catch (cause) {
-    const code = codeOfSystem(cause);
+    const code = systemCodeOf(cause);
     if (code === "EISDIR") throw fileErrors.IS_DIRECTORY({ path });
-    if (RESOURCE_ERRORS.has(code ?? "")) throw fileErrors.NO_ROOM({ path, reason: reasonOf(cause) }, { cause });
+    if (RESOURCE_ERRORS.has(code ?? "")) throw errors.UNAVAILABLE({ target: path, reason: reasonOf(cause) }, { cause });
     throw fileErrors.NOT_WRITABLE({ path, reason: reasonOf(cause) }, { cause });
   }
 }
@@ -246,13 +247,13 @@ function lengthOf(chunks: readonly Buffer[]): number {
 
 /** Returns the chunks without their first `count` bytes. */
 function skipBytes(chunks: readonly Buffer[], count: number): Buffer[] {
-  const left: Buffer[] = [];
+  const remaining: Buffer[] = [];
   for (const chunk of chunks) {
     if (count >= chunk.length) count -= chunk.length;
     else {
-      left.push(count > 0 ? chunk.subarray(count) : chunk);
+      remaining.push(count > 0 ? chunk.subarray(count) : chunk);
       count = 0;
     }
   }
-  return left;
+  return remaining;
 }

@@ -19,13 +19,14 @@ import {
   type Refused,
   SNIFF_BYTES,
 } from "@mqb/formats";
+import { errors } from "@mqb/sdk";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { AppendFile, type FileState } from "./append-file.ts";
 import { readHead, readHeader } from "./csv-header.ts";
-import { compressed, outcomesOf } from "./encode.ts";
+import { compressChunks, outcomesOf } from "./encode.ts";
 import { PeriodicSync } from "./periodic-sync.ts";
 import { endsTruncated } from "./truncated-member.ts";
 
@@ -36,8 +37,8 @@ export async function openAppendPublisher(config: FileConfig, path: string, cont
   const { format, delimiter, csv } = settings;
   const { compression, encryption = null } = config;
   const signature = [format, delimiter.toString("hex"), compression, encryption, format === "csv" ? csv : null];
-  const writing = { terminator: compressor ? undefined : delimiter, signature: JSON.stringify(signature) };
-  const shared = await AppendFile.share(path, writing, context);
+  const writeFormat = { terminator: compressor ? undefined : delimiter, signature: JSON.stringify(signature) };
+  const shared = await AppendFile.share(path, writeFormat, context);
   const publisher = new AppendPublisher(config, path, settings, compressor, shared, context);
   try {
     await publisher.prepare();
@@ -93,13 +94,13 @@ class AppendPublisher implements Publisher {
   async prepare(): Promise<void> {
     await checkCodec(this.config, this.path, this.settings);
     await checkKey(this.config, this.path, this.settings);
-    if (this.rows) await this.file.learn((state) => this.learnColumns(state));
-    await this.file.learn((state) => this.checkEnd(state));
-    if (this.config.fsync === "batch" || this.config.fsync === "periodic") await this.file.syncName();
+    if (this.rows) await this.file.inspect((state) => this.loadColumns(state));
+    await this.file.inspect((state) => this.checkEnd(state));
+    if (this.config.fsync === "batch" || this.config.fsync === "periodic") await this.file.syncParentDirectory();
   }
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
-    if (this.closed) throw fileErrors.CLOSED({ path: this.config.path });
+    if (this.closed) throw errors.CLOSED({ target: this.config.path });
     try {
       const rejected = this.rows ? await this.sendRows(batch, this.rows) : await this.sendRecords(batch, this.encoder!);
       if (this.config.fsync === "batch") await this.file.sync();
@@ -138,7 +139,7 @@ class AppendPublisher implements Publisher {
   private async sendRecords(batch: MessageBatch, encoder: RecordEncoder): Promise<readonly Refused[]> {
     const { chunks, rejected } = encoder.encode(batch);
     try {
-      const bytes = this.compressor ? await compressed(chunks, this.compressor) : chunks;
+      const bytes = this.compressor ? await compressChunks(chunks, this.compressor) : chunks;
       await this.file.append(() => bytes);
       return rejected;
     } finally {
@@ -151,10 +152,10 @@ class AppendPublisher implements Publisher {
     let encoded: EncodedRows | undefined;
     try {
       await this.file.append(async (state) => {
-        await this.learnColumns(state);
+        await this.loadColumns(state);
         encoded = rows.encode(batch, { columns: state.columns, empty: state.size === 0 });
         state.columns = encoded.columns ?? state.columns;
-        return compressed(encoded.chunks, this.compressor);
+        return compressChunks(encoded.chunks, this.compressor);
       });
       if (encoded?.columns) this.context.session.set("columns", encoded.columns);
       return encoded?.rejected ?? [];
@@ -195,7 +196,7 @@ class AppendPublisher implements Publisher {
     );
   }
 
-  private async learnColumns(state: FileState): Promise<void> {
+  private async loadColumns(state: FileState): Promise<void> {
     if (state.columns !== undefined || state.size === 0) return;
     // A file without a header keeps the columns that this route used before it reconnected.
     state.columns = this.settings.csv.header
@@ -222,21 +223,21 @@ async function checkCodec(config: FileConfig, path: string, settings: RecordSett
   const isSealed = looksSealed(head, size);
   if (cipher || isSealed) {
     if (cipher && isSealed) return;
-    const [found, wanted] = isSealed ? ["", "not "] : ["not ", ""];
-    throw fileErrors.OTHER_CODEC({
+    const [found, configured] = isSealed ? ["", "not "] : ["not ", ""];
+    throw fileErrors.CODEC_MISMATCH({
       path: config.path,
       found: `data that is ${found}encrypted`,
-      wanted: `data that is ${wanted}encrypted`,
+      configured: `data that is ${configured}encrypted`,
     });
   }
   const found = sniffCodec(head);
   if (found === compression) return;
   // A raw payload may start with any bytes, and compressed data may start with padding or a skippable frame.
-  if (compression ? found === undefined && isFiller(head) : format === "raw") return;
-  throw fileErrors.OTHER_CODEC({
+  if (compression ? found === undefined && isPadding(head) : format === "raw") return;
+  throw fileErrors.CODEC_MISMATCH({
     path: config.path,
     found: found ? `${found} data` : "data that is not compressed",
-    wanted: compression ? `${compression} data` : `${format} records`,
+    configured: compression ? `${compression} data` : `${format} records`,
   });
 }
 
@@ -245,11 +246,12 @@ async function checkKey(config: FileConfig, path: string, settings: RecordSettin
   const { cipher } = settings.packing;
   if (!cipher) return;
   await readHead(path, { cipher, compression: undefined }).catch((cause: unknown) => {
-    if (codeOf(cause) === "MQB_ENCRYPTION_NOT_AUTHENTIC") throw fileErrors.OTHER_KEY({ path: config.path }, { cause });
+    if (codeOf(cause) === "MQB_ENCRYPTION_NOT_AUTHENTIC")
+      throw fileErrors.KEY_MISMATCH({ path: config.path }, { cause });
   });
 }
 
-function isFiller(head: Buffer): boolean {
+function isPadding(head: Buffer): boolean {
   const skippable = head.length >= 4 && (head.readUInt32LE(0) & 0xfffffff0) >>> 0 === 0x184d2a50;
   return skippable || head.every((byte) => byte === 0);
 }

@@ -1,5 +1,5 @@
 import { formatErrors, openUnpacker, type Packing, parseHeader } from "@mqb/formats";
-import { HEADER_MAX, type RecordSettings } from "../config.ts";
+import { MAX_HEADER_BYTES, type RecordSettings } from "../config.ts";
 import { reasonOf } from "../errors.ts";
 import { close, open, readAt } from "../fs-calls.ts";
 
@@ -28,14 +28,14 @@ export async function readHead(path: string, packing: Packing): Promise<Buffer> 
   const fd = await open(path, "r");
   try {
     const unpacker = await openUnpacker(packing, path);
-    if (!unpacker) return await readAt(fd, 0, HEADER_MAX);
+    if (!unpacker) return await readAt(fd, 0, MAX_HEADER_BYTES);
     try {
       // A frame can only be decrypted as a whole, and the first one may be longer.
-      for (let at = 0; ; at += HEADER_MAX) {
-        const bytes = await readAt(fd, at, HEADER_MAX);
+      for (let at = 0; ; at += MAX_HEADER_BYTES) {
+        const bytes = await readAt(fd, at, MAX_HEADER_BYTES);
         unpacker.push(bytes);
         const piece = await unpacker.pull();
-        if (piece || bytes.length < HEADER_MAX || !packing.cipher) return piece ?? Buffer.alloc(0);
+        if (piece || bytes.length < MAX_HEADER_BYTES || !packing.cipher) return piece ?? Buffer.alloc(0);
       }
     } finally {
       unpacker.close();

@@ -15,7 +15,7 @@ export function outcomesOf(
 }
 
 /** Compresses the chunks as members, if there is a codec. */
-export async function compressed(
+export async function compressChunks(
   chunks: readonly Buffer[],
   compressor: Compressor | undefined,
 ): Promise<readonly Buffer[]> {

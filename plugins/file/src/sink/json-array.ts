@@ -3,13 +3,13 @@ import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
-import { type OpenContext, once, type Publisher } from "@mqb/sdk";
+import { errors, type OpenContext, once, type Publisher } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, readAt, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { PathLock } from "../path-lock.ts";
-import { compressed, outcomesOf } from "./encode.ts";
+import { compressChunks, outcomesOf } from "./encode.ts";
 import { openStreamTarget } from "./stream-publisher.ts";
 
 const COMMA = Buffer.from(",");
@@ -36,7 +36,7 @@ export async function openJsonArrayPublisher(
   let closed = false;
   return {
     async send(batch) {
-      if (closed) throw fileErrors.CLOSED({ path: config.path });
+      if (closed) throw errors.CLOSED({ target: config.path });
       hasSent = true;
       const { chunks, rejected } = encoder.encode(batch);
       if (chunks.length > 0) await target.append(chunks[1]);
@@ -63,17 +63,17 @@ async function openStream(
 ): Promise<ArrayTarget> {
   const target = await openStreamTarget(config, path, context);
   const { session } = context;
-  const put = async (...chunks: Buffer[]) => target.write(await compressed(chunks, compressor));
+  const writeChunks = async (...chunks: Buffer[]) => target.write(await compressChunks(chunks, compressor));
   return {
     async append(items) {
       const isOpen = session.has("array is open");
-      if (items) await put(isOpen ? COMMA : JSON_ARRAY.head, items);
-      else if (!isOpen) await put(JSON_ARRAY.head);
+      if (items) await writeChunks(isOpen ? COMMA : JSON_ARRAY.head, items);
+      else if (!isOpen) await writeChunks(JSON_ARRAY.head);
       session.set("array is open", true);
     },
     async close() {
       try {
-        if (session.has("array is open") && !context.willReconnect()) await put(JSON_ARRAY.tail);
+        if (session.has("array is open") && !context.willReconnect()) await writeChunks(JSON_ARRAY.tail);
       } finally {
         await target.close();
       }
@@ -84,16 +84,16 @@ async function openStream(
 /** Outputs of one bridge that name the same file share it. */
 async function openFile(
   config: FileConfig,
-  given: string,
+  configured: string,
   compressor: Compressor | undefined,
   context: OpenContext,
 ): Promise<ArrayTarget> {
-  const path = await realpath(given).catch(() => given);
+  const path = await realpath(configured).catch(() => configured);
   const create = () => ArrayFile.open(config, path, compressor);
   const { value: file, release } = await context.share(`file:json:${path}`, create, (opened) => opened.close());
   if (file.compression !== config.compression) {
     await release();
-    throw fileErrors.OTHER_RECORDS({ path: config.path });
+    throw fileErrors.SETTINGS_CONFLICT({ path: config.path });
   }
   return { append: (items) => file.append(items, config.fsync === "batch"), close: release };
 }
@@ -109,7 +109,7 @@ class ArrayFile {
   private readonly compressor: Compressor | undefined;
   private readonly lock: { release(): Promise<void> };
   private readonly mutex = new PathLock();
-  private isNameSynced = false;
+  private isDirectorySynced = false;
 
   private constructor(config: FileConfig, path: string, compressor: Compressor | undefined, lock: ArrayFile["lock"]) {
     this.compression = config.compression;
@@ -125,7 +125,7 @@ class ArrayFile {
       .catch((cause: unknown) => {
         throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
       });
-    if ("holder" in lock) throw fileErrors.JSON_LOCKED({ path: config.path, holder: lock.holder });
+    if ("holder" in lock) throw fileErrors.LOCKED({ path: config.path, holder: lock.holder });
     return new ArrayFile(config, path, compressor, lock);
   }
 
@@ -161,8 +161,8 @@ class ArrayFile {
 
   private async sync(fd: number): Promise<void> {
     await sync(fd);
-    if (!this.isNameSynced) await syncDirectory(dirname(this.path));
-    this.isNameSynced = true;
+    if (!this.isDirectorySynced) await syncDirectory(dirname(this.path));
+    this.isDirectorySynced = true;
   }
 
   private async pack(bytes: Buffer): Promise<Buffer> {

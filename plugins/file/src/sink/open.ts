@@ -12,7 +12,7 @@ import { isStdout, openStreamPublisher } from "./stream-publisher.ts";
 export async function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
   const { path: template } = config;
   if (isTemplate(template)) {
-    const open = (path: string, own: OpenContext) => openPublisher({ ...config, path }, own);
+    const open = (path: string, pathContext: OpenContext) => openPublisher({ ...config, path }, pathContext);
     const validate = (path: string) => pathProblem(path, template);
     return new TemplatedPublisher({ template, target: template, validate, open }, context);
   }

@@ -23,16 +23,17 @@ import {
   planParts,
   type RecordEncoder,
 } from "@mqb/formats";
+import { errors } from "@mqb/sdk";
 import { type FileConfig, recordSettings } from "../config.ts";
-import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
+import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
-import { compressed } from "./encode.ts";
+import { compressChunks } from "./encode.ts";
 
-const STAGE = ".stage-";
+const STAGING_PREFIX = ".stage-";
 const STALE_MS = 60_000;
 /** Maximum number of parts written concurrently. */
-const PARALLEL = 8;
+const MAX_CONCURRENT_PARTS = 8;
 
 /** Opens a directory of part files. */
 export async function openPartPublisher(config: FileConfig, path: string, context: OpenContext): Promise<Publisher> {
@@ -69,7 +70,7 @@ class PartPublisher implements Publisher {
   private listed = false;
   private closed = false;
   /** Number of messages that existing parts already covered. */
-  private recognised = 0;
+  private duplicates = 0;
 
   constructor(
     target: string,
@@ -88,7 +89,7 @@ class PartPublisher implements Publisher {
   }
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
-    if (this.closed) throw fileErrors.CLOSED({ path: this.target });
+    if (this.closed) throw errors.CLOSED({ target: this.target });
     if (!this.listed) await this.list();
     const plan = planParts(batch, this.covered);
     const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
@@ -97,17 +98,17 @@ class PartPublisher implements Publisher {
       this.context.log.warn(
         `${this.target}: ${plan.repeated.length} messages repeat a source position and are dropped`,
       );
-    if (plan.covered > 0) this.noteDuplicates(plan.covered);
-    const waiting = [...plan.parts];
+    if (plan.covered > 0) this.reportDuplicates(plan.covered);
+    const pending = [...plan.parts];
     const written: PlannedPart[] = [];
     const worker = async (): Promise<void> => {
-      for (let part = waiting.shift(); part; part = waiting.shift()) {
+      for (let part = pending.shift(); part; part = pending.shift()) {
         if (await this.writePart(batch, part, outcomes)) written.push(part);
       }
     };
-    await Promise.all(Array.from({ length: Math.min(PARALLEL, waiting.length) }, worker));
+    await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_PARTS, pending.length) }, worker));
     await this.makeDurable(written, outcomes);
-    return outcomes.some((one) => one.type === "failed") ? outcomes : undefined;
+    return outcomes.some((outcome) => outcome.type === "failed") ? outcomes : undefined;
   }
 
   async close(): Promise<void> {
@@ -115,18 +116,18 @@ class PartPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    const details = { recognised: this.recognised, ...new Losses(this.target, this.context).counts };
+    const details = { recognised: this.duplicates, ...new Losses(this.target, this.context).counts };
     return { healthy: !this.closed, target: this.target, details };
   }
 
   /** Logs skipped records, because a redelivery is indistinguishable from a rewritten source that reuses positions. */
-  private noteDuplicates(count: number): void {
-    if (this.recognised === 0)
+  private reportDuplicates(count: number): void {
+    if (this.duplicates === 0)
       this.context.log.warn(
         `${this.target}: records whose positions are already in part files are skipped; if the source has been rewritten, use another directory`,
         { records: count },
       );
-    this.recognised += count;
+    this.duplicates += count;
   }
 
   /** A failed listing is retried with the next batch; until then, only identical part names are detected. */
@@ -148,12 +149,12 @@ class PartPublisher implements Publisher {
       const { chunks, rejected } = this.encoder.encode(batch.select(part.indices));
       for (const { index, error } of rejected) outcomes[part.indices[index]!] = failed(error);
       if (chunks.length === 0) return false;
-      await this.publish(await compressed(chunks, this.compressor), join(this.directory, name));
+      await this.publish(await compressChunks(chunks, this.compressor), join(this.directory, name));
       this.encoder.release(chunks);
       return true;
     } catch (cause) {
       const error =
-        codeOfSystem(cause) === "ENAMETOOLONG"
+        systemCodeOf(cause) === "ENAMETOOLONG"
           ? fileErrors.PART_NAME_TOO_LONG({ path: this.target, part: name }, { cause })
           : fileErrors.PART_FAILED({ path: this.target, part: name, reason: reasonOf(cause) }, { cause });
       fail(outcomes, part, error);
@@ -163,18 +164,18 @@ class PartPublisher implements Publisher {
 
   /** Writes a staging file and links it to its final name, unless that exists. */
   private async publish(chunks: readonly Buffer[], path: string): Promise<void> {
-    const stage = join(this.directory, `${STAGE}${randomUUID()}`);
+    const staging = join(this.directory, `${STAGING_PREFIX}${randomUUID()}`);
     try {
-      const fd = await open(stage, "wx");
+      const fd = await open(staging, "wx");
       try {
         for (const chunk of chunks) await writeAll(fd, chunk);
         await sync(fd);
       } finally {
         await close(fd);
       }
-      await nameOnce(stage, path);
+      await linkIfAbsent(staging, path);
     } finally {
-      await unlink(stage).catch(() => {});
+      await unlink(staging).catch(() => {});
     }
   }
 
@@ -195,15 +196,15 @@ function fail(outcomes: Outcome[], part: PlannedPart, error: unknown): void {
 }
 
 /** Never overwrites an existing part. */
-async function nameOnce(stage: string, path: string): Promise<void> {
+async function linkIfAbsent(staging: string, path: string): Promise<void> {
   try {
-    await link(stage, path);
+    await link(staging, path);
   } catch (error) {
-    const code = codeOfSystem(error);
+    const code = systemCodeOf(error);
     if (code === "EEXIST") return;
     // File systems without hard links.
     if (code !== "EPERM" && code !== "ENOTSUP" && code !== "EOPNOTSUPP" && code !== "ENOSYS") throw error;
-    if ((await statIfExists(path)) === undefined) await rename(stage, path);
+    if ((await statIfExists(path)) === undefined) await rename(staging, path);
   }
 }
 
@@ -211,7 +212,7 @@ async function nameOnce(stage: string, path: string): Promise<void> {
 async function removeStale(directory: string, context: OpenContext): Promise<void> {
   const names = await readdir(directory).catch(() => []);
   for (const name of names) {
-    if (!name.startsWith(STAGE)) continue;
+    if (!name.startsWith(STAGING_PREFIX)) continue;
     const path = join(directory, name);
     const stats = await statIfExists(path).catch(() => undefined);
     if (stats && context.clock.now() - Number(stats.mtimeMs) > STALE_MS) await unlink(path).catch(() => {});

@@ -11,11 +11,12 @@ import {
   sleep,
 } from "@mqb/core/plugin";
 import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
+import { errors } from "@mqb/sdk";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
-import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
+import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, statIfExists, writeAll } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
-import { compressed, outcomesOf } from "./encode.ts";
+import { compressChunks, outcomesOf } from "./encode.ts";
 
 const STDOUT = new Set(["/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"]);
 const WAIT_FOR_READER_MS = 100;
@@ -75,11 +76,11 @@ class StreamPublisher implements Publisher {
   }
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
-    if (this.closed) throw fileErrors.CLOSED({ path: this.config.path });
+    if (this.closed) throw errors.CLOSED({ target: this.config.path });
     const rows = this.rows?.encode(batch, { columns: this.columns, empty: this.columns === undefined });
     const encoded = rows ?? this.encoder!.encode(batch);
     try {
-      const chunks = await compressed(encoded.chunks, this.compressor);
+      const chunks = await compressChunks(encoded.chunks, this.compressor);
       if (chunks.length > 0) await this.target.write(chunks);
       if (rows?.columns) {
         this.columns = rows.columns;
@@ -137,7 +138,7 @@ async function openFifo(config: FileConfig, path: string, context: OpenContext):
     try {
       return await open(path, constants.O_WRONLY | constants.O_NONBLOCK);
     } catch (cause) {
-      if (codeOfSystem(cause) !== "ENXIO")
+      if (systemCodeOf(cause) !== "ENXIO")
         throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
       if (!(await sleep(context.clock, WAIT_FOR_READER_MS, context.signal)))
         throw fileErrors.NO_READER({ path: config.path });
@@ -164,7 +165,7 @@ async function writeToDevice(fd: number, chunks: readonly Buffer[], path: string
 }
 
 function writeError(cause: unknown, path: string): Error {
-  const code = codeOfSystem(cause);
+  const code = systemCodeOf(cause);
   if (code === "EPIPE" || code === "ERR_STREAM_DESTROYED" || code === "ECONNRESET")
     return fileErrors.PIPE_CLOSED({ path }, { cause });
   return fileErrors.WRITE_FAILED({ path, reason: reasonOf(cause), partial: false }, { cause });

@@ -2,10 +2,10 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { close, endOfLast, fstat, open, truncate } from "../fs-calls.ts";
-import { isAlive, type ProcessMark, thisProcess } from "../process-mark.ts";
+import { isAlive, type ProcessStamp, currentProcessStamp } from "../process-stamp.ts";
 
 /** An append in progress: the process, the inode, the previous size and the length. */
-interface Append extends ProcessMark {
+interface Append extends ProcessStamp {
   readonly ino: string;
   readonly size: number;
   readonly length: number;
@@ -26,7 +26,7 @@ export class TailMark {
   private unusable = false;
 
   constructor(path: string) {
-    this.path = markOf(path);
+    this.path = markPathOf(path);
   }
 
   /**
@@ -36,7 +36,7 @@ export class TailMark {
     if (this.unusable) return;
     try {
       this.fd ??= fs.openSync(this.path, MARK_FLAGS, 0o600);
-      const { pid, began } = thisProcess();
+      const { pid, began } = currentProcessStamp();
       const append: Append = { pid, began, ino: String(ino), size, length };
       fs.writeSync(this.fd, JSON.stringify(append).padEnd(MARK_LENGTH), 0);
     } catch {
@@ -58,23 +58,26 @@ export class TailMark {
  * data). Does nothing unless the mark of an exited process matches this write. Returns the number of bytes removed.
  */
 export async function truncateTornTail(path: string, fd: number, terminator: Uint8Array | undefined): Promise<number> {
-  const before = torn(readMark(path), await fstat(fd));
+  const before = findTornWrite(readMark(path), await fstat(fd));
   if (!before) return 0;
   // A live writer in another pid namespace would make progress during this wait.
   await wait(SETTLE_MS);
-  const now = await fstat(fd);
-  const mark = torn(readMark(path), now);
-  if (!mark || mark.size !== before.size || Number(now.size) - before.cut !== mark.size) return 0;
-  const keep = terminator ? await lastRecordEnd(path, mark.size, Number(now.size), terminator) : mark.size;
-  await truncate(fd, keep);
-  fs.rmSync(markOf(path), { force: true });
-  return Number(now.size) - keep;
+  const stats = await fstat(fd);
+  const mark = findTornWrite(readMark(path), stats);
+  if (!mark || mark.size !== before.size || Number(stats.size) - before.writtenBytes !== mark.size) return 0;
+  const validSize = terminator ? await lastRecordEnd(path, mark.size, Number(stats.size), terminator) : mark.size;
+  await truncate(fd, validSize);
+  fs.rmSync(markPathOf(path), { force: true });
+  return Number(stats.size) - validSize;
 }
 
-function torn(mark: Append | undefined, stats: fs.BigIntStats): (Append & { readonly cut: number }) | undefined {
+function findTornWrite(
+  mark: Append | undefined,
+  stats: fs.BigIntStats,
+): (Append & { readonly writtenBytes: number }) | undefined {
   if (!mark || mark.ino !== String(stats.ino) || isAlive(mark)) return undefined;
-  const cut = Number(stats.size) - mark.size;
-  return cut > 0 && cut < mark.length ? { ...mark, cut } : undefined;
+  const writtenBytes = Number(stats.size) - mark.size;
+  return writtenBytes > 0 && writtenBytes < mark.length ? { ...mark, writtenBytes } : undefined;
 }
 
 /**
@@ -91,15 +94,17 @@ async function lastRecordEnd(path: string, from: number, to: number, terminator:
 
 function readMark(path: string): Append | undefined {
   try {
-    const mark = JSON.parse(fs.readFileSync(markOf(path), "utf8")) as Partial<Append> | null;
-    const { pid, began: since, ino, size, length } = mark ?? {};
-    const numbers = [pid, since, size, length].every((value) => Number.isSafeInteger(value) && (value as number) >= 0);
-    return numbers && typeof ino === "string" ? (mark as Append) : undefined;
+    const mark = JSON.parse(fs.readFileSync(markPathOf(path), "utf8")) as Partial<Append> | null;
+    const { pid, began: startedAt, ino, size, length } = mark ?? {};
+    const hasValidNumbers = [pid, startedAt, size, length].every(
+      (value) => Number.isSafeInteger(value) && (value as number) >= 0,
+    );
+    return hasValidNumbers && typeof ino === "string" ? (mark as Append) : undefined;
   } catch {
     return undefined;
   }
 }
 
-function markOf(path: string): string {
+function markPathOf(path: string): string {
   return join(dirname(path), `.${basename(path)}.mqb-tail`);
 }

@@ -9,9 +9,9 @@ const TAIL_BYTES = 4 * 1024 * 1024;
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
 /** Maximum number of candidate members, tried from the end. */
 const MAX_CANDIDATES = 16;
-const FRAMES_MAX = 20_000;
+const MAX_FRAMES = 20_000;
 const LENGTH_BYTES = 8;
-const STARTS: Readonly<Record<CodecName, Buffer>> = {
+const MAGIC_BYTES: Readonly<Record<CodecName, Buffer>> = {
   gzip: Buffer.from([0x1f, 0x8b, 8]),
   zstd: Buffer.from([0x28, 0xb5, 0x2f, 0xfd]),
   lz4: Buffer.from([0x04, 0x22, 0x4d, 0x18]),
@@ -28,7 +28,7 @@ export async function endsTruncated(fd: number, size: number, { compression, cip
 
 async function endsWithinFrame(fd: number, size: number): Promise<boolean> {
   let at = 0;
-  for (let frames = 0; frames < FRAMES_MAX; frames++) {
+  for (let frames = 0; frames < MAX_FRAMES; frames++) {
     if (at === size) return false;
     const length = await readAt(fd, at, LENGTH_BYTES);
     if (length.length < LENGTH_BYTES) return true;
@@ -44,18 +44,18 @@ async function endsWithinFrame(fd: number, size: number): Promise<boolean> {
 async function endsWithinMember(fd: number, size: number, codec: CodecName): Promise<boolean> {
   const from = Math.max(0, size - TAIL_BYTES);
   const tail = await readAt(fd, from, size - from);
-  let isCut = false;
-  let tried = 0;
-  for (let at = tail.lastIndexOf(STARTS[codec]); at >= 0 && tried < MAX_CANDIDATES; tried++) {
+  let isTruncated = false;
+  let attempts = 0;
+  for (let at = tail.lastIndexOf(MAGIC_BYTES[codec]); at >= 0 && attempts < MAX_CANDIDATES; attempts++) {
     const end = await tryDecompress(codec, tail.subarray(at));
-    if (end === "whole") return false;
-    if (end === "cut") isCut = true;
-    at = at === 0 ? -1 : tail.lastIndexOf(STARTS[codec], at - 1);
+    if (end === "complete") return false;
+    if (end === "truncated") isTruncated = true;
+    at = at === 0 ? -1 : tail.lastIndexOf(MAGIC_BYTES[codec], at - 1);
   }
-  return isCut;
+  return isTruncated;
 }
 
-async function tryDecompress(codec: CodecName, bytes: Buffer): Promise<"whole" | "cut" | "other"> {
+async function tryDecompress(codec: CodecName, bytes: Buffer): Promise<"complete" | "truncated" | "invalid"> {
   const decompressor = await openDecompressor(codec, "");
   let decompressed = 0;
   const drain = async (): Promise<boolean> => {
@@ -67,11 +67,11 @@ async function tryDecompress(codec: CodecName, bytes: Buffer): Promise<"whole" |
   };
   try {
     decompressor.push(bytes);
-    if (!(await drain())) return "other";
+    if (!(await drain())) return "invalid";
     decompressor.finish();
-    return (await drain()) ? "whole" : "other";
+    return (await drain()) ? "complete" : "invalid";
   } catch (error) {
-    return codeOf(error) === codecErrors.TRUNCATED.code ? "cut" : "other";
+    return codeOf(error) === codecErrors.TRUNCATED.code ? "truncated" : "invalid";
   } finally {
     decompressor.close();
   }

@@ -22,7 +22,7 @@ interface Entry<G> {
   readonly records: number;
   /** Releases the batch's memory. Cleared if an earlier delivery may still reference it. */
   release?: (() => void) | undefined;
-  state: "out" | "acked" | "back";
+  state: "inFlight" | "acked" | "queued";
 }
 
 /**
@@ -31,14 +31,14 @@ interface Entry<G> {
  */
 export class AckTracker<G> {
   private readonly entries: Entry<G>[] = [];
-  private readonly advanced: (acked: Acked<G>) => Promise<void>;
+  private readonly onAdvance: (acked: Acked<G>) => Promise<void>;
   /** Number of entries awaiting delivery. */
   private queued = 0;
   /** Called after each commit. */
   onSettled: () => void = () => {};
 
-  constructor(advanced: (acked: Acked<G>) => Promise<void>) {
-    this.advanced = advanced;
+  constructor(onAdvance: (acked: Acked<G>) => Promise<void>) {
+    this.onAdvance = onAdvance;
   }
 
   /** Whether no entry is queued or in flight. */
@@ -47,31 +47,38 @@ export class AckTracker<G> {
   }
 
   /** Whether an entry awaits delivery. */
-  get waiting(): boolean {
+  get hasQueued(): boolean {
     return this.queued > 0;
   }
 
   /** Enqueues a decoded batch. `records` is the total record count at its end. */
   add(decoded: DecodedBatch, generation: G, records: number): void {
     const { batch, offsetAfter, offset: end, release } = decoded;
-    this.entries.push({ batch, generation, offsetAfter, end, records, release, state: "back" });
+    this.entries.push({ batch, generation, offsetAfter, end, records, release, state: "queued" });
     this.queued += 1;
   }
 
   /** Advances past data that is not delivered, such as a skipped record. */
-  async pass(offset: number, generation: G, records: number): Promise<void> {
-    this.entries.push({ batch: NOTHING, generation, offsetAfter: () => offset, end: offset, records, state: "acked" });
+  async skip(offset: number, generation: G, records: number): Promise<void> {
+    this.entries.push({
+      batch: EMPTY_BATCH,
+      generation,
+      offsetAfter: () => offset,
+      end: offset,
+      records,
+      state: "acked",
+    });
     await this.advance();
   }
 
   /** Delivers up to `max` of the oldest queued records. */
   next(max: number): Delivery | undefined {
     if (this.queued === 0) return undefined;
-    const at = this.entries.findIndex((entry) => entry.state === "back");
+    const at = this.entries.findIndex((entry) => entry.state === "queued");
     const entry = this.entries[at]!;
     if (entry.batch.length > max) this.split(at, max);
     const first = this.entries[at]!;
-    first.state = "out";
+    first.state = "inFlight";
     this.queued -= 1;
     return {
       batch: first.batch,
@@ -82,14 +89,14 @@ export class AckTracker<G> {
 
   /** Releases the entries that will never be delivered. */
   releasePending(): void {
-    for (const entry of this.entries) if (entry.state === "back") this.release(entry);
+    for (const entry of this.entries) if (entry.state === "queued") this.release(entry);
   }
 
   /** Requeues all in-flight entries, whose deliveries will not be committed. */
   requeueInFlight(): void {
     for (const entry of this.entries) {
-      if (entry.state !== "out") continue;
-      entry.state = "back";
+      if (entry.state !== "inFlight") continue;
+      entry.state = "queued";
       // The sink may still be writing it.
       entry.release = undefined;
       this.queued += 1;
@@ -104,20 +111,20 @@ export class AckTracker<G> {
 
   private async commit(entry: Entry<G>, dispositions: readonly Disposition[] | undefined): Promise<void> {
     // The entry was requeued before this commit.
-    if (entry.state !== "out") return;
-    const nacked = dispositions?.findIndex((one) => one.type === "nack") ?? -1;
+    if (entry.state !== "inFlight") return;
+    const nacked = dispositions?.findIndex((disposition) => disposition.type === "nack") ?? -1;
     if (nacked < 0) entry.state = "acked";
     else {
       // The sink may still reference it, even after redelivery.
       entry.release = undefined;
       const at = this.entries.indexOf(entry);
-      let sent = entry;
+      let requeued = entry;
       if (nacked > 0) {
         this.split(at, nacked);
         this.entries[at]!.state = "acked";
-        sent = this.entries[at + 1]!;
+        requeued = this.entries[at + 1]!;
       }
-      sent.state = "back";
+      requeued.state = "queued";
       this.queued += 1;
     }
     try {
@@ -133,7 +140,7 @@ export class AckTracker<G> {
     const { batch, generation, offsetAfter, end, records, state } = entry;
     const rest = batch.length - count;
     const release = entry.release && releaseAfterBoth(entry.release);
-    if (state === "back") this.queued += 1;
+    if (state === "queued") this.queued += 1;
     this.entries.splice(
       at,
       1,
@@ -164,18 +171,18 @@ export class AckTracker<G> {
     while (this.entries[count]?.state === "acked") last = this.entries[count++];
     if (!last) return;
     this.entries.splice(0, count);
-    await this.advanced({ generation: last.generation, offset: last.end, records: last.records });
+    await this.onAdvance({ generation: last.generation, offset: last.end, records: last.records });
   }
 }
 
-const NOTHING = batchOf([]);
+const EMPTY_BATCH = batchOf([]);
 
 /** Returns a function that calls `release` on its second call, when both halves are released. */
 function releaseAfterBoth(release: () => void): () => void {
-  let left = 2;
+  let remaining = 2;
   return () => {
-    left -= 1;
-    if (left === 0) release();
+    remaining -= 1;
+    if (remaining === 0) release();
   };
 }
 

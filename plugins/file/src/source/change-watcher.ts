@@ -1,3 +1,4 @@
+import { Notifier } from "@mqb/sdk";
 import { type FSWatcher, watch } from "node:fs";
 import type { Clock } from "@mqb/core/plugin";
 
@@ -7,17 +8,16 @@ export const POLL_MS = 250;
 /** Waits until a file may have changed. */
 export class ChangeWatcher {
   private readonly path: string;
-  private readonly clock: Clock;
-  private readonly renamed: () => void;
+  private readonly notifier: Notifier;
+  private readonly onRenamed: () => void;
   private watcher: FSWatcher | undefined;
   private changed = false;
-  private wake: (() => void) | undefined;
 
-  /** `renamed` is called immediately when the file may have been renamed or deleted. */
-  constructor(path: string, clock: Clock, renamed: () => void) {
+  /** `onRenamed` is called immediately when the file may have been renamed or deleted. */
+  constructor(path: string, clock: Clock, onRenamed: () => void) {
     this.path = path;
-    this.clock = clock;
-    this.renamed = renamed;
+    this.notifier = new Notifier(clock);
+    this.onRenamed = onRenamed;
   }
 
   /** Starts watching the file that is currently at the path. A later change resolves the next `wait` immediately. */
@@ -25,7 +25,7 @@ export class ChangeWatcher {
     this.watcher?.close();
     try {
       this.watcher = watch(this.path, { persistent: false }, (event) => {
-        if (event === "rename") this.renamed();
+        if (event === "rename") this.onRenamed();
         this.signal();
       });
       this.watcher.on("error", () => this.unlisten());
@@ -41,31 +41,19 @@ export class ChangeWatcher {
 
   /** Resolves on a change since the last call, after the poll interval, or on abort. */
   async wait(signal: AbortSignal): Promise<void> {
-    if (!this.changed && !signal.aborted) {
-      await new Promise<void>((resolve) => {
-        const finish = (): void => {
-          cancel();
-          signal.removeEventListener("abort", finish);
-          this.wake = undefined;
-          resolve();
-        };
-        const cancel = this.clock.timer(POLL_MS, finish);
-        signal.addEventListener("abort", finish, { once: true });
-        this.wake = finish;
-      });
-    }
+    if (!this.changed) await this.notifier.wait(signal, POLL_MS);
     this.changed = false;
   }
 
   /** Resolves the current or next `wait`. */
   signal(): void {
     this.changed = true;
-    this.wake?.();
+    this.notifier.notify();
   }
 
   close(): void {
     this.unlisten();
-    this.wake?.();
+    this.notifier.notify();
   }
 
   private unlisten(): void {

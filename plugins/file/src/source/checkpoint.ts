@@ -2,7 +2,7 @@ import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
 import { type FileConfig, modeOf } from "../config.ts";
-import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
+import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 
 const DIGITS = 20;
 
@@ -44,7 +44,7 @@ async function textOf(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (cause) {
-    if (codeOfSystem(cause) === "ENOENT") return undefined;
+    if (systemCodeOf(cause) === "ENOENT") return undefined;
     throw fileErrors.POSITION_UNREADABLE({ path, reason: reasonOf(cause) }, { cause });
   }
 }

@@ -3,7 +3,7 @@ import type { Clock, Logger } from "@mqb/core/plugin";
 import { reasonOf } from "../errors.ts";
 import { fstat, statIfExists } from "../fs-calls.ts";
 import type { PathLock } from "../path-lock.ts";
-import { type FileRange, FileSwap, QUIET_MS } from "./file-swap.ts";
+import { type FileRange, FileSwap, IDLE_MS } from "./file-swap.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
 
 /** A consumer that removes its acked records from the front of a file. */
@@ -17,9 +17,9 @@ export interface CompactingReader {
   headerLength(fd: number): Promise<number | undefined>;
 }
 
-const LOOK_AGAIN_MAX = 1000;
+const MAX_RECHECK_MS = 1000;
 /** How long a replaced file is watched for writes by a process that opened it earlier. */
-const LATE_MS = 2000;
+const LATE_WRITE_MS = 2000;
 /** The same interval when a route stops, in real time. */
 const CLOSING_MS = 25;
 const CLOSING_CHECKS = 40;
@@ -40,9 +40,9 @@ export class FileCompactor {
   /** The replacement whose old file readers are still reading. */
   private swap: { readonly files: FileSwap; readonly from: number; readonly to: number } | undefined;
   /** Replaced files that are still watched for late writes. */
-  private late: FileSwap[] = [];
-  private cancelAlarm: (() => void) | undefined;
-  private lookAgain = QUIET_MS;
+  private retired: FileSwap[] = [];
+  private cancelCheck: (() => void) | undefined;
+  private recheckMs = IDLE_MS;
 
   /** `path` must be the real path, so that the rename does not replace a symbolic link. */
   constructor(path: string, lock: PathLock, clock: Clock, log: Logger) {
@@ -61,16 +61,16 @@ export class FileCompactor {
     if (!this.readers.has(reader)) return;
     const last = this.readers.size === 1;
     await this.run(async () => {
-      await this.cutLocked(true);
+      await this.compactLocked(true);
       if (last) await this.finishAll();
     });
-    reader.input.stay = undefined;
+    reader.input.finishCompaction = undefined;
     this.readers.delete(reader);
   }
 
   /** Called after a reader's `acked` advances. Never rejects; a failed removal is retried later. */
   advanced(): Promise<void> {
-    return this.run(() => this.cutLocked(false));
+    return this.run(() => this.compactLocked(false));
   }
 
   private run(work: () => Promise<void>): Promise<void> {
@@ -85,26 +85,26 @@ export class FileCompactor {
     return this.running;
   }
 
-  private async cutLocked(always: boolean): Promise<void> {
-    await this.whileAllIdle(async () => {
-      await this.leaveOld(false);
-      if (!this.swap) await this.cut(always);
+  private async compactLocked(force: boolean): Promise<void> {
+    await this.whileAllPaused(async () => {
+      await this.finishSwap(false);
+      if (!this.swap) await this.compact(force);
     });
     await this.recoverLateWrites();
-    this.setAlarm();
+    this.scheduleCheck();
   }
 
   /** Runs `work` while all readers are paused. */
-  private async whileAllIdle(work: () => Promise<void>): Promise<void> {
+  private async whileAllPaused(work: () => Promise<void>): Promise<void> {
     const inputs = Array.from(this.readers, ({ input }) => input);
     const from = async (index: number): Promise<void> => {
       const input = inputs[index];
-      await (input ? input.whileIdle(() => from(index + 1)) : work());
+      await (input ? input.whilePaused(() => from(index + 1)) : work());
     };
     await from(0);
   }
 
-  private async cut(always: boolean): Promise<void> {
+  private async compact(force: boolean): Promise<void> {
     const readers = [...this.readers];
     const first = readers[0];
     if (!first) return;
@@ -117,8 +117,8 @@ export class FileCompactor {
     if (header === undefined) return;
     const from = Math.max(header, Math.min(...readers.map(lengthBefore)));
     const to = Math.min(...readers.map(ackedPosition));
-    const left = Number(stats.size) - to;
-    if (to <= from || left < 0 || (!always && left > to - from)) return;
+    const remaining = Number(stats.size) - to;
+    if (to <= from || remaining < 0 || (!force && remaining > to - from)) return;
     await this.replace(from, to, [
       { fd, from: 0, to: from },
       { fd, from: to },
@@ -138,19 +138,20 @@ export class FileCompactor {
     if (!files) return;
     this.lock.version += 1;
     this.swap = { files, from, to };
-    this.lookAgain = QUIET_MS;
-    for (const { input } of this.readers) if (input.ino === String(files.ino)) input.stay = () => this.finishEarly();
+    this.recheckMs = IDLE_MS;
+    for (const { input } of this.readers)
+      if (input.ino === String(files.ino)) input.finishCompaction = () => this.finishEarly();
   }
 
   /** Switches readers to the new file once the old one is fully read and idle. */
-  private async leaveOld(isQuiet: boolean): Promise<void> {
+  private async finishSwap(assumeIdle: boolean): Promise<void> {
     if (!this.swap) return;
     const { files } = this.swap;
     const size = await files.poll();
-    if (!isQuiet && files.quiet < QUIET_MS) return;
-    const here = this.onOld(files);
-    if (here.some(({ input }) => input.position < size)) return;
-    await this.switchReaders(here, size, here.length > 0 && size > files.accounted);
+    if (!assumeIdle && files.idleMs < IDLE_MS) return;
+    const oldReaders = this.readersOfOldFile(files);
+    if (oldReaders.some(({ input }) => input.position < size)) return;
+    await this.switchReaders(oldReaders, size, oldReaders.length > 0 && size > files.recoveredTo);
   }
 
   /**
@@ -162,33 +163,33 @@ export class FileCompactor {
     const { files, from, to } = this.swap!;
     const shift = size - files.base;
     const acked = Math.max(to, Math.min(...readers.map(ackedPosition)));
-    const fd = files.fresh.at(-1)!;
+    const fd = files.newDescriptors.at(-1)!;
     const parts = [
       { fd, from: 0, to: from },
       { fd, from: from + acked - to, to: files.base },
-      { fd: files.fd, from: Math.max(acked, files.accounted), to: size },
+      { fd: files.fd, from: Math.max(acked, files.recoveredTo), to: size },
       { fd, from: files.base },
     ];
-    const left = this.swap;
+    const previous = this.swap;
     // If this throws, the readers stay in the old file and the next check tries again.
-    if (rewrite) await this.replace(from, acked - shift, parts, () => files.account(size));
-    if (this.swap === left) {
+    if (rewrite) await this.replace(from, acked - shift, parts, () => files.markRecovered(size));
+    if (this.swap === previous) {
       this.swap = undefined;
       // Another file has taken the path, so unacked bytes are appended to it.
-      if (rewrite) files.account(Math.max(acked, files.accounted));
+      if (rewrite) files.markRecovered(Math.max(acked, files.recoveredTo));
     }
-    this.late.push(files);
+    this.retired.push(files);
     for (const reader of readers) {
       const length = lengthBefore(reader);
-      await reader.input.moveTo(files.fresh.pop()!, shift);
+      await reader.input.moveTo(files.newDescriptors.pop()!, shift);
       const { generation } = reader.input;
       reader.before = { generation, length: length <= from ? length : Math.max(from, length - (to - from)) };
-      reader.input.stay = this.swap && (() => this.finishEarly());
+      reader.input.finishCompaction = this.swap && (() => this.finishEarly());
       reader.input.wake();
     }
   }
 
-  private onOld(files: FileSwap): CompactingReader[] {
+  private readersOfOldFile(files: FileSwap): CompactingReader[] {
     return [...this.readers].filter(({ input }) => input.ino === String(files.ino));
   }
 
@@ -196,38 +197,38 @@ export class FileCompactor {
   private finishEarly(): Promise<void> {
     return this.run(async () => {
       await wait(CLOSING_MS);
-      await this.whileAllIdle(() => this.leaveOld(true));
-      this.setAlarm();
+      await this.whileAllPaused(() => this.finishSwap(true));
+      this.scheduleCheck();
     });
   }
 
   /** Completes all pending replacements when the last reader leaves. */
   private async finishAll(): Promise<void> {
-    this.cancelAlarm?.();
-    this.cancelAlarm = undefined;
+    this.cancelCheck?.();
+    this.cancelCheck = undefined;
     do {
-      if (this.swap || this.late.length > 0) await this.untilQuiet();
-      await this.whileAllIdle(async () => {
-        // A succession that `leaveOld` starts needs its own quiet period.
+      if (this.swap || this.retired.length > 0) await this.waitUntilIdle();
+      await this.whileAllPaused(async () => {
+        // A further replacement that `finishSwap` starts needs its own idle period.
         const before = this.swap;
-        await this.leaveOld(true);
+        await this.finishSwap(true);
         if (before && this.swap === before) await this.restoreUnacked();
-        if (!this.swap) await this.cut(true);
+        if (!this.swap) await this.compact(true);
       });
     } while (this.swap);
-    await this.untilQuiet();
-    for (const files of this.late.splice(0)) {
+    await this.waitUntilIdle();
+    for (const files of this.retired.splice(0)) {
       try {
-        await files.rescue();
+        await files.recoverLateWrites();
       } finally {
         await files.end();
       }
     }
   }
 
-  private async untilQuiet(): Promise<void> {
-    const all = this.swap ? [...this.late, this.swap.files] : this.late;
-    for (let looks = 0; looks < CLOSING_CHECKS; looks++) {
+  private async waitUntilIdle(): Promise<void> {
+    const all = this.swap ? [...this.retired, this.swap.files] : this.retired;
+    for (let checks = 0; checks < CLOSING_CHECKS; checks++) {
       const before = await sizes(all);
       await wait(CLOSING_MS);
       if ((await sizes(all)) === before) return;
@@ -238,27 +239,27 @@ export class FileCompactor {
   private async restoreUnacked(): Promise<void> {
     const { files, to } = this.swap!;
     const size = await files.poll();
-    const here = this.onOld(files);
-    const isCurrent = size === files.accounted && here.every((reader) => ackedPosition(reader) <= to);
-    await this.switchReaders(here, size, here.length > 0 && !isCurrent);
+    const oldReaders = this.readersOfOldFile(files);
+    const isCurrent = size === files.recoveredTo && oldReaders.every((reader) => ackedPosition(reader) <= to);
+    await this.switchReaders(oldReaders, size, oldReaders.length > 0 && !isCurrent);
   }
 
   /** Recovers bytes that were written to an old file after its idle period. */
   private async recoverLateWrites(): Promise<void> {
-    for (const files of [...this.late]) {
-      await files.rescue();
-      if (files.quiet < LATE_MS) continue;
-      this.late.splice(this.late.indexOf(files), 1);
+    for (const files of [...this.retired]) {
+      await files.recoverLateWrites();
+      if (files.idleMs < LATE_WRITE_MS) continue;
+      this.retired.splice(this.retired.indexOf(files), 1);
       await files.end();
     }
   }
 
-  private setAlarm(): void {
-    if (this.cancelAlarm || (!this.swap && this.late.length === 0)) return;
-    const due = this.swap ? this.lookAgain : LATE_MS;
-    if (this.swap) this.lookAgain = Math.min(LOOK_AGAIN_MAX, due * 2);
-    this.cancelAlarm = this.clock.timer(due, () => {
-      this.cancelAlarm = undefined;
+  private scheduleCheck(): void {
+    if (this.cancelCheck || (!this.swap && this.retired.length === 0)) return;
+    const delayMs = this.swap ? this.recheckMs : LATE_WRITE_MS;
+    if (this.swap) this.recheckMs = Math.min(MAX_RECHECK_MS, delayMs * 2);
+    this.cancelCheck = this.clock.timer(delayMs, () => {
+      this.cancelCheck = undefined;
       if (this.readers.size > 0) void this.advanced();
     });
   }

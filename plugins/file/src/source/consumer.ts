@@ -17,10 +17,11 @@ import {
   type RecordDecoder,
   type Stamp,
 } from "@mqb/formats";
+import { errors } from "@mqb/sdk";
 import { fileErrors } from "../errors.ts";
 import type { Losses } from "../losses.ts";
 import { type Acked, AckTracker } from "./ack-tracker.ts";
-import { FedChunk } from "./fed-chunk.ts";
+import { RetainedChunk } from "./retained-chunk.ts";
 import type { ByteInput, Chunk } from "./input.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
 
@@ -58,7 +59,7 @@ export interface ConsumerOptions {
 }
 
 const UNTERMINATED_MS = 10_000;
-const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
+const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /** Reads records from a file or a stream, one chunk ahead. */
 export class FileConsumer implements Consumer {
@@ -70,11 +71,11 @@ export class FileConsumer implements Consumer {
   private generation: Generation | undefined;
   private records: number;
   /** Whether the CSV header was checked. */
-  private sawHeader = false;
+  private isHeaderChecked = false;
   /** The prefetched chunk. */
   private prefetched: Promise<Chunk | "end"> | undefined;
   /** The chunk being decoded. */
-  private fed: FedChunk | undefined;
+  private currentChunk: RetainedChunk | undefined;
   /** Whether the file was replaced. The new file starts after the buffered bytes of the old one. */
   private replaced = false;
   /** Whether the decoder has received all input. */
@@ -115,7 +116,7 @@ export class FileConsumer implements Consumer {
       else if (this.replaced) await this.beginReplacement();
       else if (!(await this.fill(signal))) break;
     }
-    return NOTHING;
+    return EMPTY_DELIVERY;
   }
 
   async close(): Promise<void> {
@@ -124,9 +125,9 @@ export class FileConsumer implements Consumer {
     this.interrupt?.();
     this.opened?.regular?.wake();
     await this.options.closed();
-    const { fed, input, opened } = this;
-    this.fed = undefined;
-    fed?.usedUp();
+    const { currentChunk, input, opened } = this;
+    this.currentChunk = undefined;
+    currentChunk?.markConsumed();
     // A stream retains its buffered records for `resume`.
     if (opened?.regular) this.acks.releasePending();
     await input?.close();
@@ -187,7 +188,7 @@ export class FileConsumer implements Consumer {
     if (this.failure) throw this.failure;
     try {
       const decoded = this.decoder?.take(max, this.stampFrom(this.records));
-      return decoded && this.fed && this.decoder!.keepsChunks ? this.fed.lend(decoded) : decoded;
+      return decoded && this.currentChunk && this.decoder!.keepsChunks ? this.currentChunk.retainFor(decoded) : decoded;
     } catch (error) {
       this.fail(error);
       throw error;
@@ -215,11 +216,11 @@ export class FileConsumer implements Consumer {
   private prepareNext(max: number): void {
     const steady = max === this.lastMax;
     this.lastMax = max;
-    if (!steady || this.preparing || this.acks.waiting) return;
+    if (!steady || this.preparing || this.acks.hasQueued) return;
     this.preparing = true;
     setImmediate(() => {
       this.preparing = false;
-      if (this.isClosed || this.acks.waiting) return;
+      if (this.isClosed || this.acks.hasQueued) return;
       try {
         const decoded = this.take(max);
         if (decoded) this.accept(decoded).catch((error: unknown) => this.fail(error));
@@ -239,10 +240,10 @@ export class FileConsumer implements Consumer {
       accounting.receive(1);
       accounting.reject(1, freshId(), error, { log: false, tolerated: true });
       this.records += 1;
-      await this.acks.pass(decoded.offset, this.generation, this.records);
+      await this.acks.skip(decoded.offset, this.generation, this.records);
       return;
     }
-    if (!this.sawHeader) this.checkHeader();
+    if (!this.isHeaderChecked) this.checkHeader();
     this.addLocations(decoded);
     this.records += decoded.batch.length;
     this.acks.add(decoded, this.generation, this.records);
@@ -261,13 +262,13 @@ export class FileConsumer implements Consumer {
 
   /** Warns about a single-column header that contains another common separator. */
   private checkHeader(): void {
-    this.sawHeader = true;
-    const [only, second] = this.header()?.columns ?? [];
-    const mark = second === undefined ? /[;\t|,]/.exec(only ?? "")?.[0] : undefined;
-    if (mark === undefined) return;
-    const name = mark === "\t" ? "tab" : mark;
+    this.isHeaderChecked = true;
+    const [first, second] = this.header()?.columns ?? [];
+    const separator = second === undefined ? /[;\t|,]/.exec(first ?? "")?.[0] : undefined;
+    if (separator === undefined) return;
+    const name = separator === "\t" ? "tab" : separator;
     this.options.log.warn(
-      `${this.options.path}: the header is one column, ${JSON.stringify(only)}; if "${name}" separates columns, set csv.separator to "${name}" or "auto"`,
+      `${this.options.path}: the header is one column, ${JSON.stringify(first)}; if "${name}" separates columns, set csv.separator to "${name}" or "auto"`,
     );
   }
 
@@ -312,8 +313,8 @@ export class FileConsumer implements Consumer {
 
   private feed(chunk: Chunk): void {
     this.idle = undefined;
-    this.fed?.usedUp();
-    this.fed = new FedChunk(chunk.bytes, this.input!);
+    this.currentChunk?.markConsumed();
+    this.currentChunk = new RetainedChunk(chunk.bytes, this.input!);
     this.decoder!.feed(chunk.bytes, chunk.start, chunk.end);
   }
 
@@ -337,7 +338,9 @@ export class FileConsumer implements Consumer {
       if (rest !== undefined && rest !== "end") this.feed(rest);
     } catch (error) {
       const { log, path } = this.options;
-      log.warn(`${path} was replaced before it was complete: ${(error as Error).message}; going on with the new file`);
+      log.warn(
+        `${path} was replaced before it was complete: ${(error as Error).message}; continuing with the new file`,
+      );
     }
   }
 
@@ -350,7 +353,7 @@ export class FileConsumer implements Consumer {
   private async afterEnd(signal: AbortSignal): Promise<boolean> {
     if (this.options.draining) throw endOfInput();
     if (this.opened!.regular) return false;
-    if (this.acks.empty) throw fileErrors.STREAM_ENDED({ path: this.options.path });
+    if (this.acks.empty) throw errors.FINISHED({ target: this.options.path });
     // Any commit ends the wait.
     await this.wait(new Promise<never>(() => {}), signal);
     return this.shouldContinue(signal);
@@ -371,7 +374,7 @@ export class FileConsumer implements Consumer {
 
   /** Wakes a waiting receive after each commit, for redeliveries and for the end of a stream. */
   private settled(): void {
-    if (!this.ended && !this.acks.waiting) return;
+    if (!this.ended && !this.acks.hasQueued) return;
     this.interrupt?.();
     this.opened?.regular?.wake();
   }
@@ -397,9 +400,9 @@ export class FileConsumer implements Consumer {
     this.generation = regular!.generation;
     this.ackedOffset = 0;
     this.countsFromStart = false;
-    const before = this.input;
+    const previous = this.input;
     this.input = await this.options.reopen(regular!);
-    before?.releaseBuffers?.();
+    previous?.releaseBuffers?.();
     this.decoder = this.createDecoder(0, undefined);
   }
 
@@ -409,16 +412,16 @@ export class FileConsumer implements Consumer {
 
   /** Resolves to the value, or to undefined on abort or close. Always removes its listener. */
   private async wait<T>(value: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-    let giveUp: (() => void) | undefined;
-    const given = new Promise<undefined>((resolve) => {
-      giveUp = () => resolve(undefined);
-      signal.addEventListener("abort", giveUp, { once: true });
-      this.interrupt = giveUp;
+    let cancel: (() => void) | undefined;
+    const canceled = new Promise<undefined>((resolve) => {
+      cancel = () => resolve(undefined);
+      signal.addEventListener("abort", cancel, { once: true });
+      this.interrupt = cancel;
     });
     try {
-      return await Promise.race([value, given]);
+      return await Promise.race([value, canceled]);
     } finally {
-      signal.removeEventListener("abort", giveUp!);
+      signal.removeEventListener("abort", cancel!);
       this.interrupt = undefined;
     }
   }

@@ -8,7 +8,7 @@ export class DecompressedInput implements ByteInput {
   /** Number of decompressed bytes to skip, because they were already read. */
   private skip: number;
   /** The prefetched compressed chunk. */
-  private ahead: Promise<Chunk | "end"> | undefined;
+  private prefetched: Promise<Chunk | "end"> | undefined;
 
   constructor(inner: ByteInput, decompressor: Decompressor, skip: number) {
     this.inner = inner;
@@ -18,20 +18,20 @@ export class DecompressedInput implements ByteInput {
 
   async next(): Promise<Chunk | "end"> {
     for (;;) {
-      const piece = await this.piece();
+      const piece = await this.pull();
       if (piece) return piece;
-      const chunk = await (this.ahead ?? this.inner.next());
-      this.ahead = undefined;
+      const chunk = await (this.prefetched ?? this.inner.next());
+      this.prefetched = undefined;
       if (chunk === "end") return "end";
       this.decompressor.push(chunk.bytes.subarray(chunk.start, chunk.end));
-      this.ahead = this.inner.next();
-      this.ahead.catch(() => {});
+      this.prefetched = this.inner.next();
+      this.prefetched.catch(() => {});
     }
   }
 
   async finish(): Promise<Chunk | "end"> {
     this.decompressor.finish();
-    return (await this.piece()) ?? "end";
+    return (await this.pull()) ?? "end";
   }
 
   async close(): Promise<void> {
@@ -43,7 +43,7 @@ export class DecompressedInput implements ByteInput {
     this.decompressor.close();
   }
 
-  private async piece(): Promise<Chunk | undefined> {
+  private async pull(): Promise<Chunk | undefined> {
     for (;;) {
       const bytes = await this.decompressor.pull();
       if (bytes === undefined) return undefined;

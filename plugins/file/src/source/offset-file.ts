@@ -3,7 +3,7 @@ import { constants } from "node:fs";
 import { access, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isMqbError, type Logger } from "@mqb/core/plugin";
-import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
+import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, sync, truncate, write } from "../fs-calls.ts";
 import type { FileIdentity } from "./identity.ts";
 
@@ -31,7 +31,7 @@ export class OffsetFile {
   private stored: string | undefined;
   /** The file of the last stored position. */
   private file: PendingPosition["file"] | undefined;
-  private wanted: PendingPosition | undefined;
+  private pending: PendingPosition | undefined;
   private waiters: { resolve: () => void; reject: (error: unknown) => void }[] = [];
   private running: Promise<void> | undefined;
 
@@ -51,7 +51,7 @@ export class OffsetFile {
         if ((await stat(path)).isDirectory()) throw fileErrors.POSITION_UNUSABLE({ path, reason: "it is a directory" });
         await access(path, constants.R_OK | constants.W_OK);
       } catch (cause) {
-        if (codeOfSystem(cause) !== "ENOENT") throw unusable(path, cause);
+        if (systemCodeOf(cause) !== "ENOENT") throw unusable(path, cause);
       }
     }
     try {
@@ -63,19 +63,19 @@ export class OffsetFile {
 
   /** Returns the stored position, or undefined if it is missing or invalid. */
   async load(): Promise<StoredPosition | undefined> {
-    const text = await this.readIfThere(this.path);
+    const text = await this.readIfExists(this.path);
     if (text === undefined) return undefined;
     if (!/^\s*\d{1,20}\s*$/.test(text)) {
       this.log.warn(`${this.path} contains no valid offset; ignoring it`);
       return undefined;
     }
-    this.stored = await this.readIfThere(this.idPath);
+    this.stored = await this.readIfExists(this.idPath);
     return { offset: Number(text), identity: parseIdentity(this.stored) };
   }
 
   /** Stores a position. Calls during a write are coalesced into the next one. Rejects with a coded error. */
   store(offset: number, file: { readonly identity: FileIdentity }): Promise<void> {
-    this.wanted = { offset, file };
+    this.pending = { offset, file };
     const stored = new Promise<void>((resolve, reject) => {
       this.waiters.push({ resolve, reject });
     });
@@ -101,11 +101,11 @@ export class OffsetFile {
       const waiters = this.waiters;
       this.waiters = [];
       try {
-        await this.write(this.wanted!);
-        for (const one of waiters) one.resolve();
+        await this.write(this.pending!);
+        for (const waiter of waiters) waiter.resolve();
       } catch (cause) {
         const error = fileErrors.POSITION_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
-        for (const one of waiters) one.reject(error);
+        for (const waiter of waiters) waiter.reject(error);
       }
     }
     this.running = undefined;
@@ -141,11 +141,11 @@ export class OffsetFile {
     if (count < digits.length) throw new Error(`only ${count} of ${digits.length} digits were written`);
   }
 
-  private async readIfThere(path: string): Promise<string | undefined> {
+  private async readIfExists(path: string): Promise<string | undefined> {
     try {
       return await readFile(path, "utf8");
     } catch (cause) {
-      if (codeOfSystem(cause) === "ENOENT") return undefined;
+      if (systemCodeOf(cause) === "ENOENT") return undefined;
       throw fileErrors.POSITION_UNREADABLE({ path, reason: reasonOf(cause) }, { cause });
     }
   }

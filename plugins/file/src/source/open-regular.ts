@@ -1,8 +1,8 @@
 import { sniffCodec } from "@mqb/codecs";
 import type { Logger } from "@mqb/core/plugin";
 import { type CsvStreamHeader, formatErrors, looksSealed, readStreamHeader, SNIFF_BYTES } from "@mqb/formats";
-import { HEADER_MAX, type RecordSettings } from "../config.ts";
-import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
+import { MAX_HEADER_BYTES, type RecordSettings } from "../config.ts";
+import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, endOfLast, fstat, open, readAt } from "../fs-calls.ts";
 import { compareIdentity, type FileIdentity, identityOf } from "./identity.ts";
 import { findRenamed } from "./siblings.ts";
@@ -34,12 +34,12 @@ export async function openRegular(
   draining: boolean,
 ): Promise<OpenedFile> {
   const fd = await openToRead(path);
-  let keep = fd;
+  let openFd = fd;
   try {
     const stats = await fstat(fd);
     if (stats.isDirectory()) throw fileErrors.IS_DIRECTORY({ path });
     const size = Number(stats.size);
-    await refuseOtherData(fd, path, size, settings);
+    await checkUnpacked(fd, path, size, settings);
     if (start.at === "start") return { fd, identity: await identityOf(fd), offset: 0 };
     if (start.at === "end") {
       // Start after the last delimiter, never within a record.
@@ -51,11 +51,11 @@ export async function openRegular(
     if (comparison === "same" && (settings.isPacked || start.offset <= size))
       return { fd, identity: await identityOf(fd), offset: start.offset };
     if (comparison === "replaced") {
-      const before = await findRenamed(path, start.identity!);
-      if (before !== undefined) {
-        keep = before;
+      const renamed = await findRenamed(path, start.identity!);
+      if (renamed !== undefined) {
+        openFd = renamed;
         await close(fd);
-        return { fd: before, identity: await identityOf(before), offset: start.offset };
+        return { fd: renamed, identity: await identityOf(renamed), offset: start.offset };
       }
       log.warn(`${path} was replaced since its position was stored; reading it from the start`);
     } else
@@ -65,15 +65,15 @@ export async function openRegular(
       });
     return { fd, identity: await identityOf(fd), offset: 0 };
   } catch (error) {
-    await close(keep);
+    await close(openFd);
     throw error;
   }
 }
 
 /** Reads the header of a CSV file that is resumed at a later offset. */
 export async function headerOf(fd: number, path: string, settings: RecordSettings): Promise<CsvStreamHeader> {
-  const head = await readAt(fd, 0, HEADER_MAX);
-  const header = readStreamHeader(settings.csv, settings.delimiter, head, head.length < HEADER_MAX);
+  const head = await readAt(fd, 0, MAX_HEADER_BYTES);
+  const header = readStreamHeader(settings.csv, settings.delimiter, head, head.length < MAX_HEADER_BYTES);
   if (header) return header;
   throw fileErrors.NOT_READABLE({ path, reason: "its CSV header does not end within the first MiB" });
 }
@@ -82,12 +82,12 @@ async function openToRead(path: string): Promise<number> {
   try {
     return await open(path, "r");
   } catch (cause) {
-    if (codeOfSystem(cause) === "EISDIR") throw fileErrors.IS_DIRECTORY({ path });
+    if (systemCodeOf(cause) === "EISDIR") throw fileErrors.IS_DIRECTORY({ path });
     throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
   }
 }
 
-async function refuseOtherData(fd: number, path: string, size: number, settings: RecordSettings): Promise<void> {
+async function checkUnpacked(fd: number, path: string, size: number, settings: RecordSettings): Promise<void> {
   if (settings.isPacked) return;
   const head = await readAt(fd, 0, SNIFF_BYTES);
   checkHead(head, size, path);

@@ -22,21 +22,21 @@ export async function openStream(config: FileConfig, path: string, context: Open
   if (modeOf(config) === "group_subscribe")
     throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "mode: group_subscribe" });
   if (deletes(config)) throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "delete: true" });
-  const kept = context.session.get("stream") as StreamSession | undefined;
-  if (kept) {
-    await kept.input.resume();
-    kept.consumer.resume();
-    return kept.consumer;
+  const existing = context.session.get("stream") as StreamSession | undefined;
+  if (existing) {
+    await existing.input.resume();
+    existing.consumer.resume();
+    return existing.consumer;
   }
   const input = new StreamInput(path);
   await input.resume();
-  const consumer = await makeConsumer(config, input, context);
+  const consumer = await createConsumer(config, input, context);
   const dispose = async (): Promise<void> => input.dispose();
   context.session.set("stream", { input, consumer, [Symbol.asyncDispose]: dispose } satisfies StreamSession);
   return consumer;
 }
 
-async function makeConsumer(config: FileConfig, stream: StreamInput, context: OpenContext): Promise<FileConsumer> {
+async function createConsumer(config: FileConfig, stream: StreamInput, context: OpenContext): Promise<FileConsumer> {
   const settings = recordSettings(config, context);
   const unpacker = await openUnpacker(settings.packing, config.path);
   const bytes = unpacker ? new DecompressedInput(stream, unpacker, 0) : new SniffedInput(stream, config.path);
@@ -76,7 +76,7 @@ async function makeConsumer(config: FileConfig, stream: StreamInput, context: Op
 class SniffedInput implements Pick<ByteInput, "next"> {
   private readonly inner: ByteInput;
   private readonly path: string;
-  private seen = false;
+  private isChecked = false;
 
   constructor(inner: ByteInput, path: string) {
     this.inner = inner;
@@ -85,8 +85,8 @@ class SniffedInput implements Pick<ByteInput, "next"> {
 
   async next(): Promise<Chunk | "end"> {
     const chunk = await this.inner.next();
-    if (chunk !== "end" && !this.seen) {
-      this.seen = true;
+    if (chunk !== "end" && !this.isChecked) {
+      this.isChecked = true;
       const { bytes, start, end } = chunk;
       checkHead(bytes.subarray(start, Math.min(end, start + SNIFF_BYTES)), Number.MAX_SAFE_INTEGER, this.path);
     }

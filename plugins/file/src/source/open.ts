@@ -4,14 +4,14 @@ import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@
 import {
   deletes,
   type FileConfig,
-  HEADER_MAX,
+  MAX_HEADER_BYTES,
   modeOf,
   pathOf,
   type RecordSettings,
   recordSettings,
   type SourceMode,
 } from "../config.ts";
-import { codeOfSystem, fileErrors } from "../errors.ts";
+import { systemCodeOf, fileErrors } from "../errors.ts";
 import { readAt, statIfExists } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { pathLock } from "../path-lock.ts";
@@ -25,7 +25,7 @@ import type { ByteInput } from "./input.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { headerOf, openRegular, type Resume, type Start } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
-import { type Generation, KERNEL_BUFFERS_MAX, type KernelBuffers, RegularInput } from "./regular-input.ts";
+import { type Generation, MAX_KERNEL_BUFFERS, type KernelBuffers, RegularInput } from "./regular-input.ts";
 import { createStamp, epochOf } from "./stamp.ts";
 import { isStdin } from "./stream-input.ts";
 
@@ -59,11 +59,11 @@ class FileSource {
   private readonly session: Session;
   private readonly offsets: OffsetFile | undefined;
   private compactor: Shared<FileCompactor> | undefined;
-  private cutting: CompactingReader | undefined;
+  private compactingReader: CompactingReader | undefined;
   private group: { holder: FileSource | undefined } | undefined;
-  private appeared = false;
+  private waitedForFile = false;
   private warned = false;
-  private warnedOfHeader = false;
+  private warnedAboutHeader = false;
 
   constructor(config: FileConfig, path: string, context: OpenContext) {
     this.config = config;
@@ -105,7 +105,7 @@ class FileSource {
         }),
         open: () => this.openInput(),
         waitForFile: async (signal) => {
-          this.appeared = true;
+          this.waitedForFile = true;
           await sleep(context.clock, WAIT_FOR_FILE_MS, signal);
         },
         reopen: (regular) => this.wrap(regular, 0),
@@ -123,7 +123,7 @@ class FileSource {
     const group = context.local<{ holder: FileSource | undefined }>(`file:group:${config.group_id}:${path}`, () => ({
       holder: undefined,
     }));
-    if (group.holder) throw fileErrors.GROUP_TWICE({ path: config.path, group: config.group_id! });
+    if (group.holder) throw fileErrors.GROUP_IN_USE({ path: config.path, group: config.group_id! });
     group.holder = this;
     this.group = group;
   }
@@ -141,9 +141,9 @@ class FileSource {
     try {
       file = await openRegular(path, start, settings, context.log, context.draining);
     } catch (error) {
-      const system = codeOfSystem((error as { cause?: unknown }).cause);
-      if (context.draining || (system !== "ENOENT" && system !== "EACCES" && system !== "ENOTDIR")) throw error;
-      if (!this.warned) context.log.warn(`${this.config.path} cannot be opened yet (${system}); waiting for it`);
+      const code = systemCodeOf((error as { cause?: unknown }).cause);
+      if (context.draining || (code !== "ENOENT" && code !== "EACCES" && code !== "ENOTDIR")) throw error;
+      if (!this.warned) context.log.warn(`${this.config.path} cannot be opened yet (${code}); waiting for it`);
       this.warned = true;
       return undefined;
     }
@@ -157,8 +157,8 @@ class FileSource {
     });
     try {
       const header = await this.headerAt(file.fd, file.offset);
-      await this.rememberStart(regular, file.offset);
-      if (deletes(this.config)) await this.joinCutter(regular, file.offset);
+      await this.storeStart(regular, file.offset);
+      if (deletes(this.config)) await this.joinCompactor(regular, file.offset);
       return { input: await this.wrap(regular, file.offset), regular, offset: file.offset, header };
     } catch (error) {
       await regular.close();
@@ -182,14 +182,14 @@ class FileSource {
       await this.offsets.checkUsable();
       const stored = await this.offsets.load();
       if (stored) return { at: "offset", ...(stored satisfies Resume) };
-      return { at: this.config.read_from_tail === true && !this.appeared ? "end" : "start" };
+      return { at: this.config.read_from_tail === true && !this.waitedForFile ? "end" : "start" };
     }
     // A file that is created after the subscription is read from its start.
-    return { at: this.mode === "subscribe" && !this.appeared ? "end" : "start" };
+    return { at: this.mode === "subscribe" && !this.waitedForFile ? "end" : "start" };
   }
 
   /** Stores the start position, so that a restart before the first ack does not skip unacked records. */
-  private async rememberStart(regular: RegularInput, offset: number): Promise<void> {
+  private async storeStart(regular: RegularInput, offset: number): Promise<void> {
     const { generation } = regular;
     this.session.acked ??= { generation, offset, records: 0 };
     if (this.offsets && offset > 0) await this.offsets.store(offset, generation);
@@ -206,24 +206,24 @@ class FileSource {
     return unpacker ? new DecompressedInput(regular, unpacker, skip) : regular;
   }
 
-  private async joinCutter(regular: RegularInput, start: number): Promise<void> {
+  private async joinCompactor(regular: RegularInput, start: number): Promise<void> {
     const { context } = this;
     const real = await realpath(this.path);
     const lock = pathLock(context, real);
     this.compactor = await context.share(
-      `file:cutter:${real}`,
+      `file:compactor:${real}`,
       async () => new FileCompactor(real, lock, context.clock, context.log),
       async () => {},
     );
     const { generation } = regular;
-    this.cutting = {
+    this.compactingReader = {
       input: regular,
       acked: { generation, offset: start },
       // Records that precede a subscription are retained.
       before: { generation, length: this.mode === "subscribe" ? start : 0 },
       headerLength: (fd) => this.headerLength(fd),
     };
-    this.compactor.value.join(this.cutting);
+    this.compactor.value.join(this.compactingReader);
   }
 
   /** Uses the decoder's header length, because a different parse could split the header. */
@@ -231,13 +231,13 @@ class FileSource {
     const { csv, delimiter, format } = this.settings;
     if (format !== "csv") return 0;
     const separator = this.session.header?.separator;
-    const head = await readAt(fd, 0, HEADER_MAX);
+    const head = await readAt(fd, 0, MAX_HEADER_BYTES);
     const end = separator === undefined ? undefined : headerEnd({ ...csv, separator }, delimiter, head);
-    if (end !== undefined || this.warnedOfHeader) return end;
-    this.warnedOfHeader = true;
+    if (end !== undefined || this.warnedAboutHeader) return end;
+    this.warnedAboutHeader = true;
     const path = this.config.path;
     this.context.log.warn(
-      `${path}: no records are removed, because its CSV header does not end within ${HEADER_MAX} bytes`,
+      `${path}: no records are removed, because its CSV header does not end within ${MAX_HEADER_BYTES} bytes`,
     );
     return undefined;
   }
@@ -247,13 +247,13 @@ class FileSource {
     this.session.header = header;
     const { generation, offset } = acked;
     if (this.offsets) await this.offsets.store(offset, generation!);
-    if (!this.cutting) return;
-    this.cutting.acked = { generation: generation!, offset };
+    if (!this.compactingReader) return;
+    this.compactingReader.acked = { generation: generation!, offset };
     await this.compactor!.value.advanced();
   }
 
   private async close(): Promise<void> {
-    if (this.cutting) await this.compactor!.value.leave(this.cutting);
+    if (this.compactingReader) await this.compactor!.value.leave(this.compactingReader);
     await this.compactor?.release();
     try {
       await this.offsets?.close();
@@ -264,13 +264,13 @@ class FileSource {
 }
 
 function sessionOf(context: OpenContext): Session {
-  const kept = context.session.get("file");
-  if (kept) return kept as Session;
+  const existing = context.session.get("file");
+  if (existing) return existing as Session;
   const session: Session = {
     acked: undefined,
     header: undefined,
     epoch: epochOf(context),
-    kernelBuffers: { left: KERNEL_BUFFERS_MAX },
+    kernelBuffers: { left: MAX_KERNEL_BUFFERS },
   };
   context.session.set("file", session);
   return session;

@@ -7,7 +7,7 @@ import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
 import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";
 import { compareIdentity, type FileIdentity, HEAD_BYTES, identityOf } from "./identity.ts";
 import { type ByteInput, CHUNK_BYTES, type Chunk } from "./input.ts";
-import { sameInode, warnOfSkipped } from "./siblings.ts";
+import { sameInode, warnAboutSkippedFiles } from "./siblings.ts";
 
 /** The contents of a file until it is truncated or replaced. */
 export interface Generation {
@@ -17,7 +17,7 @@ export interface Generation {
 }
 
 /** The result of `follow`. */
-export type Followed =
+export type FollowResult =
   /** There is more to read. */
   | "more"
   /** Another file follows; the buffered bytes of the old one are its last record. */
@@ -46,21 +46,21 @@ export interface KernelBuffers {
   left: number;
 }
 
-export const KERNEL_BUFFERS_MAX = 5;
+export const MAX_KERNEL_BUFFERS = 5;
 
 /** A replaced file is read until it has been idle this long, because its writer may still have it open. */
-const QUIET_MS = 1000;
-const SMALL = 4096;
+const IDLE_MS = 1000;
+const MIN_READ_BYTES = 4096;
 const POOL_SIZE = 4;
 /** After a pause this long, the reader checks whether the file was rewritten. */
 const PAUSE_MS = 100;
 /** Worst-case granularity of file modification times. */
-const TIME_GRAIN_MS = 2000n;
+const MTIME_GRANULARITY_MS = 2000n;
 /** Maximum number of rotated files that are held open. */
-const SUCCESSORS_MAX = 100;
+const MAX_SUCCESSORS = 100;
 
 /** The result of the last check for a rewrite. */
-interface End {
+interface RewriteCheck {
   readonly position: number;
   readonly modified: bigint;
   /** The modification time is old enough that any later change gets a different one. */
@@ -79,20 +79,20 @@ export class RegularInput implements ByteInput {
    * Set while the compactor has replaced the file and is responsible for switching this input. A drain calls it at the
    * end of the file instead of waiting.
    */
-  stay: (() => Promise<void>) | undefined;
+  finishCompaction: (() => Promise<void>) | undefined;
   private readonly options: RegularInputOptions;
-  private readonly growth: ChangeWatcher;
+  private readonly watcher: ChangeWatcher;
   private fd: number;
   /** Offset of the next byte in the generation. */
   private offset: number;
   private size: number;
   /** Whether the file reports size 0 despite having contents, as in /proc. */
   private sizeless = false;
-  private end: End | undefined;
+  private end: RewriteCheck | undefined;
   /** The last bytes before `position` as they were read, to detect a rewrite that keeps the head and the length. */
   private tail: Buffer = Buffer.alloc(0);
   private lastRead = 0;
-  private told = false;
+  private hasWarned = false;
   private cancelSearch: (() => void) | undefined;
   /** Later files at this path, in order. They are opened immediately, so that none is missed. */
   private readonly successors: Successor[] = [];
@@ -110,9 +110,9 @@ export class RegularInput implements ByteInput {
     this.offset = offset;
     this.size = 0;
     this.options = options;
-    this.kernelBuffers = options.kernelBuffers ?? { left: KERNEL_BUFFERS_MAX };
-    this.growth = new ChangeWatcher(options.path, options.clock, () => this.onRenamed());
-    if (!options.draining) this.growth.listen();
+    this.kernelBuffers = options.kernelBuffers ?? { left: MAX_KERNEL_BUFFERS };
+    this.watcher = new ChangeWatcher(options.path, options.clock, () => this.onRenamed());
+    if (!options.draining) this.watcher.listen();
   }
 
   next(): Promise<Chunk | "end"> {
@@ -122,44 +122,44 @@ export class RegularInput implements ByteInput {
   /** Callers that recycle buffers receive kernel buffers, which avoid a copy. */
   recycle(bytes: Buffer): void {
     poisonRecycled(bytes);
-    this.keep(isKernelBuffer(bytes) || this.closed ? bytes : (this.takeKernelBuffer(bytes.length) ?? bytes));
+    this.addToPool(isKernelBuffer(bytes) || this.closed ? bytes : (this.takeKernelBuffer(bytes.length) ?? bytes));
   }
 
   /** Called at the end of the file to detect growth, truncation or replacement. Waits once if nothing has changed. */
-  async follow(signal: AbortSignal): Promise<Followed> {
-    let found = await this.exclusively(() => this.inspect());
-    if (found === "nothing" && this.options.draining && this.stay) {
-      await this.stay();
-      found = await this.exclusively(() => this.inspect());
+  async follow(signal: AbortSignal): Promise<FollowResult> {
+    let result = await this.exclusively(() => this.inspect());
+    if (result === "nothing" && this.options.draining && this.finishCompaction) {
+      await this.finishCompaction();
+      result = await this.exclusively(() => this.inspect());
     }
-    if (found !== "nothing" || this.options.draining || this.closed) return found;
-    if (!this.growth.listening) this.growth.listen();
-    await this.growth.wait(signal);
+    if (result !== "nothing" || this.options.draining || this.closed) return result;
+    if (!this.watcher.listening) this.watcher.listen();
+    await this.watcher.wait(signal);
     return "nothing";
   }
 
   /** Runs `work` while nothing is being read. */
-  whileIdle(work: () => Promise<void>): Promise<void> {
+  whilePaused(work: () => Promise<void>): Promise<void> {
     return this.exclusively(work);
   }
 
   /**
-   * Switches to another file, in which the next byte is `by` bytes earlier, and takes ownership of `fd`. Only call
-   * within `whileIdle`.
+   * Switches to another file, in which the next byte is `shift` bytes earlier, and takes ownership of `fd`. Only call
+   * within `whilePaused`.
    */
-  async moveTo(fd: number, by: number): Promise<void> {
-    const before = this.fd;
+  async moveTo(fd: number, shift: number): Promise<void> {
+    const previous = this.fd;
     this.fd = fd;
     this.size = 0;
-    this.generation.shift += by;
+    this.generation.shift += shift;
     this.generation.identity = await identityOf(fd);
     this.end = undefined;
     this.tail = Buffer.alloc(0);
-    await close(before);
-    if (!this.options.draining) this.growth.listen();
+    await close(previous);
+    if (!this.options.draining) this.watcher.listen();
   }
 
-  /** The descriptor that is read; valid within `whileIdle`. */
+  /** The descriptor that is read; valid within `whilePaused`. */
   get descriptor(): number {
     return this.fd;
   }
@@ -187,16 +187,16 @@ export class RegularInput implements ByteInput {
 
   /** Wakes a waiting `follow`. */
   wake(): void {
-    this.growth.signal();
+    this.watcher.signal();
   }
 
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
     this.cancelSearch?.();
-    this.growth.close();
+    this.watcher.close();
     await this.busy.catch(() => {});
-    for (const spare of this.pool.splice(0)) this.releasePending(spare);
+    for (const buffer of this.pool.splice(0)) this.releaseBuffer(buffer);
     for (const { fd } of this.successors.splice(0)) await close(fd);
     await close(this.fd);
   }
@@ -205,12 +205,12 @@ export class RegularInput implements ByteInput {
     if (this.closed) return "end";
     const { position } = this;
     try {
-      if (await this.changedInPause()) return "end";
+      if (await this.changedDuringPause()) return "end";
       if (position >= this.size) this.size = Number((await fstat(this.fd)).size);
       // Files of /proc have a size of 0 and contents.
       if (position >= this.size && this.size > 0) return "end";
       const { headroom } = this.options;
-      const length = Math.max(SMALL, Math.min(CHUNK_BYTES, this.size - position));
+      const length = Math.max(MIN_READ_BYTES, Math.min(CHUNK_BYTES, this.size - position));
       const bytes = this.bufferOf(headroom + length);
       const count = await this.readInto(bytes, length, position);
       if (count === 0) return "end";
@@ -227,30 +227,30 @@ export class RegularInput implements ByteInput {
   private async readInto(bytes: Buffer, length: number, position: number): Promise<number> {
     let count = 0;
     try {
-      const some = await read(this.fd, bytes, this.options.headroom, length, position);
+      const bytesRead = await read(this.fd, bytes, this.options.headroom, length, position);
       this.lastRead = performance.now();
-      if (some > 0 && this.size === 0) this.sizeless = (await fstat(this.fd)).size === 0n;
-      count = some;
+      if (bytesRead > 0 && this.size === 0) this.sizeless = (await fstat(this.fd)).size === 0n;
+      count = bytesRead;
     } finally {
-      if (count === 0) this.keep(bytes);
+      if (count === 0) this.addToPool(bytes);
     }
     return count;
   }
 
   private bufferOf(size: number): Buffer {
-    const at = this.pool.findIndex((spare) => spare.length >= size);
+    const at = this.pool.findIndex((buffer) => buffer.length >= size);
     if (at >= 0) return this.pool.splice(at, 1)[0]!;
     // All pooled buffers are too small; evict one to make space for a larger one.
     const small = this.pool.pop();
-    if (small) this.releasePending(small);
+    if (small) this.releaseBuffer(small);
     return Buffer.allocUnsafeSlow(size);
   }
 
   /** Pools an unreferenced buffer. */
-  private keep(bytes: Buffer): void {
+  private addToPool(bytes: Buffer): void {
     if (this.pool.includes(bytes)) return;
     if (this.pool.length < POOL_SIZE && !this.closed) this.pool.push(bytes);
-    else this.releasePending(bytes);
+    else this.releaseBuffer(bytes);
   }
 
   private takeKernelBuffer(size: number): Buffer | undefined {
@@ -260,26 +260,26 @@ export class RegularInput implements ByteInput {
     return bytes;
   }
 
-  private releasePending(bytes: Buffer): void {
+  private releaseBuffer(bytes: Buffer): void {
     if (releaseKernelBuffer(bytes)) this.kernelBuffers.left += 1;
   }
 
   /** Whether the file was rewritten during a pause; `inspect` determines how. */
-  private async changedInPause(): Promise<boolean> {
+  private async changedDuringPause(): Promise<boolean> {
     const now = performance.now();
     const paused = this.lastRead > 0 && now - this.lastRead > PAUSE_MS;
     this.lastRead = now;
     return paused && !this.sizeless && (await compareIdentity(this.generation.identity, this.fd)) !== "same";
   }
 
-  private async inspect(): Promise<Followed> {
+  private async inspect(): Promise<FollowResult> {
     if (this.closed) return "nothing";
     const stats = await fstat(this.fd);
     const size = Number(stats.size);
     const { position } = this;
     if (size > 0) this.sizeless = false;
     if (!this.sizeless) {
-      if (size < position || (await this.isRewritten(stats))) return this.beginAgain(size);
+      if (size < position || (await this.isRewritten(stats))) return this.restart(size);
       await this.extendHead();
     }
     if (size > position) {
@@ -291,8 +291,8 @@ export class RegularInput implements ByteInput {
     if (this.successors.length === 0) return "nothing";
     const now = this.options.clock.monotonic();
     this.replacedSince ??= now;
-    if (!this.options.draining && now - this.replacedSince < QUIET_MS) return "nothing";
-    return this.takeNewFile(stats);
+    if (!this.options.draining && now - this.replacedSince < IDLE_MS) return "nothing";
+    return this.switchToSuccessor(stats);
   }
 
   /** Whether the bytes already read have changed, judging by the first and last of them. */
@@ -306,18 +306,18 @@ export class RegularInput implements ByteInput {
     const last = await readAt(this.fd, from, position - from);
     if (!last.subarray(Math.max(0, last.length - this.tail.length)).equals(this.tail)) return true;
     this.tail = last;
-    const settled = BigInt(Date.now()) - modified / 1_000_000n > TIME_GRAIN_MS;
+    const settled = BigInt(Date.now()) - modified / 1_000_000n > MTIME_GRANULARITY_MS;
     this.end = { position, modified, settled };
     return false;
   }
 
-  private async beginAgain(size: number): Promise<Followed> {
+  private async restart(size: number): Promise<FollowResult> {
     const { log, path } = this.options;
     const data = { size, read: this.offset };
     const text = `${path} was truncated or rewritten; reading it again from the start`;
-    if (this.told) log.info(text, data);
+    if (this.hasWarned) log.info(text, data);
     else log.warn(text, data);
-    this.told = true;
+    this.hasWarned = true;
     this.startWith(await identityOf(this.fd), size);
     return "truncated";
   }
@@ -337,21 +337,21 @@ export class RegularInput implements ByteInput {
   private async openSuccessor(): Promise<boolean> {
     const { path } = this.options;
     // Repeat, because the path may be rotated again before the new file is watched.
-    while (!this.closed && !this.stay && this.successors.length < SUCCESSORS_MAX) {
+    while (!this.closed && !this.finishCompaction && this.successors.length < MAX_SUCCESSORS) {
       const last = this.successors.at(-1)?.stats ?? (await fstat(this.fd));
-      const named = await statIfExists(path);
-      if (named === undefined) return false;
-      if (sameInode(named, last) || !named.isFile()) return true;
+      const atPath = await statIfExists(path);
+      if (atPath === undefined) return false;
+      if (sameInode(atPath, last) || !atPath.isFile()) return true;
       const fd = await open(path, "r").catch(() => undefined);
       // Between two renames, or not readable yet; retry at the next check.
       if (fd === undefined) return false;
       this.successors.push({ fd, stats: await fstat(fd) });
-      if (!this.options.draining) this.growth.listen();
+      if (!this.options.draining) this.watcher.listen();
     }
     return true;
   }
 
-  private async takeNewFile(before: BigIntStats): Promise<Followed> {
+  private async switchToSuccessor(previous: BigIntStats): Promise<FollowResult> {
     const { fd, stats } = this.successors.shift()!;
     const { log, path } = this.options;
     const old = this.fd;
@@ -359,7 +359,7 @@ export class RegularInput implements ByteInput {
     this.startWith(await identityOf(fd), 0);
     this.replacedSince = undefined;
     await close(old);
-    await warnOfSkipped(path, before, stats, log);
+    await warnAboutSkippedFiles(path, previous, stats, log);
     log.info(`${path} was replaced; reading the new file from the start`);
     return "replaced";
   }

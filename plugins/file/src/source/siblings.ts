@@ -23,10 +23,18 @@ export async function findRenamed(path: string, identity: FileIdentity): Promise
  * Warns about files that were rotated through the path without being observed. They are recognized by name (`path.1`,
  * `path-2026…`) and birth time.
  */
-export async function warnOfSkipped(path: string, before: BigIntStats, after: BigIntStats, log: Logger): Promise<void> {
+export async function warnAboutSkippedFiles(
+  path: string,
+  before: BigIntStats,
+  after: BigIntStats,
+  log: Logger,
+): Promise<void> {
   if (!hasBirthTime(before)) return;
-  const own = basename(path);
-  const rotated = await siblings(path, (name) => name.startsWith(own) && /^[.-]\d/.test(name.slice(own.length)));
+  const baseName = basename(path);
+  const rotated = await siblings(
+    path,
+    (name) => name.startsWith(baseName) && /^[.-]\d/.test(name.slice(baseName.length)),
+  );
   for (const { name, stats } of rotated) {
     if (sameInode(stats, before) || sameInode(stats, after) || stats.size === 0n) continue;
     if (stats.birthtimeNs < before.birthtimeNs || stats.birthtimeNs > after.birthtimeNs) continue;
@@ -42,13 +50,13 @@ export function sameInode(a: BigIntStats, b: BigIntStats): boolean {
 
 async function siblings(
   path: string,
-  wanted: (name: string) => boolean,
+  include: (name: string) => boolean,
 ): Promise<{ readonly name: string; readonly stats: BigIntStats }[]> {
   const directory = dirname(path);
-  const own = basename(path);
+  const baseName = basename(path);
   const found: { readonly name: string; readonly stats: BigIntStats }[] = [];
   for (const entry of (await readdir(directory).catch(() => [])).slice(0, MAX_SIBLINGS)) {
-    if (entry === own || !wanted(entry)) continue;
+    if (entry === baseName || !include(entry)) continue;
     const name = join(directory, entry);
     const stats = await statIfExists(name).catch(() => undefined);
     if (stats?.isFile()) found.push({ name, stats });

@@ -2,44 +2,44 @@ import type { DecodedBatch } from "@mqb/formats";
 import type { ByteInput } from "./input.ts";
 
 /** A chunk passed to the decoder. Its buffer is recycled exactly once, when nothing references it. */
-export class FedChunk {
+export class RetainedChunk {
   private readonly bytes: Buffer;
   /** The input that recycles the buffer. */
-  private readonly from: ByteInput;
+  private readonly input: ByteInput;
   /** Whether the decoder has consumed the chunk. */
-  private isUsedUp = false;
+  private isConsumed = false;
   /** Number of unreleased batches that reference the chunk. */
-  private lent = 0;
-  private isGivenBack = false;
+  private references = 0;
+  private isRecycled = false;
 
-  constructor(bytes: Buffer, from: ByteInput) {
+  constructor(bytes: Buffer, input: ByteInput) {
     this.bytes = bytes;
-    this.from = from;
+    this.input = input;
   }
 
   /** Retains the chunk until the batch is released. */
-  lend(decoded: DecodedBatch): DecodedBatch {
-    this.lent += 1;
+  retainFor(decoded: DecodedBatch): DecodedBatch {
+    this.references += 1;
     let isReleased = false;
     return {
       ...decoded,
       release: () => {
         if (isReleased) return;
         isReleased = true;
-        this.lent -= 1;
+        this.references -= 1;
         this.recycle();
       },
     };
   }
 
-  usedUp(): void {
-    this.isUsedUp = true;
+  markConsumed(): void {
+    this.isConsumed = true;
     this.recycle();
   }
 
   private recycle(): void {
-    if (!this.isUsedUp || this.lent > 0 || this.isGivenBack) return;
-    this.isGivenBack = true;
-    this.from.recycle?.(this.bytes);
+    if (!this.isConsumed || this.references > 0 || this.isRecycled) return;
+    this.isRecycled = true;
+    this.input.recycle?.(this.bytes);
   }
 }

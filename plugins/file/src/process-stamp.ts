@@ -1,19 +1,19 @@
 import { readFileSync } from "node:fs";
 
 /** Identifies a process despite pid reuse. */
-export interface ProcessMark {
+export interface ProcessStamp {
   readonly pid: number;
   /** Start time in Unix milliseconds. */
   readonly began: number;
 }
 
-export function thisProcess(): ProcessMark {
+export function currentProcessStamp(): ProcessStamp {
   return { pid: process.pid, began: Math.round(performance.timeOrigin) };
 }
 
 /** Whether the process is still running. A process in another pid namespace counts as exited. */
-export function isAlive({ pid, began }: ProcessMark): boolean {
-  const own = thisProcess();
+export function isAlive({ pid, began }: ProcessStamp): boolean {
+  const own = currentProcessStamp();
   if (pid === own.pid) return began === own.began;
   try {
     process.kill(pid, 0);
