@@ -8,16 +8,16 @@ export class Body {
   size = 0;
   private chunks: Buffer[] = [];
   /** Chunks before this index are not merged again. */
-  private packed = 0;
-  private loose = 0;
+  private mergedCount = 0;
+  private unmergedBytes = 0;
 
   add(chunk: Buffer): void {
     this.size += chunk.length;
-    this.loose += chunk.length;
-    if (this.chunks.push(chunk) - this.packed < MERGE_COUNT) return;
-    if (this.loose < SMALL_BYTES) this.chunks.push(Buffer.concat(this.chunks.splice(this.packed)));
-    this.packed = this.chunks.length;
-    this.loose = 0;
+    this.unmergedBytes += chunk.length;
+    if (this.chunks.push(chunk) - this.mergedCount < MERGE_COUNT) return;
+    if (this.unmergedBytes < SMALL_BYTES) this.chunks.push(Buffer.concat(this.chunks.splice(this.mergedCount)));
+    this.mergedCount = this.chunks.length;
+    this.unmergedBytes = 0;
   }
 
   /** Number of buffers held. */

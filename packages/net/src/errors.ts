@@ -19,15 +19,15 @@ export const errors = defineErrors("MQB_TLS", {
     message: (p) => `${p.field} names ${p.file}, which cannot be read: ${p.reason}`,
     hint: "relative paths are resolved against the directory of the configuration file",
   }),
-  NOT_PEM: errorRow<FileParams & { what: string }>({
+  NOT_PEM: errorRow<FileParams & { expected: string }>({
     kind: "config",
-    message: (p) => `${p.field} names ${p.file}, which contains no PEM ${p.what}`,
+    message: (p) => `${p.field} names ${p.file}, which contains no PEM ${p.expected}`,
     hint: "a PEM block begins with -----BEGIN; convert other formats with openssl",
   }),
-  KEY_PASSWORD: errorRow<FileParams & { given: boolean }>({
+  KEY_PASSWORD: errorRow<FileParams & { hasPassword: boolean }>({
     kind: "config",
     message: (p) =>
-      p.given
+      p.hasPassword
         ? `${p.field} names ${p.file}, which cert_password does not decrypt`
         : `${p.field} names ${p.file}, which is encrypted, and no cert_password is set`,
     hint: "set cert_password to the password of the key",
@@ -46,22 +46,24 @@ export const errors = defineErrors("MQB_TLS", {
       `the certificate of ${p.target} is not trusted${p.ca === undefined ? "" : ` by the authorities in ${p.ca}`}: ${p.reason}`,
     hint: "set tls.ca_file to the authority that issued the certificate",
   }),
-  WRONG_NAME: errorRow<PeerParams>({
+  HOSTNAME_MISMATCH: errorRow<PeerParams>({
     kind: "config",
     message: (p) => `the certificate of ${p.target} is for another name: ${p.reason}`,
     hint: "connect with a host name that the certificate lists",
   }),
-  NOT_VALID_NOW: errorRow<PeerParams>({
+  EXPIRED: errorRow<PeerParams>({
     kind: "config",
     message: (p) => `the certificate of ${p.target} is expired or not yet valid: ${p.reason}`,
     hint: "renew it, or correct the system clock",
   }),
-  REFUSED: errorRow<PeerParams & { sent: boolean }>({
+  HANDSHAKE_REJECTED: errorRow<PeerParams & { hasClientCertificate: boolean }>({
     kind: "config",
     message: (p) =>
-      `${p.target} rejected the handshake${p.sent ? " with the certificate in tls.cert_file" : ""}: ${p.reason}`,
+      `${p.target} rejected the handshake${p.hasClientCertificate ? " with the certificate in tls.cert_file" : ""}: ${p.reason}`,
     hint: (p) =>
-      p.sent ? undefined : "if the server requires a client certificate, set tls.cert_file and tls.key_file",
+      p.hasClientCertificate
+        ? undefined
+        : "if the server requires a client certificate, set tls.cert_file and tls.key_file",
   }),
   NOT_TLS: errorRow<PeerParams>({
     kind: "config",

@@ -42,12 +42,16 @@ export function tlsFailure(error: unknown, target: string, tls?: TlsConfig | nul
     if (code === undefined) continue;
     const reason = reasonOf(link, code);
     if (HOSTNAME_CODES.has(code))
-      return errors.WRONG_NAME({ target, reason: certificateNames(link) ?? reason }, { cause: error });
-    if (VALIDITY_CODES.has(code)) return errors.NOT_VALID_NOW({ target, reason }, { cause: error });
+      return errors.HOSTNAME_MISMATCH({ target, reason: certificateNames(link) ?? reason }, { cause: error });
+    if (VALIDITY_CODES.has(code)) return errors.EXPIRED({ target, reason }, { cause: error });
     if (TRUST_CODES.has(code))
       return errors.UNTRUSTED({ target, reason, ca: tls?.ca_file ?? undefined }, { cause: error });
     if (PLAINTEXT_CODES.has(code)) return errors.NOT_TLS({ target, reason }, { cause: error });
-    if (ALERT.test(code)) return errors.REFUSED({ target, reason, sent: Boolean(tls?.cert_file) }, { cause: error });
+    if (ALERT.test(code))
+      return errors.HANDSHAKE_REJECTED(
+        { target, reason, hasClientCertificate: Boolean(tls?.cert_file) },
+        { cause: error },
+      );
   }
   return undefined;
 }
@@ -56,8 +60,8 @@ export function tlsFailure(error: unknown, target: string, tls?: TlsConfig | nul
 function reasonOf(link: object, code: string): string {
   const { reason, message } = link as { reason?: unknown; message?: unknown };
   if (typeof reason === "string" && reason !== "") return reason.replace(/\.$/, "");
-  const written = writeFailureReason(link);
-  if (written !== undefined) return written;
+  const writeReason = writeFailureReason(link);
+  if (writeReason !== undefined) return writeReason;
   return typeof message === "string" && !message.includes(":error:") ? message : code;
 }
 
@@ -67,8 +71,8 @@ function certificateNames(link: object): string | undefined {
 }
 
 function codeOf(link: object): string | undefined {
-  const written = writeFailureReason(link);
-  if (written !== undefined) return `ERR_SSL_${written.toUpperCase().replaceAll(" ", "_")}`;
+  const writeReason = writeFailureReason(link);
+  if (writeReason !== undefined) return `ERR_SSL_${writeReason.toUpperCase().replaceAll(" ", "_")}`;
   const { code } = link as { code?: unknown };
   return typeof code === "string" ? code : undefined;
 }
@@ -89,7 +93,7 @@ function* errorChain(error: unknown, seen = new Set<unknown>()): Generator<objec
     errors: aggregated,
     originalError,
   } = error as { cause?: unknown; errors?: unknown; originalError?: unknown };
-  for (const one of Array.isArray(aggregated) ? aggregated : []) yield* errorChain(one, seen);
+  for (const member of Array.isArray(aggregated) ? aggregated : []) yield* errorChain(member, seen);
   yield* errorChain(cause, seen);
   yield* errorChain(originalError, seen);
 }

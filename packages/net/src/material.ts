@@ -60,7 +60,7 @@ async function authorities(tls: TlsConfig, location: TlsLocation): Promise<strin
   if (!tls.ca_file) return undefined;
   const text = await read(location, "ca_file", tls.ca_file);
   if (certificateIn(text) === undefined) {
-    throw errors.NOT_PEM({ field: `${location.path}.ca_file`, file: tls.ca_file, what: "certificate" });
+    throw errors.NOT_PEM({ field: `${location.path}.ca_file`, file: tls.ca_file, expected: "certificate" });
   }
   return text;
 }
@@ -76,7 +76,7 @@ async function readIdentity(
   ]);
   const certificate = certificateIn(cert);
   if (certificate === undefined) {
-    throw errors.NOT_PEM({ field: `${location.path}.cert_file`, file: tls.cert_file, what: "certificate" });
+    throw errors.NOT_PEM({ field: `${location.path}.cert_file`, file: tls.cert_file, expected: "certificate" });
   }
   const field = `${location.path}.key_file`;
   if (!certificate.checkPrivateKey(openKey(key, tls, field))) {
@@ -92,8 +92,8 @@ function openKey(key: string, tls: TlsConfig, field: string): KeyObject {
   try {
     return createPrivateKey({ key, ...(tls.cert_password && { passphrase: tls.cert_password }) });
   } catch {
-    if (isEncrypted) throw errors.KEY_PASSWORD({ field, file, given: Boolean(tls.cert_password) });
-    throw errors.NOT_PEM({ field, file, what: "private key" });
+    if (isEncrypted) throw errors.KEY_PASSWORD({ field, file, hasPassword: Boolean(tls.cert_password) });
+    throw errors.NOT_PEM({ field, file, expected: "private key" });
   }
 }
 

@@ -29,14 +29,14 @@ describe("a client", () => {
   it("rejects a certificate for another name", async () => {
     const port = await listen(pem.otherName);
     expect(await handshake(port, { ca_file: pem.ca })).toMatchObject({
-      code: "MQB_TLS_WRONG_NAME",
+      code: "MQB_TLS_HOSTNAME_MISMATCH",
       message: expect.stringContaining("elsewhere.example"),
     });
   });
 
   it("rejects an expired certificate", async () => {
     const port = await listen(pem.expired);
-    expect(await handshake(port, { ca_file: pem.ca })).toMatchObject({ code: "MQB_TLS_NOT_VALID_NOW" });
+    expect(await handshake(port, { ca_file: pem.ca })).toMatchObject({ code: "MQB_TLS_EXPIRED" });
   });
 
   it("accepts any certificate with accept_invalid_certs", async () => {
@@ -53,7 +53,7 @@ describe("a client", () => {
   it("reports that the server requires a certificate", async () => {
     const port = await listen(pem.server, pem.ca);
     expect(await handshake(port, { ca_file: pem.ca })).toMatchObject({
-      code: "MQB_TLS_REFUSED",
+      code: "MQB_TLS_HANDSHAKE_REJECTED",
       hint: expect.stringContaining("tls.cert_file"),
     });
   });

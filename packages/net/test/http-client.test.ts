@@ -77,7 +77,7 @@ describe("proxies", () => {
     expect((await get("u:p@")).body.toString()).not.toContain("proxy-authorization");
     expect(tunnels).toEqual(["localhost:443"]);
     await expect(get("u:p@", "other.invalid")).rejects.toMatchObject({
-      code: "MQB_TLS_WRONG_NAME",
+      code: "MQB_TLS_HOSTNAME_MISMATCH",
       kind: "connection",
     });
     await expect(get("u:wrong@")).rejects.toMatchObject({ code: "MQB_AUTH_FAILED" });

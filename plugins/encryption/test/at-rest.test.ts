@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { atRest } from "../src/at-rest.ts";
 import plugin from "../src/index.ts";
 import { codeOf, inspectable } from "./inspecting.ts";
-import { CIPHERS, KEY, KEY_MISMATCH } from "./sealing.ts";
+import { CIPHERS, KEY, OTHER_KEY } from "./sealing.ts";
 
 const registry = createRegistry([standard, file, plugin]);
 const ROWS = Array.from({ length: 2500 }, (_, n) => `{"n":${n},"text":"row ${n} ä"}`);
@@ -66,7 +66,7 @@ describe.each(CIPHERS)("a file that is encrypted with %s", (cipher) => {
   it("is appended to with another key, and read with both", async () => {
     await using dir = await TempDir.create();
     await write(dir, { path: "f", format: "raw", encryption }, ["a"]);
-    const next = { ...encryption, key: KEY_MISMATCH, key_id: "next", decrypt_keys: { k: KEY } };
+    const next = { ...encryption, key: OTHER_KEY, key_id: "next", decrypt_keys: { k: KEY } };
     await write(dir, { path: "f", format: "raw", encryption: next }, ["b"]);
     expect(await read(dir, { path: "f", format: "raw", encryption: next })).toEqual(["a", "b"]);
   });
@@ -112,7 +112,7 @@ describe("an encrypted file", () => {
   });
 
   it.each([
-    ["of another key", { encryption: { key: KEY_MISMATCH } }, "MQB_ENCRYPTION_NOT_AUTHENTIC"],
+    ["of another key", { encryption: { key: OTHER_KEY } }, "MQB_ENCRYPTION_NOT_AUTHENTIC"],
     ["of a key that is not listed", { encryption: { key: KEY, key_id: "other" } }, "MQB_ENCRYPTION_UNKNOWN_KEY"],
     ["without its codec", { compression: "gzip" }, "MQB_CODECS_WRONG_CODEC"],
   ])("%s fails permanently", async (_, more, code) => {
@@ -125,7 +125,7 @@ describe("an encrypted file", () => {
   it("is not appended to with a different key under the same key_id", async () => {
     await using dir = await TempDir.create();
     const before = await write(dir, settings);
-    const copying = copy(dir, { path: "rows", format: "raw" }, { ...settings, encryption: { key: KEY_MISMATCH } });
+    const copying = copy(dir, { path: "rows", format: "raw" }, { ...settings, encryption: { key: OTHER_KEY } });
     await expect(copying).rejects.toMatchObject({ code: "MQB_FILE_KEY_MISMATCH" });
     expect(await readFile(dir.file(settings.path))).toEqual(before);
   });

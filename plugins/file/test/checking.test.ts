@@ -6,7 +6,7 @@ import { fileConfig } from "../src/config.ts";
 const KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
 /** Returns the level and message of each diagnostic. */
-function said(side: Side, config: Record<string, unknown>): string[] {
+function diagnose(side: Side, config: Record<string, unknown>): string[] {
   const parsed = fileConfig.safeParse(config);
   if (!parsed.success) return parsed.error.issues.map((issue) => `error ${issue.path.join(".")}: ${issue.message}`);
   return checkFile(parsed.data, { side, service: () => undefined }).map(
@@ -103,7 +103,7 @@ describe("a configuration", () => {
       "::",
     ],
     [
-      "a bad nested",
+      "an invalid nested",
       "output",
       { path: "f", format: "csv", csv: { nested: "drop" } },
       "error",
@@ -138,7 +138,7 @@ describe("a configuration", () => {
     ["an empty delimiter", "input", { path: "f", delimiter: "" }, "error", "delimiter"],
     ["a group without a name", "input", { path: "f", mode: "group_subscribe" }, "error", "group_id"],
     [
-      "a group that leads elsewhere",
+      "a group id with a path separator",
       "input",
       { path: "f", mode: "group_subscribe", group_id: "../x" },
       "error",
@@ -153,7 +153,7 @@ describe("a configuration", () => {
       "group_subscribe",
     ],
     [
-      "a start at the end in another mode",
+      "read_from_tail in another mode",
       "input",
       { path: "f", mode: "subscribe", read_from_tail: true },
       "error",
@@ -176,7 +176,7 @@ describe("a configuration", () => {
       "csv",
     ],
     [
-      "passing over CSV rows",
+      "on_oversize: skip for CSV",
       "input",
       { path: "f", format: "csv", on_oversize: "skip" },
       "error",
@@ -184,7 +184,7 @@ describe("a configuration", () => {
       "csv",
     ],
     [
-      "the old spelling of name_by",
+      "the deprecated alias of name_by",
       "output",
       { path: "f", idempotency: true },
       "warning",
@@ -201,9 +201,9 @@ describe("a configuration", () => {
     ],
     ["no path", "input", {}, "error", "path"],
     ["an unknown field", "input", { path: "f", pth: "g" }, "error", "pth"],
-    ["no room for a message", "input", { path: "f", max_message_bytes: 0 }, "error", "max_message_bytes"],
+    ["max_message_bytes: 0", "input", { path: "f", max_message_bytes: 0 }, "error", "max_message_bytes"],
   ])("with %s (%s)", (_, side, config, level, ...texts) => {
-    const [only, ...others] = said(side, config);
+    const [only, ...others] = diagnose(side, config);
     expect(others).toEqual([]);
     expect(only).toMatch(new RegExp(`^${level} `));
     for (const text of texts) expect(only).toContain(text);
@@ -213,7 +213,7 @@ describe("a configuration", () => {
   it.each<[string, Side, Record<string, unknown>]>([
     ["only a path", "input", { path: "f" }],
     [
-      "everything that has a default as null",
+      "null for every optional field",
       "input",
       {
         path: "f",
@@ -227,14 +227,14 @@ describe("a configuration", () => {
       },
     ],
     [
-      "the same on an output",
+      "null for every optional output field",
       "output",
       { path: "f", idempotency: null, fsync: null, fsync_interval_ms: null, delimiter: null },
     ],
     ["a group", "input", { path: "f", mode: "group_subscribe", group_id: "g", read_from_tail: true }],
-    ["old spellings of formats", "output", { path: "f", format: "envelope_json" }],
+    ["a format alias", "output", { path: "f", format: "envelope_json" }],
     ["name_by over idempotency", "output", { path: "f", name_by: "write_time" }],
   ])("with %s is accepted", (_, side, config) => {
-    expect(said(side, config)).toEqual([]);
+    expect(diagnose(side, config)).toEqual([]);
   });
 });

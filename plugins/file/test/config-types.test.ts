@@ -2,7 +2,7 @@ import { defineConfig } from "@mqb/core";
 import { expect, it } from "vitest";
 import type { FileOptions } from "../src/index.ts";
 
-it("a route in TypeScript knows the fields of a file", () => {
+it("file options are type-checked in a TypeScript route", () => {
   const input: FileOptions = { path: "in.csv", format: "csv", csv: { separator: ";" } };
   const config = defineConfig({ routes: { r: { input: { file: input }, output: { file: { path: "out.jsonl" } } } } });
   expect(config.routes).toHaveProperty("r");

@@ -6,7 +6,7 @@ import { describe, it } from "vitest";
 import type { FileOptions } from "../src/index.ts";
 import plugin from "../src/index.ts";
 
-interface Kind {
+interface Variant {
   readonly name: string;
   readonly input?: Partial<FileOptions>;
   readonly both?: Partial<FileOptions>;
@@ -20,12 +20,14 @@ const row: Partial<ConnectorFixture> = {
   identify: (message) => Number((message.json() as { n: string }).n),
   rejectedMessage: () => new Message("no object"),
 };
-const halfPair: Partial<ConnectorFixture> = { rejectedMessage: () => new Message("x", new Map([["k", "\ud800"]])) };
+const loneSurrogate: Partial<ConnectorFixture> = {
+  rejectedMessage: () => new Message("x", new Map([["k", "\ud800"]])),
+};
 
 /** These work for root too, unlike a change of permissions. */
 const faults: readonly EnvironmentFault[] = [
   {
-    name: "a directory has taken the file's name",
+    name: "the file is replaced by a directory",
     async inject({ folder }) {
       const path = join(folder!, "records");
       await rename(path, `${path}.aside`);
@@ -38,9 +40,9 @@ const faults: readonly EnvironmentFault[] = [
   },
 ];
 
-const kinds: readonly Kind[] = [
-  { name: "normal", fixture: halfPair },
-  { name: "normal in a group", input: { mode: "group_subscribe", group_id: "g" }, fixture: halfPair },
+const variants: readonly Variant[] = [
+  { name: "normal", fixture: loneSurrogate },
+  { name: "normal in a group", input: { mode: "group_subscribe", group_id: "g" }, fixture: loneSurrogate },
   { name: "normal, deleting", input: { mode: "consume", delete: true } },
   { name: "json", both: { format: "json" } },
   { name: "raw", both: { format: "raw" }, fixture: { preserves: lines } },
@@ -49,14 +51,14 @@ const kinds: readonly Kind[] = [
   { name: "zstd", both: { compression: "zstd" } },
 ];
 
-const bad: ConnectorFixture["invalidConfigs"] = [
+const invalidConfigs: ConnectorFixture["invalidConfigs"] = [
   { name: "a directory to write to", side: "output", config: { path: "/" } },
   { name: "an unknown codec", side: "output", config: { path: "x", compression: "brotli" } },
   { name: "encryption at rest", side: "output", config: { path: "x", encryption: { key: "AAAA" } } },
   { name: "a group without a name", side: "input", config: { path: "x", mode: "group_subscribe" } },
 ];
 
-for (const { name, input, both, fixture } of kinds) {
+for (const { name, input, both, fixture } of variants) {
   testConnector(
     { describe: (title, body) => describe(`${title}, ${name}`, body), it },
     {
@@ -66,7 +68,7 @@ for (const { name, input, both, fixture } of kinds) {
       config: { input: { path: "x", ...both, ...input }, output: { path: "x", ...both } },
       fixture: {
         environmentFaults: both ? { none: "tested with the default format" } : faults,
-        invalidConfigs: bad,
+        invalidConfigs,
         ...fixture,
         async fresh() {
           const dir = await TempDir.create();

@@ -4,7 +4,7 @@ import { Message } from "@mqb/core/plugin";
 import { recordingLogger, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin, { type FileOptions } from "../src/index.ts";
-import { Workbench } from "./support.ts";
+import { Workspace } from "./support.ts";
 
 type Options = Omit<FileOptions, "path">;
 
@@ -75,21 +75,21 @@ describe("a field that the first row lacks", () => {
   });
 
   it("is an environment fault of a running route, from that record on", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("out", "a\n");
-    const sink = await bench.sink({ path: "out", ...CSV });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("out", "a\n");
+    const sink = await workspace.sink({ path: "out", ...CSV });
     const outcomes = await sink.send(
       ...['{"a":1,"b":null}', '{"a":2,"b":2}', '{"a":3}'].map((text) => new Message(text)),
     );
     const kept = { error: { kind: "connection" } };
     expect(outcomes).toMatchObject([{ type: "accepted" }, kept, kept]);
-    expect(await bench.dir.read("out")).toBe("a\n1\n");
+    expect(await workspace.dir.read("out")).toBe("a\n1\n");
   });
 
   it("is dropped, logged and counted with on_mismatch: warn", async () => {
-    await using bench = await Workbench.make();
-    const context = bench.context({ side: "output" });
-    const sink = await bench.sink({ path: "out", ...CSV, csv: { on_mismatch: "warn" } }, context);
+    await using workspace = await Workspace.make();
+    const context = workspace.context({ side: "output" });
+    const sink = await workspace.sink({ path: "out", ...CSV, csv: { on_mismatch: "warn" } }, context);
     await sink.send(new Message('{"a":1}'));
     for (let n = 0; n < 12; n++) await sink.send(new Message('{"a":1,"b":2}'));
     expect(context.log.at("warn").map((text) => /\d+ record/.exec(text)?.[0])).toEqual(["1 record", "10 record"]);
@@ -98,14 +98,14 @@ describe("a field that the first row lacks", () => {
 });
 
 it("keeps the columns of a CSV file without a header across a reconnect", async () => {
-  await using bench = await Workbench.make();
-  const context = bench.context({ side: "output" });
+  await using workspace = await Workspace.make();
+  const context = workspace.context({ side: "output" });
   for (const payload of ['{"a":1,"b":2}', '{"b":4,"a":3}']) {
-    const sink = await bench.sink({ path: "out", ...CSV, csv: { header: false } }, context);
+    const sink = await workspace.sink({ path: "out", ...CSV, csv: { header: false } }, context);
     await sink.send(new Message(payload));
     await sink.close();
   }
-  expect(await bench.dir.read("out")).toBe("1,2\n3,4\n");
+  expect(await workspace.dir.read("out")).toBe("1,2\n3,4\n");
 });
 
 describe("a CSV file that is not UTF-8", () => {
@@ -147,9 +147,9 @@ it("fails on bare CR line endings in CSV, and reads them with that delimiter", a
 });
 
 it("logs and counts raw payloads that contain the delimiter", async () => {
-  await using bench = await Workbench.make();
-  const context = bench.context({ side: "output" });
-  const sink = await bench.sink({ path: "out", ...RAW }, context);
+  await using workspace = await Workspace.make();
+  const context = workspace.context({ side: "output" });
+  const sink = await workspace.sink({ path: "out", ...RAW }, context);
   await sink.send(...["a", "", "b\nc", "d\n", "e"].map((text) => new Message(text)));
   expect(context.log.at("warn")).toEqual([expect.stringContaining("2 record(s) contain the delimiter")]);
   expect(sink.publisher.status!().details).toEqual({ split_records: 2 });
@@ -162,13 +162,13 @@ it("counts a record skipped by on_oversize as rejected", async () => {
 
 describe("a copy between files", () => {
   it.each(["normal", "json", "text"] as const)("preserves ids, metadata and bytes in format %s", async (format) => {
-    await using bench = await Workbench.make();
+    await using workspace = await Workspace.make();
     const payloads = ["", "a\r\nb", "[1,2]", '{"n":12345678901234567890.10}', "null", Buffer.of(0xff, 0, 10)];
     const messages = payloads.map((payload, n) => new Message(payload, new Map([["__proto__", `ä\n${n}`]])));
-    await (await bench.sink({ path: "a", format })).send(...messages);
-    const original = await readFile(bench.dir.file("a"));
+    await (await workspace.sink({ path: "a", format })).send(...messages);
+    const original = await readFile(workspace.dir.file("a"));
     expect((await copy(original, { format }, { format })).bytes).toEqual(original);
-    const { batch } = await (await bench.source({ path: "a", format })).receive();
+    const { batch } = await (await workspace.source({ path: "a", format })).receive();
     const parts = ({ id, metadata, payload }: Message) => [id, [...metadata], Buffer.from(payload)];
     expect(Array.from(batch, parts)).toEqual(messages.map(parts));
   });

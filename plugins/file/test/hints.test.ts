@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
-import { Workbench } from "./support.ts";
+import { Workspace } from "./support.ts";
 
 describe("a CSV with the wrong separator", () => {
   it.each([
     ["a;b\n1;2\n", 'set csv.separator to ";" or "auto"'],
     ["a\tb\n1\t2\n", 'set csv.separator to "tab" or "auto"'],
   ])("is warned about: %j", async (text, hint) => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in.csv", text);
-    const context = bench.context({ draining: true });
-    const source = await bench.source({ path: "in.csv", format: "csv" }, context);
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in.csv", text);
+    const context = workspace.context({ draining: true });
+    const source = await workspace.source({ path: "in.csv", format: "csv" }, context);
     await source.take();
     const warnings = context.log.at("warn");
     expect(warnings).toEqual([expect.stringContaining(hint)]);
@@ -21,10 +21,10 @@ describe("a CSV with the wrong separator", () => {
     ["a;b\n1;2\n", { separator: ";" }],
     ["a;b\n1;2\n", { separator: "auto" }],
   ])("causes no warning if the separator matches: %j with %j", async (text, csv) => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in.csv", text);
-    const context = bench.context({ draining: true });
-    const source = await bench.source({ path: "in.csv", format: "csv", csv }, context);
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in.csv", text);
+    const context = workspace.context({ draining: true });
+    const source = await workspace.source({ path: "in.csv", format: "csv", csv }, context);
     await source.take();
     expect(context.log.at("warn")).toEqual([]);
   });
@@ -32,19 +32,19 @@ describe("a CSV with the wrong separator", () => {
 
 describe("a file that cannot be read", () => {
   it("is named once, with a hint", async () => {
-    await using bench = await Workbench.make();
-    const error = await bench.source({ path: "nope.txt", format: "raw" }).catch((reason: unknown) => reason);
+    await using workspace = await Workspace.make();
+    const error = await workspace.source({ path: "nope.txt", format: "raw" }).catch((reason: unknown) => reason);
     const { message, hint } = error as { message: string; hint?: string };
-    expect(message).toBe(`${bench.dir.file("nope.txt")} cannot be read: ENOENT: no such file or directory`);
+    expect(message).toBe(`${workspace.dir.file("nope.txt")} cannot be read: ENOENT: no such file or directory`);
     expect(hint).toMatch(/check the path; a relative path starts at the working directory/);
   });
 });
 
 describe("the status of a source", () => {
   it("reports the acknowledged bytes as progress", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in.txt", "a\nbc\n");
-    const source = await bench.source({ path: "in.txt", format: "raw" });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in.txt", "a\nbc\n");
+    const source = await workspace.source({ path: "in.txt", format: "raw" });
     const { commit } = await source.consumer.receive(1, new AbortController().signal);
     expect(source.consumer.status!().progress).toEqual({ position: 0, total: 5 });
     await commit(undefined);
@@ -54,9 +54,9 @@ describe("the status of a source", () => {
 
 describe("a csv block with another format", () => {
   it("has no effect, also when it is wrong", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in.txt", "a\n");
-    const source = await bench.source({ path: "in.txt", format: "raw", csv: { separator: ";;" } });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in.txt", "a\n");
+    const source = await workspace.source({ path: "in.txt", format: "raw", csv: { separator: ";;" } });
     expect(await source.take()).toEqual(["a"]);
   });
 });

@@ -7,8 +7,8 @@ import { Losses } from "../src/losses.ts";
 import { FileConsumer } from "../src/source/consumer.ts";
 import { decoderOptions } from "../src/source/decoder-options.ts";
 import type { ByteInput, Chunk } from "../src/source/input.ts";
-import { FailingCalls } from "./failing-calls.ts";
-import { freeKernelBuffers, lines, type Source, Workbench } from "./support.ts";
+import { FsFaults } from "./fs-faults.ts";
+import { freeKernelBuffers, lines, type Source, Workspace } from "./support.ts";
 
 const NEVER = new AbortController().signal;
 /** About 9 MB. */
@@ -16,7 +16,7 @@ const CONTENT = lines(0, 200_000).repeat(4);
 
 /** Receives and recycles batches until one is in kernel memory, then `after` more. */
 async function readIntoKernel(source: Source, max = 4000, after = 0): Promise<void> {
-  for (let inKernel = false, left = after; !inKernel || left-- > 0; ) {
+  for (let inKernel = false, remaining = after; !inKernel || remaining-- > 0; ) {
     const delivery = await source.receive(max);
     expect(delivery.batch.length).toBeGreaterThan(0);
     inKernel ||= isKernelBuffer(delivery.batch.unsafeSlab!.bytes);
@@ -26,7 +26,7 @@ async function readIntoKernel(source: Source, max = 4000, after = 0): Promise<vo
 }
 
 /** Receives and recycles all batches. */
-async function readOn(source: Source): Promise<void> {
+async function readToEnd(source: Source): Promise<void> {
   for (;;) {
     const delivery = await source.receive(4000);
     if (delivery.batch.length === 0) return;
@@ -35,9 +35,9 @@ async function readOn(source: Source): Promise<void> {
   }
 }
 
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+const nextTick = () => new Promise((resolve) => setImmediate(resolve));
 
-it.each([0, 1, 2, 3])("recycles a chunk once if it arrives %i ticks before the close", async (turns) => {
+it.each([0, 1, 2, 3])("recycles a chunk once if it arrives %i ticks before the close", async (ticks) => {
   const chunks: ((chunk: Chunk | "end") => void)[] = [];
   const recycled: Buffer[] = [];
   const input: ByteInput = {
@@ -52,9 +52,9 @@ it.each([0, 1, 2, 3])("recycles a chunk once if it arrives %i ticks before the c
   await delivery.commit();
   delivery.unsafeRecycle!();
   const receiving = consumer.receive(10, NEVER).catch(emptyAtEnd);
-  await turn();
+  await nextTick();
   chunks[1]!({ bytes: second, start: 0, end: 2 });
-  for (let n = 0; n < turns; n++) await Promise.resolve();
+  for (let n = 0; n < ticks; n++) await Promise.resolve();
   await consumer.close();
   const last = await receiving;
   if (last.batch.length > 0) last.unsafeRecycle!();
@@ -65,12 +65,12 @@ it.each([0, 1, 2, 3])("recycles a chunk once if it arrives %i ticks before the c
 
 it("recycles prefetched chunks when closed mid-file", async () => {
   const free = freeKernelBuffers();
-  await using bench = await Workbench.make();
-  await bench.dir.write("in", CONTENT);
+  await using workspace = await Workspace.make();
+  await workspace.dir.write("in", CONTENT);
   for (let after = 0; after < 6; after++) {
-    const source = await bench.source({ path: "in", format: "raw" });
+    const source = await workspace.source({ path: "in", format: "raw" });
     await readIntoKernel(source, 9000, after);
-    await turn();
+    await nextTick();
     await source.close();
     expect(freeKernelBuffers()).toBe(free);
   }
@@ -78,16 +78,16 @@ it("recycles prefetched chunks when closed mid-file", async () => {
 
 it("leaks no buffer when the file grows by more than one chunk", async () => {
   const free = freeKernelBuffers();
-  const [some, more] = [lines(0, 62_000), lines(0, 80_000)];
+  const [small, large] = [lines(0, 62_000), lines(0, 80_000)];
   for (let round = 0; round < 3; round++) {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in", some);
-    const source = await bench.source({ path: "in", format: "raw", mode: "subscribe" }, bench.context());
-    for (const content of [some, more, more]) {
-      await bench.append("in", content);
-      for (let left = content.split("\n").length - 1; left > 0; ) {
-        const delivery = await source.receive(left);
-        left -= delivery.batch.length;
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in", small);
+    const source = await workspace.source({ path: "in", format: "raw", mode: "subscribe" }, workspace.context());
+    for (const content of [small, large, large]) {
+      await workspace.append("in", content);
+      for (let remaining = content.split("\n").length - 1; remaining > 0; ) {
+        const delivery = await source.receive(remaining);
+        remaining -= delivery.batch.length;
         await delivery.commit();
         delivery.unsafeRecycle!();
       }
@@ -99,13 +99,13 @@ it("leaks no buffer when the file grows by more than one chunk", async () => {
 
 it("leaks no buffer when reads fail", async () => {
   const free = freeKernelBuffers();
-  await using bench = await Workbench.make();
-  await bench.dir.write("in", CONTENT);
-  const source = await bench.source({ path: "in", format: "raw" });
+  await using workspace = await Workspace.make();
+  await workspace.dir.write("in", CONTENT);
+  const source = await workspace.source({ path: "in", format: "raw" });
   await readIntoKernel(source);
   {
-    using _ = new FailingCalls().read("EIO");
-    await expect(readOn(source)).rejects.toMatchObject({ code: "MQB_FILE_READ_FAILED" });
+    using _ = new FsFaults().read("EIO");
+    await expect(readToEnd(source)).rejects.toMatchObject({ code: "MQB_FILE_READ_FAILED" });
   }
   await source.close();
   expect(freeKernelBuffers()).toBe(free);
@@ -113,19 +113,19 @@ it("leaks no buffer when reads fail", async () => {
 
 it("recycles a split batch when all parts are released", async () => {
   const free = freeKernelBuffers();
-  await using bench = await Workbench.make();
-  await bench.dir.write("in", CONTENT);
-  const source = await bench.source({ path: "in", format: "raw" });
+  await using workspace = await Workspace.make();
+  await workspace.dir.write("in", CONTENT);
+  const source = await workspace.source({ path: "in", format: "raw" });
   // A constant size triggers decoding ahead; that batch is then requested in parts.
   await readIntoKernel(source, 4000, 2);
-  await turn();
+  await nextTick();
   for (let pieces = 0; pieces < 2; pieces++) {
     const delivery = await source.receive(700);
     expect(isKernelBuffer(delivery.batch.unsafeSlab!.bytes)).toBe(true);
     await delivery.commit();
     delivery.unsafeRecycle!();
   }
-  await readOn(source);
+  await readToEnd(source);
   await source.close();
   expect(freeKernelBuffers()).toBe(free);
 });

@@ -2,21 +2,21 @@ import { gzipSync } from "node:zlib";
 import { Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import type { FileOptions } from "../src/config.ts";
-import { Workbench } from "./support.ts";
+import { Workspace } from "./support.ts";
 
 describe("an output to a file with different settings", () => {
   it.each<[string, string | Buffer, Partial<FileOptions>]>([
-    ["gzip behind text", "a\nb\n", { compression: "gzip" }],
-    ["zstd behind gzip", gzipSync("a\n"), { compression: "zstd" }],
-    ["lz4 behind text that looks like nothing", "\x01\x02\x03\x04\x05", { compression: "lz4" }],
-    ["envelopes behind gzip", gzipSync("a\n"), { format: "normal" }],
-    ["rows behind gzip", gzipSync("a\n"), { format: "csv" }],
+    ["gzip after text", "a\nb\n", { compression: "gzip" }],
+    ["zstd after gzip", gzipSync("a\n"), { compression: "zstd" }],
+    ["lz4 after unknown binary data", "\x01\x02\x03\x04\x05", { compression: "lz4" }],
+    ["envelopes after gzip", gzipSync("a\n"), { format: "normal" }],
+    ["rows after gzip", gzipSync("a\n"), { format: "csv" }],
   ])("is rejected: %s", async (_, content, options) => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("out", content);
-    const opening = bench.sink({ path: "out", format: "raw", ...options });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("out", content);
+    const opening = workspace.sink({ path: "out", format: "raw", ...options });
     await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_CODEC_MISMATCH", kind: "config" });
-    expect(await bench.dir.read("out")).toBe(content.toString());
+    expect(await workspace.dir.read("out")).toBe(content.toString());
   });
 
   it.each<[string, Buffer, Partial<FileOptions>]>([
@@ -24,11 +24,11 @@ describe("an output to a file with different settings", () => {
     ["padding", Buffer.alloc(100), { compression: "zstd" }],
     ["a skippable frame", Buffer.from([0x53, 0x2a, 0x4d, 0x18, 0, 0, 0, 0]), { compression: "lz4" }],
     ["raw payloads that are compressed themselves", Buffer.concat([gzipSync("a"), Buffer.from("\n")]), {}],
-    ["nothing", Buffer.alloc(0), { compression: "gzip" }],
+    ["an empty file", Buffer.alloc(0), { compression: "gzip" }],
   ])("is opened over %s", async (_, content, options) => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("out", content);
-    const sink = await bench.sink({ path: "out", format: "raw", ...options });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("out", content);
+    const sink = await workspace.sink({ path: "out", format: "raw", ...options });
     expect(await sink.send(new Message("b"))).toBeUndefined();
   });
 
@@ -38,14 +38,14 @@ describe("an output to a file with different settings", () => {
     ["compression", { path: "out" }, { path: "out", compression: "zstd" }],
     ["dialect", { path: "out", format: "csv" }, { path: "out", format: "csv", csv: { separator: ";" } }],
   ])("that another route writes to in another %s is rejected", async (_, one, other) => {
-    await using bench = await Workbench.make();
-    const { scope } = bench.context();
-    const first = await bench.sink(one, bench.context({ scope, side: "output" }));
-    await expect(bench.sink(other, bench.context({ scope, side: "output" }))).rejects.toMatchObject({
+    await using workspace = await Workspace.make();
+    const { scope } = workspace.context();
+    const first = await workspace.sink(one, workspace.context({ scope, side: "output" }));
+    await expect(workspace.sink(other, workspace.context({ scope, side: "output" }))).rejects.toMatchObject({
       code: "MQB_FILE_SETTINGS_CONFLICT",
       kind: "config",
     });
-    await bench.sink(one, bench.context({ scope, side: "output" }));
+    await workspace.sink(one, workspace.context({ scope, side: "output" }));
     expect(await first.send(new Message('{"a":1}'))).toBeUndefined();
   });
 
@@ -54,11 +54,11 @@ describe("an output to a file with different settings", () => {
     ["raw records", { path: "out", format: "raw" }, "last"],
     ["envelopes", { path: "out", delimiter: "||" }, "{}|"],
   ])("warns once before appending %s to an unterminated record", async (_, config, content) => {
-    await using bench = await Workbench.make();
+    await using workspace = await Workspace.make();
     const warnings = async (text: string): Promise<string[]> => {
-      await bench.dir.write("out", text);
-      const context = bench.context({ side: "output" });
-      const sink = await bench.sink(config, context);
+      await workspace.dir.write("out", text);
+      const context = workspace.context({ side: "output" });
+      const sink = await workspace.sink(config, context);
       for (let n = 0; n < 3; n++) await sink.send(new Message('{"a":1,"b":2}'));
       await sink.close();
       return context.log.entries.filter(({ level }) => level === "warn").map(({ message }) => message);

@@ -2,13 +2,13 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ACK, Message, NACK } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { texts, Workbench } from "./support.ts";
+import { texts, Workspace } from "./support.ts";
 
-async function benchWith(files: Record<string, string | Buffer>): Promise<Workbench> {
-  const bench = await Workbench.make();
-  mkdirSync(bench.dir.file("in/sub"), { recursive: true });
-  for (const [name, content] of Object.entries(files)) await bench.append(`in/${name}`, content);
-  return bench;
+async function workspaceWith(files: Record<string, string | Buffer>): Promise<Workspace> {
+  const workspace = await Workspace.make();
+  mkdirSync(workspace.dir.file("in/sub"), { recursive: true });
+  for (const [name, content] of Object.entries(files)) await workspace.append(`in/${name}`, content);
+  return workspace;
 }
 
 describe("a directory or pattern", () => {
@@ -18,34 +18,37 @@ describe("a directory or pattern", () => {
     ["in/[b-z].txt", "b"],
     ["in/**/*.txt", "abc"],
   ])("%s reads files in name order", async (path, expected) => {
-    await using bench = await benchWith({ "b.txt": "b", "a.txt": "a", ".hidden.txt": "h", "sub/c.txt": "c" });
-    expect((await (await bench.source({ path, format: "raw" })).drain()).join("")).toBe(expected);
+    await using workspace = await workspaceWith({ "b.txt": "b", "a.txt": "a", ".hidden.txt": "h", "sub/c.txt": "c" });
+    expect((await (await workspace.source({ path, format: "raw" })).drain()).join("")).toBe(expected);
   });
 
   it("infers the format of each file, and fails before reading if one is unknown", async () => {
-    await using bench = await benchWith({
+    await using workspace = await workspaceWith({
       "a.csv.gz": gzipSync("n,m\n1,\n"),
       "b.json": "[2]",
       "c.tsv": "x\ty\n3\t4\n",
     });
-    await bench.append("in/_SUCCESS", "");
-    const sink = await bench.sink({ path: "in/b.parquet", format: "parquet" }, bench.context({ side: "output" }));
+    await workspace.append("in/_SUCCESS", "");
+    const sink = await workspace.sink(
+      { path: "in/b.parquet", format: "parquet" },
+      workspace.context({ side: "output" }),
+    );
     await sink.send(new Message('{"p":5}'));
     await sink.close();
-    const source = await bench.source({ path: "in", infer_format: true });
+    const source = await workspace.source({ path: "in", infer_format: true });
     expect(await source.drain()).toEqual(['{"n":"1","m":null}', "2", '{"p":5}', '{"x":"3","y":"4"}']);
-    await bench.append("in/z.xlsx", "?");
-    await expect(bench.source({ path: "in", infer_format: true })).rejects.toThrow(/z\.xlsx/);
+    await workspace.append("in/z.xlsx", "?");
+    await expect(workspace.source({ path: "in", infer_format: true })).rejects.toThrow(/z\.xlsx/);
   });
 
   it("prefers an existing file to a pattern", async () => {
-    await using bench = await benchWith({ "[a].txt": "literal", "a.txt": "match" });
-    expect(await (await bench.source({ path: "in/[a].txt", format: "raw" })).drain()).toEqual(["literal"]);
+    await using workspace = await workspaceWith({ "[a].txt": "literal", "a.txt": "match" });
+    expect(await (await workspace.source({ path: "in/[a].txt", format: "raw" })).drain()).toEqual(["literal"]);
   });
 
   it("redelivers a nacked record of an earlier file first", async () => {
-    await using bench = await benchWith({ a: "1\n2\n", b: "3\n", c: "4\n" });
-    const source = await bench.source({ path: "in", format: "raw" });
+    await using workspace = await workspaceWith({ a: "1\n2\n", b: "3\n", c: "4\n" });
+    const source = await workspace.source({ path: "in", format: "raw" });
     const [first, second] = [await source.receive(), await source.receive()];
     await first.commit([ACK, NACK]);
     await second.commit();
@@ -53,40 +56,40 @@ describe("a directory or pattern", () => {
   });
 
   it("continues after the last acked record when the route reconnects", async () => {
-    await using bench = await benchWith({ a: "1\n", b: "2\n3\n", c: "4\n" });
-    const context = bench.context({ draining: true });
-    const before = await bench.source({ path: "in/*", format: "raw" }, context);
+    await using workspace = await workspaceWith({ a: "1\n", b: "2\n3\n", c: "4\n" });
+    const context = workspace.context({ draining: true });
+    const before = await workspace.source({ path: "in/*", format: "raw" }, context);
     expect([await before.take(1), await before.take(1)]).toEqual([["1"], ["2"]]);
     expect([texts((await before.receive()).batch), texts((await before.receive()).batch)]).toEqual([["3"], ["4"]]);
     await before.close();
-    expect(await (await bench.source({ path: "in/*", format: "raw" }, context)).drain()).toEqual(["3", "4"]);
+    expect(await (await workspace.source({ path: "in/*", format: "raw" }, context)).drain()).toEqual(["3", "4"]);
   });
 
   it("completes a continuous route when everything is acked", async () => {
-    await using bench = await benchWith({ a: "1" });
-    const source = await bench.source({ path: "in", format: "raw" }, bench.context());
+    await using workspace = await workspaceWith({ a: "1" });
+    const source = await workspace.source({ path: "in", format: "raw" }, workspace.context());
     expect(await source.take()).toEqual(["1"]);
     await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FINISHED" });
   });
 
   it("is rejected without matches, or with an option for a single file", async () => {
-    await using bench = await benchWith({ a: "1\n" });
-    await expect(bench.source({ path: "in/*.csv" })).rejects.toMatchObject({ code: "MQB_FILE_NO_FILES" });
-    await expect(bench.source({ path: "in", mode: "consume", delete: true })).rejects.toThrow(/delete requires/);
+    await using workspace = await workspaceWith({ a: "1\n" });
+    await expect(workspace.source({ path: "in/*.csv" })).rejects.toMatchObject({ code: "MQB_FILE_NO_FILES" });
+    await expect(workspace.source({ path: "in", mode: "consume", delete: true })).rejects.toThrow(/delete requires/);
   });
 });
 
 describe("a JSON array sink", () => {
   it.each(["none", "gzip"] as const)("is valid after each batch and across runs (%s)", async (compression) => {
-    await using bench = await Workbench.make();
+    await using workspace = await Workspace.make();
     const config = { path: "out", format: "json_array", compression } as const;
     const expected: unknown[] = [];
     for (let run = 0; run < 2; run++) {
-      const sink = await bench.sink(config);
+      const sink = await workspace.sink(config);
       for (const item of [[run], { run }]) {
         await sink.send(new Message(JSON.stringify(item)));
         expected.push(item);
-        const bytes = readFileSync(bench.dir.file("out"));
+        const bytes = readFileSync(workspace.dir.file("out"));
         expect(JSON.parse(String(compression === "gzip" ? gunzipSync(bytes) : bytes))).toEqual(expected);
       }
       await sink.close();
@@ -97,17 +100,17 @@ describe("a JSON array sink", () => {
     ["[ ]   \n\n\n\n\n", "[\n2\n]\n"],
     ["[[1]]", "[[1],\n2\n]\n"],
   ])("extends the array %j", async (before, after) => {
-    await using bench = await Workbench.make();
-    await bench.append("out", before);
-    await (await bench.sink({ path: "out", format: "json_array" })).send(new Message("2"));
-    expect(await bench.dir.read("out")).toBe(after);
+    await using workspace = await Workspace.make();
+    await workspace.append("out", before);
+    await (await workspace.sink({ path: "out", format: "json_array" })).send(new Message("2"));
+    expect(await workspace.dir.read("out")).toBe(after);
   });
 
   it("leaves a file that is not an array unchanged", async () => {
-    await using bench = await Workbench.make();
-    await bench.append("out", "{}\n");
-    const sink = await bench.sink({ path: "out", format: "json_array" });
+    await using workspace = await Workspace.make();
+    await workspace.append("out", "{}\n");
+    const sink = await workspace.sink({ path: "out", format: "json_array" });
     await expect(sink.send(new Message("2"))).rejects.toMatchObject({ code: "MQB_FILE_NOT_JSON_ARRAY" });
-    expect(await bench.dir.read("out")).toBe("{}\n");
+    expect(await workspace.dir.read("out")).toBe("{}\n");
   });
 });

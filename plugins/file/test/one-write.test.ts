@@ -2,7 +2,7 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { Message } from "@mqb/core/plugin";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { Workbench } from "./support.ts";
+import { Workspace } from "./support.ts";
 
 const spies: ReturnType<typeof vi.spyOn>[] = [];
 beforeEach(() => {
@@ -17,13 +17,13 @@ afterEach(() => {
 it.each(["normal", "raw", "csv"] as const)(
   "a batch in %s is one write, so that appenders do not interleave",
   async (format) => {
-    await using bench = await Workbench.make();
-    const sink = await bench.sink({ path: "out.dat", format });
+    await using workspace = await Workspace.make();
+    const sink = await workspace.sink({ path: "out.dat", format });
     const batch = (count: number) => Array.from({ length: count }, (_, n) => new Message(`{"n":${n}}`));
     for (const [calls, size] of [100, 1, 30].entries()) {
       await sink.send(...batch(size));
       expect(spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0)).toBe(calls + 1);
     }
-    expect((await bench.dir.read("out.dat")).split("\n")).toHaveLength(131 + (format === "csv" ? 1 : 0) + 1);
+    expect((await workspace.dir.read("out.dat")).split("\n")).toHaveLength(131 + (format === "csv" ? 1 : 0) + 1);
   },
 );

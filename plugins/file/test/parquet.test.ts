@@ -28,7 +28,7 @@ async function setUp() {
     expect((await copy(PARQUET, { path: "back.jsonl", format: "raw" })).outcome).toBe("completed");
     return (await dir.read("back.jsonl")).split("\n").slice(0, -1);
   };
-  /** Leaves the files as a process does that is killed after it has acknowledged `row`. */
+  /** Simulates a crash after `row` was acknowledged. */
   const crashAfter = async (row: string) => {
     const publisher = await bridge.openPublisher({ file: { ...PARQUET, path: "live.parquet" } });
     await publisher.send(batchOf([new Message(row)]), signal);

@@ -14,7 +14,7 @@ testConnector(
     fixture: {
       environmentFaults: [
         {
-          name: "a file has taken the directory's name",
+          name: "the directory is replaced by a file",
           async inject({ output }) {
             const { path } = output as { path: string };
             await rename(path, `${path}.aside`);

@@ -5,21 +5,21 @@ import { text } from "node:stream/consumers";
 import { Message, NACK } from "@mqb/core/plugin";
 import { eventually } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Workbench } from "./support.ts";
+import { Workspace } from "./support.ts";
 
 const raw = { path: "pipe", format: "raw" } as const;
 
-async function withPipe(): Promise<Workbench> {
-  const bench = await Workbench.make();
-  execFileSync("mkfifo", [bench.dir.file("pipe")]);
-  return bench;
+async function withPipe(): Promise<Workspace> {
+  const workspace = await Workspace.make();
+  execFileSync("mkfifo", [workspace.dir.file("pipe")]);
+  return workspace;
 }
 
 describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
-  it("is read as it comes, and ends when its writers have closed it", async () => {
-    await using bench = await withPipe();
-    const source = await bench.source(raw, bench.context());
-    const writer = await open(bench.dir.file("pipe"), "w");
+  it("delivers records as they arrive, and ends when its writers close it", async () => {
+    await using workspace = await withPipe();
+    const source = await workspace.source(raw, workspace.context());
+    const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write("a\nb");
     expect(await source.take()).toEqual(["a"]);
     await writer.write("b\nlast");
@@ -29,18 +29,18 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
   });
 
   it("ends a drain with an empty batch", async () => {
-    await using bench = await withPipe();
-    const source = await bench.source(raw);
-    const writer = await open(bench.dir.file("pipe"), "w");
+    await using workspace = await withPipe();
+    const source = await workspace.source(raw);
+    const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write("a\n");
     await writer.close();
     expect(await source.drain()).toEqual(["a"]);
   });
 
   it("does not end until all records are settled", async () => {
-    await using bench = await withPipe();
-    const source = await bench.source(raw, bench.context());
-    const writer = await open(bench.dir.file("pipe"), "w");
+    await using workspace = await withPipe();
+    const source = await workspace.source(raw, workspace.context());
+    const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write("a\n");
     await writer.close();
     const delivery = await source.receive();
@@ -53,9 +53,9 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
   });
 
   it("redelivers nacked records while waiting", async () => {
-    await using bench = await withPipe();
-    const source = await bench.source(raw, bench.context());
-    const writer = await open(bench.dir.file("pipe"), "w");
+    await using workspace = await withPipe();
+    const source = await workspace.source(raw, workspace.context());
+    const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write("a\n");
     const delivery = await source.receive();
     const waiting = source.receive();
@@ -65,15 +65,15 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
   });
 
   it("redelivers unacked records after a reconnect, then continues", async () => {
-    await using bench = await withPipe();
-    const context = bench.context();
-    const before = await bench.source(raw, context);
-    const writer = await open(bench.dir.file("pipe"), "w");
+    await using workspace = await withPipe();
+    const context = workspace.context();
+    const before = await workspace.source(raw, context);
+    const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write("a\nb\nc\npart");
     await (await before.receive(1)).commit();
     await before.receive(1);
     await before.close();
-    const after = await bench.source(raw, context);
+    const after = await workspace.source(raw, context);
     expect(await after.take(1)).toEqual(["b"]);
     expect(await after.take(1)).toEqual(["c"]);
     await writer.write("ly\n");
@@ -82,15 +82,15 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
   });
 
   it("stays open across a reconnect and closes when the route ends", async () => {
-    await using bench = await withPipe();
-    const context = bench.context();
-    const before = await bench.source(raw, context);
-    const writer = await open(bench.dir.file("pipe"), "w");
+    await using workspace = await withPipe();
+    const context = workspace.context();
+    const before = await workspace.source(raw, context);
+    const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write("a\n");
     await (await before.receive(1)).commit();
     await before.close();
     await writer.write("written meanwhile\n");
-    const after = await bench.source(raw, context);
+    const after = await workspace.source(raw, context);
     expect(await after.take()).toEqual(["written meanwhile"]);
     await after.close();
     for (const held of context.session.values()) await (held as Partial<AsyncDisposable>)[Symbol.asyncDispose]?.();
@@ -99,22 +99,25 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
         () => false,
         (error: { code?: string }) => error.code === "EPIPE",
       );
-    await eventually(broken, "the writer to be broken off");
+    await eventually(broken, "the writer to get EPIPE");
     await writer.close();
   });
 
   it("is rejected where a position in a file is needed", async () => {
-    await using bench = await withPipe();
+    await using workspace = await withPipe();
     const group = { ...raw, mode: "group_subscribe", group_id: "g" } as const;
-    await expect(bench.source(group)).rejects.toMatchObject({ code: "MQB_FILE_NEEDS_REGULAR_FILE", kind: "config" });
-    await expect(bench.source({ ...raw, mode: "consume", delete: true })).rejects.toMatchObject({ kind: "config" });
-    await expect(bench.sink({ ...raw, fsync: "batch" })).rejects.toMatchObject({ kind: "config" });
+    await expect(workspace.source(group)).rejects.toMatchObject({
+      code: "MQB_FILE_NEEDS_REGULAR_FILE",
+      kind: "config",
+    });
+    await expect(workspace.source({ ...raw, mode: "consume", delete: true })).rejects.toMatchObject({ kind: "config" });
+    await expect(workspace.sink({ ...raw, fsync: "batch" })).rejects.toMatchObject({ kind: "config" });
   });
 
   it("with compressed data that is not declared is rejected", async () => {
-    await using bench = await withPipe();
-    const source = await bench.source(raw);
-    const writer = await open(bench.dir.file("pipe"), "w");
+    await using workspace = await withPipe();
+    const source = await workspace.source(raw);
+    const writer = await open(workspace.dir.file("pipe"), "w");
     await writer.write(Buffer.from("1f8b080000000000", "hex"));
     await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FORMATS_COMPRESSED" });
     await writer.close();
@@ -123,11 +126,11 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
 
 describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
   it("waits for a reader, then accepts batches of any size", async () => {
-    await using bench = await withPipe();
-    const context = bench.context({ side: "output" });
-    const opening = bench.sink(raw, context);
+    await using workspace = await withPipe();
+    const context = workspace.context({ side: "output" });
+    const opening = workspace.sink(raw, context);
     await context.clock.waiting();
-    const reading = text(createReadStream(bench.dir.file("pipe")));
+    const reading = text(createReadStream(workspace.dir.file("pipe")));
     const sink = await context.clock.runUntil(opening);
     await sink.send(new Message("x".repeat(300_000)));
     await sink.send(new Message("end"));
@@ -136,19 +139,19 @@ describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
   });
 
   it("stops waiting when startup is aborted", async () => {
-    await using bench = await withPipe();
-    const context = bench.context({ side: "output" });
-    const opening = bench.sink(raw, context);
+    await using workspace = await withPipe();
+    const context = workspace.context({ side: "output" });
+    const opening = workspace.sink(raw, context);
     await context.clock.waiting();
     context.abort();
     await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_NO_READER", kind: "connection" });
   });
 
   it("ends the route cleanly when its reader has gone", async () => {
-    await using bench = await withPipe();
-    const reader = createReadStream(bench.dir.file("pipe"));
-    const context = bench.context({ side: "output" });
-    const sink = await context.clock.runUntil(bench.sink(raw, context));
+    await using workspace = await withPipe();
+    const reader = createReadStream(workspace.dir.file("pipe"));
+    const context = workspace.context({ side: "output" });
+    const sink = await context.clock.runUntil(workspace.sink(raw, context));
     await sink.send(new Message("a"));
     const closed = new Promise<void>((resolve) => reader.once("close", () => resolve()));
     reader.destroy();
@@ -158,8 +161,8 @@ describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
 });
 
 it.skipIf(process.platform !== "linux")("a device that is full is an environment fault", async () => {
-  await using bench = await Workbench.make();
-  const sink = await bench.sink({ path: "/dev/full", format: "raw" });
+  await using workspace = await Workspace.make();
+  const sink = await workspace.sink({ path: "/dev/full", format: "raw" });
   await expect(sink.send(new Message("x"))).rejects.toMatchObject({
     code: "MQB_FILE_WRITE_FAILED",
     kind: "connection",
@@ -168,19 +171,24 @@ it.skipIf(process.platform !== "linux")("a device that is full is an environment
 
 describe.skipIf(process.platform !== "linux")("a character device as a source", () => {
   it("is read", async () => {
-    await using bench = await Workbench.make();
-    const zeros = await bench.source({ path: "/dev/zero", format: "raw", delimiter: "0x00", max_message_bytes: 100 });
+    await using workspace = await Workspace.make();
+    const zeros = await workspace.source({
+      path: "/dev/zero",
+      format: "raw",
+      delimiter: "0x00",
+      max_message_bytes: 100,
+    });
     await zeros.close();
-    const random = await bench.source({ path: "/dev/urandom", format: "raw", delimiter: "0x0a" });
+    const random = await workspace.source({ path: "/dev/urandom", format: "raw", delimiter: "0x0a" });
     expect(await random.take(3)).toHaveLength(3);
-    expect(await (await bench.source({ path: "/dev/null", format: "raw" })).drain()).toEqual([]);
+    expect(await (await workspace.source({ path: "/dev/null", format: "raw" })).drain()).toEqual([]);
   });
 
   it("leaves nothing open", async () => {
-    await using bench = await Workbench.make();
+    await using workspace = await Workspace.make();
     const count = () => readdirSync("/proc/self/fd").length;
     const open = async (): Promise<void> => {
-      const source = await bench.source({ path: "/dev/null", format: "raw" });
+      const source = await workspace.source({ path: "/dev/null", format: "raw" });
       await source.drain();
       await source.close();
     };

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
 
 it.each([
-  ["an option that does not go with the others", { format: "csv", name_by: "source_position" }],
+  ["conflicting options", { format: "csv", name_by: "source_position" }],
   ["an input without positions", { format: "raw", name_by: "source_position" }],
   ["an unknown option", { formt: "raw" }],
 ])("a rejected route creates no directory: %s", async (_, options) => {

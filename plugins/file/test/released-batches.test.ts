@@ -2,7 +2,7 @@ import { NACK } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { isKernelBuffer } from "@mqb/formats";
 import { describe, expect, it } from "vitest";
-import { freeKernelBuffers, lines, type Source, texts, Workbench } from "./support.ts";
+import { freeKernelBuffers, lines, type Source, texts, Workspace } from "./support.ts";
 
 const RECORDS = 200_000;
 const csv = `name\n${lines(0, RECORDS)}`;
@@ -11,7 +11,7 @@ const csv = `name\n${lines(0, RECORDS)}`;
 async function readAll(source: Source, isReleased: (batch: number) => boolean) {
   const held: Awaited<ReturnType<Source["receive"]>>[] = [];
   const buffers = new Set<ArrayBufferLike>();
-  const kept: string[] = [];
+  const records: string[] = [];
   let batches = 0;
   let inKernel = 0;
   for (let done = false; !done; ) {
@@ -23,12 +23,12 @@ async function readAll(source: Source, isReleased: (batch: number) => boolean) {
       const { bytes } = oldest.batch.unsafeSlab!;
       buffers.add(bytes.buffer);
       if (isKernelBuffer(bytes)) inKernel += 1;
-      kept.push(...texts(oldest.batch));
+      records.push(...texts(oldest.batch));
       await oldest.commit();
       if (isReleased(batches++)) oldest.unsafeRecycle!();
     }
   }
-  return { kept, buffers: buffers.size, batches, inKernel };
+  return { records, buffers: buffers.size, batches, inKernel };
 }
 
 /** Returns the first record that differs from the file, ignoring undefined entries. */
@@ -43,17 +43,17 @@ describe.each([
   ["csv", csv, (text: string) => (JSON.parse(text) as { name: string }).name],
 ] as const)("batches of a file (%s)", (format, content, nameOf) => {
   it("have the correct contents when a few buffers are recycled", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in", content);
-    const read = await readAll(await bench.source({ path: "in", format }), () => true);
-    expect(firstWrong(read.kept.map(nameOf))).toBe(undefined);
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in", content);
+    const read = await readAll(await workspace.source({ path: "in", format }), () => true);
+    expect(firstWrong(read.records.map(nameOf))).toBe(undefined);
     expect(read.buffers).toBeLessThan(12);
   });
 
   it("stay valid until they are released", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in", content);
-    const source = await bench.source({ path: "in", format });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in", content);
+    const source = await workspace.source({ path: "in", format });
     const all: Awaited<ReturnType<Source["receive"]>>[] = [];
     for (;;) {
       const delivery = await source.receive(4000);
@@ -63,16 +63,16 @@ describe.each([
       if (all.length % 3 === 2) delivery.unsafeRecycle!();
       all.push(delivery);
     }
-    const seen = all.flatMap(({ batch }, at): (string | undefined)[] =>
+    const records = all.flatMap(({ batch }, at): (string | undefined)[] =>
       at % 3 === 2 ? Array.from(batch, () => undefined) : texts(batch).map(nameOf),
     );
-    expect(firstWrong(seen)).toBe(undefined);
+    expect(firstWrong(records)).toBe(undefined);
   });
 
   it("are not recycled after a nack, because they may still be referenced", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("in", content);
-    const source = await bench.source({ path: "in", format });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("in", content);
+    const source = await workspace.source({ path: "in", format });
     const first = await source.receive(4000);
     const before = texts(first.batch);
     await first.commit(before.map(() => NACK));
@@ -88,10 +88,10 @@ describe.each([
 
 it("reads a large file into kernel buffers and returns all of them on close", async () => {
   const free = freeKernelBuffers();
-  const bench = await Workbench.make();
-  await bench.dir.write("in", lines(0, RECORDS).repeat(4));
-  const { inKernel } = await readAll(await bench.source({ path: "in", format: "raw" }), () => true);
-  await bench[Symbol.asyncDispose]();
+  const workspace = await Workspace.make();
+  await workspace.dir.write("in", lines(0, RECORDS).repeat(4));
+  const { inKernel } = await readAll(await workspace.source({ path: "in", format: "raw" }), () => true);
+  await workspace[Symbol.asyncDispose]();
   expect(inKernel).toBeGreaterThan(0);
   expect(freeKernelBuffers()).toBe(free);
 });

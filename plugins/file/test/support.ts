@@ -18,7 +18,7 @@ import { file } from "../src/index.ts";
 const NEVER = new AbortController().signal;
 
 /** A temporary directory with helpers that open sources and sinks. Disposing it closes and removes everything. */
-export class Workbench implements AsyncDisposable {
+export class Workspace implements AsyncDisposable {
   readonly dir: TempDir;
   private readonly opened: { close(): Promise<void> }[] = [];
 
@@ -26,8 +26,8 @@ export class Workbench implements AsyncDisposable {
     this.dir = dir;
   }
 
-  static async make(): Promise<Workbench> {
-    return new Workbench(await TempDir.create());
+  static async make(): Promise<Workspace> {
+    return new Workspace(await TempDir.create());
   }
 
   context(overrides: FakeContextOverrides<FakeClock, RecordingLogger> = {}): FakeContext {
@@ -54,7 +54,7 @@ export class Workbench implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const one of this.opened) await one.close();
+    for (const endpoint of this.opened) await endpoint.close();
     await this.dir.remove();
   }
 }
@@ -87,9 +87,9 @@ export class Source {
   async drain(max = 100): Promise<string[]> {
     const all: string[] = [];
     for (;;) {
-      const some = await this.take(max);
-      if (some.length === 0) return all;
-      all.push(...some);
+      const records = await this.take(max);
+      if (records.length === 0) return all;
+      all.push(...records);
     }
   }
 
@@ -118,22 +118,22 @@ export function texts(batch: MessageBatch): string[] {
   return Array.from(batch, (message) => message.text());
 }
 
-/** How many buffers the kernel could lend. */
+/** The number of available kernel buffers. */
 export function freeKernelBuffers(): number {
-  const taken: Buffer[] = [];
+  const buffers: Buffer[] = [];
   const take = (): Buffer | undefined => takeKernelBuffer(1024 * 1024 + CHUNK_HEADROOM);
-  for (let bytes = take(); bytes; bytes = take()) taken.push(bytes);
-  for (const bytes of taken) releaseKernelBuffer(bytes);
-  return taken.length;
+  for (let bytes = take(); bytes; bytes = take()) buffers.push(bytes);
+  for (const bytes of buffers) releaseKernelBuffer(bytes);
+  return buffers.length;
 }
 
-/** Lines `from` to `to`, without `to`. */
+/** The lines from `from` up to but excluding `to`. */
 export function lines(from: number, to: number): string {
   return Array.from({ length: to - from }, (_, n) => `line ${from + n}\n`).join("");
 }
 
 /** A writer that keeps the file open. */
-export class OpenToAppend implements Disposable {
+export class OpenAppender implements Disposable {
   private readonly fd: number;
 
   constructor(path: string) {

@@ -2,8 +2,8 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { Message } from "@mqb/core/plugin";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { FailingCalls } from "./failing-calls.ts";
-import { Workbench } from "./support.ts";
+import { FsFaults } from "./fs-faults.ts";
+import { Workspace } from "./support.ts";
 
 const message = new Message("x");
 
@@ -18,18 +18,18 @@ describe("fsync", () => {
     syncBuiltinESMExports();
   });
 
-  it("off leaves it to the system", async () => {
-    await using bench = await Workbench.make();
-    const sink = await bench.sink({ path: "out.txt" });
+  it("off never syncs", async () => {
+    await using workspace = await Workspace.make();
+    const sink = await workspace.sink({ path: "out.txt" });
     await sink.send(message);
     await sink.publisher.flush?.();
     await sink.close();
     expect(synced).not.toHaveBeenCalled();
   });
 
-  it("batch has the data and the name on disk before the batch is accepted", async () => {
-    await using bench = await Workbench.make();
-    const sink = await bench.sink({ path: "out.txt", fsync: "batch" });
+  it("batch syncs the data and the directory before the batch is accepted", async () => {
+    await using workspace = await Workspace.make();
+    const sink = await workspace.sink({ path: "out.txt", fsync: "batch" });
     const opening = synced.mock.calls.length;
     expect(opening).toBeGreaterThan(0);
     await sink.send(message);
@@ -38,17 +38,17 @@ describe("fsync", () => {
   });
 
   it("batch fails the send if the sync fails", async () => {
-    await using bench = await Workbench.make();
-    const sink = await bench.sink({ path: "out.txt", fsync: "batch" });
-    using calls = new FailingCalls();
-    calls.sync("EIO");
+    await using workspace = await Workspace.make();
+    const sink = await workspace.sink({ path: "out.txt", fsync: "batch" });
+    using faults = new FsFaults();
+    faults.sync("EIO");
     await expect(sink.send(message)).rejects.toMatchObject({ code: "MQB_FILE_SYNC_FAILED", kind: "connection" });
   });
 
   it("periodic syncs once per interval in which something was written", async () => {
-    await using bench = await Workbench.make();
-    const context = bench.context();
-    const sink = await bench.sink({ path: "out.txt", fsync: "periodic", fsync_interval_ms: 50 }, context);
+    await using workspace = await Workspace.make();
+    const context = workspace.context();
+    const sink = await workspace.sink({ path: "out.txt", fsync: "periodic", fsync_interval_ms: 50 }, context);
     const opening = synced.mock.calls.length;
     await sink.send(message);
     await sink.send(message);
@@ -62,13 +62,13 @@ describe("fsync", () => {
   });
 
   it("periodic reports a failed sync to the next sender and syncs on flush", async () => {
-    await using bench = await Workbench.make();
-    const context = bench.context();
-    const sink = await bench.sink({ path: "out.txt", fsync: "periodic" }, context);
+    await using workspace = await Workspace.make();
+    const context = workspace.context();
+    const sink = await workspace.sink({ path: "out.txt", fsync: "periodic" }, context);
     await sink.send(message);
     {
-      using calls = new FailingCalls();
-      calls.sync("EIO");
+      using faults = new FsFaults();
+      faults.sync("EIO");
       await context.clock.advance(1000);
     }
     await expect(sink.send(message)).rejects.toMatchObject({ code: "MQB_FILE_SYNC_FAILED" });

@@ -1,7 +1,7 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { FailingCalls } from "./failing-calls.ts";
-import { Workbench } from "./support.ts";
+import { FsFaults } from "./fs-faults.ts";
+import { Workspace } from "./support.ts";
 
 const group = { path: "a.log", format: "raw", mode: "group_subscribe", group_id: "g" } as const;
 
@@ -12,13 +12,13 @@ describe("a group whose position cannot be stored", () => {
     ["EACCES", "a.log.g.offset"],
     ["EPERM", "a.log.g.offset.id"],
   ])("is rejected before anything is read: %s for %s", async (code, name) => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("a.log", "a\n");
-    await bench.dir.write("a.log.g.offset", "00000000000000000000");
-    await bench.dir.write("a.log.g.offset.id", "{}");
-    const path = name === "." ? bench.dir.file("a.log").replace(/.a\.log$/, "") : bench.dir.file(name);
-    using _ = new FailingCalls().access(code, path);
-    await expect(bench.source(group)).rejects.toMatchObject({
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("a.log", "a\n");
+    await workspace.dir.write("a.log.g.offset", "00000000000000000000");
+    await workspace.dir.write("a.log.g.offset.id", "{}");
+    const path = name === "." ? workspace.dir.file("a.log").replace(/.a\.log$/, "") : workspace.dir.file(name);
+    using _ = new FsFaults().access(code, path);
+    await expect(workspace.source(group)).rejects.toMatchObject({
       code: "MQB_FILE_POSITION_UNUSABLE",
       kind: "config",
       message: expect.stringContaining(code) as string,
@@ -26,26 +26,26 @@ describe("a group whose position cannot be stored", () => {
   });
 
   it.each(["a.log.g.offset", "a.log.g.offset.id"])("is rejected where %s is a directory", async (name) => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("a.log", "a\n");
-    await mkdir(bench.dir.file(name));
-    await expect(bench.source(group)).rejects.toMatchObject({ code: "MQB_FILE_POSITION_UNUSABLE" });
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("a.log", "a\n");
+    await mkdir(workspace.dir.file(name));
+    await expect(workspace.source(group)).rejects.toMatchObject({ code: "MQB_FILE_POSITION_UNUSABLE" });
   });
 
   it("is rejected where its name is too long", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("a.log", "a\n");
-    await expect(bench.source({ ...group, group_id: "g".repeat(250) })).rejects.toMatchObject({
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("a.log", "a\n");
+    await expect(workspace.source({ ...group, group_id: "g".repeat(250) })).rejects.toMatchObject({
       code: "MQB_FILE_POSITION_UNUSABLE",
       message: expect.stringContaining("ENAMETOOLONG") as string,
     });
   });
 
   it("creates no file before the first ack", async () => {
-    await using bench = await Workbench.make();
-    await bench.dir.write("a.log", "a\n");
-    const source = await bench.source(group);
+    await using workspace = await Workspace.make();
+    await workspace.dir.write("a.log", "a\n");
+    const source = await workspace.source(group);
     await source.close();
-    expect(await readdir(bench.dir.file("."))).toEqual(["a.log"]);
+    expect(await readdir(workspace.dir.file("."))).toEqual(["a.log"]);
   });
 });

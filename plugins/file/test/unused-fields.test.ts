@@ -18,8 +18,8 @@ describe("a field of the other side", () => {
     [{ max_message_bytes: 5 }, "output"],
     [{ on_oversize: "skip" }, "output"],
   ])("is warned about: %j on an %s", (options, side) => {
-    const findings = checkFile(fileConfig.parse({ path: "f", ...options }), { side, service });
-    expect(findings.filter(({ code }) => code === "MQB_FILE_UNUSED")).toEqual([
+    const results = checkFile(fileConfig.parse({ path: "f", ...options }), { side, service });
+    expect(results.filter(({ code }) => code === "MQB_FILE_UNUSED")).toEqual([
       expect.objectContaining({ level: "warning", path: Object.keys(options) }),
     ]);
     const other = checkFile(fileConfig.parse({ path: "f", ...options }), {

@@ -28,12 +28,12 @@ describe("a file URI", () => {
     expect(() => config(body)).toThrow(expect.objectContaining({ code: "MQB_INVALID_URL", kind: "config" }));
   });
 
-  it("does not reach other hosts", () => {
+  it("rejects remote hosts", () => {
     expect(() => config("//server/share")).toThrow(/"server"/);
   });
 
   it.each(["//user:p@ss-w0rd@server/share", "//user:p/ss-w0rd@server/share", "//user@server"])(
-    "does not repeat what stands before a host: %s",
+    "does not reveal credentials before a host: %s",
     (body) => {
       expect(() => config(body)).toThrow(/names the host "server"; only/);
     },

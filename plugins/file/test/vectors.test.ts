@@ -40,15 +40,15 @@ describe("recorded runs of mq-bridge", () => {
 
     expect(await run(routes["r"], dir.path), "exit code").toBe(vector.exit_code);
     for (const [output, { compare, expected }] of Object.entries(vector.outputs)) {
-      const [got, want] = await Promise.all([readFile(dir.file(output)), readFile(new URL(expected!, source))]);
-      if (compare === "exact") expect(got.toString("latin1"), output).toBe(want.toString("latin1"));
-      else if (compare === "decompress") expect(await decompress(got), output).toBe(await decompress(want));
-      else expect(lines(mask(got.toString())), output).toEqual(lines(want.toString()));
+      const [received, want] = await Promise.all([readFile(dir.file(output)), readFile(new URL(expected!, source))]);
+      if (compare === "exact") expect(received.toString("latin1"), output).toBe(want.toString("latin1"));
+      else if (compare === "decompress") expect(await decompress(received), output).toBe(await decompress(want));
+      else expect(lines(mask(received.toString())), output).toEqual(lines(want.toString()));
     }
   });
 });
 
-/** The exit code that the command line gives a run: 0 when everything that was read arrived. */
+/** Returns the exit code that the CLI would report: 0 if every message was delivered. */
 async function run(config: unknown, baseDir: string): Promise<number> {
   const bridge = createBridge({ registry: createRegistry([plugin]), baseDir });
   try {
@@ -74,7 +74,7 @@ function mask(text: string): string {
   return text.replace(/"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"/g, '"<UUID7>"');
 }
 
-/** Lines with their metadata in alphabetical order: mq-bridge writes it at random. */
+/** Sorts the metadata of each line, because mq-bridge writes it in random order. */
 function lines(text: string): string[] {
   return text.split("\n").map((line) =>
     line.replace(/"metadata":(\{[^{}]*\})\}$/, (_, object: string) => {

@@ -13,7 +13,7 @@ it.skipIf(process.platform !== "linux")("a zombie process counts as exited", asy
     const pid = Number(text.toString());
     const mark = { pid, began: Date.now() };
     expect(isAlive(mark)).toBe(true);
-    // Until then it is the shell, which does wait for them.
+    // Until the `exec`, the shell would reap the child.
     await eventually(() => readFileSync(`/proc/${parent.pid}/comm`, "latin1") === "sleep\n", "the shell is gone");
     process.kill(pid, "SIGKILL");
     await eventually(() => /\) Z/.test(readFileSync(`/proc/${pid}/stat`, "latin1")), "the process is a zombie");

@@ -1,8 +1,8 @@
 import { type CheckContext, type Diagnostic, isMqbError, type Side } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { parseListenAddress } from "@mqb/net/http-listener";
-import { parseTarget } from "./client/target.ts";
-import type { HttpConfig } from "./schema.ts";
+import { parseTarget } from "./sink/target.ts";
+import type { HttpConfig } from "./config.ts";
 import { checkStreamable } from "./source/streamable.ts";
 import { encodeValue, FRAMING } from "./wire/headers.ts";
 
@@ -16,10 +16,10 @@ export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnosti
 }
 
 function checkInput(config: HttpConfig): Diagnostic[] {
-  const found = diagnose("url", () => parseListenAddress(config.url));
-  found.push(...diagnose("receive_streamable", () => checkStreamable(config)));
+  const diagnostics = diagnose("url", () => parseListenAddress(config.url));
+  diagnostics.push(...diagnose("receive_streamable", () => checkStreamable(config)));
   if (config.workers > 0) {
-    found.push({
+    diagnostics.push({
       level: "note",
       path: ["workers"],
       code: "MQB_HTTP_WORKERS",
@@ -28,7 +28,7 @@ function checkInput(config: HttpConfig): Diagnostic[] {
     });
   }
   if (config.tls?.required !== true && /^https:/i.test(config.url)) {
-    found.push({
+    diagnostics.push({
       level: "error",
       path: ["url"],
       code: "MQB_HTTP_TLS",
@@ -36,40 +36,46 @@ function checkInput(config: HttpConfig): Diagnostic[] {
       hint: "set tls.required, cert_file and key_file",
     });
   }
-  return found;
+  return diagnostics;
 }
 
 function checkOutput(config: HttpConfig): Diagnostic[] {
-  const found = diagnose("url", () => parseTarget(config.url));
+  const diagnostics = diagnose("url", () => parseTarget(config.url));
   const hasHeader = Object.keys(config.custom_headers ?? {}).some((name) => name.toLowerCase() === "authorization");
   if (config.oauth2 && (config.basic_auth || hasHeader)) {
     const message = `"oauth2" cannot be combined with "basic_auth" or an Authorization header in "custom_headers"`;
-    found.push({ level: "error", path: ["oauth2"], code: "MQB_HTTP_HEADER", message, hint: "remove one of them" });
+    diagnostics.push({
+      level: "error",
+      path: ["oauth2"],
+      code: "MQB_HTTP_HEADER",
+      message,
+      hint: "remove one of them",
+    });
   }
   const method = config.method?.toUpperCase();
   if (method === "CONNECT" || method === "TRACE") {
-    found.push({
+    diagnostics.push({
       level: "error",
       path: ["method"],
       code: "MQB_HTTP_METHOD",
       message: `requests are not sent with the method ${method}`,
     });
   }
-  return found;
+  return diagnostics;
 }
 
 function checkHeaders(config: HttpConfig, side: Side): Diagnostic[] {
   return Object.entries(config.custom_headers ?? {}).flatMap(([name, value]): Diagnostic[] => {
-    const isTwice = name.toLowerCase() === "authorization" && side === "output" && config.basic_auth != null;
-    if (isTwice) {
+    const isDuplicate = name.toLowerCase() === "authorization" && side === "output" && config.basic_auth != null;
+    if (isDuplicate) {
       const message = `"basic_auth" and the header "${name}" of custom_headers are both credentials`;
       const hint = "remove one of them";
       return [{ level: "error", path: ["custom_headers", name], code: "MQB_HTTP_HEADER", message, hint }];
     }
     const framing = FRAMING.has(name.toLowerCase()) || name.toLowerCase() === "host";
     if (!framing && encodeValue(value) !== undefined) return [];
-    const why = framing ? "is set by the connection itself" : "has a value with a line break or control character";
-    const message = `the header "${name}" of custom_headers ${why}`;
+    const reason = framing ? "is set by the connection itself" : "has a value with a line break or control character";
+    const message = `the header "${name}" of custom_headers ${reason}`;
     return [{ level: "error", path: ["custom_headers", name], code: "MQB_HTTP_HEADER", message }];
   });
 }

@@ -1,8 +1,8 @@
 import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { checkHttp } from "./check.ts";
-import { openSink } from "./client/open.ts";
+import { openSink } from "./sink/open.ts";
 import { probeHttp } from "./probe.ts";
-import { type HttpConfig, httpSchema } from "./schema.ts";
+import { type HttpConfig, httpSchema } from "./config.ts";
 import { openSource, reserveSource } from "./source/open.ts";
 
 export const http = defineEndpoint<HttpConfig>({

@@ -1,8 +1,8 @@
 import { defineErrors, errorRow, type Failure } from "@mqb/sdk";
 
 /** Errors that the SDK does not provide. As in mq-bridge, the transport errors of an output are retryable. */
-export const errors = defineErrors("MQB_HTTP", {
-  STREAMED: errorRow<{ field: string; reason: string }>({
+export const httpErrors = defineErrors("MQB_HTTP", {
+  STREAM_CONFLICT: errorRow<{ field: string; reason: string }>({
     kind: "config",
     message: (p) => `"${p.field}" cannot be combined with receive_streamable: ${p.reason}`,
     hint: "remove one of them",
@@ -10,14 +10,6 @@ export const errors = defineErrors("MQB_HTTP", {
   LISTENER_FAILED: errorRow<{ address: string; reason: string }>({
     kind: "connection",
     message: (p) => `the listener on ${p.address} failed: ${p.reason}`,
-  }),
-  CLOSED: errorRow<{ target: string }>({
-    kind: "connection",
-    message: (p) => `the http endpoint ${p.target} is closed`,
-  }),
-  GONE: errorRow<{ target: string }>({
-    kind: "connection",
-    message: (p) => `the requests of this batch were already rejected when ${p.target} closed`,
   }),
   UNREACHABLE: errorRow<Failure>({
     kind: "retryable",
@@ -54,12 +46,12 @@ export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { code } = error as { code?: unknown };
   if (error.message !== "") return error.message;
-  const { errors: many } = error as Partial<AggregateError>;
-  if (Array.isArray(many) && many.length > 0) return many.map(reasonOf).join(", ");
+  const { errors: causes } = error as Partial<AggregateError>;
+  if (Array.isArray(causes) && causes.length > 0) return causes.map(reasonOf).join(", ");
   return typeof code === "string" ? code : error.name;
 }
 
-export function codeOfSystem(error: unknown): string | undefined {
+export function systemCodeOf(error: unknown): string | undefined {
   const code = (error as { code?: unknown } | null)?.code;
   return typeof code === "string" ? code : undefined;
 }

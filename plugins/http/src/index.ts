@@ -1,10 +1,10 @@
 import { definePlugin } from "@mqb/core/plugin";
 import { http } from "./endpoint.ts";
-import type { HttpOptions } from "./schema.ts";
+import type { HttpOptions } from "./config.ts";
 import { httpScheme, httpsScheme } from "./uri.ts";
 
-export { errors as httpErrors } from "./errors.ts";
-export type { HttpConfig, HttpOptions } from "./schema.ts";
+export { httpErrors } from "./errors.ts";
+export type { HttpConfig, HttpOptions } from "./config.ts";
 export { http };
 
 declare module "@mqb/core/plugin" {

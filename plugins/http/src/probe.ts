@@ -4,34 +4,34 @@ import { type Address, formatAddress, readTls } from "@mqb/net";
 import { HttpClient } from "@mqb/net/http-client";
 import { parseListenAddress } from "@mqb/net/http-listener";
 import { codeOf, describeError, errors } from "@mqb/sdk";
-import { parseTarget, type Target } from "./client/target.ts";
+import { parseTarget, type Target } from "./sink/target.ts";
 import { reasonOf } from "./errors.ts";
-import type { HttpConfig } from "./schema.ts";
+import type { HttpConfig } from "./config.ts";
 
-const CONNECT_MS = 5000;
+const CONNECT_TIMEOUT_MS = 5000;
 
-/** Looks whether the server answers, or whether the address can be listened on. Sends nothing that changes anything. */
+/** Checks that the server responds, or that the listen address is free. Has no side effects. */
 export async function probeHttp(config: HttpConfig, context: ProbeContext): Promise<readonly ProbeResult[]> {
   return context.side === "input" ? probeListener(config, context) : probeServer(config, context);
 }
 
 async function probeListener(config: HttpConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const address = parseListenAddress(config.url);
-  const shown = formatAddress(address);
-  const identity = `http ${shown}${config.path ?? ""}`;
-  const found: ProbeResult[] = [];
+  const display = formatAddress(address);
+  const identity = `http ${display}${config.path ?? ""}`;
+  const results: ProbeResult[] = [];
   try {
     await readTls(config.tls, { baseDir: context.baseDir, path: `${context.path}.http.tls`, role: "listener" });
   } catch (error) {
-    found.push({ check: "certificate", ok: false, detail: reasonOf(error) });
+    results.push({ check: "certificate", ok: false, detail: reasonOf(error) });
   }
   const reason = await listenError(address);
-  if (reason === undefined) found.push({ check: "reachable", ok: true, detail: `${shown} is available`, identity });
+  if (reason === undefined) results.push({ check: "reachable", ok: true, detail: `${display} is available`, identity });
   else {
     const hint = "stop the other program, or use another port";
-    found.push({ check: "reachable", ok: false, detail: `cannot listen on ${shown}: ${reason}`, hint, identity });
+    results.push({ check: "reachable", ok: false, detail: `cannot listen on ${display}: ${reason}`, hint, identity });
   }
-  return found;
+  return results;
 }
 
 function listenError({ host, port }: Address): Promise<string | undefined> {
@@ -54,8 +54,8 @@ async function probeServer(config: HttpConfig, context: ProbeContext): Promise<P
     proxy: config.proxy,
     auth: { oauth2: config.oauth2 },
     headers: credentials(config, target),
-    connectTimeoutMs: CONNECT_MS,
-    timeoutMs: CONNECT_MS,
+    connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    timeoutMs: CONNECT_TIMEOUT_MS,
   };
   let client: HttpClient | undefined;
   try {
@@ -81,7 +81,7 @@ function toResults(target: Target, status: number, date: unknown, identity: stri
 }
 
 function credentials(config: HttpConfig, { login }: Target): Record<string, string> {
-  const given = config.basic_auth ?? login;
-  const basic = given && { authorization: `Basic ${Buffer.from(given.join(":"), "utf8").toString("base64")}` };
+  const pair = config.basic_auth ?? login;
+  const basic = pair && { authorization: `Basic ${Buffer.from(pair.join(":"), "utf8").toString("base64")}` };
   return { ...basic, ...config.custom_headers };
 }

@@ -47,8 +47,8 @@ describe("a source that is closed", () => {
     expect(delivery.batch.length).toBe(1);
     await end.close();
     expect(await one.closed).toMatch(/^HTTP\/1.1 503 /);
-    await expect(delivery.commit()).rejects.toMatchObject({ code: "MQB_HTTP_GONE", kind: "connection" });
-    await expect(end.receive(1, forever())).rejects.toMatchObject({ code: "MQB_HTTP_CLOSED" });
+    await expect(delivery.commit()).rejects.toMatchObject({ code: "MQB_CLOSED", kind: "connection" });
+    await expect(end.receive(1, forever())).rejects.toMatchObject({ code: "MQB_CLOSED" });
   });
 
   it("logs lost requests that were acknowledged with 202", async () => {

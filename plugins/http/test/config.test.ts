@@ -36,17 +36,17 @@ describe("a configuration", () => {
     [
       "input",
       { url: "h:80", receive_streamable: true, webhook_signature: { scheme: "github", secret: "s" } },
-      "error MQB_HTTP_STREAMED input.http.receive_streamable",
+      "error MQB_HTTP_STREAM_CONFLICT input.http.receive_streamable",
     ],
     [
       "input",
       { url: "h:80", receive_streamable: true, fire_and_forget: true },
-      "error MQB_HTTP_STREAMED input.http.receive_streamable",
+      "error MQB_HTTP_STREAM_CONFLICT input.http.receive_streamable",
     ],
     [
       "input",
       { url: "h:80", receive_streamable: true, compression_enabled: true },
-      "error MQB_HTTP_STREAMED input.http.receive_streamable",
+      "error MQB_HTTP_STREAM_CONFLICT input.http.receive_streamable",
     ],
     [
       "input",

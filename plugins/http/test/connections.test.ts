@@ -7,7 +7,7 @@ import { batchOf, type Clock, Message, type MqbError, systemClock } from "@mqb/c
 import { fakeContext, testCertificates } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import plugin, { http } from "../src/index.ts";
-import { httpSchema } from "../src/schema.ts";
+import { httpSchema } from "../src/config.ts";
 import { answering, forever, sink } from "./support.ts";
 
 const one = batchOf([new Message("x")]);
@@ -236,9 +236,9 @@ describe("a server with TLS", () => {
 
   it.each([
     ["an unknown authority", pem.server, {}, "MQB_TLS_UNTRUSTED"],
-    ["another name", pem.otherName, { ca_file: pem.ca }, "MQB_TLS_WRONG_NAME"],
+    ["another name", pem.otherName, { ca_file: pem.ca }, "MQB_TLS_HOSTNAME_MISMATCH"],
     ["another authority", pem.server, { ca_file: pem.otherCa }, "MQB_TLS_UNTRUSTED", pem.otherCa],
-    ["a time that is over", pem.expired, { ca_file: pem.ca }, "MQB_TLS_NOT_VALID_NOW"],
+    ["a time that is over", pem.expired, { ca_file: pem.ca }, "MQB_TLS_EXPIRED"],
   ])("is rejected with %s", async (_, identity, tls, code, named = "localhost") => {
     await using server = await secure(identity);
     await using opened = await sink({ url: server.url, tls });

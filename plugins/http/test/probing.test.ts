@@ -2,7 +2,7 @@ import { type Clock, type Side, systemClock } from "@mqb/core/plugin";
 import { fakeContext } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { type HttpOptions, http } from "../src/index.ts";
-import { httpSchema } from "../src/schema.ts";
+import { httpSchema } from "../src/config.ts";
 import { answering, stub } from "./support.ts";
 
 function probe(side: Side, options: HttpOptions) {

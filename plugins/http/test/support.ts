@@ -15,7 +15,7 @@ import { systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { type FakeContext, fakeContext, type RecordingLogger, recordingLogger } from "@mqb/testkit";
 import plugin, { type HttpOptions, http } from "../src/index.ts";
-import { httpSchema } from "../src/schema.ts";
+import { httpSchema } from "../src/config.ts";
 
 export const ANY_PORT = "127.0.0.1:0";
 

@@ -35,7 +35,7 @@ describe("a signed request", () => {
 
   it("cannot be combined with receive_streamable", async () => {
     const options = { receive_streamable: true, webhook_signature: { scheme: "github", secret: SECRET } } as const;
-    await expect(source(options)).rejects.toMatchObject({ code: "MQB_HTTP_STREAMED", kind: "config" });
+    await expect(source(options)).rejects.toMatchObject({ code: "MQB_HTTP_STREAM_CONFLICT", kind: "config" });
   });
 
   it("is verified with the Stripe scheme, including multiple signatures and expiry", () => {

@@ -29,14 +29,14 @@ for (const number of [2, 3, 4]) {
 }
 
 /** An independent client that does not use this package's code. */
-export const foreign: Kafka = foreignOn(KAFKA_URL);
+export const kafkajs: Kafka = kafkajsClient(KAFKA_URL);
 
-export function foreignOn(url: string): Kafka {
+export function kafkajsClient(url: string): Kafka {
   return new Kafka({ clientId: "test", brokers: url.split(","), logLevel: logLevel.NOTHING, retry: { retries: 20 } });
 }
 
 export async function withAdmin<T>(body: (admin: Admin) => Promise<T>, url: string = KAFKA_URL): Promise<T> {
-  const admin = foreignOn(url).admin();
+  const admin = kafkajsClient(url).admin();
   await admin.connect();
   try {
     return await body(admin);
@@ -47,10 +47,10 @@ export async function withAdmin<T>(body: (admin: Admin) => Promise<T>, url: stri
 
 export async function createTopic(
   topic: string,
-  more: Partial<ITopicConfig> = {},
+  extra: Partial<ITopicConfig> = {},
   url: string = KAFKA_URL,
 ): Promise<void> {
-  const topics = [{ topic, numPartitions: 1, ...more }];
+  const topics = [{ topic, numPartitions: 1, ...extra }];
   await withAdmin(async (admin) => {
     await admin.createTopics({ topics, waitForLeaders: false });
     // A new topic takes time to get leaders.
@@ -66,7 +66,7 @@ export async function createTopic(
 /** Writes records with the other client. */
 export async function produce(topic: string, messages: readonly Message[]): Promise<void> {
   // Idempotent, because the client resends the whole request if one partition is not ready.
-  const producer = foreign.producer({ allowAutoTopicCreation: false, idempotent: true, maxInFlightRequests: 1 });
+  const producer = kafkajs.producer({ allowAutoTopicCreation: false, idempotent: true, maxInFlightRequests: 1 });
   await producer.connect();
   try {
     await producer.send({ topic, messages: [...messages] });

@@ -23,7 +23,7 @@ export const API = {
 } as const;
 
 /** How a response is lost: the connection stalls or is closed. */
-export type Swallowing = "silent" | "cut";
+export type ResponseLoss = "silent" | "cut";
 
 /**
  * A proxy that rewrites the broker's advertised address, so that all of a client's connections pass through it. It
@@ -32,8 +32,8 @@ export type Swallowing = "silent" | "cut";
 export class AdvertisingProxy {
   readonly address: Address;
   /** Request counts by API key. */
-  readonly asked = new Map<number, number>();
-  private readonly swallowed = new Map<number, { left: number; readonly how: Swallowing }>();
+  readonly requestCounts = new Map<number, number>();
+  private readonly drops = new Map<number, { remaining: number; readonly mode: ResponseLoss }>();
   /** Called before a request is forwarded. */
   onRequest: ((api: number) => void) | undefined;
   private port: number;
@@ -46,11 +46,14 @@ export class AdvertisingProxy {
   }
 
   static async to(broker: Address): Promise<AdvertisingProxy> {
-    const server = createServer((client) => made.join(client, connect(broker)));
+    const server = createServer((client) => proxy.join(client, connect(broker)));
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     server.unref();
-    const made = new AdvertisingProxy(server, { host: "127.0.0.1", port: (server.address() as { port: number }).port });
-    return made;
+    const proxy = new AdvertisingProxy(server, {
+      host: "127.0.0.1",
+      port: (server.address() as { port: number }).port,
+    });
+    return proxy;
   }
 
   /** Sets the advertised port. */
@@ -59,13 +62,13 @@ export class AdvertisingProxy {
   }
 
   /** Forwards the next `count` requests of an API but drops their responses. */
-  swallow(api: number, count: number, how: Swallowing): void {
-    this.swallowed.set(api, { left: count, how });
+  dropResponses(api: number, count: number, mode: ResponseLoss): void {
+    this.drops.set(api, { remaining: count, mode });
   }
 
   /** How many responses of an API remain to be dropped. */
-  leftToSwallow(api: number): number {
-    return this.swallowed.get(api)?.left ?? 0;
+  remainingDrops(api: number): number {
+    return this.drops.get(api)?.remaining ?? 0;
   }
 
   close(): void {
@@ -73,42 +76,42 @@ export class AdvertisingProxy {
   }
 
   private join(client: Socket, broker: Socket): void {
-    const asked = new Map<number, { readonly api: number; readonly version: number }>();
+    const pending = new Map<number, { readonly api: number; readonly version: number }>();
     const requests = frames((frame) => {
       const api = frame.readInt16BE(4);
-      asked.set(frame.readInt32BE(8), { api, version: frame.readInt16BE(6) });
-      this.asked.set(api, (this.asked.get(api) ?? 0) + 1);
+      pending.set(frame.readInt32BE(8), { api, version: frame.readInt16BE(6) });
+      this.requestCounts.set(api, (this.requestCounts.get(api) ?? 0) + 1);
       this.onRequest?.(api);
       broker.write(frame);
     });
     const responses = frames((frame) => {
       const id = frame.readInt32BE(4);
-      const { api, version } = asked.get(id) ?? { api: undefined, version: 0 };
-      asked.delete(id);
+      const { api, version } = pending.get(id) ?? { api: undefined, version: 0 };
+      pending.delete(id);
       if (api === METADATA) (version < 9 ? patchMetadata : patchNewMetadata)(frame, this.port);
       else if (api === FIND_COORDINATOR)
         (version < 3 ? patchCoordinator : patchNewCoordinator)(frame, this.port, version);
-      const how = api === undefined ? undefined : this.swallows(api);
-      if (how === "cut") client.resetAndDestroy();
-      else if (how === undefined) client.write(frame);
+      const mode = api === undefined ? undefined : this.nextDrop(api);
+      if (mode === "cut") client.resetAndDestroy();
+      else if (mode === undefined) client.write(frame);
     });
     client.on("data", requests);
     broker.on("data", responses);
-    for (const [one, other] of [
+    for (const [socket, other] of [
       [client, broker],
       [broker, client],
     ] as const) {
-      one.on("error", () => other.destroy());
-      one.on("close", () => other.destroy());
-      one.unref();
+      socket.on("error", () => other.destroy());
+      socket.on("close", () => other.destroy());
+      socket.unref();
     }
   }
 
-  private swallows(api: number): Swallowing | undefined {
-    const wanted = this.swallowed.get(api);
-    if (!wanted || wanted.left === 0) return undefined;
-    wanted.left -= 1;
-    return wanted.how;
+  private nextDrop(api: number): ResponseLoss | undefined {
+    const drop = this.drops.get(api);
+    if (!drop || drop.remaining === 0) return undefined;
+    drop.remaining -= 1;
+    return drop.mode;
   }
 }
 
@@ -128,7 +131,7 @@ function frames(each: (frame: Buffer) => void): (bytes: Buffer) => void {
 /** Version 6: correlation, throttle, then the brokers. */
 function patchMetadata(frame: Buffer, port: number): void {
   let at = 16;
-  for (let left = frame.readInt32BE(12); left > 0; left--) {
+  for (let remaining = frame.readInt32BE(12); remaining > 0; remaining--) {
     at += 4;
     at += 2 + frame.readInt16BE(at);
     frame.writeInt32BE(port, at);
@@ -140,7 +143,7 @@ function patchMetadata(frame: Buffer, port: number): void {
 /** From version 9 on: correlation, tags, throttle, then the brokers, with compact lengths. */
 function patchNewMetadata(frame: Buffer, port: number): void {
   const reader = new CompactReader(frame, 13);
-  for (let left = reader.uvarint() - 1; left > 0; left--) {
+  for (let remaining = reader.uvarint() - 1; remaining > 0; remaining--) {
     reader.at += 4;
     reader.text();
     frame.writeInt32BE(port, reader.at);
@@ -153,13 +156,13 @@ function patchNewMetadata(frame: Buffer, port: number): void {
 /** Version 3 has one broker after the error code. Later versions have a list of keys and brokers. */
 function patchNewCoordinator(frame: Buffer, port: number, version: number): void {
   const reader = new CompactReader(frame, 13);
-  let left = 1;
-  if (version > 3) left = reader.uvarint() - 1;
+  let remaining = 1;
+  if (version > 3) remaining = reader.uvarint() - 1;
   else {
     reader.at += 2;
     reader.text();
   }
-  for (; left > 0; left--) {
+  for (; remaining > 0; remaining--) {
     if (version > 3) reader.text();
     reader.at += 4;
     const hasHost = (reader.text() ?? "") !== "";

@@ -13,14 +13,14 @@ const members = [
   { id: "c", topics: ["t", "u"] },
 ];
 
-function shares(strategy: "range" | "roundrobin", counts: Record<string, number>) {
-  const made = assign(strategy, members, new Map(Object.entries(counts)));
-  return Object.fromEntries([...made].map(([id, share]) => [id, Object.fromEntries(share)]));
+function assignments(strategy: "range" | "roundrobin", counts: Record<string, number>) {
+  const result = assign(strategy, members, new Map(Object.entries(counts)));
+  return Object.fromEntries([...result].map(([id, share]) => [id, Object.fromEntries(share)]));
 }
 
 describe("partition assignment", () => {
   it("range assigns adjacent partitions, and the remainder to the first members", () => {
-    expect(shares("range", { t: 7, u: 3 })).toEqual({
+    expect(assignments("range", { t: 7, u: 3 })).toEqual({
       a: { t: [0, 1, 2] },
       b: { t: [3, 4], u: [0, 1] },
       c: { t: [5, 6], u: [2] },
@@ -28,7 +28,7 @@ describe("partition assignment", () => {
   });
 
   it("roundrobin balances the counts", () => {
-    expect(shares("roundrobin", { t: 4, u: 3 })).toEqual({
+    expect(assignments("roundrobin", { t: 4, u: 3 })).toEqual({
       a: { t: [0, 3] },
       b: { t: [1], u: [0, 2] },
       c: { t: [2], u: [1] },
@@ -36,7 +36,7 @@ describe("partition assignment", () => {
   });
 
   it("skips topics without subscribers and allows idle members", () => {
-    expect(shares("range", { t: 1, other: 5 })).toEqual({ a: { t: [0] }, b: {}, c: {} });
+    expect(assignments("range", { t: 1, other: 5 })).toEqual({ a: { t: [0] }, b: {}, c: {} });
   });
 
   it("survives encoding", () => {
@@ -51,17 +51,17 @@ describe("partition assignment", () => {
 });
 
 describe("another member's subscription", () => {
-  const whole = encodeSubscription(["t"]);
-  const negative = Buffer.from(whole);
+  const valid = encodeSubscription(["t"]);
+  const negative = Buffer.from(valid);
   negative.writeInt16BE(-2, 6);
-  const many = Buffer.from(whole);
-  many.writeInt32BE(0x7fffffff, 2);
+  const overcounted = Buffer.from(valid);
+  overcounted.writeInt32BE(0x7fffffff, 2);
 
   it.each([
-    ["is cut off", whole.subarray(0, 8)],
-    ["is cut off before a length", whole.subarray(0, 7)],
+    ["is truncated", valid.subarray(0, 8)],
+    ["is truncated before a length", valid.subarray(0, 7)],
     ["has a negative length", negative],
-    ["promises more than there is", many],
+    ["declares more topics than it has", overcounted],
   ])("is empty if it %s", (_, bytes) => {
     expect(decodeSubscription(bytes)).toEqual([]);
   });

@@ -33,10 +33,10 @@ describe("a kafka configuration", () => {
 
   it.each<[string, "input" | "output", KafkaOptions, RegExp]>([
     ["no brokers", "input", { topic: "a" }, /needs the field "url"/],
-    ["brokers twice", "input", { url: URL, brokers: URL }, /`brokers` is an alias/],
-    ["something else than brokers", "input", { url: "http://x/y" }, /is not a list of brokers/],
-    ["a login in the url", "input", { url: "u:secret@h:1" }, /is not a list of brokers/],
-    ["a name that no topic has", "input", { url: URL, topic: "a b" }, /topic/],
+    ["both url and brokers", "input", { url: URL, brokers: URL }, /`brokers` is an alias/],
+    ["an HTTP URL", "input", { url: "http://x/y" }, /is not a list of brokers/],
+    ["credentials in the url", "input", { url: "u:secret@h:1" }, /is not a list of brokers/],
+    ["an invalid topic name", "input", { url: URL, topic: "a b" }, /topic/],
     ["two topics to write to", "output", { url: URL, topic: ["a", "b"] }, /topic: an output writes to one topic/],
     [
       "a password without a user",
@@ -50,7 +50,7 @@ describe("a kafka configuration", () => {
     ["a start time in seconds", "input", { url: URL, start_from: 1_769_860_800 }, /start_from.*must be/],
     ["a token provider that is a string", "input", { url: URL, token_provider: "t" as never }, /must be a function/],
     [
-      "two logins",
+      "two authentication methods",
       "input",
       { url: URL, username: "u", password: "secret", token_provider: () => "t" },
       /cannot be combined/,
@@ -75,7 +75,7 @@ describe("a kafka configuration", () => {
     ],
     ["a user without a password", "output", { url: URL, username: "u" }, /password: `username` needs a `password`/],
     [
-      "a login that is not used",
+      "unused credentials",
       "output",
       { url: URL, username: "u", password: "secret", producer_options: [["security.protocol", "ssl"]] },
       /would not be used/,
@@ -87,7 +87,7 @@ describe("a kafka configuration", () => {
       /producer_options.0: "x" is not a supported option/,
     ],
     [
-      "a transaction that does not wait",
+      "a transaction with delayed_ack",
       "output",
       { url: URL, transactional_id: "t", delayed_ack: true },
       /transactional_id: a transaction waits/,
@@ -99,13 +99,13 @@ describe("a kafka configuration", () => {
       /transactional_id: a transaction needs/,
     ],
     ["a certificate without its key", "output", { url: URL, tls: { required: true, cert_file: "a" } }, /tls/],
-  ])("is invalid with %s", (_, side, options, says) => {
-    const found = problems(side, options);
+  ])("is invalid with %s", (_, side, options, pattern) => {
+    const reported = problems(side, options);
     expect(
-      found.some((one) => says.test(one)),
-      found.join("; "),
+      reported.some((problem) => pattern.test(problem)),
+      reported.join("; "),
     ).toBe(true);
-    expect(found.join()).not.toContain("secret");
+    expect(reported.join()).not.toContain("secret");
   });
 
   it("requires a topic if the route name is not a valid one", () => {

@@ -29,14 +29,14 @@ async function openQueue(): Promise<RequestQueue> {
 let ids = 0;
 
 function push(queue: RequestQueue): { sent: boolean; ended: string | undefined } {
-  const seen = { sent: false, ended: undefined as string | undefined };
+  const state = { sent: false, ended: undefined as string | undefined };
   const entry = {
     ...{ apiKey: 3, apiName: "Metadata", apiVersion: 0, correlationId: ++ids },
-    resolve: () => (seen.ended = "answered"),
-    reject: ({ name }: Error) => (seen.ended = name),
+    resolve: () => (state.ended = "answered"),
+    reject: ({ name }: Error) => (state.ended = name),
   };
-  queue.push({ entry, expectResponse: true, requestTimeout: null, sendRequest: () => (seen.sent = true) });
-  return seen;
+  queue.push({ entry, expectResponse: true, requestTimeout: null, sendRequest: () => (state.sent = true) });
+  return state;
 }
 
 it.each([

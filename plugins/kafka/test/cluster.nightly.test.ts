@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { committedTotal, foreignOn, withAdmin } from "./admin.ts";
+import { committedTotal, kafkajsClient, withAdmin } from "./admin.ts";
 import { sendAll } from "./open.ts";
 import { readAll } from "./records.ts";
 import { kafka, startRoute } from "./routes.ts";
@@ -49,7 +49,7 @@ async function copyDuring(
     });
   const routes = [await copy(plain), await copy(exact, { transactional_id: exact })];
 
-  const producer = foreignOn(url).producer({ retry: { retries: 200, maxRetryTime: 500 } });
+  const producer = kafkajsClient(url).producer({ retry: { retries: 200, maxRetryTime: 500 } });
   await producer.connect();
   let isProducing = true;
   onTestFinished(() => void (isProducing = false));

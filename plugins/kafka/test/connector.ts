@@ -5,7 +5,7 @@ import { kafkaSchema } from "../src/config.ts";
 import { createTopic, deny } from "./admin.ts";
 import { freshName } from "./server.ts";
 
-const QUICK: KafkaOptions["consumer_options"] = [
+const FAST_OPTIONS: KafkaOptions["consumer_options"] = [
   ["heartbeat.interval.ms", "200"],
   ["session.timeout.ms", "6000"],
   ["fetch.wait.max.ms", "50"],
@@ -15,7 +15,7 @@ const QUICK: KafkaOptions["consumer_options"] = [
 /** The conformance fixture. */
 export function connectorOn(
   url: string,
-  more: Partial<ConnectorFixture> = {},
+  extra: Partial<ConnectorFixture> = {},
   advertise?: (port: number) => void,
 ): ConnectorUnderTest {
   return {
@@ -38,7 +38,7 @@ export function connectorOn(
       timeoutMs: 90_000,
       sharesConnection: ["output"],
       reportsBacklog: true,
-      ...more,
+      ...extra,
       withKey: (message, key) => message.with({ metadata: { key } }),
       invalidConfigs: [
         {
@@ -47,11 +47,11 @@ export function connectorOn(
           config: { url, topic: "no-such-topic", group_id: "g" },
         },
         {
-          name: "a topic that does not exist and is not to be made",
+          name: "a missing topic with create_topic: false",
           side: "output",
           config: { url, topic: "no-such-topic", create_topic: false },
         },
-        { name: "a name that no topic can have", side: "output", config: { url, topic: "a/b" } },
+        { name: "an invalid topic name", side: "output", config: { url, topic: "a/b" } },
         {
           name: "an unknown option",
           side: "input",
@@ -61,17 +61,17 @@ export function connectorOn(
       async fresh() {
         const topic = freshName();
         await createTopic(topic, {}, url);
-        const both = { url, topic };
-        const input = { ...both, group_id: topic, consumer_options: QUICK };
-        const output = { ...both, partition_key: "key", partitions: 1 };
+        const common = { url, topic };
+        const input = { ...common, group_id: topic, consumer_options: FAST_OPTIONS };
+        const output = { ...common, partition_key: "key", partitions: 1 };
         return {
           input,
           output,
-          request: async (message, context) => ask(message, output, context),
+          request: async (message, context) => sendRequest(message, output, context),
           via: ({ host, port }) => {
             advertise?.(port);
-            const there = { url: `${host}:${port}` };
-            return { input: { ...input, ...there }, output: { ...output, ...there } };
+            const proxied = { url: `${host}:${port}` };
+            return { input: { ...input, ...proxied }, output: { ...output, ...proxied } };
           },
         };
       },
@@ -80,7 +80,7 @@ export function connectorOn(
 }
 
 /** Sends a request and waits for its reply on a dedicated topic. */
-async function ask(
+async function sendRequest(
   message: Message,
   output: KafkaOptions & { readonly url: string },
   context: OpenContext,
@@ -88,7 +88,7 @@ async function ask(
   const replies = freshName("replies");
   await createTopic(replies, {}, output.url);
   const { input, output: sink } = plugin.endpoints!["kafka"]!;
-  const topic = { url: output.url, topic: replies, group_id: replies, consumer_options: QUICK };
+  const topic = { url: output.url, topic: replies, group_id: replies, consumer_options: FAST_OPTIONS };
   const consumer = await input!.open(kafkaSchema.parse(topic), { ...context, side: "input", session: new Map() });
   const publisher = await sink!.open(kafkaSchema.parse(output), context);
   try {

@@ -21,8 +21,8 @@ function recordsAt(...deltas: readonly number[]): Buffer {
   return Buffer.concat(deltas.map((delta) => Buffer.from([12, 0, 0, delta * 2, 1, 1, 0])));
 }
 
-async function read(bytes: Buffer, more: { readonly maxDecompressedBytes?: number } = {}) {
-  const options = { codecs, checks: false, aborted: [], ...more };
+async function read(bytes: Buffer, extra: { readonly maxDecompressedBytes?: number } = {}) {
+  const options = { codecs, checks: false, aborted: [], ...extra };
   return (await FetchedRecords.scan(bytes, 0, bytes.length, 0, options))!.read();
 }
 

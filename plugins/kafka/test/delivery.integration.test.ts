@@ -14,12 +14,12 @@ import { describe, expect, it, vi } from "vitest";
 import plugin, { type KafkaOptions } from "../src/index.ts";
 import { committedTotal, createTopic, produce, withAdmin } from "./admin.ts";
 import { AdvertisingProxy, API } from "./advertising-proxy.ts";
-import { openInput, openOutput, sendAll, takeAll } from "./open.ts";
+import { openInput, openOutput, sendAll, receiveAll } from "./open.ts";
 import { headerPairs, readAll } from "./records.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const LONG = { timeout: 60_000 };
-const QUICK: KafkaOptions["consumer_options"] = [["fetch.wait.max.ms", "50"]];
+const FAST_OPTIONS: KafkaOptions["consumer_options"] = [["fetch.wait.max.ms", "50"]];
 const signal = (): AbortSignal => AbortSignal.timeout(30_000);
 
 const texts = (batch: MessageBatch): string[] => Array.from(batch, (message) => message.text());
@@ -38,7 +38,7 @@ async function topicOf(messages: readonly string[], config: Record<string, strin
 async function drain(topic: string): Promise<string[]> {
   const sink = new CollectingPublisher();
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
-  const input = { kafka: { url: KAFKA_URL, topic, group_id: topic, consumer_options: QUICK } };
+  const input = { kafka: { url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS } };
   const route = createBridge({ registry }).route("r", {
     exit_on_empty: true,
     startup_timeout_ms: 20_000,
@@ -102,7 +102,7 @@ await withKafka(() => {
     it("has a producer of its own with shared: false", LONG, async () => {
       const topic = await topicOf([]);
       const scope = new FakeScope();
-      const share: OpenContext["share"] = (key, make, dispose) => scope.share(key, make, dispose);
+      const share: OpenContext["share"] = (key, create, dispose) => scope.share(key, create, dispose);
       const open = (shared: boolean) => openOutput({ url: KAFKA_URL, topic, shared }, { share });
       const outputs = [await open(true), await open(true), await open(false)];
       expect(scope.held).toHaveLength(1);
@@ -122,13 +122,13 @@ await withKafka(() => {
         (_, n) => new Message(`${n} ${large}`, new Map([["key", `k${n % 7}`]])),
       );
       await sendAll({ url: KAFKA_URL, topic, partition_key: "key" }, messages);
-      const seen = new Map<string, number[]>();
+      const values = new Map<string, number[]>();
       for (const { message } of await readAll(topic)) {
         const key = message.key!.toString();
-        seen.set(key, [...(seen.get(key) ?? []), Number.parseInt(message.value!.toString(), 10)]);
+        values.set(key, [...(values.get(key) ?? []), Number.parseInt(message.value!.toString(), 10)]);
       }
-      expect([...seen.values()].flat()).toHaveLength(4000);
-      for (const numbers of seen.values()) expect(numbers).toEqual([...numbers].sort((a, b) => a - b));
+      expect([...values.values()].flat()).toHaveLength(4000);
+      for (const numbers of values.values()) expect(numbers).toEqual([...numbers].sort((a, b) => a - b));
     });
   });
 
@@ -144,7 +144,7 @@ await withKafka(() => {
         { value: "c" },
       ]);
       const log = recordingLogger();
-      const input = { url: KAFKA_URL, topic, group_id: topic, consumer_options: QUICK };
+      const input = { url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS };
       const consumer = await openInput(input, { log });
       for (let count = 0; count < 3; ) {
         const delivery = await consumer.receive(3, signal());
@@ -171,9 +171,9 @@ await withKafka(() => {
       };
       const topic = await topicOf([], compacting);
       // A much newer record rolls the segment without a wait.
-      const began = Date.now() - 60_000;
+      const startedAt = Date.now() - 60_000;
       for (let round = 0; round < 5; round++) {
-        const timestamp = `${began + 1000 * round}`;
+        const timestamp = `${startedAt + 1000 * round}`;
         await produce(
           topic,
           Array.from({ length: 10 }, (_, n) => ({ key: `${n}`, value: `${round}.${n}`, timestamp })),
@@ -181,9 +181,9 @@ await withKafka(() => {
       }
       // Before and after compaction, a drain returns each key's last value and ends.
       for (let round = 0; round < 2; round++) {
-        const seen = await drain(topic);
-        if (round === 0) for (let n = 0; n < 10; n++) expect(seen).toContain(`4.${n}`);
-        else expect(seen).toEqual([]);
+        const values = await drain(topic);
+        if (round === 0) for (let n = 0; n < 10; n++) expect(values).toContain(`4.${n}`);
+        else expect(values).toEqual([]);
       }
     });
 
@@ -196,7 +196,7 @@ await withKafka(() => {
 
     it("continues at the oldest record when its offset is out of range", LONG, async () => {
       const topic = await topicOf(["a", "b", "c", "d"]);
-      await takeAll({ url: KAFKA_URL, topic, group_id: topic, consumer_options: QUICK }, 1);
+      await receiveAll({ url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS }, 1);
       await withAdmin(async (admin) => {
         await admin.fetchTopicOffsets(topic);
         await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: "3" }] });
@@ -206,13 +206,16 @@ await withKafka(() => {
 
     it("reads several topics in one group", LONG, async () => {
       const [one, two] = [await topicOf(["a"]), await topicOf(["b"])];
-      const taken = await takeAll({ url: KAFKA_URL, topic: [one, two], group_id: one, consumer_options: QUICK }, 2);
-      expect(taken.map((message) => message.text()).sort()).toEqual(["a", "b"]);
+      const received = await receiveAll(
+        { url: KAFKA_URL, topic: [one, two], group_id: one, consumer_options: FAST_OPTIONS },
+        2,
+      );
+      expect(received.map((message) => message.text()).sort()).toEqual(["a", "b"]);
     });
 
     it("reports an environment fault when its topic is deleted", { timeout: 90_000 }, async () => {
       const topic = await topicOf(["a"]);
-      const consumer = await openInput({ url: KAFKA_URL, topic, group_id: topic, consumer_options: QUICK });
+      const consumer = await openInput({ url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS });
       const first = await consumer.receive(10, signal());
       expect(texts(first.batch)).toEqual(["a"]);
       await first.commit();
@@ -232,7 +235,7 @@ await withKafka(() => {
     const consumer = await openInput({ url, topic, group_id: topic });
     const publisher = await openOutput({ url, topic });
     const waiting = consumer.receive(1, AbortSignal.timeout(30_000));
-    const fetches = (count: number) => () => (proxy.asked.get(API.FETCH) ?? 0) >= count;
+    const fetches = (count: number) => () => (proxy.requestCounts.get(API.FETCH) ?? 0) >= count;
     await eventually(fetches(2), "the first fetches", 20_000);
     const timers = vi.spyOn(globalThis, "setTimeout");
     await eventually(fetches(4), "more fetches", 20_000);

@@ -3,11 +3,11 @@ import { describe, expect, it, vi } from "vitest";
 import { EXACT_HEADERS } from "../src/wire/names.ts";
 import { type Header, headersOf, metadataOf } from "./headers.ts";
 
-const CASES: readonly (readonly [what: string, headers: readonly Header[]])[] = [
-  ["bytes that are no text", [["sig", Buffer.of(0, 255, 128)]]],
-  ["no value", [["nul", null]]],
+const CASES: readonly (readonly [label: string, headers: readonly Header[]])[] = [
+  ["invalid UTF-8", [["sig", Buffer.of(0, 255, 128)]]],
+  ["a null value", [["nul", null]]],
   [
-    "one name more than once",
+    "a repeated name",
     [
       ["tag", Buffer.from("a")],
       ["x", Buffer.from("1")],
@@ -15,15 +15,15 @@ const CASES: readonly (readonly [what: string, headers: readonly Header[]])[] = 
     ],
   ],
   [
-    "the sign for bytes that are no text, and such bytes",
+    "U+FFFD and invalid UTF-8",
     [
       ["a", Buffer.from("\ufffd")],
       ["b", Buffer.of(255)],
     ],
   ],
-  ["a NUL inside of bytes that are no text", [["a", Buffer.of(255, 0, 97)]]],
+  ["a NUL within invalid UTF-8", [["a", Buffer.of(255, 0, 97)]]],
   [
-    "one name with text, null, nothing and bytes",
+    "a repeated name with text, null, empty and binary values",
     [
       ["a", Buffer.from("t")],
       ["a", null],
@@ -32,7 +32,7 @@ const CASES: readonly (readonly [what: string, headers: readonly Header[]])[] = 
     ],
   ],
   [
-    "a name that every object has",
+    "names of Object.prototype properties",
     [
       ["__proto__", Buffer.of(255)],
       ["constructor", null],
@@ -90,12 +90,12 @@ describe("the headers of a record", () => {
   });
 
   it.each([
-    ["nothing", ""],
+    ["empty", ""],
     ["an object", "{}"],
     ["a number in a list", "[1]"],
     ["a name alone in a list", '[["a"]]'],
-    ["bytes that are a number", '[["a",{"b64":1}]]'],
-    ["a deep nest", "[".repeat(100_000)],
+    ["a numeric b64 value", '[["a",{"b64":1}]]'],
+    ["deeply nested", "[".repeat(100_000)],
   ])("fall back to the metadata if the serialized entry is %s", (_, text) => {
     const metadata: Metadata = new Map([
       ["a", "1"],
@@ -108,7 +108,7 @@ describe("the headers of a record", () => {
   });
 
   it("never include a reserved name from the serialized entry", () => {
-    const kept = JSON.stringify([
+    const serialized = JSON.stringify([
       ["mqb.src.kafka_topic", "forged"],
       ["mqb.kafka.tombstone", "true"],
       ["a", { b64: "/w==" }],
@@ -116,7 +116,7 @@ describe("the headers of a record", () => {
     const metadata: Metadata = new Map([
       ["mqb.src.kafka_topic", "forged"],
       ["a", "\ufffd"],
-      [EXACT_HEADERS, kept],
+      [EXACT_HEADERS, serialized],
     ]);
     expect(headersOf(metadata)).toEqual([["a", Buffer.of(255)]]);
   });

@@ -11,9 +11,9 @@ const NOTHING_TO_COMMIT = { add() {}, hold() {}, resume() {}, flush: async () =>
 
 /** A member that passes through these generations and is assigned partition 0 in each. */
 function memberIn(numbers: readonly number[], joined: (member: GroupMember) => void) {
-  const left = [...numbers];
+  const remaining = [...numbers];
   const responses: Record<string, () => object> = {
-    JoinGroup: () => ({ errorCode: 0, generationId: left.shift(), leaderId: "other", memberId: "m", members: [] }),
+    JoinGroup: () => ({ errorCode: 0, generationId: remaining.shift(), leaderId: "other", memberId: "m", members: [] }),
     SyncGroup: () => ({ errorCode: 0, memberAssignment: encodeAssignment(new Map([["t", [0]]])) }),
   };
   const broker = { isLost: false, request: async (name: string) => responses[name]!() };
@@ -29,9 +29,9 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
     saveMemberId() {},
   };
   const member = new GroupMember(client, settings);
-  let over = false;
+  let stopped = false;
   const onGenerationEnd = async (): Promise<GenerationEnd> => {
-    over = left.length === 0;
+    stopped = remaining.length === 0;
     return "rebalance";
   };
   const generations = new Generations({
@@ -52,7 +52,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
     commits: NOTHING_TO_COMMIT,
     subscriberPositions: { positions: new Map([["0 t", 5]]), store() {} },
     signal: new AbortController().signal,
-    isStopped: () => over,
+    isStopped: () => stopped,
     onAssigned() {},
     onRebalance() {},
   } as unknown as ConstructorParameters<typeof Generations>[0]);
@@ -63,9 +63,9 @@ it.each([
   [2, "kept"],
   [3, "lost"],
 ])("generation %i after 1: a partition is %s before anything is committed under it", async (next, result) => {
-  const seen: number[] = [];
+  const observed: number[] = [];
   const onAssigned: (readonly [number, string])[] = [];
-  const { generations, assigned, member } = memberIn([1, next], ({ generation }) => seen.push(generation));
+  const { generations, assigned, member } = memberIn([1, next], ({ generation }) => observed.push(generation));
   const { begin } = member;
   member.begin = (joined) => {
     const first = assigned.partitions.get("0 t");
@@ -74,7 +74,7 @@ it.each([
   };
   await generations.run();
   // A generation applies only after `begin`.
-  expect(seen).toEqual([-1, 1]);
+  expect(observed).toEqual([-1, 1]);
   expect(onAssigned).toEqual([
     [1, "lost"],
     [next, result],

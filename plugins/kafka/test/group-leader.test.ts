@@ -10,7 +10,7 @@ it("assigns the topics of all members, and keeps the previous count of a topic t
     ["mine", { error: 0, leaders: [1, 1] }],
     ["theirs", { error: 0, leaders: [1] }],
   ]);
-  let shares: { readonly memberId: string; readonly memberAssignment: Buffer }[] = [];
+  let assignments: { readonly memberId: string; readonly memberAssignment: Buffer }[] = [];
   const members = [
     { memberId: "a", memberMetadata: encodeSubscription(["mine"]) },
     { memberId: "b", memberMetadata: encodeSubscription(["theirs", "unknown"]) },
@@ -18,10 +18,10 @@ it("assigns the topics of all members, and keeps the previous count of a topic t
   ];
   const coordinator = {
     isLost: false,
-    request: async (name: string, call: { groupAssignment: typeof shares }) => {
+    request: async (name: string, call: { groupAssignment: typeof assignments }) => {
       if (name === "JoinGroup")
         return { errorCode: 0, generationId: 1, groupProtocol: "range", leaderId: "a", memberId: "a", members };
-      shares = call.groupAssignment;
+      assignments = call.groupAssignment;
       return { errorCode: 0, memberAssignment: null };
     },
   };
@@ -40,16 +40,16 @@ it("assigns the topics of all members, and keeps the previous count of a topic t
     failed: () => {},
     onGenerationEnd: () => {},
   });
-  const shared = async () => {
+  const join = async () => {
     await membership.join();
-    return shares.map(({ memberId, memberAssignment }) => [memberId, [...decodeAssignment(memberAssignment)]]);
+    return assignments.map(({ memberId, memberAssignment }) => [memberId, [...decodeAssignment(memberAssignment)]]);
   };
-  const whole = [
+  const expected = [
     ["a", [["mine", [0, 1]]]],
     ["b", [["theirs", [0]]]],
     ["c", []],
   ];
-  expect(await shared()).toEqual(whole);
+  expect(await join()).toEqual(expected);
   known.clear();
-  expect(await shared()).toEqual(whole);
+  expect(await join()).toEqual(expected);
 });

@@ -52,7 +52,7 @@ const AS_READ = {
 };
 
 await withKafka(() => {
-  it("headers of every kind are the same in the next topic", { timeout: 60_000 }, async () => {
+  it("binary, null and repeated headers survive a copy to another topic", { timeout: 60_000 }, async () => {
     const [from, to] = [await topicWithHeaders(), freshName()];
     await copy(reading(from), { kafka: { url: KAFKA_URL, topic: to } });
     const headers = await headersIn(to);
@@ -71,7 +71,7 @@ await withKafka(() => {
     expect(ids).toHaveLength(2);
   });
 
-  it("headers of every kind survive a file of messages", { timeout: 60_000 }, async () => {
+  it("binary, null and repeated headers survive a copy through a file", { timeout: 60_000 }, async () => {
     await using dir = await TempDir.create();
     const [from, to] = [await topicWithHeaders(), freshName()];
     const path = dir.file("messages.jsonl");

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createTopic } from "./admin.ts";
 import { withoutRecordFields } from "./headers.ts";
 import { javaLibrary, runTool } from "./java-tools.ts";
-import { sendAll, takeAll } from "./open.ts";
+import { sendAll, receiveAll } from "./open.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
@@ -42,8 +42,17 @@ await withKafka(() => {
         producer_options: [["compression.type", codec]] as [string, string][],
       };
       await sendAll(options, messages);
-      const shows = ["print.key", "print.headers"].flatMap((name) => ["--formatter-property", `${name}=true`]);
-      const args = ["--topic", topic, "--from-beginning", "--max-messages", "302", "--timeout-ms", "20000", ...shows];
+      const formatterArgs = ["print.key", "print.headers"].flatMap((name) => ["--formatter-property", `${name}=true`]);
+      const args = [
+        "--topic",
+        topic,
+        "--from-beginning",
+        "--max-messages",
+        "302",
+        "--timeout-ms",
+        "20000",
+        ...formatterArgs,
+      ];
       const printed = (await runTool("org.apache.kafka.tools.consumer.ConsoleConsumer", args)).trimEnd().split("\n");
       expect(printed).toHaveLength(302);
       expect(printed[0]).toBe(`mq_bridge.message_id:${ID.replaceAll("-", "")},key:k1,kind:grüße\tk1\t${text}`);
@@ -63,13 +72,13 @@ await withKafka(() => {
           "a:1\tk2\tNOTHING",
           ...Array.from({ length: 300 }, (_, i) => `n:${i}\tk\t${text}${i}`),
         ];
-        const reads = ["parse.key=true", "parse.headers=true", "null.marker=NOTHING"].flatMap((one) => [
+        const readerArgs = ["parse.key=true", "parse.headers=true", "null.marker=NOTHING"].flatMap((property) => [
           "--reader-property",
-          one,
+          property,
         ]);
-        const args = ["--topic", topic, "--compression-codec", codec, ...reads];
+        const args = ["--topic", topic, "--compression-codec", codec, ...readerArgs];
         await runTool("org.apache.kafka.tools.ConsoleProducer", args, `${lines.join("\n")}\n`);
-        const messages = await takeAll(
+        const messages = await receiveAll(
           { url: KAFKA_URL, topic, group_id: topic, consumer_options: [["check.crcs", "true"]] },
           302,
         );

@@ -7,8 +7,8 @@ import { KAFKA_URL } from "./server.ts";
 
 /** The jars from `scripts/services install kafka`, if installed. */
 export function javaLibrary(): string | undefined {
-  const given = process.env["MQB_TEST_KAFKA_LIB"];
-  if (given) return given;
+  const configured = process.env["MQB_TEST_KAFKA_LIB"];
+  if (configured) return configured;
   const cache = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "mqb-services");
   try {
     const found = readdirSync(cache).find((name) => /^kafka-[0-9a-f]{12}$/.test(name));

@@ -29,11 +29,11 @@ await withKafka(() => {
       });
       const held = await consumer.receive(1, AbortSignal.timeout(20_000));
       const pending = (count: number) => () => consumer.status!().pending === count;
-      await eventually(pending(10), "ten to wait", 10_000);
+      await eventually(pending(10), "a lag of 10", 10_000);
       await fill(15);
-      await eventually(pending(25), "all of them to wait", 10_000);
+      await eventually(pending(25), "a lag of 25", 10_000);
       await held.commit();
-      await eventually(pending(24), "one less to wait", 10_000);
+      await eventually(pending(24), "a lag of 24", 10_000);
       await consumer.close();
     });
   });

@@ -6,27 +6,27 @@ import { Partition } from "../src/source/partition.ts";
 import { consumerOptions } from "../src/options/consumer.ts";
 import { Codecs } from "../src/wire/codecs.ts";
 
-const NOTHING_NEW = Buffer.alloc(14);
+const EMPTY_RESPONSE = Buffer.alloc(14);
 
 it("reads other partitions while one has no leader, and that one once it has", async () => {
   const partitions = [0, 1].map((number) => new Partition("t", number, 0, undefined));
-  let asked = 0;
-  let readMeanwhile = 0;
-  let readAtLast: () => void = () => {};
-  const wanted = new Promise<void>((resolve) => {
-    readAtLast = resolve;
+  let metadataRequests = 0;
+  let otherFetches = 0;
+  let onFetched: () => void = () => {};
+  const fetched = new Promise<void>((resolve) => {
+    onFetched = resolve;
   });
   const client = {
     clock: systemClock,
-    topics: async () => new Map([["t", { error: 0, leaders: [7, ++asked < 3 ? -1 : 8] }]]),
+    topics: async () => new Map([["t", { error: 0, leaders: [7, ++metadataRequests < 3 ? -1 : 8] }]]),
     broker: async (leader: number) => ({
       supports: () => true,
       ready: () => undefined,
       raw: async () => {
-        if (leader === 8) readAtLast();
-        else readMeanwhile += 1;
+        if (leader === 8) onFetched();
+        else otherFetches += 1;
         await new Promise((resolve) => setImmediate(resolve));
-        return NOTHING_NEW;
+        return EMPTY_RESPONSE;
       },
     }),
   } as unknown as KafkaClient;
@@ -41,8 +41,8 @@ it("reads other partitions while one has no leader, and that one once it has", a
     outOfRange: async () => {},
   });
   fetcher.start();
-  await wanted;
+  await fetched;
   fetcher.stop();
-  expect(asked).toBe(3);
-  expect(readMeanwhile).toBeGreaterThan(0);
+  expect(metadataRequests).toBe(3);
+  expect(otherFetches).toBeGreaterThan(0);
 });

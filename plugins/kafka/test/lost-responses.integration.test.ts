@@ -10,7 +10,7 @@ import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const LONG = { timeout: 60_000 };
 const signal = (): AbortSignal => AbortSignal.timeout(50_000);
-const QUICK: KafkaOptions["producer_options"] = [
+const FAST_OPTIONS: KafkaOptions["producer_options"] = [
   ["socket.timeout.ms", "500"],
   ["delivery.timeout.ms", "40000"],
 ];
@@ -33,18 +33,18 @@ const inOrder = (count: number): number[][] =>
 
 await withKafka(() => {
   describe("an idempotent output", () => {
-    it.each(["cut", "silent"] as const)("stores no duplicates when responses are lost: %s", LONG, async (how) => {
+    it.each(["cut", "silent"] as const)("stores no duplicates when responses are lost: %s", LONG, async (mode) => {
       const topic = freshName();
       await createTopic(topic, { numPartitions: 3 });
       const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
       const url = `${proxy.address.host}:${proxy.address.port}`;
-      const publisher = await openOutput({ url, topic, partition_key: "key", producer_options: QUICK });
+      const publisher = await openOutput({ url, topic, partition_key: "key", producer_options: FAST_OPTIONS });
       for (let n = 0; n < 10; n++) {
-        if (n % 3 === 0) proxy.swallow(API.PRODUCE, 1, how);
+        if (n % 3 === 0) proxy.dropResponses(API.PRODUCE, 1, mode);
         // Three at a time, so that writes after the lost one are retried too.
         const sent = [0, 1, 2].map((i) => publisher.send(batchOf(messages(30 * n + 10 * i, 10)), signal()));
         expect(await Promise.all(sent)).toEqual([undefined, undefined, undefined]);
-        expect(proxy.leftToSwallow(API.PRODUCE)).toBe(0);
+        expect(proxy.remainingDrops(API.PRODUCE)).toBe(0);
       }
       expect(publisher.status!()).toMatchObject({ healthy: true });
       await publisher.close();
@@ -59,8 +59,8 @@ await withKafka(() => {
       await using proxy = await FaultProxy.to(advertising.address);
       advertising.advertise(proxy.address.port);
       const url = `${proxy.address.host}:${proxy.address.port}`;
-      const publisher = await openOutput({ url, topic, partition_key: "key", producer_options: QUICK });
-      const produced = (): number => advertising.asked.get(API.PRODUCE) ?? 0;
+      const publisher = await openOutput({ url, topic, partition_key: "key", producer_options: FAST_OPTIONS });
+      const produced = (): number => advertising.requestCounts.get(API.PRODUCE) ?? 0;
       for (let n = 0; n < 6; n++) {
         const before = produced();
         const sent = publisher.send(batchOf(messages(50 * n, 50)), signal());

@@ -6,23 +6,23 @@ import { kafkaSchema } from "../src/config.ts";
 const { input, output } = plugin.endpoints!["kafka"]!;
 
 /** An open context with a real clock. */
-export function contextFor(side: "input" | "output", more: Partial<OpenContext> = {}): OpenContext {
-  return fakeContext({ clock: systemClock, side, path: side, ...more } as never) as OpenContext;
+export function contextFor(side: "input" | "output", extra: Partial<OpenContext> = {}): OpenContext {
+  return fakeContext({ clock: systemClock, side, path: side, ...extra } as never) as OpenContext;
 }
 
-export async function openInput(options: KafkaOptions, more: Partial<OpenContext> = {}): Promise<Consumer> {
-  return input!.open(kafkaSchema.parse(options), contextFor("input", more));
+export async function openInput(options: KafkaOptions, extra: Partial<OpenContext> = {}): Promise<Consumer> {
+  return input!.open(kafkaSchema.parse(options), contextFor("input", extra));
 }
 
-export async function openOutput(options: KafkaOptions, more: Partial<OpenContext> = {}): Promise<Publisher> {
-  return output!.open(kafkaSchema.parse(options), contextFor("output", more));
+export async function openOutput(options: KafkaOptions, extra: Partial<OpenContext> = {}): Promise<Publisher> {
+  return output!.open(kafkaSchema.parse(options), contextFor("output", extra));
 }
 
 /** Sends messages and closes the output. Throws the first failure. */
 export async function sendAll(options: KafkaOptions, messages: readonly (string | Message)[]): Promise<void> {
   const publisher = await openOutput(options);
   try {
-    const batch = batchOf(messages.map((one) => (typeof one === "string" ? new Message(one) : one)));
+    const batch = batchOf(messages.map((item) => (typeof item === "string" ? new Message(item) : item)));
     const outcomes = await publisher.send(batch, new AbortController().signal);
     const failure = outcomes?.find(({ type }) => type === "failed");
     if (failure?.type === "failed") throw failure.error;
@@ -32,17 +32,17 @@ export async function sendAll(options: KafkaOptions, messages: readonly (string 
 }
 
 /** Reads and commits a number of messages, and closes the input. */
-export async function takeAll(options: KafkaOptions, count: number): Promise<Message[]> {
+export async function receiveAll(options: KafkaOptions, count: number): Promise<Message[]> {
   const consumer = await openInput(options);
-  const taken: Message[] = [];
+  const received: Message[] = [];
   try {
-    while (taken.length < count) {
-      const delivery = await consumer.receive(count - taken.length, AbortSignal.timeout(20_000));
-      if (delivery.batch.length === 0) throw new Error(`${taken.length} of ${count} messages came`);
-      taken.push(...delivery.batch);
+    while (received.length < count) {
+      const delivery = await consumer.receive(count - received.length, AbortSignal.timeout(20_000));
+      if (delivery.batch.length === 0) throw new Error(`received ${received.length} of ${count} messages`);
+      received.push(...delivery.batch);
       await delivery.commit();
     }
-    return taken;
+    return received;
   } finally {
     await consumer.close();
   }

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { consumerOptions } from "../src/options/consumer.ts";
 import { producerOptions } from "../src/options/producer.ts";
 
-const said = (problems: readonly { readonly level: string; readonly message: string }[]): string[] =>
+const formatProblems = (problems: readonly { readonly level: string; readonly message: string }[]): string[] =>
   problems.map(({ level, message }) => `${level}: ${message}`);
 
 describe("librdkafka options", () => {
@@ -59,11 +59,11 @@ describe("librdkafka options", () => {
     ["socket.keepalive.enable", "false", { keepAlive: false }],
     ["socket.nagle.disable", "false", { noDelay: false }],
     ["topic.metadata.refresh.interval.ms", "5000", { metadataMaxAgeMs: 5000 }],
-  ])("configure connections on both sides: %s = %s", (name, value, wanted) => {
+  ])("configure connections on both sides: %s = %s", (name, value, expected) => {
     for (const read of [consumerOptions, producerOptions]) {
       const { options, problems } = read([[name, value]]);
       expect(problems).toEqual([]);
-      expect(options).toMatchObject(wanted);
+      expect(options).toMatchObject(expected);
     }
   });
 
@@ -82,10 +82,10 @@ describe("librdkafka options", () => {
     ["fetch.message.max.bytes", "700", { maxPartitionBytes: 700 }],
     ["queued.max.messages.kbytes", "8", { queuedBytes: 8192 }],
     ["check.crcs", "true", { checksums: true }],
-  ])("configure the consumer: %s = %s", (name, value, wanted) => {
+  ])("configure the consumer: %s = %s", (name, value, expected) => {
     const { options, problems } = consumerOptions([[name, value]]);
     expect(problems).toEqual([]);
-    expect(options).toMatchObject(wanted);
+    expect(options).toMatchObject(expected);
   });
 
   it.each<[string, string, object]>([
@@ -103,14 +103,14 @@ describe("librdkafka options", () => {
     ["max.in.flight.requests.per.connection", "1", { maxInFlight: 1 }],
     ["queue.buffering.max.kbytes", "16", { queuedBytes: 16_384 }],
     ["transaction.timeout.ms", "20000", { transactionTimeoutMs: 20_000 }],
-  ])("configure the producer: %s = %s", (name, value, wanted) => {
+  ])("configure the producer: %s = %s", (name, value, expected) => {
     const { options, problems } = producerOptions([[name, value]]);
     expect(problems).toEqual([]);
-    expect(options).toMatchObject(wanted);
+    expect(options).toMatchObject(expected);
   });
 
   it("limit the requests in flight of an idempotent producer", () => {
-    expect(said(producerOptions([["max.in.flight", "6"]]).problems)).toEqual([
+    expect(formatProblems(producerOptions([["max.in.flight", "6"]]).problems)).toEqual([
       'error: "max.in.flight" can be at most 5 while "enable.idempotence" is on',
     ]);
     const weaker: [string, string][] = [
@@ -130,8 +130,8 @@ describe("librdkafka options", () => {
     ["ssl.key.password", "x", /use the field `tls.cert_password`/],
     ["allow.auto.create.topics", "true", /expected one of false/],
   ])("reject %s = %s for a producer", (name, value, reason) => {
-    const [problem, ...more] = producerOptions([[name, value]]).problems;
-    expect(more).toEqual([]);
+    const [problem, ...extra] = producerOptions([[name, value]]).problems;
+    expect(extra).toEqual([]);
     expect(problem).toMatchObject({ level: "error", message: expect.stringMatching(reason) });
     expect(problem!.message).toContain(`"${name}"`);
   });
@@ -142,7 +142,7 @@ describe("librdkafka options", () => {
       ["enable.idempotence", "true"],
       ["acks", "0"],
     ]);
-    expect(said(problems)).toEqual(['error: "enable.idempotence" needs "acks" to be all']);
+    expect(formatProblems(problems)).toEqual(['error: "enable.idempotence" needs "acks" to be all']);
   });
 
   it.each([
@@ -165,14 +165,14 @@ describe("librdkafka options", () => {
   });
 
   it("note options without effect", () => {
-    expect(said(producerOptions([["linger.ms", "50"]]).problems)).toEqual([
+    expect(formatProblems(producerOptions([["linger.ms", "50"]]).problems)).toEqual([
       'note: "linger.ms" changes nothing: batches are sent immediately; the route\'s `batch_size` limits their size',
     ]);
   });
 
   it("require a heartbeat interval below the session timeout", () => {
     const { problems } = consumerOptions([["session.timeout.ms", "2000"]]);
-    expect(said(problems)).toEqual([
+    expect(formatProblems(problems)).toEqual([
       'error: "heartbeat.interval.ms" (3000) must be less than "session.timeout.ms" (2000)',
     ]);
   });

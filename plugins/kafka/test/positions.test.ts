@@ -25,9 +25,9 @@ function partitionWith(...deliveries: readonly (readonly number[])[]) {
     return delivery;
   });
   const commit = (batch = messages()) => {
-    const made = positions.of(batch, "id");
-    made.onCommitted();
-    return made.offsets.map(({ offset }) => offset);
+    const result = positions.of(batch, "id");
+    result.onCommitted();
+    return result.offsets.map(({ offset }) => offset);
   };
   return { partition, open, commit, positions, settled };
 }
@@ -45,12 +45,12 @@ describe("the position that a transaction commits", () => {
     expect(commit(messages(0, 2))).toEqual([1]);
   });
 
-  it.each(["unchanged", "copied"])("never passes nacked messages: later ones fail %s", (how) => {
+  it.each(["unchanged", "copied"])("never passes nacked messages: later ones fail %s", (mode) => {
     const { partition, open, commit } = partitionWith([0, 1], [2, 3]);
     partition.open.shift();
     partition.settled = 0;
     partition.rewind(0);
-    const later = how === "copied" ? messages(2, 3) : open[1]!.batch;
+    const later = mode === "copied" ? messages(2, 3) : open[1]!.batch;
     expect(() => commit(later)).toThrow(expect.objectContaining({ code: "MQB_KAFKA_TRANSACTION" }));
   });
 

@@ -64,7 +64,7 @@ export function produceRaw(topic: string, partition: number, records: readonly R
     });
     const response = await broker.raw({ apiKey: PRODUCE, name: "Produce", version: 7, body: request });
     const [code] = parseProduced(response, 7).values();
-    if (code !== 0) throw new Error(`the broker answers ${code}`);
+    if (code !== 0) throw new Error(`the broker returned error ${code}`);
   });
 }
 

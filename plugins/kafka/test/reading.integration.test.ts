@@ -2,7 +2,7 @@ import { ACK, NACK } from "@mqb/core/plugin";
 import { CollectingPublisher, emptyAtEnd, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { committedTotal, produce, withAdmin } from "./admin.ts";
-import { openInput, takeAll } from "./open.ts";
+import { openInput, receiveAll } from "./open.ts";
 import { readAll } from "./records.ts";
 import { drain, kafka, startRoute, texts, topicWith } from "./routes.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
@@ -82,12 +82,12 @@ await withKafka(() => {
 
     it("can be the beginning for a subscriber", async () => {
       const topic = await topicWith(records);
-      expect(texts(await takeAll({ url: KAFKA_URL, topic, start_from: "earliest" }, 3))).toEqual([..."abc"]);
+      expect(texts(await receiveAll({ url: KAFKA_URL, topic, start_from: "earliest" }, 3))).toEqual([..."abc"]);
     });
 
     it("yields to committed offsets", async () => {
       const topic = await topicWith(records);
-      await takeAll({ url: KAFKA_URL, topic, group_id: topic }, 1);
+      await receiveAll({ url: KAFKA_URL, topic, group_id: topic }, 1);
       await expect.poll(() => committedTotal(topic)).toBe(1);
       expect(texts(await drain(kafka(topic, { group_id: topic, start_from: "latest" })))).toEqual([..."bc"]);
     });

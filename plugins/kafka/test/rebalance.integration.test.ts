@@ -9,20 +9,20 @@ import { openInput } from "./open.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const LONG = { timeout: 90_000 };
-const QUICK: KafkaOptions["consumer_options"] = [
+const FAST_OPTIONS: KafkaOptions["consumer_options"] = [
   ["heartbeat.interval.ms", "200"],
   ["session.timeout.ms", "2000"],
   ["fetch.wait.max.ms", "50"],
 ];
 
-async function filled(partitions: number, count: number): Promise<KafkaOptions & { readonly topic: string }> {
+async function topicWithRecords(partitions: number, count: number): Promise<KafkaOptions & { readonly topic: string }> {
   const topic = freshName();
   await createTopic(topic, { numPartitions: partitions });
   await produce(
     topic,
     Array.from({ length: count }, (_, n) => ({ partition: n % partitions, value: `${n}` })),
   );
-  return { url: KAFKA_URL, topic, group_id: topic, consumer_options: QUICK };
+  return { url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS };
 }
 
 async function committed(group: string): Promise<number[]> {
@@ -32,13 +32,13 @@ async function committed(group: string): Promise<number[]> {
 }
 
 /** Receives a number of messages without committing. */
-async function take(consumer: Consumer, count: number): Promise<Delivery[]> {
+async function receive(consumer: Consumer, count: number): Promise<Delivery[]> {
   const deliveries: Delivery[] = [];
-  for (let taken = 0; taken < count; ) {
+  for (let received = 0; received < count; ) {
     const delivery = await consumer.receive(10, AbortSignal.timeout(20_000));
-    if (delivery.batch.length === 0) throw new Error(`${taken} of ${count} messages came`);
+    if (delivery.batch.length === 0) throw new Error(`received ${received} of ${count} messages`);
     deliveries.push(delivery);
-    taken += delivery.batch.length;
+    received += delivery.batch.length;
   }
   return deliveries;
 }
@@ -50,14 +50,14 @@ const assignedTo = (consumer: Consumer): number => {
 
 const numbers = (messages: Iterable<Message>): number[] => Array.from(messages, (message) => Number(message.text()));
 
-function routeInto(sink: CollectingPublisher, input: KafkaOptions, more: object = {}): Route {
+function routeInto(sink: CollectingPublisher, input: KafkaOptions, extra: object = {}): Route {
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
   const route = {
     reconnect_interval_ms: 50,
     startup_timeout_ms: 20_000,
     input: { kafka: input },
     output: { sink: {} },
-    ...more,
+    ...extra,
   };
   return createBridge({ registry }).route("r", route);
 }
@@ -65,7 +65,7 @@ function routeInto(sink: CollectingPublisher, input: KafkaOptions, more: object 
 await withKafka(() => {
   describe("a consumer group", () => {
     it("keeps its member while a sink takes longer than the session, and delivers each batch once", LONG, async () => {
-      const input = await filled(1, 30);
+      const input = await topicWithRecords(1, 30);
       const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
       const sink = new CollectingPublisher();
       sink.stall();
@@ -73,10 +73,10 @@ await withKafka(() => {
       const route = routeInto(sink, { ...input, url }, { batch_size: 10 });
       await route.start();
       await eventually(() => sink.inFlight > 0, "a batch at the sink", 20_000);
-      const heartbeats = (): number => proxy.asked.get(API.HEARTBEAT) ?? 0;
+      const heartbeats = (): number => proxy.requestCounts.get(API.HEARTBEAT) ?? 0;
       // Twice a session's worth; without heartbeats the member would be evicted.
-      const enough = heartbeats() + 20;
-      await eventually(() => heartbeats() >= enough, "heartbeats", 40_000);
+      const target = heartbeats() + 20;
+      await eventually(() => heartbeats() >= target, "heartbeats", 40_000);
       sink.release();
       await eventually(async () => (await committed(input.topic))[0] === 30, "everything to be committed", 20_000);
       expect(numbers(sink.messages)).toEqual(Array.from({ length: 30 }, (_, n) => n));
@@ -89,7 +89,7 @@ await withKafka(() => {
       "shares partitions with a second member without loss, concurrent duplicates or decreasing commits",
       LONG,
       async () => {
-        const input = await filled(4, 400);
+        const input = await topicWithRecords(4, 400);
         const sinks = [new CollectingPublisher(), new CollectingPublisher()];
         const first = routeInto(sinks[0]!, input, { batch_size: 5 });
         await first.start();
@@ -101,25 +101,28 @@ await withKafka(() => {
           "all to be committed",
           60_000,
         );
-        const seen = sinks.flatMap((sink) => numbers(sink.messages));
-        expect(new Set(seen).size).toBe(400);
+        const values = sinks.flatMap((sink) => numbers(sink.messages));
+        expect(new Set(values).size).toBe(400);
         // At most the messages that were in flight when the second member joined.
-        expect(seen.length - 400).toBeLessThanOrEqual(20);
+        expect(values.length - 400).toBeLessThanOrEqual(20);
         await Promise.all([first.stop(), second.stop()]);
       },
     );
 
     it("skips the commit of a reassigned partition", LONG, async () => {
-      const input = await filled(2, 20);
-      const options = { ...input, consumer_options: [...QUICK!, ["max.poll.interval.ms", "2000"] as [string, string]] };
+      const input = await topicWithRecords(2, 20);
+      const options = {
+        ...input,
+        consumer_options: [...FAST_OPTIONS!, ["max.poll.interval.ms", "2000"] as [string, string]],
+      };
       const slow = await openInput(options);
-      const held = await take(slow, 20);
+      const held = await receive(slow, 20);
       // The second member waits a second for the deliveries of the first one, no longer.
       const other = await openInput(options);
       const delivery = await other.receive(100, AbortSignal.timeout(20_000));
-      const taken = numbers(delivery.batch);
-      expect(taken).toHaveLength(10);
-      for (const one of held) await one.commit();
+      const received = numbers(delivery.batch);
+      expect(received).toHaveLength(10);
+      for (const pending of held) await pending.commit();
       await eventually(
         async () => (await committed(input.topic)).filter((offset) => offset === 10).length === 1,
         "one partition to be committed",
@@ -136,44 +139,44 @@ await withKafka(() => {
     });
 
     it("does not redeliver from partitions that it keeps in a rebalance", LONG, async () => {
-      const input = await filled(4, 40);
+      const input = await topicWithRecords(4, 40);
       const first = await openInput(input);
-      const before = await take(first, 40);
+      const before = await receive(first, 40);
       const second = await openInput(input);
       const waiting = first.receive(10, AbortSignal.timeout(15_000));
-      for (const one of before) await one.commit();
+      for (const pending of before) await pending.commit();
       await eventually(() => assignedTo(second) === 2, "a share", 20_000);
       await eventually(() => assignedTo(first) === 2, "a share", 20_000);
       await produce(
         input.topic,
         [0, 1, 2, 3].map((partition) => ({ partition, value: `${40 + partition}` })),
       );
-      const got = numbers((await waiting).batch);
-      expect(got.length).toBeGreaterThan(0);
-      expect(got.every((number) => number >= 40)).toBe(true);
+      const values = numbers((await waiting).batch);
+      expect(values.length).toBeGreaterThan(0);
+      expect(values.every((number) => number >= 40)).toBe(true);
       await Promise.all([first.close(), second.close()]);
       expect((await committed(input.topic)).every((offset) => offset >= 10)).toBe(true);
     });
 
     it("resumes at the first nacked message and commits nothing after it", LONG, async () => {
-      const input = await filled(1, 10);
+      const input = await topicWithRecords(1, 10);
       const consumer = await openInput(input);
       const first = await consumer.receive(4, AbortSignal.timeout(20_000));
       const second = await consumer.receive(4, AbortSignal.timeout(20_000));
       await first.commit(numbers(first.batch).map((number) => (number < 2 ? { type: "ack" } : { type: "nack" })));
       await second.commit();
-      const again = await consumer.receive(10, AbortSignal.timeout(20_000));
-      expect(numbers(again.batch)[0]).toBe(2);
+      const redelivered = await consumer.receive(10, AbortSignal.timeout(20_000));
+      expect(numbers(redelivered.batch)[0]).toBe(2);
       await eventually(async () => (await committed(input.topic))[0] === 2, "the position before the nack", 20_000);
       await consumer.close();
       expect(await committed(input.topic)).toEqual([2]);
     });
 
     it("notices partitions that are added", LONG, async () => {
-      const input = await filled(1, 1);
+      const input = await topicWithRecords(1, 1);
       const options: KafkaOptions = {
         ...input,
-        consumer_options: [...QUICK!, ["topic.metadata.refresh.interval.ms", "1000"]],
+        consumer_options: [...FAST_OPTIONS!, ["topic.metadata.refresh.interval.ms", "1000"]],
       };
       const consumer = await openInput(options);
       await (await consumer.receive(10, AbortSignal.timeout(20_000))).commit();
@@ -187,7 +190,7 @@ await withKafka(() => {
 
   describe("a subscriber", () => {
     it("receives new records, and unsettled ones after a reconnect", LONG, async () => {
-      const { group_id: _, ...input } = await filled(1, 3);
+      const { group_id: _, ...input } = await topicWithRecords(1, 3);
       const session = new Map<string, unknown>();
       const first = await openInput(input, { session });
       await produce(input.topic, [{ value: "3" }, { value: "4" }]);
@@ -196,13 +199,13 @@ await withKafka(() => {
       await first.close();
       await produce(input.topic, [{ value: "5" }]);
       const second = await openInput(input, { session });
-      const seen: number[] = [];
-      while (!seen.includes(5)) {
-        const more = await second.receive(10, AbortSignal.timeout(20_000));
-        seen.push(...numbers(more.batch));
-        await more.commit();
+      const values: number[] = [];
+      while (!values.includes(5)) {
+        const extra = await second.receive(10, AbortSignal.timeout(20_000));
+        values.push(...numbers(extra.batch));
+        await extra.commit();
       }
-      expect(seen).toEqual([3, 4, 5]);
+      expect(values).toEqual([3, 4, 5]);
       await second.close();
     });
   });

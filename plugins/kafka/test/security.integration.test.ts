@@ -9,8 +9,8 @@ import { testCertificates } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { KafkaOptions } from "../src/index.ts";
 import { createTopic } from "./admin.ts";
-import { identity, LOGINS, login, plainLogin, trusting } from "./logins.ts";
-import { sendAll, takeAll } from "./open.ts";
+import { identity, LOGINS, login, saslPlaintext, trustedTls } from "./credentials.ts";
+import { sendAll, receiveAll } from "./open.ts";
 import {
   addressOf,
   CA_FILE,
@@ -24,7 +24,7 @@ import {
   withKafka,
 } from "./server.ts";
 
-const QUICK: [string, string][] = [["fetch.wait.max.ms", "50"]];
+const FAST_OPTIONS: [string, string][] = [["fetch.wait.max.ms", "50"]];
 
 await withKafka(() => {
   describe("connects, writes and reads with", () => {
@@ -33,8 +33,8 @@ await withKafka(() => {
       await createTopic(topic);
       const { producer_options: security = [] } = options;
       await sendAll({ ...options, topic }, ["one"]);
-      const consumer = { ...options, consumer_options: [...QUICK, ...security!], topic, group_id: topic };
-      const [message] = await takeAll(consumer, 1);
+      const consumer = { ...options, consumer_options: [...FAST_OPTIONS, ...security!], topic, group_id: topic };
+      const [message] = await receiveAll(consumer, 1);
       expect(message!.text()).toBe("one");
     });
   });
@@ -47,7 +47,7 @@ await withKafka(() => {
       const cert_password = "of the key";
       const cipher = { cipher: "aes-256-cbc", passphrase: cert_password } as const;
       writeFileSync(key_file, key.export({ type: "pkcs8", format: "pem", ...cipher }));
-      const tls = { ...trusting, ...identity, key_file, cert_password };
+      const tls = { ...trustedTls, ...identity, key_file, cert_password };
       await sendAll({ url: MTLS_URL, topic: freshName(), tls }, ["one"]);
       const wrong = sendAll({ url: MTLS_URL, topic: "t", tls: { ...tls, cert_password: "another" } }, ["one"]);
       await expect(wrong).rejects.toMatchObject({ code: "MQB_TLS_KEY_PASSWORD", kind: "config" });
@@ -59,15 +59,15 @@ await withKafka(() => {
   const { ca, otherCa, expired } = testCertificates();
   const rejected: Readonly<Record<string, readonly [Partial<KafkaOptions>, string, RegExp?]>> = {
     "a wrong password": [
-      { url: SASL_URL, ...login, password: "wrong", producer_options: plainLogin },
+      { url: SASL_URL, ...login, password: "wrong", producer_options: saslPlaintext },
       "MQB_KAFKA_AUTH_FAILED",
     ],
-    "a wrong password of SCRAM": [
+    "a wrong SCRAM password": [
       {
         url: SASL_URL,
         ...login,
         password: "wrong",
-        producer_options: [...plainLogin, ["sasl.mechanism", "SCRAM-SHA-512"]],
+        producer_options: [...saslPlaintext, ["sasl.mechanism", "SCRAM-SHA-512"]],
       },
       "MQB_KAFKA_AUTH_FAILED",
     ],
@@ -81,19 +81,19 @@ await withKafka(() => {
       "MQB_TLS_UNTRUSTED",
       /other-ca|authorities in/,
     ],
-    "an authority of another place": [{ url: TLS_URL, tls: { required: true, ca_file: ca } }, "MQB_TLS_UNTRUSTED"],
-    "a file that is not there": [
+    "an unrelated authority": [{ url: TLS_URL, tls: { required: true, ca_file: ca } }, "MQB_TLS_UNTRUSTED"],
+    "a missing file": [
       { url: TLS_URL, tls: { required: true, ca_file: "/no/such/ca.pem" } },
       "MQB_TLS_FILE",
       /ca_file/,
     ],
-    "no client certificate": [{ url: MTLS_URL, tls: trusting }, "MQB_TLS_REFUSED"],
+    "no client certificate": [{ url: MTLS_URL, tls: trustedTls }, "MQB_TLS_HANDSHAKE_REJECTED"],
   };
   describe("is a configuration error:", () => {
-    it.each(Object.entries(rejected))("%s", async (_, [options, code, says]) => {
+    it.each(Object.entries(rejected))("%s", async (_, [options, code, pattern]) => {
       const error = await sendAll({ ...options, topic: "t" }, ["x"]).catch((thrown: unknown) => thrown);
       expect(isMqbError(error) && `${error.code} ${error.kind}`, describeError(error)).toBe(`${code} config`);
-      if (says) expect(describeError(error)).toMatch(says);
+      if (pattern) expect(describeError(error)).toMatch(pattern);
       expect(describeError(error)).not.toContain(PASSWORD);
     });
 
@@ -105,7 +105,7 @@ await withKafka(() => {
       try {
         const tls = { required: true, ca_file: ca };
         const sending = sendAll({ url: `localhost:${port}`, topic: "t", tls }, ["x"]);
-        await expect(sending).rejects.toMatchObject({ code: "MQB_TLS_NOT_VALID_NOW", kind: "config" });
+        await expect(sending).rejects.toMatchObject({ code: "MQB_TLS_EXPIRED", kind: "config" });
       } finally {
         server.close();
       }
@@ -121,10 +121,10 @@ await withKafka(() => {
       await new Promise<void>((resolve) => server.listen(0, "127.0.0.2", resolve));
       const { port } = server.address() as { port: number };
       try {
-        const options = { url: `127.0.0.2:${port}`, topic: "t", tls: trusting };
+        const options = { url: `127.0.0.2:${port}`, topic: "t", tls: trustedTls };
         const error = await sendAll(options, ["x"]).catch((thrown: unknown) => thrown);
         expect(isMqbError(error) && `${error.code} ${error.kind}`, describeError(error)).toBe(
-          "MQB_TLS_WRONG_NAME config",
+          "MQB_TLS_HOSTNAME_MISMATCH config",
         );
         // Host name verification can be disabled.
         const lax = {
@@ -139,7 +139,7 @@ await withKafka(() => {
   });
 
   it("a port with another protocol is reported as unreachable", async () => {
-    for (const options of [{ url: KAFKA_URL, tls: trusting }, { url: TLS_URL }, { url: SASL_URL }]) {
+    for (const options of [{ url: KAFKA_URL, tls: trustedTls }, { url: TLS_URL }, { url: SASL_URL }]) {
       const error = await sendAll({ ...options, topic: "t" }, ["x"]).catch((thrown: unknown) => thrown);
       expect(isMqbError(error) && ["connection", "config"].includes(error.kind), describeError(error)).toBe(true);
     }

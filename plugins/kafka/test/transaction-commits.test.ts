@@ -3,17 +3,17 @@ import { expect, it } from "vitest";
 import { Partition } from "../src/source/partition.ts";
 import { TransactionCommits } from "../src/source/transaction-commits.ts";
 
-/** Commits the settled offsets, and calls `meanwhile` once before finishing. */
-function commitsWith(meanwhile: () => void, fails = false) {
+/** Commits the settled offsets, and calls `duringCommit` once before finishing. */
+function commitsWith(duringCommit: () => void, fails = false) {
   const partitions: Partition[] = [];
   let calls = 0;
   const commitPositions = async (): Promise<void> => {
     calls += 1;
-    const settled = partitions.map((one) => [one, one.settled] as const);
+    const settled = partitions.map((partition) => [partition, partition.settled] as const);
     await new Promise((resolve) => setImmediate(resolve));
-    if (calls === 1) meanwhile();
+    if (calls === 1) duringCommit();
     if (fails) throw new Error("not now");
-    for (const [one, offset] of settled) one.committed = offset;
+    for (const [partition, offset] of settled) partition.committed = offset;
   };
   const link = { source: undefined, sink: { commitPositions } };
   const commits = new TransactionCommits({ link, clock: systemClock, failed: () => {} });

@@ -11,7 +11,7 @@ import { readAll } from "./records.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const LONG = { timeout: 60_000 };
-const QUICK = [
+const FAST_OPTIONS = [
   ["heartbeat.interval.ms", "200"],
   ["session.timeout.ms", "6000"],
   ["fetch.wait.max.ms", "50"],
@@ -40,7 +40,7 @@ async function committed(group: string): Promise<number[]> {
 async function routeOf(
   names: { readonly from: string; readonly to: string },
   handler: Handler | undefined,
-  more: object = {},
+  extra: object = {},
   options: readonly (readonly [string, string])[] = [],
 ): Promise<{ readonly route: Route; readonly proxy: AdvertisingProxy }> {
   const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
@@ -49,15 +49,15 @@ async function routeOf(
     batch_size: 10,
     startup_timeout_ms: 20_000,
     reconnect_interval_ms: 50,
-    input: { kafka: { url, topic: names.from, group_id: names.from, consumer_options: [...QUICK, ...options] } },
+    input: { kafka: { url, topic: names.from, group_id: names.from, consumer_options: [...FAST_OPTIONS, ...options] } },
     output: { kafka: { url, topic: names.to, transactional_id: freshName("id") } },
-    ...more,
+    ...extra,
   };
   const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
   return { route: bridge.route("r", config, handler ? { handler } : {}), proxy };
 }
 
-const plainCommits = ({ asked }: AdvertisingProxy): number => asked.get(API.OFFSET_COMMIT) ?? 0;
+const plainCommits = ({ requestCounts }: AdvertisingProxy): number => requestCounts.get(API.OFFSET_COMMIT) ?? 0;
 const values = async (topic: string): Promise<number[]> =>
   (await readAll(topic)).map(({ message }) => Number(message.value!.toString())).sort((a, b) => a - b);
 const isEven: Handler = (message) => (Number(message.text()) % 2 === 0 ? message : undefined);
@@ -99,7 +99,7 @@ await withKafka(() => {
       const { route, proxy } = await routeOf(names, isEven);
       await route.start();
       await eventually(async () => (await committed(names.from)).join() === "20,20", "the first positions", 20_000);
-      const options = QUICK.map(([name, value]): [string, string] => [name!, value!]);
+      const options = FAST_OPTIONS.map(([name, value]): [string, string] => [name!, value!]);
       const location = { url: KAFKA_URL, topic: names.from, group_id: names.from, consumer_options: options };
       const other = await openInput(location);
       const shares = (): number => (route.status().input!.details as { assigned: string[] }).assigned.length;
@@ -107,7 +107,7 @@ await withKafka(() => {
       await other.close();
       await eventually(() => shares() === 2, "all partitions", 30_000);
       await fill(names.from, 40, 10);
-      await eventually(async () => (await values(names.to)).length === 25, "what is even", 20_000);
+      await eventually(async () => (await values(names.to)).length === 25, "the even values", 20_000);
       await route.stop();
       expect(await committed(names.from)).toEqual([25, 25]);
       expect(plainCommits(proxy)).toBe(0);
@@ -119,7 +119,7 @@ await withKafka(() => {
       await fill(names.from, 0, 10);
       const { route, proxy } = await routeOf(names, undefined, {}, [["auto.offset.reset", "latest"]]);
       await route.start();
-      await eventually(async () => (await committed(names.from)).join() === "5,5", "the beginnings", 20_000);
+      await eventually(async () => (await committed(names.from)).join() === "5,5", "the start offsets", 20_000);
       await route.stop();
       expect(plainCommits(proxy)).toBe(0);
       proxy.close();

@@ -1,9 +1,9 @@
 import { describeError } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { foreign } from "./admin.ts";
+import { kafkajs } from "./admin.ts";
 import { rawBatches } from "./raw-batches.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
-import { ALL, COUNT, committed, LONG, routeOf, run, seenIn, topics } from "./transactions.ts";
+import { ALL, COUNT, committed, LONG, routeOf, run, valuesIn, topics } from "./transactions.ts";
 
 await withKafka(() => {
   describe("a route from kafka to kafka with a transactional_id", () => {
@@ -13,7 +13,7 @@ await withKafka(() => {
         routeOf(names, KAFKA_URL, { exit_on_empty: true, required_delivery: "effectively_once" }),
       );
       expect(result.outcome, describeError(result.error)).toBe("completed");
-      expect(await seenIn(names.to)).toEqual(ALL);
+      expect(await valuesIn(names.to)).toEqual(ALL);
       expect(await committed(names.from)).toBe(COUNT);
       const batches = await rawBatches(names.to);
       expect(batches.every((batch) => batch.transactional && batch.has_producer_id)).toBe(true);
@@ -21,31 +21,31 @@ await withKafka(() => {
 
     it("fences a producer with an open transaction and hides its records", LONG, async () => {
       const names = await topics();
-      const abandoned = foreign.producer({ transactionalId: names.from, idempotent: true, maxInFlightRequests: 1 });
+      const abandoned = kafkajs.producer({ transactionalId: names.from, idempotent: true, maxInFlightRequests: 1 });
       await abandoned.connect();
       const transaction = await abandoned.transaction();
       await transaction.send({ topic: names.to, messages: [{ value: "-1" }] });
       const result = await run(routeOf(names, KAFKA_URL, { exit_on_empty: true }));
       expect(result.outcome, describeError(result.error)).toBe("completed");
-      expect(await seenIn(names.to)).toEqual(ALL);
+      expect(await valuesIn(names.to)).toEqual(ALL);
       await expect(transaction.commit()).rejects.toThrow();
       await abandoned.disconnect();
     });
 
     it("skips aborted transactions, and drains up to the first open one", LONG, async () => {
       const names = await topics();
-      const other = foreign.producer({ transactionalId: freshName(), idempotent: true, maxInFlightRequests: 1 });
+      const other = kafkajs.producer({ transactionalId: freshName(), idempotent: true, maxInFlightRequests: 1 });
       await other.connect();
-      const [given, open] = [[{ value: "-1" }], [{ value: "-2" }]];
-      const up = await other.transaction();
-      await up.send({ topic: names.from, messages: given });
-      await up.abort();
-      const held = await other.transaction();
-      await held.send({ topic: names.from, messages: open });
+      const [abortedMessages, open] = [[{ value: "-1" }], [{ value: "-2" }]];
+      const aborted = await other.transaction();
+      await aborted.send({ topic: names.from, messages: abortedMessages });
+      await aborted.abort();
+      const pending = await other.transaction();
+      await pending.send({ topic: names.from, messages: open });
       const result = await run(routeOf(names, KAFKA_URL, { exit_on_empty: true }));
       expect(result.outcome, describeError(result.error)).toBe("completed");
-      expect(await seenIn(names.to)).toEqual(ALL);
-      await held.abort();
+      expect(await valuesIn(names.to)).toEqual(ALL);
+      await pending.abort();
       await other.disconnect();
     });
 

@@ -2,9 +2,9 @@ import { eventually, FaultProxy } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { AdvertisingProxy, API } from "./advertising-proxy.ts";
 import { addressOf, KAFKA_URL, withKafka } from "./server.ts";
-import { ALL, bridge, COUNT, committed, LONG, routeOf, seenIn, topics } from "./transactions.ts";
+import { ALL, bridge, COUNT, committed, LONG, routeOf, valuesIn, topics } from "./transactions.ts";
 
-const IMPATIENT = [["socket.timeout.ms", "1000"]];
+const SHORT_TIMEOUT = [["socket.timeout.ms", "1000"]];
 
 /** The requests whose responses are lost in turn, during a transaction and during recovery. */
 const LOST: readonly (readonly number[])[] = [
@@ -17,7 +17,7 @@ const LOST: readonly (readonly number[])[] = [
 
 await withKafka(() => {
   describe("a route from kafka to kafka with a transactional_id", () => {
-    it("loses nothing and repeats nothing when it is cut off again and again", LONG, async () => {
+    it("neither loses nor duplicates messages when it is disconnected repeatedly", LONG, async () => {
       const names = await topics();
       const advertising = await AdvertisingProxy.to(addressOf(KAFKA_URL));
       await using proxy = await FaultProxy.to(advertising.address);
@@ -38,28 +38,30 @@ await withKafka(() => {
       await eventually(async () => (await committed(names.from)) === COUNT, "everything to be committed", 60_000);
       await route.stop();
       advertising.close();
-      expect(await seenIn(names.to)).toEqual(ALL);
+      expect(await valuesIn(names.to)).toEqual(ALL);
     });
 
     it.each(["cut", "silent"] as const)(
-      "repeats nothing when the answer to a commit is lost: %s",
+      "duplicates nothing when the response to a commit is lost: %s",
       LONG,
-      async (how) => {
+      async (mode) => {
         const names = await topics();
         const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
         const url = `${proxy.address.host}:${proxy.address.port}`;
-        const output = { kafka: { url, topic: names.to, transactional_id: names.from, producer_options: IMPATIENT } };
+        const output = {
+          kafka: { url, topic: names.to, transactional_id: names.from, producer_options: SHORT_TIMEOUT },
+        };
         const route = bridge().route("r", routeOf(names, url, { output }));
         await route.start();
         for (let lost = 0; lost < 5; lost++) {
-          proxy.swallow(API.END_TXN, 1, how);
-          await eventually(() => proxy.leftToSwallow(API.END_TXN) === 0, "a transaction", 30_000);
+          proxy.dropResponses(API.END_TXN, 1, mode);
+          await eventually(() => proxy.remainingDrops(API.END_TXN) === 0, "a transaction", 30_000);
         }
         await eventually(async () => (await committed(names.from)) === COUNT, "everything to be committed", 60_000);
         expect(route.status().reconnects).toBeGreaterThan(0);
         await route.stop();
         proxy.close();
-        expect(await seenIn(names.to)).toEqual(ALL);
+        expect(await valuesIn(names.to)).toEqual(ALL);
       },
     );
 
@@ -74,16 +76,16 @@ await withKafka(() => {
       const route = bridge().route("r", routeOf(names, url, { output, batch_size: 10 }));
       await route.start();
       for (const apis of LOST) {
-        for (const api of apis) proxy.swallow(api, 1, "cut");
-        const isOver = (): boolean => apis.every((api) => proxy.leftToSwallow(api) === 0);
-        await eventually(isOver, `lost answers of ${apis.join(" and ")}`, 30_000);
+        for (const api of apis) proxy.dropResponses(api, 1, "cut");
+        const isOver = (): boolean => apis.every((api) => proxy.remainingDrops(api) === 0);
+        await eventually(isOver, `lost responses to ${apis.join(" and ")}`, 30_000);
         const before = await committed(names.from);
         await eventually(async () => (await committed(names.from)) > before, "some transactions", 30_000);
       }
       await eventually(async () => (await committed(names.from)) === COUNT, "everything to be committed", 60_000);
       await route.stop();
       proxy.close();
-      expect(await seenIn(names.to)).toEqual(ALL);
+      expect(await valuesIn(names.to)).toEqual(ALL);
     });
   });
 });

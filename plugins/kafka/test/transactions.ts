@@ -7,7 +7,7 @@ import { freshName } from "./server.ts";
 
 export const LONG = { timeout: 90_000 };
 export const COUNT = 3000;
-const QUICK = [
+const FAST_OPTIONS = [
   ["heartbeat.interval.ms", "200"],
   ["session.timeout.ms", "6000"],
   ["fetch.wait.max.ms", "50"],
@@ -25,15 +25,15 @@ export async function topics(): Promise<{ readonly from: string; readonly to: st
 export function routeOf(
   { from, to }: { readonly from: string; readonly to: string },
   url: string,
-  more: object = {},
+  extra: object = {},
 ): object {
   return {
     batch_size: 100,
     reconnect_interval_ms: 50,
     startup_timeout_ms: 20_000,
-    input: { kafka: { url, topic: from, group_id: from, consumer_options: QUICK } },
+    input: { kafka: { url, topic: from, group_id: from, consumer_options: FAST_OPTIONS } },
     output: { kafka: { url, topic: to, transactional_id: from } },
-    ...more,
+    ...extra,
   };
 }
 
@@ -46,7 +46,7 @@ export async function run(config: object): Promise<RouteResult> {
 }
 
 /** The records visible to a read_committed consumer. */
-export async function seenIn(topic: string): Promise<number[]> {
+export async function valuesIn(topic: string): Promise<number[]> {
   return (await readAll(topic)).map(({ message }) => Number(message.value!.toString())).sort((a, b) => a - b);
 }
 

@@ -11,7 +11,7 @@ import plugin from "../src/index.ts";
 import { createTopic, withAdmin } from "./admin.ts";
 import { withoutRecordFields } from "./headers.ts";
 import { produceRaw, rawBatches } from "./raw-batches.ts";
-import { headerPairs, readAll, shown } from "./records.ts";
+import { headerPairs, readAll, toRecordedBytes } from "./records.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 /** Recorded runs of mq-bridge: what it read, wrote and committed. */
@@ -46,7 +46,7 @@ interface Vector {
 }
 
 /** `ours.json` marks a deliberate difference, which docs/compatibility.md also lists. */
-interface Ours extends Partial<Vector> {
+interface Overrides extends Partial<Vector> {
   readonly why?: string;
   readonly expected?: unknown;
 }
@@ -62,8 +62,8 @@ await withKafka(() => {
       text
         .replace(/\b((?:[vg]|nowhere)[45]\d\d[a-z]?)\b/g, `${unique}-$1`)
         .replace('"topic": "r"', `"topic": "${unique}-r"`);
-    const ours = JSON.parse(rename(await dir.read("ours.json").catch(() => "{}"))) as Ours;
-    const vector = { ...(JSON.parse(rename(await dir.read("vector.json"))) as Vector), ...ours };
+    const overrides = JSON.parse(rename(await dir.read("ours.json").catch(() => "{}"))) as Overrides;
+    const vector = { ...(JSON.parse(rename(await dir.read("vector.json"))) as Vector), ...overrides };
     const document = rename(await dir.read("config.yaml")).replaceAll("@KAFKA@", KAFKA_URL);
     const config = (parse(document) as Record<string, unknown>)["r"];
     const run = new Run(config, name.includes("default-topic") ? `${unique}-r` : "r", dir, unique);
@@ -74,18 +74,18 @@ await withKafka(() => {
     expect(await run.end(), "exit code").toBe(vector.observed.exit_code);
     for (const operation of vector.after) await run.perform(operation);
 
-    const wanted = await readFile(new URL("expected.json", source), "utf8").catch(() => "{}");
-    const recorded = ours.expected ?? expectation(rename(wanted));
+    const recording = await readFile(new URL("expected.json", source), "utf8").catch(() => "{}");
+    const recorded = overrides.expected ?? expectation(rename(recording));
     if (name.includes("kafka-to-kafka")) expectFaithfulCopy(recorded, vector);
-    expect(JSON.parse(withoutIdPrefixes(JSON.stringify(run.seen)))).toEqual(
+    expect(JSON.parse(withoutIdPrefixes(JSON.stringify(run.observed)))).toEqual(
       JSON.parse(withoutIdPrefixes(JSON.stringify(recorded))),
     );
     for (const [output, { expected }] of Object.entries(vector.outputs)) {
-      const [got, want] = await Promise.all([
+      const [actual, want] = await Promise.all([
         dir.read(output).catch(() => ""),
         readFile(new URL(expected, source), "utf8"),
       ]);
-      expect(lines(withoutIdPrefixes(got)), output).toEqual(lines(withoutIdPrefixes(rename(want))));
+      expect(lines(withoutIdPrefixes(actual)), output).toEqual(lines(withoutIdPrefixes(rename(want))));
     }
   });
 });
@@ -110,8 +110,8 @@ function expectFaithfulCopy(recorded: unknown, { before }: Vector): void {
   const { records } = recorded as { records: { key: unknown; value: unknown; headers: [string, string][] }[] };
   for (const [offset, record] of records.entries()) {
     const key = bytesOf(messages[offset]!.key ?? null);
-    record.key = shown(key);
-    record.value = shown(bytesOf(messages[offset]!.value));
+    record.key = toRecordedBytes(key);
+    record.value = toRecordedBytes(bytesOf(messages[offset]!.value));
     if (key?.length === 16) record.headers[0]![1] = offset.toString(16).padStart(32, "0");
   }
 }
@@ -123,17 +123,17 @@ function withoutIdPrefixes(text: string): string {
 
 /** Lines in any order between partitions, with their metadata sorted. */
 function lines(text: string): unknown[] {
-  const shownLines = text.split("\n").map((line) => {
+  const normalized = text.split("\n").map((line) => {
     if (!line.startsWith("{")) return line;
     const { metadata, ...rest } = JSON.parse(line) as { metadata?: Record<string, string> };
     const sorted = [...withoutRecordFields(Object.entries(metadata ?? {}))].sort(([a], [b]) => (a < b ? -1 : 1));
     return JSON.stringify({ ...rest, metadata: Object.fromEntries(sorted) });
   });
-  return shownLines.sort();
+  return normalized.sort();
 }
 
 class Run {
-  readonly seen: Record<string, unknown> = {};
+  readonly observed: Record<string, unknown> = {};
   private readonly bridge: Bridge;
   private readonly route: Route | undefined;
   private readonly dir: TempDir;
@@ -177,7 +177,7 @@ class Run {
       case "wait_offset":
         return void (await eventually(
           async () => {
-            const offsets = (await this.look({ ...operation, op: "kafka.offsets" })) as { offset: number }[];
+            const offsets = (await this.inspect({ ...operation, op: "kafka.offsets" })) as { offset: number }[];
             return offsets.some(({ offset }) => offset >= operation.n);
           },
           "the commit",
@@ -190,18 +190,18 @@ class Run {
           20_000,
         ));
       default:
-        this.seen[as!] = await this.look(operation);
+        this.observed[as!] = await this.inspect(operation);
     }
   }
 
-  private async look({ op, topic, group }: Operation): Promise<unknown> {
+  private async inspect({ op, topic, group }: Operation): Promise<unknown> {
     switch (op) {
       case "kafka.read":
         return (await readAll(topic)).map(({ partition, message: { offset, key, value, headers } }) => ({
           partition,
           offset: Number(offset),
-          key: shown(key),
-          value: shown(value),
+          key: toRecordedBytes(key),
+          value: toRecordedBytes(value),
           headers: headerPairs(headers)
             // mq-bridge does not write these dead-letter details.
             .filter(([name]) => !name.startsWith("mqb.dlq."))
@@ -233,13 +233,13 @@ class Run {
       const all = (await admin.listGroups()).groups.map(({ groupId }) => groupId);
       const candidates = all.filter((id) => id.includes(this.unique) || id.startsWith("event-sub-"));
       const { groups } = await admin.describeGroups(candidates);
-      const ours = groups.filter(
+      const relevant = groups.filter(
         ({ groupId, members }) =>
           groupId.includes(this.unique) ||
           groupId === this.subscriberGroup ||
           members.some(({ memberMetadata }) => memberMetadata.includes(this.unique)),
       );
-      return ours.map(({ groupId, state, protocol, members }) => {
+      return relevant.map(({ groupId, state, protocol, members }) => {
         if (groupId.startsWith("event-sub-")) this.subscriberGroup = groupId;
         return {
           group: groupId.replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/, "<UUID7>"),

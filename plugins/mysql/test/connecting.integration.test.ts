@@ -61,7 +61,7 @@ describe("TLS", () => {
     try {
       expect(await through(`ssl-mode=VERIFY_CA&ssl-ca=${CA}`)).not.toBe("");
       await expect(through(`ssl-mode=VERIFY_IDENTITY&ssl-ca=${CA}`)).rejects.toMatchObject({
-        code: "MQB_TLS_WRONG_NAME",
+        code: "MQB_TLS_HOSTNAME_MISMATCH",
       });
     } finally {
       other.close();

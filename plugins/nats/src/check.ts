@@ -77,10 +77,10 @@ function* checkInput(config: NatsConfig): Iterable<Diagnostic> {
 function checkUnused(config: NatsConfig, side: CheckContext["side"]): Diagnostic[] {
   const unused = (fields: readonly Field[], reason: string): Diagnostic[] =>
     fields.filter((field) => config[field]).map((field) => noEffect(field, reason));
-  const found = config.no_jetstream ? unused([...STREAM_FIELDS, "deliver_policy"], "no_jetstream is set") : [];
-  if (side === "input") return found;
-  if (!config.request_reply) return [...found, ...unused(["request_timeout_ms"], "request_reply is not set")];
-  return config.no_jetstream ? found : unused([...STREAM_FIELDS, "stream"], "request_reply uses core NATS");
+  const diagnostics = config.no_jetstream ? unused([...STREAM_FIELDS, "deliver_policy"], "no_jetstream is set") : [];
+  if (side === "input") return diagnostics;
+  if (!config.request_reply) return [...diagnostics, ...unused(["request_timeout_ms"], "request_reply is not set")];
+  return config.no_jetstream ? diagnostics : unused([...STREAM_FIELDS, "stream"], "request_reply uses core NATS");
 }
 
 function invalid(field: Field, message: string, hint?: string): Diagnostic {

@@ -79,12 +79,12 @@ export class Requests<Item extends Outgoing> {
     this.inFlight += records.length;
     try {
       for (const [index, record] of records.entries()) publish(client, record, `${this.inbox}.${id}.${index}`);
-      for (let waits = true; waits && batch.remaining > 0; ) {
+      for (let keepWaiting = true; keepWaiting && batch.remaining > 0; ) {
         const before = batch.remaining;
         const isQueued = this.batches.keys().next().value !== id;
         await batch.done.wait(signal, this.options.timeoutMs);
         signal.throwIfAborted();
-        waits = this.options.isIdleTimeout && (isQueued || batch.remaining < before);
+        keepWaiting = this.options.isIdleTimeout && (isQueued || batch.remaining < before);
       }
       return records.map((record, index) => batch.outcomes[index] ?? failed(this.options.timeoutError(record)));
     } finally {

@@ -75,8 +75,8 @@ export class Streams {
   async ensureForOutput(): Promise<void> {
     const { config, log, route, target } = this.context;
     const name = config.stream;
-    const own = name == null ? undefined : await this.find(name);
-    if (own && this.captures(own)) return;
+    const configured = name == null ? undefined : await this.find(name);
+    if (configured && this.captures(configured)) return;
     // A template can also match the subjects of unrelated streams.
     const other = this.isTemplate && name != null ? undefined : await this.findBySubject();
     if (other !== undefined) {
@@ -85,7 +85,7 @@ export class Streams {
     } else if (name == null) {
       const hint = "set stream to create one, or no_jetstream: true to publish without storing";
       throw errors.INVALID_CONFIG({ target, reason: "no stream captures the subject" }, { hint });
-    } else if (own) throw this.notCaptured(own);
+    } else if (configured) throw this.notCaptured(configured);
     else await this.ensure(name);
   }
 

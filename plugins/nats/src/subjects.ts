@@ -22,13 +22,13 @@ export function patternOf(subject: string): string {
 
 /** Whether `pattern` matches every subject that `subject` matches. */
 export function covers(pattern: string, subject: string): boolean {
-  const [wanted, tokens] = [pattern.split("."), subject.split(".")];
-  for (const [i, expected] of wanted.entries()) {
+  const [patternTokens, tokens] = [pattern.split("."), subject.split(".")];
+  for (const [i, expected] of patternTokens.entries()) {
     if (expected === ">") return i < tokens.length;
     const token = tokens[i];
     if (token === undefined || token === ">" || (expected !== "*" && expected !== token)) return false;
   }
-  return wanted.length === tokens.length;
+  return patternTokens.length === tokens.length;
 }
 
 /** Whether some subject matches both patterns. */

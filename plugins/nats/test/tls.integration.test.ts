@@ -42,8 +42,8 @@ describe.skipIf(!hasBinary)("TLS", () => {
   it.each<[string, string, Partial<NatsOptions>, string, string]>([
     ["no authority for it", tls(pem.server), {}, "MQB_TLS_UNTRUSTED", "localhost"],
     ["another authority", tls(pem.server), { tls: { ca_file: pem.otherCa } }, "MQB_TLS_UNTRUSTED", pem.otherCa],
-    ["another name", tls(pem.otherName), { tls: { ca_file: pem.ca } }, "MQB_TLS_WRONG_NAME", "localhost"],
-    ["an expired certificate", tls(pem.expired), { tls: { ca_file: pem.ca } }, "MQB_TLS_NOT_VALID_NOW", "localhost"],
+    ["another name", tls(pem.otherName), { tls: { ca_file: pem.ca } }, "MQB_TLS_HOSTNAME_MISMATCH", "localhost"],
+    ["an expired certificate", tls(pem.expired), { tls: { ca_file: pem.ca } }, "MQB_TLS_EXPIRED", "localhost"],
     ["a missing file", tls(pem.server), { tls: { ca_file: "/none.pem" } }, "MQB_TLS_FILE", "/none.pem"],
     ["a server without TLS", "", { tls: { ca_file: pem.ca } }, "MQB_INVALID_CONFIG", "localhost"],
   ])("fails to start with %s", async (_, server, config, code, named) => {

@@ -84,7 +84,7 @@ describe("TLS", () => {
         { url: through("sslmode=verify-full"), tls: authority(CA) },
         { url: through(""), tls: { ...authority(CA), required: true } },
       ])
-        await expect(isEncrypted(change)).rejects.toMatchObject({ code: "MQB_TLS_WRONG_NAME", kind: "config" });
+        await expect(isEncrypted(change)).rejects.toMatchObject({ code: "MQB_TLS_HOSTNAME_MISMATCH", kind: "config" });
     } finally {
       other.close();
     }

@@ -28,14 +28,14 @@ function checkClientSource(config: WebSocketSettings): readonly Diagnostic[] {
 
 function checkListener({ url, tls, path, first_message }: WebSocketSettings): readonly Diagnostic[] {
   const address = listenAddress(url);
-  const found = [...checkTls(address.scheme === "wss" ? { ...tls, required: true } : tls, ["tls"], "listener")];
+  const diagnostics = [...checkTls(address.scheme === "wss" ? { ...tls, required: true } : tls, ["tls"], "listener")];
   if (address.path !== undefined && path)
-    found.push(invalid("path", `the address "${url}" already contains a path`, "remove one of the two paths"));
+    diagnostics.push(invalid("path", `the address "${url}" already contains a path`, "remove one of the two paths"));
   if (first_message != null)
-    found.push(
+    diagnostics.push(
       invalid("first_message", "first_message applies to a client, but this input listens", "set connect: true"),
     );
-  return found;
+  return diagnostics;
 }
 
 function invalid(name: string, message: string, hint: string): Diagnostic {

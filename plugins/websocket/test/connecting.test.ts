@@ -116,14 +116,14 @@ describe("TLS of an output", () => {
       { cert_file: files.otherName.cert, key_file: files.otherName.key },
       { ca_file: ca },
       "localhost",
-      { code: "MQB_TLS_WRONG_NAME", kind: "config" },
+      { code: "MQB_TLS_HOSTNAME_MISMATCH", kind: "config" },
     ],
     [
       "is rejected for an expired certificate",
       { cert_file: files.expired.cert, key_file: files.expired.key },
       { ca_file: ca },
       "localhost",
-      { code: "MQB_TLS_NOT_VALID_NOW", kind: "config" },
+      { code: "MQB_TLS_EXPIRED", kind: "config" },
     ],
   ];
 
@@ -158,7 +158,7 @@ describe("TLS of an output", () => {
     await publisher.send(batchOf([new Message("known")]), never());
     expect((await consumer.receive(1, never())).batch.at(0).text()).toBe("known");
     expect(await failure({ url: wss, tls: { ca_file: ca } })).toMatchObject({
-      code: "MQB_TLS_REFUSED",
+      code: "MQB_TLS_HANDSHAKE_REJECTED",
       kind: "config",
     });
     await publisher.close();

@@ -30,6 +30,7 @@ export async function createAgent(
     checkServerIdentity: (_: string, cert: PeerCertificate) => checkServerIdentity(host, cert),
     ...tls,
   };
-  agent.connect = (request, given) => connect(request, { ...given, ...toOrigin } as typeof given);
+  agent.connect = (request, connectOptions) =>
+    connect(request, { ...connectOptions, ...toOrigin } as typeof connectOptions);
   return agent;
 }

@@ -93,8 +93,8 @@ export class HttpClient {
     this.options = options;
     this.context = context;
     const authorization = options.auth ? undefined : basicAuthorization(this.url);
-    const given = Object.entries(options.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]);
-    this.headers = { ...(authorization && { authorization }), ...Object.fromEntries(given) };
+    const original = Object.entries(options.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]);
+    this.headers = { ...(authorization && { authorization }), ...Object.fromEntries(original) };
   }
 
   /**

@@ -55,8 +55,8 @@ export function basicAuthorization({ username, password }: URL): string | undefi
 export function forwardThrough(proxy: URL, origin: URL): Dispatcher.DispatcherComposeInterceptor {
   const authorization = basicAuthorization(proxy);
   return (dispatch) => (request, handler) => {
-    const given = request.headers ?? {};
-    const flat = (Array.isArray(given) ? given : Object.entries(given).flat()) as string[];
+    const original = request.headers ?? {};
+    const flat = (Array.isArray(original) ? original : Object.entries(original).flat()) as string[];
     const headers = flat.filter((_, i) => !/^(?:host|proxy-authorization)$/i.test(flat[i - (i % 2)]!));
     headers.push("host", origin.host, ...(authorization ? ["proxy-authorization", authorization] : []));
     return dispatch({ ...request, path: origin.origin + request.path, headers }, handler);

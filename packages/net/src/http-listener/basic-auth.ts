@@ -14,9 +14,9 @@ export function basicAuth(credentials: readonly string[]): BasicAuth {
   return (header) => {
     const encoded = /^basic +(.*)$/i.exec(header ?? "")?.[1]?.trim();
     if (encoded === undefined) return "invalid";
-    const given = Buffer.from(encoded, "base64");
-    if (!BASE64.test(encoded) || !given.includes(":")) return "malformed";
-    return timingSafeEqual(digest(given), expected) ? "valid" : "invalid";
+    const decoded = Buffer.from(encoded, "base64");
+    if (!BASE64.test(encoded) || !decoded.includes(":")) return "malformed";
+    return timingSafeEqual(digest(decoded), expected) ? "valid" : "invalid";
   };
 }
 

@@ -54,11 +54,11 @@ export class Listener {
    * use.
    */
   mount(mount: Mount, failed: (error: unknown) => void): MountHandle {
-    const before = this.mounts.add(mount);
-    if (before) {
+    const existing = this.mounts.add(mount);
+    if (existing) {
       const { path = "any path", method = "any method" } = mount;
       const what = `${method} ${path}`;
-      throw errors.MOUNT_CONFLICT({ address: this.address, what, route: mount.route, other: before.route });
+      throw errors.MOUNT_CONFLICT({ address: this.address, what, route: mount.route, other: existing.route });
     }
     this.watchers.add(failed);
     if (mount.upgrade) this.server.enableUpgrades();

@@ -28,8 +28,8 @@ export class Mounts {
   add(mount: Mount): Mount | undefined {
     const methods = this.methodsOf(mount.path);
     const method = mount.method ?? ANY;
-    const before = methods.get(method);
-    if (before && !this.closed.delete(before)) return before;
+    const existing = methods.get(method);
+    if (existing && !this.closed.delete(existing)) return existing;
     methods.set(method, mount);
     return undefined;
   }

@@ -63,8 +63,8 @@ export async function openListener(options: ListenOptions, context: ListenContex
       context,
     );
   };
-  const shared = await context.share(keyOf(formatAddress(address), address.port, context), create, (one) =>
-    one.close(),
+  const shared = await context.share(keyOf(formatAddress(address), address.port, context), create, (listener) =>
+    listener.close(),
   );
   const { settings, route: other } = shared.value;
   for (const [field, value] of Object.entries(sharedSettings)) {

@@ -11,16 +11,16 @@ export class Sniffer {
   private readonly h2c: Http2Server;
   private readonly pending = new Set<Socket>();
   private readonly timeoutMs: number;
-  private readonly take: (socket: Socket) => void;
+  private readonly serveHttp1: (socket: Socket) => void;
 
   /** Takes over the new connections of the server. */
   constructor(server: Server, h2c: Http2Server, timeoutMs: number) {
     this.h2c = h2c;
     this.timeoutMs = timeoutMs;
-    const own = server.listeners("connection") as ((socket: Socket) => void)[];
+    const listeners = server.listeners("connection") as ((socket: Socket) => void)[];
     server.removeAllListeners("connection");
-    this.take = (socket) => {
-      for (const one of own) one.call(server, socket);
+    this.serveHttp1 = (socket) => {
+      for (const listener of listeners) listener.call(server, socket);
     };
     server.on("connection", (socket) => this.wait(socket, undefined));
   }
@@ -30,38 +30,38 @@ export class Sniffer {
     for (const socket of this.pending) socket.destroy();
   }
 
-  private wait(socket: Socket, before: Buffer | undefined): void {
+  private wait(socket: Socket, previous: Buffer | undefined): void {
     this.pending.add(socket);
-    const gone = (): void => {
+    const untrack = (): void => {
       this.pending.delete(socket);
     };
-    const failed = (): void => {
+    const destroy = (): void => {
       socket.destroy();
     };
-    socket.on("error", failed);
-    socket.once("close", gone);
-    socket.setTimeout(this.timeoutMs, failed);
+    socket.on("error", destroy);
+    socket.once("close", untrack);
+    socket.setTimeout(this.timeoutMs, destroy);
     socket.once("data", (chunk: Buffer) => {
       socket.pause();
-      socket.off("error", failed);
-      socket.off("close", gone);
-      socket.off("timeout", failed);
+      socket.off("error", destroy);
+      socket.off("close", untrack);
+      socket.off("timeout", destroy);
       socket.setTimeout(0);
-      gone();
-      const seen = before ? Buffer.concat([before, chunk]) : chunk;
-      if (seen.length < PREFACE.length && seen.equals(PREFACE.subarray(0, seen.length))) {
-        this.wait(socket, seen);
+      untrack();
+      const received = previous ? Buffer.concat([previous, chunk]) : chunk;
+      if (received.length < PREFACE.length && received.equals(PREFACE.subarray(0, received.length))) {
+        this.wait(socket, received);
         socket.resume();
         return;
       }
-      socket.unshift(seen);
-      if (seen.subarray(0, PREFACE.length).equals(PREFACE)) {
+      socket.unshift(received);
+      if (received.subarray(0, PREFACE.length).equals(PREFACE)) {
         // The HTTP/1 server allows half-open sockets, which the HTTP/2 server would never close.
         socket.allowHalfOpen = false;
         this.h2c.emit("connection", socket);
       } else {
         this.http1(socket);
-        this.take(socket);
+        this.serveHttp1(socket);
       }
       process.nextTick(() => socket.resume());
     });

@@ -9,7 +9,7 @@ export function negotiateEncoding(header: string | string[] | undefined): CodecN
   const weights = new Map<string, number>();
   for (const part of String(header).split(",")) {
     const [name = "", ...parameters] = part.split(";").map((text) => text.trim().toLowerCase());
-    const quality = parameters.find((one) => one.startsWith("q="));
+    const quality = parameters.find((parameter) => parameter.startsWith("q="));
     const weight = quality === undefined ? 1 : Number(quality.slice(2));
     if (name !== "" && weight >= 0) weights.set(name === "x-gzip" ? "gzip" : name, weight);
   }

@@ -6,9 +6,9 @@ import type { Owner } from "./entry.ts";
 import { Exchange } from "./exchange.ts";
 import { StreamExchange } from "./stream-exchange.ts";
 
-type Started = Exchange | StreamExchange;
+type ActiveExchange = Exchange | StreamExchange;
 
-interface Waiting {
+interface QueuedRequest {
   readonly request: Request;
   readonly response: Response;
   readonly expectsContinue: boolean;
@@ -34,12 +34,12 @@ const MAX_CHECK_INTERVAL_MS = 500;
 export class Admission {
   private readonly context: SourceContext;
   private readonly consumer: Owner;
-  private readonly open = new Set<Started>();
-  private waiting: Waiting[] = [];
+  private readonly open = new Set<ActiveExchange>();
+  private waiting: QueuedRequest[] = [];
   private readonly checkIntervalMs: number;
   private readonly maxWaiting: number;
   private cancelCheck: (() => void) | undefined;
-  private closedWith: string | undefined;
+  private closeReason: string | undefined;
   private admitting = false;
   active = 0;
 
@@ -53,7 +53,7 @@ export class Admission {
     );
   }
 
-  take(request: Request, response: Response, expectsContinue: boolean): void {
+  handle(request: Request, response: Response, expectsContinue: boolean): void {
     const encoding = request.headers["content-encoding"];
     const codings = encoding === undefined ? NONE : codingsOf(encoding);
     const rejection = this.validate(request, codings);
@@ -71,7 +71,7 @@ export class Admission {
   }
 
   finished(request: object): void {
-    this.open.delete(request as Started);
+    this.open.delete(request as ActiveExchange);
     this.active -= 1;
     // A request that is rejected immediately finishes inside `admit`, which must not recurse.
     if (this.admitting) return;
@@ -84,13 +84,13 @@ export class Admission {
   }
 
   close(text: string): void {
-    this.closedWith = text;
+    this.closeReason = text;
     this.cancelCheck?.();
     this.cancelCheck = undefined;
     for (const { request, response } of this.waiting)
       respondEarly(request, response, 503, text, { "retry-after": "1" });
     this.waiting = [];
-    for (const one of [...this.open]) one.reject(503, text);
+    for (const exchange of [...this.open]) exchange.reject(503, text);
     this.open.clear();
   }
 
@@ -98,7 +98,7 @@ export class Admission {
   private validate(request: Request, codings: readonly string[]): Rejection | undefined {
     const { auth, maxBodyBytes, streamable } = this.context.settings;
     const { headers } = request;
-    if (this.closedWith !== undefined) return { status: 503, text: this.closedWith, headers: RETRY_AFTER };
+    if (this.closeReason !== undefined) return { status: 503, text: this.closeReason, headers: RETRY_AFTER };
     if (auth) {
       const credentials = auth(headers.authorization);
       if (credentials === "malformed") return { status: 400, text: "Malformed credentials" };
@@ -112,10 +112,10 @@ export class Admission {
     }
     if (codings.length === 0) return undefined;
     if (streamable) return { status: 415, text: "A streamed body cannot be compressed" };
-    const unknown = codings.length > 2 ? "more than two" : codings.find((one) => !CODINGS.has(one));
+    const unknown = codings.length > 2 ? "more than two" : codings.find((coding) => !CODINGS.has(coding));
     if (unknown === undefined) return undefined;
     const text = `Content-Encoding ${unknown} is not supported`;
-    return { status: 415, text, headers: { "accept-encoding": ACCEPTED } };
+    return { status: 415, text, headers: { "accept-encoding": ACCEPT_ENCODING } };
   }
 
   private admit(): void {
@@ -128,13 +128,13 @@ export class Admission {
   private start(request: Request, response: Response, expectsContinue: boolean, codings: readonly string[]): void {
     this.active += 1;
     const { context, consumer } = this;
-    const started = context.settings.streamable
+    const exchange = context.settings.streamable
       ? new StreamExchange(request, response, context, consumer)
       : new Exchange(request, response, codings, context, consumer);
-    started.since = context.clock.monotonic();
-    this.open.add(started);
+    exchange.since = context.clock.monotonic();
+    this.open.add(exchange);
     this.scheduleCheck();
-    started.read(expectsContinue);
+    exchange.read(expectsContinue);
   }
 
   private rejectOverload(request: Request, response: Response): void {
@@ -151,10 +151,10 @@ export class Admission {
     const { timeoutMs, queueTimeoutMs } = this.context.settings;
     const now = this.context.clock.monotonic();
     this.consumer.expire(now);
-    for (const one of this.open) {
+    for (const exchange of this.open) {
       // A closed connection notifies only the response that it was writing, not the pipelined ones.
-      if (one.isAbandoned) one.closed();
-      else if (now - one.since > timeoutMs) one.expire();
+      if (exchange.isAbandoned) exchange.closed();
+      else if (now - exchange.since > timeoutMs) exchange.expire();
     }
     while (this.waiting.length > 0 && now - this.waiting[0]!.since > queueTimeoutMs) {
       const { request, response } = this.waiting.shift()!;
@@ -164,7 +164,7 @@ export class Admission {
   };
 }
 
-const ACCEPTED = [...CODINGS].join(", ");
+const ACCEPT_ENCODING = [...CODINGS].join(", ");
 
 /** Duplicate Host headers can be used to confuse proxies. */
 function hasSeveralHosts(raw: readonly string[]): boolean {

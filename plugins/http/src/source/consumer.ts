@@ -1,6 +1,7 @@
 import type { Clock, Consumer, Delivery, EndpointStatus } from "@mqb/core/plugin";
 import type { Request, Response } from "@mqb/net/http-listener";
-import { errors } from "../errors.ts";
+import { errors } from "@mqb/sdk";
+import { httpErrors } from "../errors.ts";
 import { Admission } from "./admission.ts";
 import type { SourceContext } from "./context.ts";
 import { EMPTY_DELIVERY, HttpDelivery } from "./delivery.ts";
@@ -45,18 +46,18 @@ export class HttpConsumer implements Consumer, Owner {
     this.target = registration.target;
   }
 
-  readonly take = (request: Request, response: Response, expectsContinue: boolean): void => {
-    this.admission.take(request, response, expectsContinue);
+  readonly handle = (request: Request, response: Response, expectsContinue: boolean): void => {
+    this.admission.handle(request, response, expectsContinue);
   };
 
   /** Called when the listener fails. */
   readonly failed = (error: unknown): void => {
-    this.failure = errors.LISTENER_FAILED({ address: this.target, reason: String(error) }, { cause: error });
+    this.failure = httpErrors.LISTENER_FAILED({ address: this.target, reason: String(error) }, { cause: error });
     this.stopWaiting(this.failure);
   };
 
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.closing) return Promise.reject(errors.CLOSED({ target: this.target }));
+    if (this.closing) return Promise.reject(errors.CLOSED({ target: `the http endpoint ${this.target}` }));
     if (this.failure !== undefined) return Promise.reject(this.failure);
     this.max = max;
     const delivery = this.gather();

@@ -1,5 +1,5 @@
 import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/core/plugin";
-import { errors } from "../errors.ts";
+import { errors } from "@mqb/sdk";
 import type { Entry } from "./entry.ts";
 
 /** A batch of requests. Committing it sends their responses. */
@@ -20,11 +20,14 @@ export class HttpDelivery implements Delivery {
     if (dispositions && dispositions.length !== entries.length) {
       return Promise.reject(new TypeError(`${dispositions.length} dispositions for a batch of ${entries.length}`));
     }
-    if (!this.settled(this)) return Promise.reject(errors.GONE({ target: "the listener" }));
+    if (!this.settled(this))
+      return Promise.reject(
+        errors.CLOSED({ target: "the listener", reason: "the requests of this batch were already rejected" }),
+      );
     let writing: Promise<void>[] | undefined;
     for (let i = 0; i < entries.length; i++) {
-      const later = settle(entries[i]!, dispositions?.[i]);
-      if (later) (writing ??= []).push(later);
+      const pending = settle(entries[i]!, dispositions?.[i]);
+      if (pending) (writing ??= []).push(pending);
     }
     return writing ? Promise.all(writing).then(() => undefined) : DONE;
   }

@@ -10,8 +10,8 @@ export function messageId(
   headers: IncomingHttpHeaders,
   { messageIdHeader, idempotencyHeader }: Pick<SourceSettings, "messageIdHeader" | "idempotencyHeader">,
 ): MessageId {
-  const given = headers[messageIdHeader];
-  if (typeof given === "string" && (UUID.test(given) || NUMBER.test(given))) return idFromText(given);
+  const value = headers[messageIdHeader];
+  if (typeof value === "string" && (UUID.test(value) || NUMBER.test(value))) return idFromText(value);
   const key = idempotencyHeader === undefined ? undefined : headers[idempotencyHeader];
   if (typeof key !== "string" || key === "") return freshId();
   return UUID.test(key) ? idFromText(key) : hashId(key);

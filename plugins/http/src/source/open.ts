@@ -1,7 +1,7 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
-import type { HttpConfig } from "../schema.ts";
+import type { HttpConfig } from "../config.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { registerWaitingCallers } from "../wire/waiting-callers.ts";
 import { HttpConsumer } from "./consumer.ts";
@@ -48,7 +48,7 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   const path = mountPath(config.path);
   const method = config.method?.toUpperCase();
   try {
-    const mount = listener.mount({ route: context.route, path, method, request: consumer.take }, consumer.failed);
+    const mount = listener.mount({ route: context.route, path, method, request: consumer.handle }, consumer.failed);
     const unregister =
       context.path === "input" && !config.fire_and_forget ? registerWaitingCallers(context) : undefined;
     // While the route reconnects, its path responds with 503 instead of 404.

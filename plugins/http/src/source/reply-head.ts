@@ -21,7 +21,7 @@ export interface HeadOptions {
   readonly dropped: (name: string) => void;
 }
 
-const ANY_BYTES = "application/octet-stream";
+const OCTET_STREAM = "application/octet-stream";
 const CONTENT_TYPE = "content-type";
 
 /** Builds the status and headers of a response from the reply's metadata. */
@@ -29,18 +29,18 @@ export function replyHead(request: Request, received: Message, reply: Message, o
   const headers: OutgoingHttpHeaders = Object.create(null);
   // Fast path for an echoed request, which avoids building its metadata.
   if (options.omitsRequestHeaders && reply === received) {
-    headers[CONTENT_TYPE] = request.headers[CONTENT_TYPE] ?? ANY_BYTES;
+    headers[CONTENT_TYPE] = request.headers[CONTENT_TYPE] ?? OCTET_STREAM;
     return { status: 200, headers, streams: false, bodyless: request.method === "HEAD", trailers: undefined };
   }
   const { metadata } = reply;
-  const own = received.metadata;
+  const requestMetadata = received.metadata;
   let trailers: Record<string, string> | undefined;
   let chunked = false;
   for (const [key, text] of metadata) {
     const name = key.toLowerCase();
-    if (name === "transfer-encoding") chunked ||= /chunked/i.test(text) && own.get(key) !== text;
+    if (name === "transfer-encoding") chunked ||= /chunked/i.test(text) && requestMetadata.get(key) !== text;
     if (name.startsWith(SOURCE_PREFIX) || FRAMING.has(name) || name === STATUS) continue;
-    if (name !== CONTENT_TYPE && own.get(key) === text) {
+    if (name !== CONTENT_TYPE && requestMetadata.get(key) === text) {
       if (options.omitsRequestHeaders || (options.wasDecoded && name === "content-encoding")) continue;
     }
     const value = name === "set-cookie" ? cookies(text) : encodeValue(text);
@@ -55,7 +55,7 @@ export function replyHead(request: Request, received: Message, reply: Message, o
   }
   const status = statusOf(metadata.get(STATUS));
   // A reply with an explicit status gets no default content type.
-  if (!(CONTENT_TYPE in headers) && !metadata.has(STATUS)) headers[CONTENT_TYPE] = ANY_BYTES;
+  if (!(CONTENT_TYPE in headers) && !metadata.has(STATUS)) headers[CONTENT_TYPE] = OCTET_STREAM;
   const bodyless = status === 204 || status === 304 || request.method === "HEAD";
   // Trailers require a chunked body.
   if (bodyless || (request.httpVersionMajor === 1 && request.httpVersionMinor < 1)) trailers = undefined;

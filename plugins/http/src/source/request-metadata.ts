@@ -81,7 +81,7 @@ function addRaw(metadata: Map<string, string>, raw: readonly string[], prefix: s
 /** Splits a request target in origin or absolute form. */
 export function targetOf(target: string): { readonly path: string; readonly query: string } {
   const rest = target.startsWith("/") ? target : target.replace(/^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i, "");
-  const mark = rest.indexOf("?");
-  if (mark < 0) return { path: rest === "" ? "/" : rest, query: "" };
-  return { path: mark === 0 ? "/" : rest.slice(0, mark), query: rest.slice(mark + 1) };
+  const queryStart = rest.indexOf("?");
+  if (queryStart < 0) return { path: rest === "" ? "/" : rest, query: "" };
+  return { path: queryStart === 0 ? "/" : rest.slice(0, queryStart), query: rest.slice(queryStart + 1) };
 }

@@ -11,7 +11,7 @@ import type { SourceSettings } from "./settings.ts";
 const PROCESSED = "Message processed";
 export const FAILED = "Message processing failed";
 const ACCEPTED = "Message accepted for processing";
-const ANY_BYTES = "application/octet-stream";
+const OCTET_STREAM = "application/octet-stream";
 /** Bodies up to this size share one write with the headers, which saves about 20% per request. */
 const SINGLE_WRITE_BYTES = 4096;
 
@@ -21,8 +21,8 @@ export class Responder {
   private readonly codings: Codings;
   /** Whether no extra headers are configured. */
   private readonly isPlain: boolean;
-  readonly asIs: HeadOptions;
-  private readonly decoded: HeadOptions;
+  readonly headOptions: HeadOptions;
+  private readonly decodedHeadOptions: HeadOptions;
   /** Called for metadata that cannot be a header. */
   readonly dropped: (name: string) => void;
 
@@ -32,8 +32,8 @@ export class Responder {
     this.dropped = dropped;
     this.isPlain = settings.customHeaders.length === 0 && settings.requestIdHeader === undefined;
     const { omitsRequestHeaders } = settings;
-    this.asIs = { omitsRequestHeaders, wasDecoded: false, dropped };
-    this.decoded = { omitsRequestHeaders, wasDecoded: true, dropped };
+    this.headOptions = { omitsRequestHeaders, wasDecoded: false, dropped };
+    this.decodedHeadOptions = { omitsRequestHeaders, wasDecoded: true, dropped };
   }
 
   processed(request: Request, response: Response, message: Message): void {
@@ -55,8 +55,8 @@ export class Responder {
     return ["retryable", "connection"].includes(kindOf(error, "retryable"));
   }
 
-  reject(request: Request, response: Response, status: number, text: string, more: OutgoingHttpHeaders = {}): void {
-    respond(response, status, text, { ...this.extraHeaders(request, undefined), ...more });
+  reject(request: Request, response: Response, status: number, text: string, headers: OutgoingHttpHeaders = {}): void {
+    respond(response, status, text, { ...this.extraHeaders(request, undefined), ...headers });
   }
 
   /** Returns a promise only if the body must be compressed first. */
@@ -74,7 +74,7 @@ export class Responder {
       echo(request, response, payload);
       return undefined;
     }
-    const head = replyHead(request, received, reply, wasDecoded ? this.decoded : this.asIs);
+    const head = replyHead(request, received, reply, wasDecoded ? this.decodedHeadOptions : this.headOptions);
     if (!this.isPlain) Object.assign(head.headers, this.extraHeaders(request, received));
     if (compressFrom !== undefined && !head.streams && !head.bodyless && payload.length >= compressFrom) {
       const coding =
@@ -97,8 +97,8 @@ export class Responder {
     for (const [name, value] of this.settings.customHeaders) headers[name] = value;
     const { requestIdHeader } = this.settings;
     if (requestIdHeader === undefined) return headers;
-    const given = request.headers[requestIdHeader];
-    const id = typeof given === "string" ? given : message?.id;
+    const value = request.headers[requestIdHeader];
+    const id = typeof value === "string" ? value : message?.id;
     if (id !== undefined) headers[requestIdHeader] = id;
     return headers;
   }
@@ -132,7 +132,7 @@ function write(response: Response, head: Head, body: Uint8Array): void {
 
 function echo(request: Request, response: Response, body: Uint8Array): void {
   if (response.writableEnded || isDisconnected(response)) return;
-  const type = request.headers["content-type"] ?? ANY_BYTES;
+  const type = request.headers["content-type"] ?? OCTET_STREAM;
   response.writeHead(200, { "content-type": type, "content-length": body.length });
   if (request.method === "HEAD") response.end();
   else end(response, body);

@@ -1,5 +1,5 @@
 import { type BasicAuth, basicAuth } from "@mqb/net/http-listener";
-import type { HttpConfig } from "../schema.ts";
+import type { HttpConfig } from "../config.ts";
 import { type SignatureCheck, signatureCheck } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
 

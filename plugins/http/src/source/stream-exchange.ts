@@ -36,7 +36,7 @@ export class StreamExchange {
   private readonly items = new Set<StreamEntry>();
   /** Parsed items that wait for buffer capacity. */
   private backlog: StreamItem[] = [];
-  private taken = 0;
+  private backlogIndex = 0;
   private shared: Metadata | undefined;
   private count = 0;
   private paused = false;
@@ -131,14 +131,14 @@ export class StreamExchange {
   /** Queues items up to the buffer size. */
   private feed(): void {
     const { bufferSize } = this.context.settings;
-    while (this.taken < this.backlog.length && this.items.size < bufferSize && !needsDrain(this.response)) {
-      const entry = new StreamEntry(this, this.count++, this.backlog[this.taken++]!);
+    while (this.backlogIndex < this.backlog.length && this.items.size < bufferSize && !needsDrain(this.response)) {
+      const entry = new StreamEntry(this, this.count++, this.backlog[this.backlogIndex++]!);
       this.items.add(entry);
       this.owner.enqueue(entry);
     }
-    if (this.taken < this.backlog.length) return;
+    if (this.backlogIndex < this.backlog.length) return;
     this.backlog = [];
-    this.taken = 0;
+    this.backlogIndex = 0;
   }
 
   /** Resumes reading once both the route and the client have caught up. */

@@ -14,7 +14,7 @@ export class StreamResponse {
   /** Frames that wait for earlier items; `null` if an item has no frame. */
   private readonly held = new Map<number, Frame | null>();
   /** Items that failed before the headers were sent. */
-  private early: number[] = [];
+  private earlyFailures: number[] = [];
   private next = 0;
   private failures = 0;
   /** Whether all failures qualify for 502. */
@@ -51,15 +51,15 @@ export class StreamResponse {
       return;
     }
     if (!response.headersSent) {
-      const own = this.responder.extraHeaders(request, undefined);
-      response.writeHead(200, { "content-type": "application/octet-stream", ...own });
+      const headers = this.responder.extraHeaders(request, undefined);
+      response.writeHead(200, { "content-type": "application/octet-stream", ...headers });
     }
     response.end();
   }
 
   private reply(received: Message, reply: Message): void {
     // Raw chunks have no error frame, so `end` reports earlier failures in the status.
-    if (this.early.length > 0 && this.format === "raw_chunks") return;
+    if (this.earlyFailures.length > 0 && this.format === "raw_chunks") return;
     if (!this.response.headersSent) this.begin(received, reply);
     this.write(this.frame(reply));
   }
@@ -68,18 +68,18 @@ export class StreamResponse {
     this.failures += 1;
     this.badGateway &&= badGateway;
     // Until the headers are sent, the status can report the failure.
-    if (!this.response.headersSent) this.early.push(index);
+    if (!this.response.headersSent) this.earlyFailures.push(index);
     else if (this.format === "raw_chunks") this.response.destroy();
     else this.write(this.failure(index));
   }
 
   private begin(received: Message, reply: Message): void {
-    const { status, headers } = replyHead(this.request, received, reply, this.responder.asIs);
+    const { status, headers } = replyHead(this.request, received, reply, this.responder.headOptions);
     // Later replies may have a body even if the first does not.
-    const open = status === 204 || status === 304 ? 200 : status;
-    this.response.writeHead(open, { ...headers, ...this.responder.extraHeaders(this.request, undefined) });
-    for (const index of this.early) this.write(this.failure(index));
-    this.early = [];
+    const streamStatus = status === 204 || status === 304 ? 200 : status;
+    this.response.writeHead(streamStatus, { ...headers, ...this.responder.extraHeaders(this.request, undefined) });
+    for (const index of this.earlyFailures) this.write(this.failure(index));
+    this.earlyFailures = [];
   }
 
   private write(bytes: Uint8Array): void {

@@ -1,19 +1,19 @@
-import { errors } from "../errors.ts";
-import type { HttpConfig } from "../schema.ts";
+import { httpErrors } from "../errors.ts";
+import type { HttpConfig } from "../config.ts";
 
 /** Throws a `config` error for options that are incompatible with `receive_streamable`. */
 export function checkStreamable(config: HttpConfig): void {
   if (!config.receive_streamable) return;
   if (config.webhook_signature) {
     const reason = "messages would be delivered before the signature of the whole body is verified";
-    throw errors.STREAMED({ field: "webhook_signature", reason });
+    throw httpErrors.STREAM_CONFLICT({ field: "webhook_signature", reason });
   }
   if (config.fire_and_forget) {
     const reason = "the response consists of the replies to the items";
-    throw errors.STREAMED({ field: "fire_and_forget", reason });
+    throw httpErrors.STREAM_CONFLICT({ field: "fire_and_forget", reason });
   }
   if (config.compression_enabled) {
     const reason = "a streamed response is not compressed";
-    throw errors.STREAMED({ field: "compression_enabled", reason });
+    throw httpErrors.STREAM_CONFLICT({ field: "compression_enabled", reason });
   }
 }

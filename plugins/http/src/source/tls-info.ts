@@ -8,18 +8,18 @@ export interface TlsInfo {
 
 /** Caches the cipher and protocol per connection, because a closed socket no longer reports them. */
 export class TlsInfoCache {
-  private readonly known = new WeakMap<object, TlsInfo>();
+  private readonly cache = new WeakMap<object, TlsInfo>();
 
   of(request: Request): TlsInfo | undefined {
     const socket = request.socket as Partial<TLSSocket> | undefined;
     if (socket?.encrypted !== true || !socket.getCipher || !socket.getProtocol) return undefined;
     const owner = "stream" in request ? (request.stream.session ?? socket) : socket;
-    let fact = this.known.get(owner);
-    if (!fact) {
+    let info = this.cache.get(owner);
+    if (!info) {
       const cipher = (socket.getCipher() as { standardName?: string } | null)?.standardName ?? "";
-      fact = { cipher, protocol: socket.getProtocol() ?? "" };
-      this.known.set(owner, fact);
+      info = { cipher, protocol: socket.getProtocol() ?? "" };
+      this.cache.set(owner, info);
     }
-    return fact;
+    return info;
   }
 }

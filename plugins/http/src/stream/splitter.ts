@@ -39,7 +39,7 @@ export interface Splitter {
 
 export function createSplitter(format: StreamFormat, limit: number): Splitter {
   if (format === "raw_chunks") return { push: (payload) => [{ payload }], end: () => [] };
-  return format === "ndjson" ? new Lines(limit) : new Events(limit);
+  return format === "ndjson" ? new LineSplitter(limit) : new EventSplitter(limit);
 }
 
 const LF = 10;
@@ -47,30 +47,30 @@ const CR = 13;
 
 /** An incomplete item. It is copied into one buffer, because a body may arrive byte by byte. */
 class PartialItem {
-  private held: GrowingBuffer | undefined;
+  private buffer: GrowingBuffer | undefined;
 
   get length(): number {
-    return this.held?.length ?? 0;
+    return this.buffer?.length ?? 0;
   }
 
   add(part: Buffer): void {
-    (this.held ??= new GrowingBuffer(2 * part.length)).append(part);
+    (this.buffer ??= new GrowingBuffer(2 * part.length)).append(part);
   }
 
   /** Appends `end`, returns the complete item and resets the buffer. */
   take(end: Buffer): Buffer {
-    if (!this.held) return end;
-    this.held.append(end);
-    const whole = this.held.written();
-    this.held = undefined;
-    return whole;
+    if (!this.buffer) return end;
+    this.buffer.append(end);
+    const item = this.buffer.written();
+    this.buffer = undefined;
+    return item;
   }
 }
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /** Splits lines, and skips empty ones. */
-class Lines implements Splitter {
+class LineSplitter implements Splitter {
   private readonly limit: number;
   private readonly rest = new PartialItem();
 
@@ -92,12 +92,12 @@ class Lines implements Splitter {
 
   end(): StreamItem[] {
     const items: StreamItem[] = [];
-    this.take(NOTHING, items);
+    this.take(EMPTY, items);
     return items;
   }
 
-  private check(more: number, before: StreamItem[]): void {
-    if (this.rest.length + more > this.limit) throw new ItemTooLarge("an item", this.limit, before);
+  private check(length: number, before: StreamItem[]): void {
+    if (this.rest.length + length > this.limit) throw new ItemTooLarge("an item", this.limit, before);
   }
 
   private take(end: Buffer, items: StreamItem[]): void {
@@ -109,14 +109,14 @@ class Lines implements Splitter {
 }
 
 /** Parses server-sent events. Unlike the standard, it also delivers an unterminated final event. */
-class Events implements Splitter {
+class EventSplitter implements Splitter {
   private readonly limit: number;
   private readonly rest = new PartialItem();
   private data: string[] = [];
   private size = 0;
   private event = "";
   private id: string | undefined;
-  private begun = false;
+  private hasStarted = false;
   private afterCr = false;
 
   constructor(limit: number) {
@@ -142,7 +142,7 @@ class Events implements Splitter {
 
   end(): StreamItem[] {
     const items: StreamItem[] = [];
-    if (this.rest.length > 0) this.line(this.rest.take(NOTHING), items);
+    if (this.rest.length > 0) this.line(this.rest.take(EMPTY), items);
     this.dispatch(items);
     return items;
   }
@@ -153,8 +153,8 @@ class Events implements Splitter {
       return;
     }
     let text = bytes.toString("utf8");
-    if (!this.begun) text = text.replace(/^\ufeff/, "");
-    this.begun = true;
+    if (!this.hasStarted) text = text.replace(/^\ufeff/, "");
+    this.hasStarted = true;
     const colon = text.indexOf(":");
     if (colon === 0) return;
     const field = colon < 0 ? text : text.slice(0, colon);

@@ -1,5 +1,5 @@
 import { timingSafeEqual } from "node:crypto";
-import type { SignatureConfig } from "./schema.ts";
+import type { SignatureConfig } from "./config.ts";
 import { hmac, SCHEMES } from "./schemes.ts";
 
 /** Returns why a signature is invalid, or `undefined`. `now` is in Unix milliseconds. */
@@ -20,13 +20,14 @@ export function signatureCheck(config: SignatureConfig): SignatureCheck {
   return (body, headerOf, now) => {
     const value = headerOf(header);
     if (value === undefined) return "Missing signature";
-    const given = scheme.read(value, headerOf);
-    if (!given) return "Malformed signature";
-    if (given.seconds !== undefined && Math.abs(now - given.seconds * 1000) > tolerance) return "Signature is too old";
+    const parsed = scheme.read(value, headerOf);
+    if (!parsed) return "Malformed signature";
+    if (parsed.seconds !== undefined && Math.abs(now - parsed.seconds * 1000) > tolerance)
+      return "Signature is too old";
     let matches = false;
     for (const secret of secrets) {
-      const expected = hmac(given.key(secret), given.prefix, body);
-      for (const signature of given.signatures) matches = timingSafeEqual(signature, expected) || matches;
+      const expected = hmac(parsed.key(secret), parsed.prefix, body);
+      for (const signature of parsed.signatures) matches = timingSafeEqual(signature, expected) || matches;
     }
     return matches ? undefined : "Invalid signature";
   };

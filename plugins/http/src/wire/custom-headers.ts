@@ -1,4 +1,4 @@
-import type { HttpConfig } from "../schema.ts";
+import type { HttpConfig } from "../config.ts";
 import { encodeValue } from "./headers.ts";
 
 /** A lowercase header name and its encoded value. */

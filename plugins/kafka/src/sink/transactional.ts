@@ -114,7 +114,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   async close(): Promise<void> {
     if (this.link.sink === this) this.link.sink = undefined;
     this.closing.abort();
-    if (this.sending) await bestEffort(this.records.clock, ABORT_TIMEOUT_MS, () => this.sending);
+    if (this.sending) await bestEffort(this.records.producer.client.clock, ABORT_TIMEOUT_MS, () => this.sending);
     return this.inner.close();
   }
 
@@ -300,7 +300,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     this.isOpen = false;
     if (!identity || !isOpen || failures.some(isNetworkFailure)) return;
     const timer = new AbortController();
-    await bestEffort(this.records.clock, ABORT_TIMEOUT_MS, () => this.abort(identity, timer.signal));
+    await bestEffort(this.records.producer.client.clock, ABORT_TIMEOUT_MS, () => this.abort(identity, timer.signal));
     timer.abort();
   }
 

@@ -32,18 +32,18 @@ await withKafka(() => {
   describe("a join without a response", () => {
     it("is retried on a new connection after the session timeout", LONG, async () => {
       const { proxy, input } = await behindProxy();
-      proxy.swallow(API.JOIN_GROUP, 1, "silent");
+      proxy.dropResponses(API.JOIN_GROUP, 1, "silent");
       const consumer = await openInput(input);
       const { batch } = await consumer.receive(1, AbortSignal.timeout(30_000));
       expect(batch.at(0).text()).toBe("a");
-      expect(proxy.leftToSwallow(API.JOIN_GROUP)).toBe(0);
+      expect(proxy.remainingDrops(API.JOIN_GROUP)).toBe(0);
       await consumer.close();
       proxy.close();
     });
 
     it("fails after the rebalance timeout", LONG, async () => {
       const { proxy, input } = await behindProxy();
-      proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
+      proxy.dropResponses(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);
       const error = await consumer.receive(1, AbortSignal.timeout(40_000)).catch((thrown: unknown) => thrown);
       expect(codeOf(error)).toBe("MQB_KAFKA_REQUEST_FAILED");
@@ -55,7 +55,7 @@ await withKafka(() => {
 
     it("delays a drain by at most MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS", LONG, async () => {
       const { proxy, input } = await behindProxy();
-      proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
+      proxy.dropResponses(API.JOIN_GROUP, ALWAYS, "silent");
       process.env["MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS"] = "300";
       try {
         const consumer = await openInput(input, { draining: true });
@@ -73,9 +73,9 @@ await withKafka(() => {
 
     it("does not block closing the input", LONG, async () => {
       const { proxy, input } = await behindProxy();
-      proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
+      proxy.dropResponses(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);
-      await eventually(() => (proxy.asked.get(API.JOIN_GROUP) ?? 0) > 0, "a join");
+      await eventually(() => (proxy.requestCounts.get(API.JOIN_GROUP) ?? 0) > 0, "a join");
       await consumer.close();
       expect(consumer.status!().healthy).toBe(false);
       proxy.close();

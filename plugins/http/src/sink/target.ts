@@ -25,8 +25,8 @@ export function parseTarget(url: string): Target {
     throw invalidUrl(maskLogin(url).replace(/\?.*$/s, ""), "it cannot be parsed");
   }
   const { protocol, username, password, host, pathname, search, hash, origin } = parsed;
-  const isHidden = username !== "" || password !== "" || hash.includes("@");
-  const display = host === "" ? maskLogin(url) : `${protocol}//${isHidden ? "***@" : ""}${host}${pathname}`;
+  const hasCredentials = username !== "" || password !== "" || hash.includes("@");
+  const display = host === "" ? maskLogin(url) : `${protocol}//${hasCredentials ? "***@" : ""}${host}${pathname}`;
   if (protocol !== "http:" && protocol !== "https:") {
     throw invalidUrl(display, `the scheme is ${protocol}//, not http:// or https://`);
   }
@@ -74,13 +74,15 @@ export function pathOf(metadata: Metadata, { path: configured, display }: Target
   const path = metadata.get(PATH);
   const query = metadata.get(QUERY);
   if (path === undefined && query === undefined) return configured;
-  const given = path === undefined || path === "" ? configured.replace(/\?.*$/s, "") : `/${path.replace(/^\/+/, "")}`;
-  if (path !== undefined && hasDotSegment(given)) {
+  const resolved =
+    path === undefined || path === "" ? configured.replace(/\?.*$/s, "") : `/${path.replace(/^\/+/, "")}`;
+  if (path !== undefined && hasDotSegment(resolved)) {
     const reason = `http_path ${JSON.stringify(path.replace(/\?.*$/s, "").slice(0, 80))} contains a "." or ".." segment`;
     throw errors.REJECTED({ target: display, reason });
   }
-  const whole = query === undefined || query === "" ? given : `${given}${given.includes("?") ? "&" : "?"}${query}`;
-  return NEEDS_ENCODING.test(whole) ? encode(whole) : whole;
+  const full =
+    query === undefined || query === "" ? resolved : `${resolved}${resolved.includes("?") ? "&" : "?"}${query}`;
+  return NEEDS_ENCODING.test(full) ? encode(full) : full;
 }
 
 /** Servers and proxies differ in whether they decode, accept backslashes or strip `;` parameters before resolving dots. */

@@ -4,8 +4,14 @@ import { standardKey } from "./schemes.ts";
 const secret = z.string().min(1, { error: "expected a secret" }).meta({ secret: true });
 
 /** An empty key would let anyone sign. */
-function hasKeys({ scheme, secret: given }: { readonly scheme: string; readonly secret: string | string[] }): boolean {
-  return scheme !== "standard" || [given].flat().every((one) => standardKey(one).length > 0);
+function hasKeys({
+  scheme,
+  secret: secrets,
+}: {
+  readonly scheme: string;
+  readonly secret: string | string[];
+}): boolean {
+  return scheme !== "standard" || [secrets].flat().every((value) => standardKey(value).length > 0);
 }
 
 export const signatureSchema = z

@@ -1,8 +1,8 @@
 import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher, Shared } from "@mqb/core/plugin";
 import type { ClientExchange } from "@mqb/net/http-client";
-import { errors as common } from "@mqb/sdk";
+import { errors } from "@mqb/sdk";
 import type { Dispatcher } from "undici";
-import { errors } from "../errors.ts";
+import { httpErrors } from "../errors.ts";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { BatchSend } from "./batch-send.ts";
 import type { SinkSettings } from "./settings.ts";
@@ -31,7 +31,7 @@ export class HttpPublisher implements Publisher {
   }
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closing) return Promise.reject(common.CLOSED({ target: this.settings.target.display }));
+    if (this.closing) return Promise.reject(errors.CLOSED({ target: this.settings.target.display }));
     if (batch.length === 0) return Promise.resolve(undefined);
     const send = new BatchSend(batch, signal, this);
     this.sends.add(send);
@@ -39,7 +39,7 @@ export class HttpPublisher implements Publisher {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.shutDown());
+    return (this.closing ??= this.shutdown());
   }
 
   status(): EndpointStatus {
@@ -75,9 +75,9 @@ export class HttpPublisher implements Publisher {
     this.cancelCheck = undefined;
   }
 
-  private async shutDown(): Promise<void> {
+  private async shutdown(): Promise<void> {
     const { display } = this.settings.target;
-    for (const send of [...this.sends]) send.cancel(common.CLOSED({ target: display }));
+    for (const send of [...this.sends]) send.cancel(errors.CLOSED({ target: display }));
     this.cancelCheck?.();
     this.cancelCheck = undefined;
     await this.settings.stream?.close();
@@ -89,9 +89,9 @@ export class HttpPublisher implements Publisher {
     this.cancelCheck = undefined;
     const { timeoutMs, target } = this.settings;
     const now = this.clock.monotonic();
-    for (const one of [...this.inFlight]) {
-      if (now - one.since > timeoutMs && !one.sink?.isBusy)
-        one.abort(errors.TIMEOUT({ target: target.display, ms: timeoutMs }));
+    for (const exchange of [...this.inFlight]) {
+      if (now - exchange.since > timeoutMs && !exchange.sink?.isBusy)
+        exchange.abort(httpErrors.TIMEOUT({ target: target.display, ms: timeoutMs }));
     }
     if (this.inFlight.size > 0 || this.sends.size > 0)
       this.cancelCheck ??= this.clock.timer(this.checkIntervalMs, this.checkTimeouts);

@@ -1,8 +1,8 @@
 import type { Message, OpenContext } from "@mqb/sdk";
-import type { Denial, NatsClient } from "./client.ts";
-import { type HeaderCodec, messageSize, quote, REPLY_TO } from "./convert.ts";
-import { toRawHeaders } from "./raw-headers.ts";
-import { untrustedSubjectProblem } from "./subjects.ts";
+import type { Denial, NatsClient } from "../client.ts";
+import { type HeaderCodec, messageSize, quote, REPLY_TO } from "../convert.ts";
+import { toRawHeaders } from "../raw-headers.ts";
+import { untrustedSubjectProblem } from "../subjects.ts";
 
 const MAX_RECENT_SUBJECTS = 1024;
 

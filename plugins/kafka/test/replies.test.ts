@@ -18,15 +18,15 @@ function brokerOf(code = 0) {
     raw: async ({ body }: { readonly body: readonly Buffer[] }) => {
       // The request's parts: header, topic, partition, batch header, records.
       const size = body[4]!.length;
-      const isFine = size <= LIMIT;
-      if (isFine) stored.push(body[3]!.readInt32BE(57));
+      const fits = size <= LIMIT;
+      if (fits) stored.push(body[3]!.readInt32BE(57));
       else rejected.push(size);
       const response = Buffer.alloc(4 + 2 + 6 + 4 + 30 + 4);
       response.writeInt32BE(1, 0);
       response.writeInt16BE(6, 4);
-      response.write("an-swr", 6);
+      response.write("answer", 6);
       response.writeInt32BE(1, 12);
-      response.writeInt16BE(isFine ? code : 10, 20);
+      response.writeInt16BE(fits ? code : 10, 20);
       return response;
     },
   };
@@ -54,7 +54,7 @@ const responses = (count: number, to: string, size: number) =>
 describe("replies", () => {
   it("are split into record batches within the broker's limit", async () => {
     const { replier, stored, rejected, warnings } = brokerOf();
-    await replier.send(responses(100, "an-swr", 30_000));
+    await replier.send(responses(100, "answer", 30_000));
     expect(stored.reduce((sum, count) => sum + count, 0)).toBe(100);
     expect(Math.max(...rejected)).toBeLessThanOrEqual(1_000_000);
     expect(warnings).toEqual([]);
@@ -62,9 +62,9 @@ describe("replies", () => {
 
   it("are skipped with a warning if they are too large", async () => {
     const { replier, stored, warnings } = brokerOf();
-    await replier.send([...responses(1, "an-swr", 400_000), ...responses(3, "an-swr", 10)]);
+    await replier.send([...responses(1, "answer", 400_000), ...responses(3, "answer", 10)]);
     expect(stored.reduce((sum, count) => sum + count, 0)).toBe(3);
-    expect(warnings).toEqual([expect.stringMatching(/^1 replies to "an-swr" .*MESSAGE_TOO_LARGE/)]);
+    expect(warnings).toEqual([expect.stringMatching(/^1 replies to "answer" .*MESSAGE_TOO_LARGE/)]);
   });
 
   it.each(["r".repeat(40_000), "a/b", ".."])("are skipped if the topic name is invalid", async (name) => {
@@ -77,7 +77,7 @@ describe("replies", () => {
 
   it("are skipped if the broker rejects them permanently", async () => {
     const { replier, warnings } = brokerOf(17);
-    await replier.send(responses(2, "an-swr", 10));
+    await replier.send(responses(2, "answer", 10));
     expect(warnings).toEqual([expect.stringContaining("INVALID_TOPIC")]);
   });
 });

@@ -17,8 +17,8 @@ import {
   ResponseTooLarge,
   type TokenSource,
 } from "@mqb/net/http-client";
-import { errors as common } from "@mqb/sdk";
-import { codeOfSystem, errors, reasonOf } from "../errors.ts";
+import { errors } from "@mqb/sdk";
+import { systemCodeOf, httpErrors, reasonOf } from "../errors.ts";
 import { markBadGateway } from "../wire/bad-gateway.ts";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { classifyStatus, type Overrides } from "./classify.ts";
@@ -122,7 +122,7 @@ export class BatchSend implements ExchangeEvents {
     const { body, headers } = exchange;
     const encoding = headers["content-encoding"];
     const codings = encoding === undefined || !this.publisher.settings.compress ? [] : codingsOf(encoding);
-    if (codings.length === 0 || body.length === 0 || codings.some((one) => !CODINGS.has(one))) {
+    if (codings.length === 0 || body.length === 0 || codings.some((coding) => !CODINGS.has(coding))) {
       this.complete(exchange, body, false);
       return;
     }
@@ -134,7 +134,7 @@ export class BatchSend implements ExchangeEvents {
         const failure = this.statusError(exchange, NO_BODY);
         this.finish(
           exchange,
-          failed(failure ?? errors.INVALID_RESPONSE({ target: target.display, reason }, { cause: error })),
+          failed(failure ?? httpErrors.INVALID_RESPONSE({ target: target.display, reason }, { cause: error })),
         );
       },
     );
@@ -147,9 +147,9 @@ export class BatchSend implements ExchangeEvents {
       return;
     }
     const { settings } = this.publisher;
-    const mayRepeat = settings.repeatable || IDEMPOTENT_METHODS.has(exchange.method);
-    const isDisconnect = exchange.status === 0 && DISCONNECTS.has(codeOfSystem(error) ?? "");
-    if (isDisconnect && mayRepeat && !exchange.retried && !this.cancellation) {
+    const canRetry = settings.repeatable || IDEMPOTENT_METHODS.has(exchange.method);
+    const isDisconnect = exchange.status === 0 && DISCONNECTS.has(systemCodeOf(error) ?? "");
+    if (isDisconnect && canRetry && !exchange.retried && !this.cancellation) {
       this.untrack(exchange);
       this.start(exchange.index, true);
       return;
@@ -220,7 +220,7 @@ export class BatchSend implements ExchangeEvents {
     } catch (error) {
       const reason = reasonOf(error);
       const { display } = settings.target;
-      const thrown = isInvalidRequest(error) ? common.REJECTED({ target: display, reason }, { cause: error }) : error;
+      const thrown = isInvalidRequest(error) ? errors.REJECTED({ target: display, reason }, { cause: error }) : error;
       if (exchange) this.finish(exchange, failed(thrown));
       else this.settle(index, failed(thrown));
     }
@@ -264,15 +264,16 @@ export class BatchSend implements ExchangeEvents {
 
   private classify(exchange: ClientExchange, error: unknown): unknown {
     const { target, tls } = this.publisher.settings;
-    if (error === this.cancellation || codeOfSystem(error)?.startsWith("MQB_")) return error;
+    if (error === this.cancellation || systemCodeOf(error)?.startsWith("MQB_")) return error;
     const display = target.display;
     const reason = reasonOf(error);
     if (error instanceof ResponseTooLarge) {
       return (
-        this.statusError(exchange, NO_BODY) ?? errors.INVALID_RESPONSE({ target: display, reason }, { cause: error })
+        this.statusError(exchange, NO_BODY) ??
+        httpErrors.INVALID_RESPONSE({ target: display, reason }, { cause: error })
       );
     }
-    if (isInvalidRequest(error)) return common.REJECTED({ target: display, reason }, { cause: error });
+    if (isInvalidRequest(error)) return errors.REJECTED({ target: display, reason }, { cause: error });
     this.lastError = `${display}: ${reason}`;
     const tlsError = target.secure ? tlsFailure(error, new URL(target.origin).host, tls) : undefined;
     // A certificate can expire or be replaced while the route runs, so the route retries instead of failing.
@@ -281,8 +282,8 @@ export class BatchSend implements ExchangeEvents {
         cause: error,
         ...(tlsError.hint ? { hint: tlsError.hint } : {}),
       });
-    const row = exchange.status === 0 ? errors.UNREACHABLE : errors.INTERRUPTED;
-    return row({ target: display, reason }, { cause: error });
+    const createError = exchange.status === 0 ? httpErrors.UNREACHABLE : httpErrors.INTERRUPTED;
+    return createError({ target: display, reason }, { cause: error });
   }
 
   private urlOf({ path }: ClientExchange): string {
@@ -311,13 +312,13 @@ export class BatchSend implements ExchangeEvents {
   }
 
   private readonly aborted = (): void => {
-    this.cancel(common.ABORTED({ target: this.publisher.settings.target.display }, { cause: this.signal.reason }));
+    this.cancel(errors.ABORTED({ target: this.publisher.settings.target.display }, { cause: this.signal.reason }));
   };
 }
 
 /** Whether undici rejected the request itself, so that a retry cannot succeed. */
 function isInvalidRequest(error: unknown): boolean {
-  return INVALID_REQUEST.has(codeOfSystem(error) ?? "");
+  return INVALID_REQUEST.has(systemCodeOf(error) ?? "");
 }
 
 function needsNewToken({ status, authorization, retried }: ClientExchange): boolean {

@@ -4,8 +4,8 @@ import { syncBuiltinESMExports } from "node:module";
 
 type Callback = (error: NodeJS.ErrnoException | null, ...rest: unknown[]) => void;
 
-/** Makes calls of the file system fail, until it is disposed of. */
-export class FailingCalls implements Disposable {
+/** Injects failures into file system calls until it is disposed. */
+export class FsFaults implements Disposable {
   private readonly restores: (() => void)[] = [];
 
   /** `renameSync` throws and `rename` of `node:fs/promises` rejects. */
@@ -19,8 +19,8 @@ export class FailingCalls implements Disposable {
   /** `access` of `node:fs/promises` rejects for this path. */
   access(code: string, path: string): this {
     const real = fsPromises.access;
-    return this.replace(fsPromises, "access", (asked: string, mode: number) =>
-      asked === path ? Promise.reject(systemError(code)) : real(asked, mode),
+    return this.replace(fsPromises, "access", (requested: string, mode: number) =>
+      requested === path ? Promise.reject(systemError(code)) : real(requested, mode),
     );
   }
 
@@ -32,27 +32,27 @@ export class FailingCalls implements Disposable {
   /** `write` writes `bytes` bytes, then fails. */
   write(code: string, bytes: number): this {
     const real = fs.write as (...args: unknown[]) => void;
-    let left = bytes;
+    let remaining = bytes;
     return this.replace(
       fs,
       "write",
       (fd: number, buffer: Buffer, offset: number, length: number, at: unknown, done: Callback) => {
-        if (left === 0) done(systemError(code));
+        if (remaining === 0) done(systemError(code));
         else {
-          const some = Math.min(left, length);
-          left -= some;
-          real(fd, buffer, offset, some, at, done);
+          const count = Math.min(remaining, length);
+          remaining -= count;
+          real(fd, buffer, offset, count, at, done);
         }
       },
     );
   }
 
-  /** Runs something before the next call of `write`. */
-  beforeWrite(meanwhile: () => void): this {
+  /** Runs a callback before the next `write`. */
+  beforeWrite(callback: () => void): this {
     const real = fs.write as (...args: unknown[]) => void;
-    let left = 1;
+    let remaining = 1;
     return this.replace(fs, "write", (...args: unknown[]) => {
-      if (left-- === 1) meanwhile();
+      if (remaining-- === 1) callback();
       real(...args);
     });
   }
@@ -73,12 +73,12 @@ export class FailingCalls implements Disposable {
     syncBuiltinESMExports();
   }
 
-  private replace(module: object, name: string, by: (...args: never[]) => unknown): this {
+  private replace(module: object, name: string, replacement: (...args: never[]) => unknown): this {
     const calls = module as Record<string, unknown>;
-    const before = calls[name];
-    calls[name] = by;
+    const original = calls[name];
+    calls[name] = replacement;
     this.restores.push(() => {
-      calls[name] = before;
+      calls[name] = original;
     });
     syncBuiltinESMExports();
     return this;
@@ -86,5 +86,5 @@ export class FailingCalls implements Disposable {
 }
 
 function systemError(code: string): NodeJS.ErrnoException {
-  return Object.assign(new Error(`${code}: made to fail`), { code });
+  return Object.assign(new Error(`${code}: injected failure`), { code });
 }

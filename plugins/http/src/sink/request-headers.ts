@@ -49,11 +49,11 @@ export class RequestHeaders {
     this.dropped = dropped;
   }
 
-  of(batch: MessageBatch, index: number, more: readonly (readonly [string, string])[]): string[] {
+  of(batch: MessageBatch, index: number, extra: readonly (readonly [string, string])[]): string[] {
     const metadata = batch.metadata(index);
     const { idempotencyHeader } = this;
     const headers = this.fixed.slice();
-    this.addMetadata(headers, metadata, more);
+    this.addMetadata(headers, metadata, extra);
     // A forwarded HTTP message keeps the headers that it had.
     if (
       !metadata.has(VERSION) &&
@@ -65,7 +65,7 @@ export class RequestHeaders {
     if (idempotencyHeader !== undefined && !hasName(headers, idempotencyHeader)) {
       headers.push(idempotencyHeader, batch.id(index));
     }
-    for (const [name, value] of more) headers.push(name, value);
+    for (const [name, value] of extra) headers.push(name, value);
     return headers;
   }
 
@@ -74,11 +74,11 @@ export class RequestHeaders {
     return !this.names.has(name) && [...metadata.keys()].some((key) => key.toLowerCase() === name);
   }
 
-  private addMetadata(headers: string[], metadata: Metadata, more: readonly (readonly [string, string])[]): void {
+  private addMetadata(headers: string[], metadata: Metadata, extra: readonly (readonly [string, string])[]): void {
     for (const [key, text] of metadata) {
       const name = key.toLowerCase();
       if (name.startsWith(SOURCE_PREFIX) || EXCLUDED.has(name) || this.names.has(name)) continue;
-      if (more.some(([given]) => given === name)) continue;
+      if (extra.some(([extraName]) => extraName === name)) continue;
       const value = name.startsWith(TRAILER_PREFIX) || !isHeaderName(key) ? undefined : encodeValue(text);
       if (value === undefined) this.dropped.add(key);
       else headers.push(name, value);

@@ -62,7 +62,7 @@ export function responseMetadata(
     if (value === undefined || name.startsWith(SOURCE_PREFIX)) continue;
     const values = typeof value === "string" ? [value] : value;
     const text = name === "set-cookie" ? values.join("\n") : (values.at(-1) ?? "");
-    if (name !== "set-cookie" && values.some((one) => one !== text)) dropped.repeated(name);
+    if (name !== "set-cookie" && values.some((other) => other !== text)) dropped.repeated(name);
     // undici decodes header bytes as Latin-1.
     metadata.set(name, decodeValue(text) ?? text);
   }

@@ -2,27 +2,27 @@ import { NACK } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { isKernelBuffer } from "@mqb/formats";
 import { expect, it } from "vitest";
-import { freeKernelBuffers, texts, Workbench } from "./support.ts";
+import { freeKernelBuffers, texts, Workspace } from "./support.ts";
 
 const RECORDS = 40_000;
 
 it("repeated nacks do not exhaust the kernel buffers or stop the route", async () => {
   const free = freeKernelBuffers();
-  await using bench = await Workbench.make();
+  await using workspace = await Workspace.make();
   const numbers = Array.from({ length: RECORDS }, (_, n) => n);
-  await bench.dir.write("in", numbers.map((n) => `${n} ${"x".repeat(990)}\n`).join(""));
-  const context = bench.context({ draining: true });
+  await workspace.dir.write("in", numbers.map((n) => `${n} ${"x".repeat(990)}\n`).join(""));
+  const context = workspace.context({ draining: true });
   const read: number[] = [];
   let nacked = 0;
   // Each round is a new connection that ends when a batch in kernel memory is nacked.
-  for (let isOver = false; !isOver; ) {
-    const source = await bench.source({ path: "in", format: "raw" }, context);
-    for (let isBack = false; !isOver && !isBack; ) {
+  for (let isDone = false; !isDone; ) {
+    const source = await workspace.source({ path: "in", format: "raw" }, context);
+    for (let isNacked = false; !isDone && !isNacked; ) {
       const delivery = await source.receive(300);
       const { batch } = delivery;
-      isOver = batch.length === 0;
-      isBack = !isOver && isKernelBuffer(batch.unsafeSlab!.bytes);
-      if (isBack) {
+      isDone = batch.length === 0;
+      isNacked = !isDone && isKernelBuffer(batch.unsafeSlab!.bytes);
+      if (isNacked) {
         nacked += 1;
         await delivery.commit(Array.from(batch, () => NACK));
       } else {

@@ -23,25 +23,25 @@ function textsIn(body: Buffer): string[] {
   return Array.from(body.toString("latin1").matchAll(/<(\w+)>/g), ([, text]) => text!);
 }
 
-type Behavior = "stored" | "stored, answer lost" | "lost" | number;
+type Behavior = "stored" | "stored, response lost" | "lost" | number;
 
 /** A broker with one partition that checks sequence numbers. `behaviors` lists what happens to each request. */
-function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [], refusals = 0) {
+function brokerWith(behaviors: Behavior[], extra: readonly [string, string][] = [], connectFailures = 0) {
   const stored: string[] = [];
-  const seen: string[] = [];
+  const sequences: string[] = [];
   const producers = new Map<bigint, number>();
   let identities = 0;
   let connections = 0;
-  let left = refusals;
+  let remaining = connectFailures;
   let max = 0;
-  let tell: () => void = () => {};
+  let onLost: () => void = () => {};
   const lostOnce = new Promise<void>((resolve) => {
-    tell = resolve;
+    onLost = resolve;
   });
   const store = (head: Buffer, body: Buffer): number => {
     const [id, sequence, count] = [head.readBigInt64BE(43), head.readInt32BE(53), head.readInt32BE(57)];
     const next = producers.get(id);
-    seen.push(`${id}/${sequence}`);
+    sequences.push(`${id}/${sequence}`);
     if (next !== undefined && sequence < next) return 0;
     if (next !== undefined && sequence > next) return 45;
     producers.set(id, sequence + count);
@@ -53,7 +53,7 @@ function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [
     let isLost = false;
     const waiting: (() => void)[] = [];
     connections += 1;
-    const lost = () => errors.CONNECTION_LOST({ target: "t:1", reason: "cut" });
+    const lost = () => errors.CONNECTION_LOST({ target: "t:1", reason: "reset" });
     return {
       target: "t:1",
       get isLost() {
@@ -79,8 +79,8 @@ function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [
           if (waiting.length === 1)
             setImmediate(() => {
               isLost = true;
-              for (const one of waiting) one();
-              tell();
+              for (const item of waiting) item();
+              onLost();
             });
         }),
     };
@@ -90,12 +90,12 @@ function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [
     clock: systemClock,
     topics: async () => new Map([["t", { error: 0, leaders: [1] }]]),
     broker: async () => {
-      if (connection.isLost && left-- > 0) throw errors.CONNECT_FAILED({ target: "t:1", reason: "refused" });
+      if (connection.isLost && remaining-- > 0) throw errors.CONNECT_FAILED({ target: "t:1", reason: "refused" });
       return connection.isLost ? (connection = connect()) : connection;
     },
     anyBroker: async () => connection,
   } as unknown as KafkaClient;
-  const { options } = producerOptions([["retry.backoff.ms", "1"], ...more]);
+  const { options } = producerOptions([["retry.backoff.ms", "1"], ...extra]);
   const producer = new Producer(client, options);
   producer.cacheTopic("t", { error: 0, leaders: [1] });
   const write = async (...texts: readonly string[]): Promise<WriteResult[]> => {
@@ -108,22 +108,22 @@ function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [
       maxBytes: 1e6,
     });
     const all: WriteResult[] = [];
-    await producer.write("t", chunks, (_, one) => all.push(one));
+    await producer.write("t", chunks, (_, item) => all.push(item));
     return all;
   };
-  return { producer, write, stored, seen, lostOnce, connections: () => connections, inFlight: () => max };
+  return { producer, write, stored, sequences, lostOnce, connections: () => connections, inFlight: () => max };
 }
 
 /** Leader 1 loses its first request. Leader 2 stores it but responds only on demand. */
 function twoLeaders() {
   const stored: string[] = [];
-  let answerSlow: () => void = () => {};
+  let respondSlow: () => void = () => {};
   const slow = new Promise<void>((resolve) => {
-    answerSlow = resolve;
+    respondSlow = resolve;
   });
-  let cut: () => void = () => {};
+  let disconnect: () => void = () => {};
   const first = new Promise<Buffer>((_, reject) => {
-    cut = () => reject(errors.CONNECTION_LOST({ target: "t:1", reason: "cut" }));
+    disconnect = () => reject(errors.CONNECTION_LOST({ target: "t:1", reason: "reset" }));
   });
   let requests = 0;
   const brokerOf = (leader: number) => ({
@@ -155,28 +155,28 @@ function twoLeaders() {
       positions: [at],
     }));
     const all: WriteResult[] = [];
-    await producer.write("t", chunks, (_, one) => all.push(one));
+    await producer.write("t", chunks, (_, item) => all.push(item));
     return all;
   };
-  return { write, stored, cut: () => cut(), answerSlow: () => answerSlow() };
+  return { write, stored, disconnect: () => disconnect(), respondSlow: () => respondSlow() };
 }
 
 const STORED = { type: "stored" };
 
 describe("an idempotent producer without a response", () => {
   it("retries with the same sequence numbers on a new connection, so the batch is stored once", async () => {
-    const { write, stored, seen, connections } = brokerWith(["stored", "stored, answer lost"]);
+    const { write, stored, sequences, connections } = brokerWith(["stored", "stored, response lost"]);
     expect(await write("a")).toEqual([STORED]);
     expect(await write("b")).toEqual([STORED]);
     expect(await write("c")).toEqual([STORED]);
     expect(stored).toEqual(["a", "b", "c"]);
-    expect(seen).toEqual(["1/0", "1/1", "1/1", "1/2"]);
+    expect(sequences).toEqual(["1/0", "1/1", "1/1", "1/2"]);
     expect(connections()).toBe(2);
   });
 
   it("retries all requests in flight in order, before any new one", async () => {
-    const behaviors: Behavior[] = ["stored", "stored, answer lost", "stored, answer lost", "lost", "lost"];
-    const { write, stored, seen, lostOnce } = brokerWith(behaviors, [["retry.backoff.ms", "50"]]);
+    const behaviors: Behavior[] = ["stored", "stored, response lost", "stored, response lost", "lost", "lost"];
+    const { write, stored, sequences, lostOnce } = brokerWith(behaviors, [["retry.backoff.ms", "50"]]);
     expect(await write("0")).toEqual([STORED]);
     const first = [write("a", "b"), write("c"), write("d")];
     await lostOnce;
@@ -185,17 +185,17 @@ describe("an idempotent producer without a response", () => {
     const late = write("e");
     expect((await Promise.all([...first, late])).flat()).toEqual([STORED, STORED, STORED, STORED, STORED]);
     expect(stored).toEqual(["0", "a", "b", "c", "d", "e"]);
-    expect(seen.slice(3)).toEqual(["1/1", "1/2", "1/3", "1/4", "1/5"]);
+    expect(sequences.slice(3)).toEqual(["1/1", "1/2", "1/3", "1/4", "1/5"]);
   });
 
   it("does not fail new writes first while its broker is down", async () => {
-    const { write, stored, seen, lostOnce } = brokerWith(["lost"], [["retry.backoff.ms", "50"]], 3);
+    const { write, stored, sequences, lostOnce } = brokerWith(["lost"], [["retry.backoff.ms", "50"]], 3);
     const first = write("a");
     await lostOnce;
     await new Promise((resolve) => setImmediate(resolve));
     expect((await Promise.all([first, write("b")])).flat()).toEqual([STORED, STORED]);
     expect(stored).toEqual(["a", "b"]);
-    expect(seen).toEqual(["1/0", "1/1"]);
+    expect(sequences).toEqual(["1/0", "1/1"]);
   });
 
   it("keeps the order of held-back batches while its broker is down", async () => {
@@ -205,15 +205,15 @@ describe("an idempotent producer without a response", () => {
   });
 
   it("holds back new writes when one leader is lost and another has not responded", async () => {
-    const { write, stored, cut, answerSlow } = twoLeaders();
+    const { write, stored, disconnect, respondSlow } = twoLeaders();
     const first = write([0, "a"], [1, "x"]);
     await new Promise((resolve) => setImmediate(resolve));
-    cut();
+    disconnect();
     await new Promise((resolve) => setImmediate(resolve));
     const late = write([0, "c"]);
-    for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
+    for (let tick = 0; tick < 10; tick++) await new Promise((resolve) => setImmediate(resolve));
     expect(stored).toEqual(["x"]);
-    answerSlow();
+    respondSlow();
     expect((await Promise.all([first, late])).flat()).toEqual([STORED, STORED, STORED]);
     expect(stored).toEqual(["x", "a", "c"]);
   });
@@ -222,40 +222,37 @@ describe("an idempotent producer without a response", () => {
   it.each([
     ["of one write", [["a", "b", "c"]]],
     ["of several writes", [["a"], ["b"], ["c"]]],
-  ])(
-    "puts nothing in front of the first batch of an identity that is to be written again: batches %s",
-    async (_, writes) => {
-      const { write, stored, seen } = brokerWith([3]);
-      await Promise.all(writes.map((texts) => write(...texts)));
-      expect(stored).toEqual(["a", "b", "c"]);
-      expect(seen).toEqual(["1/0", "1/1", "1/2"]);
-    },
-  );
+  ])("does not let later batches overtake the retry of a producer id's first batch: batches %s", async (_, writes) => {
+    const { write, stored, sequences } = brokerWith([3]);
+    await Promise.all(writes.map((texts) => write(...texts)));
+    expect(stored).toEqual(["a", "b", "c"]);
+    expect(sequences).toEqual(["1/0", "1/1", "1/2"]);
+  });
 
   it("waits only for the first batch's response", async () => {
-    const { write, seen, inFlight } = brokerWith(["stored", "lost", "lost", "lost"]);
+    const { write, sequences, inFlight } = brokerWith(["stored", "lost", "lost", "lost"]);
     await Promise.all([write("a"), write("b", "c"), write("d")]);
     expect(inFlight()).toBe(3);
-    expect(seen).toEqual(["1/0", "1/1", "1/2", "1/3"]);
+    expect(sequences).toEqual(["1/0", "1/1", "1/2", "1/3"]);
   });
 
   it("keeps the sequence numbers after an ambiguous error", async () => {
-    const { write, seen } = brokerWith([20, 7, 19]);
+    const { write, sequences } = brokerWith([20, 7, 19]);
     expect(await write("a")).toEqual([STORED]);
-    expect(seen).toEqual(["1/0"]);
+    expect(sequences).toEqual(["1/0"]);
   });
 
   it("renumbers the batches after a rejected one", async () => {
-    const { write, stored, seen } = brokerWith(["stored", 10]);
+    const { write, stored, sequences } = brokerWith(["stored", 10]);
     expect(await write("a")).toEqual([STORED]);
     expect(await write("b")).toEqual([{ type: "rejected", code: 10 }]);
     expect(await write("c")).toEqual([STORED]);
     expect(stored).toEqual(["a", "c"]);
-    expect(seen).toEqual(["1/0", "2/0"]);
+    expect(sequences).toEqual(["1/0", "2/0"]);
   });
 
   it("reports its retries, times out and continues with a new producer id", async () => {
-    const { producer, write, seen, lostOnce } = brokerWith(new Array<Behavior>(1000).fill("lost"), [
+    const { producer, write, sequences, lostOnce } = brokerWith(new Array<Behavior>(1000).fill("lost"), [
       ["delivery.timeout.ms", "30"],
     ]);
     const sent = write("a");
@@ -264,7 +261,7 @@ describe("an idempotent producer without a response", () => {
     expect(producer.retryCause).toMatch(/lost the connection/);
     expect(await sent).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_CONNECTION_LOST" }) }]);
     expect(producer.retryCause).toBeUndefined();
-    expect(seen).toEqual([]);
+    expect(sequences).toEqual([]);
   });
 
   it("does not retry after close", async () => {
@@ -277,7 +274,7 @@ describe("an idempotent producer without a response", () => {
 });
 
 it("a producer without idempotence leaves retries to the route", async () => {
-  const { write } = brokerWith(["stored, answer lost"], [["enable.idempotence", "false"]]);
+  const { write } = brokerWith(["stored, response lost"], [["enable.idempotence", "false"]]);
   expect(await write("a")).toEqual([
     { type: "failed", error: expect.objectContaining({ code: "MQB_CONNECTION_LOST" }) },
   ]);

@@ -1,7 +1,7 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { OpenContext, Publisher } from "@mqb/core/plugin";
 import { createPool, openTokenSource, sharePool } from "@mqb/net/http-client";
-import type { HttpConfig } from "../schema.ts";
+import type { HttpConfig } from "../config.ts";
 import { signer } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";

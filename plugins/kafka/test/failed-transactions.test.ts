@@ -62,7 +62,7 @@ describe("a failed transaction", () => {
   it("is aborted at once, so that it blocks no readers", async () => {
     const { output, calls } = outputOn(kafkaErrors.NOT_STORED({ topic: "t", partition: 0, reason: "r" }));
     const outcomes = await output.send(BATCH, forever());
-    expect(outcomes!.map((one) => one.type === "failed" && (one.error as MqbError).code)).toEqual([
+    expect(outcomes!.map((outcome) => outcome.type === "failed" && (outcome.error as MqbError).code)).toEqual([
       "MQB_KAFKA_NOT_STORED",
       "MQB_KAFKA_TRANSACTION",
     ]);
@@ -74,10 +74,9 @@ describe("a failed transaction", () => {
   it("is retried without the message that the broker rejects permanently", async () => {
     const { output, calls } = outputOn(errors.MESSAGE_TOO_LARGE({ target: "t" }));
     const outcomes = await output.send(BATCH, forever());
-    expect(outcomes!.map((one) => (one.type === "failed" ? (one.error as MqbError).code : one.type))).toEqual([
-      "MQB_MESSAGE_TOO_LARGE",
-      "accepted",
-    ]);
+    expect(
+      outcomes!.map((outcome) => (outcome.type === "failed" ? (outcome.error as MqbError).code : outcome.type)),
+    ).toEqual(["MQB_MESSAGE_TOO_LARGE", "accepted"]);
     expect(calls.slice(2)).toEqual(["EndTxn false", "InitProducerId", "AddPartitionsToTxn", "EndTxn true"]);
   });
 
@@ -99,9 +98,9 @@ describe("a failed transaction", () => {
     const { output, calls } = outputOn(errors.CONNECTION_LOST({ target: "t:1", reason: "r" }), { EndTxn: 47 });
     const lost = { code: "MQB_KAFKA_TRANSACTION_LOST", kind: "connection" };
     const sent = output.send(batchOf([new Message("b")]), forever());
-    const behind = expect(output.send(batchOf([new Message("c")]), forever())).rejects.toMatchObject(lost);
+    const queued = expect(output.send(batchOf([new Message("c")]), forever())).rejects.toMatchObject(lost);
     expect(await sent).toMatchObject([{ type: "failed", error: lost }]);
-    await behind;
+    await queued;
     await expect(output.commitPositions()).rejects.toMatchObject(lost);
     expect(calls).toEqual(["InitProducerId", "AddPartitionsToTxn", "EndTxn true"]);
   });
@@ -135,6 +134,6 @@ it("reports fencing when a broker rejects its epoch", async () => {
   const chunk = { partition: 0, body: Buffer.from("x"), codec: 0, positions: [0] };
   const written: unknown[] = [];
   const transaction = { id: "id", identity, addPartitions: async () => {} } as unknown as Transaction;
-  await producer.write("t", [chunk], (_, one) => written.push(one), transaction);
+  await producer.write("t", [chunk], (_, outcome) => written.push(outcome), transaction);
   expect(written).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_KAFKA_FENCED" }) }]);
 });

@@ -11,7 +11,7 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 import type { BodySink, ClientExchange } from "@mqb/net/http-client";
-import { errors } from "../errors.ts";
+import { httpErrors } from "../errors.ts";
 import {
   createSplitter,
   formatOfStream,
@@ -110,7 +110,7 @@ export class StreamedResponse implements BodySink {
 
   private reject(reason: string, cause: unknown): void {
     this.unusable = true;
-    const error = errors.INVALID_RESPONSE({ target: this.options.display, reason }, { cause });
+    const error = httpErrors.INVALID_RESPONSE({ target: this.options.display, reason }, { cause });
     // Deferred, because undici is still calling the handler.
     queueMicrotask(() => {
       this.fail(error);
@@ -145,7 +145,7 @@ export class StreamedResponse implements BodySink {
     if (this.settled) return;
     try {
       const outcomes = await this.options.stream.send(batchOf(messages), this.options.signal);
-      const failure = outcomes?.find((one) => one.type === "failed");
+      const failure = outcomes?.find((outcome) => outcome.type === "failed");
       if (failure) this.forwardingFailed(failure.error);
     } catch (error) {
       this.forwardingFailed(error);

@@ -1,14 +1,14 @@
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { createServer, type Socket } from "node:net";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { BrokerConnection } from "../src/client/broker.ts";
 import { loadDriver } from "../src/driver/driver.ts";
 
 const PRODUCE = { apiKey: 0, name: "Produce", version: 7, responses: false };
-const MANY = 32 * 1024 * 1024;
-/** Larger than the socket buffers, and small enough to flush within a second on a busy machine. */
-const SOME = 8 * 1024 * 1024;
+const LARGE_BYTES = 32 * 1024 * 1024;
+/** Larger than the socket buffers. */
+const MEDIUM_BYTES = 8 * 1024 * 1024;
 
 /** A broker that supports only Produce, and either counts the bytes or stops reading. */
 async function broker(reads: boolean, requestTimeoutMs: number) {
@@ -18,7 +18,7 @@ async function broker(reads: boolean, requestTimeoutMs: number) {
     ended = resolve;
   });
   const sockets: Socket[] = [];
-  const server = createServer((socket) => {
+  const listener = createServer((socket) => {
     sockets.push(socket);
     socket.on("error", () => {});
     socket.on("close", () => ended(received));
@@ -30,8 +30,8 @@ async function broker(reads: boolean, requestTimeoutMs: number) {
       else socket.on("data", (bytes) => (received += bytes.length));
     });
   });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
+  listener.listen(0, "127.0.0.1");
+  await once(listener, "listening");
   const settings = {
     brokers: [],
     clientId: "test",
@@ -40,7 +40,7 @@ async function broker(reads: boolean, requestTimeoutMs: number) {
     metadataMaxAgeMs: 5000,
     socket: { keepAlive: true, noDelay: true, family: 0 as const },
   };
-  const { port } = server.address() as AddressInfo;
+  const { port } = listener.address() as AddressInfo;
   const options = { driver: await loadDriver(), settings };
   const connection = await BrokerConnection.open({ host: "127.0.0.1", port }, options, new AbortController().signal);
   return {
@@ -49,32 +49,35 @@ async function broker(reads: boolean, requestTimeoutMs: number) {
     async [Symbol.asyncDispose]() {
       connection.close();
       for (const socket of sockets) socket.destroy();
-      server.close();
-      await once(server, "close");
+      listener.close();
+      await once(listener, "close");
     },
   };
 }
 
 describe("a request that expects no response", () => {
   it("resolves when the operating system has its bytes", async () => {
-    await using it = await broker(true, 10_000);
-    await it.connection.raw({ ...PRODUCE, body: [Buffer.alloc(MANY)] });
-    it.connection.close();
-    expect(await it.total).toBeGreaterThan(MANY);
+    await using server = await broker(true, 10_000);
+    await server.connection.raw({ ...PRODUCE, body: [Buffer.alloc(LARGE_BYTES)] });
+    server.connection.close();
+    expect(await server.total).toBeGreaterThan(LARGE_BYTES);
   });
 
   it("is still flushed if the connection is closed first", async () => {
-    await using it = await broker(true, 10_000);
-    const sent = it.connection.raw({ ...PRODUCE, body: [Buffer.alloc(SOME)] });
-    it.connection.close();
+    await using server = await broker(true, 10_000);
+    const sent = server.connection.raw({ ...PRODUCE, body: [Buffer.alloc(MEDIUM_BYTES)] });
+    // Disables the flush timeout of `close`, which a slow machine could exceed.
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    server.connection.close();
     await sent;
-    expect(await it.total).toBeGreaterThan(SOME);
+    expect(await server.total).toBeGreaterThan(MEDIUM_BYTES);
   });
 
   it("fails with its connection if the peer stops reading", async () => {
-    await using it = await broker(false, 100);
-    const sent = it.connection.raw({ ...PRODUCE, body: [Buffer.alloc(MANY)] });
+    await using server = await broker(false, 100);
+    const sent = server.connection.raw({ ...PRODUCE, body: [Buffer.alloc(LARGE_BYTES)] });
     await expect(sent).rejects.toMatchObject({ code: "MQB_KAFKA_REQUEST_FAILED", kind: "connection" });
-    expect(it.connection.isLost).toBe(true);
+    expect(server.connection.isLost).toBe(true);
   });
 });

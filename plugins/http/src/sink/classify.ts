@@ -2,8 +2,8 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { MqbError } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
 import { errorForStatus, retryAfterMs } from "@mqb/net/http-client";
-import { errors as common } from "@mqb/sdk";
-import { errors } from "../errors.ts";
+import { errors } from "@mqb/sdk";
+import { httpErrors } from "../errors.ts";
 
 /** Maximum number of body bytes in an error. */
 const MAX_SUMMARY_BYTES = 2048;
@@ -60,19 +60,19 @@ export function classifyStatus(
   };
   if (UNAUTHORIZED.has(status)) {
     // One forbidden path must not make the route reconnect, but the credentials may still be at fault: nack.
-    if (overrides.path || overrides.method) return errors.FORBIDDEN(failure, { exhausted: true });
-    const error = status === 401 || status === 407 ? common.AUTH_FAILED : common.PERMISSION_DENIED;
+    if (overrides.path || overrides.method) return httpErrors.FORBIDDEN(failure, { exhausted: true });
+    const error = status === 401 || status === 407 ? errors.AUTH_FAILED : errors.PERMISSION_DENIED;
     return error(failure, { exhausted: true, hint: "check basic_auth, oauth2 and custom_headers" });
   }
   const hint = status === 415 && { hint: "set content-type in custom_headers to a type that the server accepts" };
   // 304 is the response to a conditional header, not a redirect.
   const causes = status < 400 && status !== 304 ? (["path"] as const) : OVERRIDES.get(status);
   if (causes && !causes.some((part) => overrides[part])) {
-    const error = status === 404 || status === 410 ? common.NOT_FOUND : common.UNAVAILABLE;
+    const error = status === 404 || status === 410 ? errors.NOT_FOUND : errors.UNAVAILABLE;
     return error(failure, { exhausted: true, hint: "check the url and method of the output", ...hint });
   }
-  if (causes && isCallerWaiting) return errors.NOT_FORWARDED(failure, { exhausted: true });
-  if (causes || (status < 500 && !TRANSIENT.has(status))) return common.REJECTED(failure, { ...hint });
+  if (causes && isCallerWaiting) return httpErrors.NOT_FORWARDED(failure, { exhausted: true });
+  if (causes || (status < 500 && !TRANSIENT.has(status))) return errors.REJECTED(failure, { ...hint });
   const delay = retryAfterMs(headers["retry-after"], now);
   return errorForStatus(status, failure, delay === undefined ? {} : { retryAfterMs: delay });
 }

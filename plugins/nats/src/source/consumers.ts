@@ -1,9 +1,9 @@
 import { type ConnectorContext, errors } from "@mqb/sdk";
 import type { AckPolicy, ConsumerConfig, ConsumerInfo, DeliverPolicy } from "nats";
-import type { NatsClient } from "./client.ts";
-import { DEFAULTS, type NatsConfig, required } from "./config.ts";
-import type { Streams } from "./streams.ts";
-import { covers, durableName, hasWildcard } from "./subjects.ts";
+import type { NatsClient } from "../client.ts";
+import { DEFAULTS, type NatsConfig, required } from "../config.ts";
+import type { Streams } from "../streams.ts";
+import { covers, durableName, hasWildcard } from "../subjects.ts";
 
 type Context = ConnectorContext<NatsConfig, NatsClient>;
 
@@ -37,7 +37,9 @@ export async function openDurable(streams: Streams, context: Context): Promise<C
   if ((existing.ack_policy as string) !== "explicit") throw mismatch("ack_policy", existing.ack_policy, "explicit");
   if (existing.headers_only) throw mismatch("headers_only", true, false);
   const filters = filtersOf(existing) ?? (isNamed ? subjects : undefined) ?? [">"];
-  const matches = isNamed ? unchecked || filters.every((one) => covers(subject, one)) : filters.join() === subject;
+  const matches = isNamed
+    ? unchecked || filters.every((filter) => covers(subject, filter))
+    : filters.join() === subject;
   if (!matches) throw mismatch("filter_subject", filters.join(", "), subject);
   if (config.deliver_policy != null && (existing.deliver_policy as string) !== config.deliver_policy)
     throw mismatch("deliver_policy", existing.deliver_policy, config.deliver_policy);
@@ -99,8 +101,11 @@ export function hasMultipleSubjects(config: ConsumerConfig): boolean {
   return filters.length > 1 || filters.some(hasWildcard);
 }
 
-function filtersOf({ filter_subject: one, filter_subjects: many }: ConsumerConfig): readonly string[] | undefined {
-  return one ? [one] : many;
+function filtersOf({
+  filter_subject: single,
+  filter_subjects: multiple,
+}: ConsumerConfig): readonly string[] | undefined {
+  return single ? [single] : multiple;
 }
 
 function newConsumer(config: NatsConfig): Partial<ConsumerConfig> {

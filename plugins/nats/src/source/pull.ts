@@ -1,12 +1,12 @@
 import { type ConnectorContext, errors, Notifier } from "@mqb/sdk";
 import type { ConsumerInfo, Msg, Subscription } from "nats";
-import type { NatsClient } from "./client.ts";
-import { statusOf } from "./convert.ts";
+import type { NatsClient } from "../client.ts";
+import { statusOf } from "../convert.ts";
 
 const EXPIRES_NANOS = 30e9;
 const HEARTBEAT_NANOS = 5e9;
 /** A request is considered lost after two missed heartbeats. */
-const SILENCE_MS = 12_500;
+const IDLE_TIMEOUT_MS = 12_500;
 /** While the server sends a backlog, the time to wait for the rest of a batch. */
 const GATHER_MS = 20;
 const MAX_PREFETCH_BYTES = 16 * 1024 * 1024;
@@ -77,7 +77,7 @@ export class Puller<Item> {
    * Returns up to `max` items, or none after `waitMs` or a status message.
    * @param expectsMore Whether the server can deliver more messages immediately.
    */
-  async next(max: number, signal: AbortSignal, expectsMore: () => boolean, waitMs = SILENCE_MS): Promise<Item[]> {
+  async next(max: number, signal: AbortSignal, expectsMore: () => boolean, waitMs = IDLE_TIMEOUT_MS): Promise<Item[]> {
     const { clock } = this.context;
     this.request(max);
     if (this.length === 0) await this.changed.wait(signal, waitMs);
@@ -85,10 +85,10 @@ export class Puller<Item> {
     while (this.length > 0 && !signal.aborted && clock.monotonic() < deadline && expectsMore() && this.request(max))
       await this.changed.wait(signal, deadline - clock.monotonic());
     if (signal.aborted) return [];
-    const taken = this.items.splice(0, max);
-    for (const { size } of taken) this.bytes -= size;
+    const entries = this.items.splice(0, max);
+    for (const { size } of entries) this.bytes -= size;
     this.request(max);
-    return taken.map(({ item }) => item);
+    return entries.map(({ item }) => item);
   }
 
   /** Unsubscribes, and resolves when the messages in transit have arrived. */
@@ -101,7 +101,7 @@ export class Puller<Item> {
     if (this.failure) throw this.failure;
     const { client, clock } = this.context;
     if (this.length >= max || this.bytes >= MAX_PREFETCH_BYTES) return false;
-    if (this.outstanding > 0 && clock.monotonic() - this.lastActivity < SILENCE_MS) return true;
+    if (this.outstanding > 0 && clock.monotonic() - this.lastActivity < IDLE_TIMEOUT_MS) return true;
     const { max_batch, max_bytes, max_expires } = this.consumer.config;
     const expires = Math.min(EXPIRES_NANOS, max_expires || Infinity);
     const request = {
@@ -124,7 +124,7 @@ export class Puller<Item> {
     if (status === 503 || /deleted/i.test(description))
       throw errors.NOT_FOUND({ target }, { hint: "the route recreates it" });
     if (status === 100 || msg.subject !== `${this.inbox}.${this.requestId}`) return;
-    // Too many requests are waiting. The next one is sent after `SILENCE_MS`.
+    // Too many requests are waiting. The next one is sent after `IDLE_TIMEOUT_MS`.
     if (/waiting|ack ?pending/i.test(description)) return;
     const reachedByteLimit = /message size exceeds/i.test(description) && this.outstanding < this.requestedCount;
     if (status !== 404 && status !== 408 && !reachedByteLimit && !/batch completed|leadership/i.test(description))

@@ -1,13 +1,13 @@
 import { type ConnectorContext, errors, findMqbError, kindOf, type Message, type Poller, pollSource } from "@mqb/sdk";
 import type { ConsumerInfo, Msg } from "nats";
-import { type NatsClient, permissionDenied } from "./client.ts";
-import { DEFAULTS, type NatsConfig } from "./config.ts";
+import { type NatsClient, permissionDenied } from "../client.ts";
+import { DEFAULTS, type NatsConfig } from "../config.ts";
 import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
-import { type DeliveryInfo, deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "./convert.ts";
-import { natsErrors } from "./errors.ts";
+import { type DeliveryInfo, deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
+import { natsErrors } from "../errors.ts";
 import { Puller } from "./pull.ts";
 import { Replier } from "./replier.ts";
-import { Streams } from "./streams.ts";
+import { Streams } from "../streams.ts";
 
 const STATE_KEY = "nats source";
 const DRAIN_POLL_MS = 50;
@@ -114,7 +114,7 @@ class StreamPoller implements Poller<Received> {
       for (const item of items) this.unsettled.set(item.sequence, item);
       throw error;
     }
-    for (const item of items) this.forget(item);
+    for (const item of items) this.untrack(item);
   }
 
   /** Returns a failed message to the server, so that it does not block the others. After an outage it stays in memory. */
@@ -203,15 +203,15 @@ class StreamPoller implements Poller<Received> {
 
   private terminate(item: Received, cause: unknown): void {
     const { accounting, config } = this.context;
-    const facts = { stream: this.consumer.stream_name, sequence: item.sequence, failures: config.max_deliveries! };
+    const params = { stream: this.consumer.stream_name, sequence: item.sequence, failures: config.max_deliveries! };
     this.respond(item, "+TERM");
-    this.forget(item);
+    this.untrack(item);
     // The message was already counted as nacked, so it is counted as received once more.
     accounting.receive(1);
-    accounting.drop(1, item.message.id, natsErrors.TERMINATED(facts, { cause }));
+    accounting.drop(1, item.message.id, natsErrors.TERMINATED(params, { cause }));
   }
 
-  private forget(item: Received): void {
+  private untrack(item: Received): void {
     this.position?.settled(item.sequence);
     if (this.state.failures.size > 0) this.state.failures.delete(failureKey(item));
   }

@@ -3,14 +3,14 @@ import { tlsSchema } from "@mqb/net";
 import { oauth2Schema, proxySchema } from "@mqb/net/http-client";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
-import { signatureSchema } from "./webhook/schema.ts";
+import { signatureSchema } from "./webhook/config.ts";
 
 const name = z.string().regex(/^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/, { error: "expected the name of a header" });
 const methodName = z.string().regex(/^[A-Za-z][A-Za-z-]*$/, { error: "expected an HTTP method" });
 const input = { "x-mqb-side": "input" } as const;
 const output = { "x-mqb-side": "output" } as const;
 
-/** What a user writes under `http:`. Types, checks, defaults, the JSON Schema and the reference come from it. */
+/** The options of an `http` endpoint. The types, the JSON Schema and the reference are derived from it. */
 export const httpSchema = z.strictObject({
   url: z
     .string()
@@ -56,7 +56,7 @@ export const httpSchema = z.strictObject({
   }),
   request_timeout_ms: field(milliseconds(1), 30_000, {
     description:
-      "Input: timeout for receiving the body, and for the route's result. Output: longest time of a request with its answer.",
+      "Input: timeout for receiving the body, and for the route's result. Output: timeout for a request and its response.",
   }),
   internal_buffer_size: field(integer(1), 100, {
     description: "Number of requests buffered for the route. Further requests wait up to two seconds and then get 503.",
@@ -124,7 +124,7 @@ export const httpSchema = z.strictObject({
     }),
   max_body_bytes: field(integer(1), 268_435_456, {
     description:
-      "Largest body, also when decompressed. Input: larger requests get 413. Output (our addition): answers.",
+      "Maximum body size, also after decompression. Input: larger requests get 413. Output: limits responses.",
   }),
   basic_auth: z
     .tuple([z.string().meta({ secret: true }), z.string().meta({ secret: true })])
@@ -152,6 +152,6 @@ export const httpSchema = z.strictObject({
   }),
 });
 
-/** An http endpoint as written. */
+/** The options of an `http` endpoint before validation. */
 export type HttpOptions = z.input<typeof httpSchema>;
 export type HttpConfig = z.output<typeof httpSchema>;

@@ -3,32 +3,32 @@ import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { Message } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
-import { Workbench } from "./support.ts";
+import { Workspace } from "./support.ts";
 
 const CODECS = ["gzip", "zstd", "lz4"] as const;
 
 /** Appends each payload in a separate run, truncating or modifying the file beforehand. */
 async function warnings(compression: (typeof CODECS)[number], between: (path: string, batch: number) => void) {
-  await using bench = await Workbench.make();
-  const path = bench.dir.file("out");
-  const said: string[] = [];
+  await using workspace = await Workspace.make();
+  const path = workspace.dir.file("out");
+  const logged: string[] = [];
   for (const [batch, payload] of ["first", randomBytes(3000).toString("hex"), "third"].entries()) {
     if (batch > 0) between(path, batch);
-    const context = bench.context();
-    const sink = await bench.sink({ path: "out", format: "raw", compression }, context);
+    const context = workspace.context();
+    const sink = await workspace.sink({ path: "out", format: "raw", compression }, context);
     await sink.send(new Message(payload));
     await sink.close();
-    said.push(...context.log.at("warn"));
+    logged.push(...context.log.at("warn"));
   }
-  return said;
+  return logged;
 }
 
 it.each(CODECS)("warns when appending to a truncated %s file", async (codec) => {
   for (const bytes of [1, 5, 1500]) {
-    const cut = (path: string, batch: number): void => {
+    const truncate = (path: string, batch: number): void => {
       if (batch === 2) truncateSync(path, readFileSync(path).length - bytes);
     };
-    expect(await warnings(codec, cut), `${bytes} bytes cut off`).toEqual([
+    expect(await warnings(codec, truncate), `${bytes} bytes cut off`).toEqual([
       expect.stringMatching(new RegExp(`^out was cut off within ${codec} data: appended data will be unreadable`)),
     ]);
   }
