@@ -42,7 +42,7 @@ export class ResultWriter {
     this.entries = entries;
     this.skips = onError === "skip";
     this.finders = entries.map(({ path }) => compileFields([path.slice(0, 1)]));
-    this.overlap = entries.some((one) => entries.some((other) => one !== other && isInside(one.path, other.path)));
+    this.overlap = entries.some((item) => entries.some((other) => item !== other && isInside(item.path, other.path)));
     const tree = new FieldTree();
     if (!this.overlap) for (const [e, { path }] of entries.entries()) tree.put(path as readonly string[], e);
     const fragments: string[] = [""];

@@ -21,7 +21,7 @@ const common = {
 const MODES = {
   "in memory": { ...base, consistency: "single_writer" },
   shared: { ...base, store: "memory:" },
-  "written behind": { ...base, store: "memory:", consistency: "single_writer" },
+  "write-behind": { ...base, store: "memory:", consistency: "single_writer" },
   "read only": { ...base, store: "memory:", read_only: true, emit: "previous" },
   "with an expression": {
     consistency: "single_writer",
@@ -38,8 +38,8 @@ for (const [name, config] of Object.entries(MODES)) {
 
 // A message that cannot be aggregated is dropped on an input and fails on an output.
 const { output: _, ...input } = plugin.middlewares!["aggregate"]!;
-for (const name of ["in memory", "shared", "written behind"] as const) {
-  describe(`${name}, with messages that cannot be folded`, () =>
+for (const name of ["in memory", "shared", "write-behind"] as const) {
+  describe(`${name}, with messages that cannot be aggregated`, () =>
     testMiddleware(
       { describe, it },
       {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { toStoreKey } from "../src/key.ts";
-import { batchFrom, byK, contextWith, folded, never, opened, results } from "./folding.ts";
+import { aggregateAll, batchFrom, byK, contextWith, never, openOutput, results } from "./setup.ts";
 
 const count = { fields: { n: "count" } };
 const counts = async (key: string | string[], payloads: readonly string[]): Promise<string[]> =>
@@ -59,19 +59,19 @@ describe("keys of aggregates", () => {
     expect(await counts(["a", "b"], payloads)).toEqual(["1", "1", "1", "1", "1", "-", "1", "1", "2", "2"]);
   });
 
-  it("reads metadata, the id, nested fields and positions of lists", async () => {
+  it("reads metadata, the id, nested fields and array indexes", async () => {
     const payloads = ['{"a":{"b":1},"l":[5,6]}', '{"a":{"b":1},"l":[7,6]}'];
     expect(await counts("${payload:a.b}", payloads)).toEqual(["1", "2"]);
     expect(await counts("${payload:l.0}", payloads)).toEqual(["1", "1"]);
     expect(await counts("${message:id}", payloads)).toEqual(["1", "1"]);
     expect(await counts("${payload:a.b | base64}", payloads)).toEqual(["1", "2"]);
-    const { publisher, sink } = await opened({ ...byK, ...count, key: "${metadata:tenant}" });
+    const { publisher, sink } = await openOutput({ ...byK, ...count, key: "${metadata:tenant}" });
     await publisher.send(batchFrom(["{}", "{}"], { tenant: "t" }), never);
     expect(sink.messages.map((message) => message.text())).toEqual(['{"a":{"n":1}}', '{"a":{"n":2}}']);
   });
 
   it("names the key that has no value", async () => {
-    expect(await folded({ ...byK, ...count }, ["{}"])).toEqual([
+    expect(await aggregateAll({ ...byK, ...count }, ["{}"])).toEqual([
       'aggregate cannot process the message: its key for "a" has no value',
     ]);
   });
@@ -94,7 +94,7 @@ describe("keys of aggregates", () => {
     expect(toStoreKey("p/", "b", "x".repeat(300))).not.toBe(long);
     const context = contextWith();
     const store = await context.openStore("memory:");
-    await folded({ ...byK, ...count, store: "memory:" }, ['{"k":"é:1"}'], context);
+    await aggregateAll({ ...byK, ...count, store: "memory:" }, ['{"k":"é:1"}'], context);
     const [found] = await store.getMany(["mqb_aggregate_test/a:é:1"]);
     expect(Buffer.from(found!.value).toString()).toBe("[1.0]");
   });

@@ -30,7 +30,7 @@ function rowsOf(text: string): Row[] {
 
 describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 at any moment", (consistency) => {
   it.each(["input", "output"])(
-    "are whole and have every message, and count again only what was in flight (%s)",
+    "are intact, include every message, and count only in-flight messages twice (%s)",
     async (side) => {
       await using dir = await TempDir.create();
       const rows = Array.from({ length: COUNT }, (_, id) => `{"id":${id},"k":${id % KEYS},"all":"all"}\n`);
@@ -60,12 +60,12 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
       let counted = 0;
       for (let k = 0; k < KEYS; k++) {
         const [ids, n] = JSON.parse(state(`f:${k}`)) as [number, number];
-        const own = written.filter((row) => row.k === k);
-        const wanted = rows.map((_, id) => id).filter((id) => id % KEYS === k);
-        expect(n).toBeGreaterThanOrEqual(wanted.length);
-        expect(ids).toBeGreaterThanOrEqual(wanted.reduce((sum, id) => sum + id, 0));
+        const rowsOfKey = written.filter((row) => row.k === k);
+        const expected = rows.map((_, id) => id).filter((id) => id % KEYS === k);
+        expect(n).toBeGreaterThanOrEqual(expected.length);
+        expect(ids).toBeGreaterThanOrEqual(expected.reduce((sum, id) => sum + id, 0));
         // The messages carry what was stored, and never more.
-        expect(Math.max(...own.map((row) => row.f.n))).toBe(n);
+        expect(Math.max(...rowsOfKey.map((row) => row.f.n))).toBe(n);
         counted += n;
       }
       expect(counted).toBeLessThanOrEqual(COUNT + max);

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { add, compare, type Exact, readExact } from "../src/number/exact.ts";
 import { formatExact } from "../src/number/format.ts";
-import { byK, results } from "./folding.ts";
+import { byK, results } from "./setup.ts";
 
 const read = (text: string): Exact => readExact(text)!;
 const written = (text: string): string => formatExact(read(text));
 const plus = (a: string, b: string): string => formatExact(add(read(a), read(b)));
 
-/** The sum of decimal texts by integers alone. */
+/** Sums decimal strings with integer arithmetic. */
 function reference(texts: readonly string[]): bigint {
   return texts.reduce((sum, text) => {
     const [whole, fraction = ""] = text.replace("-", "").split(".");
@@ -34,12 +34,12 @@ describe("numbers of aggregates", () => {
     ["1e16", "1e+16"],
     ["0.000001", "1e-6"],
     ["1e300", "1e+300"],
-  ])("%s is written %s", (text, wanted) => {
-    expect(written(text)).toBe(wanted);
+  ])("%s is written %s", (text, expected) => {
+    expect(written(text)).toBe(expected);
   });
 
   it.each(["", ".", "x", "1_0", "0x10", "NaN", "Infinity", "1e400", "1e", "--1", "1 2", "9".repeat(401)])(
-    "%s is no number",
+    "%s is not a number",
     (text) => {
       expect(readExact(text)).toBeUndefined();
     },
@@ -79,7 +79,7 @@ describe("numbers of aggregates", () => {
     expect(compare(read("1.0"), read("1"))).toBe(0);
   });
 
-  it("keeps every digit of what it sums, chooses and stores", async () => {
+  it("keeps every digit of sums, minimums, maximums and last values", async () => {
     const fields = { su: "sum(v)", mi: "min(v)", ma: "max(v)", la: "last(v)" };
     const values = ["9007199254740993", "0.1", "0.2", '"123456789012345678.9"'];
     const payloads = values.map((v) => `{"k":1,"v":${v}}`);

@@ -2,7 +2,7 @@ import { batchOf, type Consumer, type Delivery, type InputCapabilities, Message,
 import { type FakeContext, ScriptedConsumer, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { AggregateConfig } from "../src/index.ts";
-import { batchFrom, byK, contextWith, definition, folded, never, opened, storeOf } from "./folding.ts";
+import { aggregateAll, batchFrom, byK, contextWith, definition, never, openOutput, storeOf } from "./setup.ts";
 
 const sum = { fields: { s: "sum(v)" } };
 const good = (v: number) => `{"k":1,"v":${v}}`;
@@ -34,9 +34,9 @@ async function input(
   return { source, consumer, context, receive: () => context.clock.runUntil(consumer.receive(100, never)) };
 }
 
-describe("a message that cannot be folded", () => {
+describe("a message that cannot be aggregated", () => {
   it.each(bad)("changes no state and fails alone: %s", async (payload) => {
-    const { publisher, sink } = await opened({ ...byK, ...sum });
+    const { publisher, sink } = await openOutput({ ...byK, ...sum });
     const batch = batchOf([good(1), payload, good(2)].map((one) => new Message(one)));
     const outcomes = await publisher.send(batch, never);
     expect(outcomes?.map(({ type }) => type)).toEqual(["accepted", "failed", "accepted"]);
@@ -46,7 +46,7 @@ describe("a message that cannot be folded", () => {
 
   it("names the field but never a value", async () => {
     const secrets = ['{"k":1,"v":"hunter2"}', '{"k":"hunter2","w":1}', '"hunter2"'];
-    const failures = await folded({ ...byK, fields: { s: "sum(v)" } }, secrets);
+    const failures = await aggregateAll({ ...byK, fields: { s: "sum(v)" } }, secrets);
     expect(failures).toEqual([
       "aggregate cannot process the message: the field v is missing or not a number",
       "aggregate cannot process the message: the field v is missing or not a number",
@@ -60,7 +60,7 @@ describe("a message that cannot be folded", () => {
       { key: "${payload:k}", into: "b", expression: "number(v) + 1" },
     ];
     const rows = ['{"k":1,"v":1}', '{"k":1,"v":{}}', '{"k":1,"v":2}'];
-    expect(await folded({ consistency: "single_writer", entries }, rows)).toEqual([
+    expect(await aggregateAll({ consistency: "single_writer", entries }, rows)).toEqual([
       '{"k":1,"v":1,"a":{"n":1},"b":2}',
       expect.stringContaining("the expression fails"),
       '{"k":1,"v":2,"a":{"n":2},"b":3}',
@@ -69,7 +69,7 @@ describe("a message that cannot be folded", () => {
 
   it("whose output cannot be computed changes no state either", async () => {
     const config = { ...byK, expression: "(state ?? 0) + 1", output: "state + number(v)" };
-    expect(await folded(config, ['{"k":1,"v":1}', '{"k":1,"v":[]}', '{"k":1,"v":1}'])).toEqual([
+    expect(await aggregateAll(config, ['{"k":1,"v":1}', '{"k":1,"v":[]}', '{"k":1,"v":1}'])).toEqual([
       '{"k":1,"v":1,"a":2}',
       expect.stringContaining("the expression fails"),
       '{"k":1,"v":1,"a":3}',
@@ -79,7 +79,7 @@ describe("a message that cannot be folded", () => {
 
 describe("on_error: skip", () => {
   it("skips entries that cannot be computed, records that in the metadata, and passes the message on", async () => {
-    const { publisher, sink, context } = await opened({
+    const { publisher, sink, context } = await openOutput({
       consistency: "single_writer",
       on_error: "skip",
       entries: [
@@ -121,10 +121,10 @@ describe("on an input", () => {
     const delivery = await receive();
     const error = new Error("busy");
     await delivery.commit([{ type: "ack" }, { type: "nack", error }]);
-    const told = source.commits[0]!.dispositions!;
-    expect(told.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
-    expect(told[1]).toMatchObject({ error: { code: "MQB_AGGREGATE_INVALID_MESSAGE" } });
-    expect(told[2]).toMatchObject({ error });
+    const dispositions = source.commits[0]!.dispositions!;
+    expect(dispositions.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
+    expect(dispositions[1]).toMatchObject({ error: { code: "MQB_AGGREGATE_INVALID_MESSAGE" } });
+    expect(dispositions[2]).toMatchObject({ error });
     expect(context.accounting.snapshot()).toMatchObject({ received: 3, nacked: 1, inFlight: 2 });
   });
 
@@ -153,8 +153,8 @@ describe("on an input", () => {
       await (await receive()).commit();
       times.push(context.clock.monotonic());
     }
-    const pauses = times.slice(1).map((time, n) => time - times[n]!);
-    expect(pauses).toEqual([10, 20, 40, 80, 160, 320, 640, 1000, 1000, 1000, 1000]);
+    const delays = times.slice(1).map((time, n) => time - times[n]!);
+    expect(delays).toEqual([10, 20, 40, 80, 160, 320, 640, 1000, 1000, 1000, 1000]);
     source.push(batchFrom([good(1)]));
     await (await receive()).commit();
     const before = context.clock.monotonic();

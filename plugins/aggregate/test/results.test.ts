@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { slabOf, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { batchFrom, byK, folded, never, opened, results } from "./folding.ts";
+import { aggregateAll, batchFrom, byK, never, openOutput, results } from "./setup.ts";
 
 const n = { fields: { n: "count" } };
 
@@ -17,14 +17,14 @@ describe("the result in a message", () => {
     ['{"k":1,"\\u0061":1}', '{"k":1,"a":{"n":1}}'],
     ['{"k":1,"x":"}"}', '{"k":1,"x":"}","a":{"n":1}}'],
     ['{"k":{}}', '{"k":{},"a":{"n":1}}'],
-  ])("of %s every other byte of the document stays", async (payload, wanted) => {
-    expect(await folded({ ...byK, ...n }, [payload])).toEqual([wanted]);
+  ])("preserves all other bytes of %s", async (payload, expected) => {
+    expect(await aggregateAll({ ...byK, ...n }, [payload])).toEqual([expected]);
   });
 
   it("is written into nested objects, which are created if missing", async () => {
     const config = { ...byK, ...n, into: "f.g.a", entries: [{ key: "${payload:k}", into: "f.b", expression: "[k]" }] };
     expect(
-      await folded(config, [
+      await aggregateAll(config, [
         '{"k":1}',
         '{"k":1,"f":{"x":2},"z":1}',
         '{"k":1,"f":{"g":{"a":0,"y":3}}}',
@@ -42,11 +42,11 @@ describe("the result in a message", () => {
 
   it("may be written into the result of another entry", async () => {
     const entries = [{ key: "${payload:k}", into: "a.x", expression: "k" }];
-    expect(await folded({ ...byK, ...n, entries }, ['{"k":1}'])).toEqual(['{"k":1,"a":{"n":1,"x":1}}']);
+    expect(await aggregateAll({ ...byK, ...n, entries }, ['{"k":1}'])).toEqual(['{"k":1,"a":{"n":1,"x":1}}']);
   });
 
   it("is the only member of an object that had none", async () => {
-    const { publisher, sink } = await opened({ ...byK, ...n, key: "${metadata:m}" });
+    const { publisher, sink } = await openOutput({ ...byK, ...n, key: "${metadata:m}" });
     await publisher.send(batchFrom(["{}", "{ }"], { m: "x" }), never);
     expect(texts(sink.messages)).toEqual(['{"a":{"n":1}}', '{ "a":{"n":2}}']);
   });
@@ -83,12 +83,12 @@ describe("the result in a message", () => {
   });
 
   it("keeps the IDs, metadata and lines of a slab", async () => {
-    const { publisher, sink } = await opened({ ...byK, ...n });
-    const given = [1, 2, 1].map((k) => new Message(`{"k":${k}}`, new Map([["m", String(k)]])));
-    await publisher.send(slabOf(given), never);
+    const { publisher, sink } = await openOutput({ ...byK, ...n });
+    const actual = [1, 2, 1].map((k) => new Message(`{"k":${k}}`, new Map([["m", String(k)]])));
+    await publisher.send(slabOf(actual), never);
     const [sent] = sink.sends;
     expect(sent!.unsafeSlab!.bytes.toString()).toBe('{"k":1,"a":{"n":1}}\n{"k":2,"a":{"n":1}}\n{"k":1,"a":{"n":2}}\n');
-    expect(sink.messages.map(({ id }) => id)).toEqual(given.map(({ id }) => id));
+    expect(sink.messages.map(({ id }) => id)).toEqual(actual.map(({ id }) => id));
     expect(sink.messages.map(({ metadata }) => metadata.get("m"))).toEqual(["1", "2", "1"]);
   });
 

@@ -15,13 +15,13 @@ const key = "${payload:k}";
 const MODES = {
   "in memory": { consistency: "single_writer" },
   shared: { store: "memory:" },
-  "written behind": { store: "memory:", consistency: "single_writer" },
+  "write-behind": { store: "memory:", consistency: "single_writer" },
 } as const;
 
 describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
-  it.each([1, 8])("with concurrency %i folds every message once, on both sides", async (concurrency) => {
+  it.each([1, 8])("with concurrency %i aggregates every message once, on both sides", async (concurrency) => {
     await using dir = await TempDir.create();
-    // Every tenth row cannot be folded by the input, every seventh of the others not by the output.
+    // Every tenth row is rejected by the input, and every seventh by the output.
     const rows = Array.from({ length: ROWS }, (_, i) => ({
       k: i % 13,
       v: i % 10 === 0 ? "x" : 0.1,
@@ -54,7 +54,7 @@ describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
       side.set(k, (side.get(k) ?? 0) + 1);
       return side.get(k)!;
     };
-    const wanted = received.map((row) => {
+    const expected = received.map((row) => {
       const n = count(seen.in, row.k);
       const tenths = n % 10 === 0 ? `${n / 10}.0` : `${n / 10}`;
       const text = `{"k":${row.k},"v":0.1,"w":${JSON.stringify(row.w)},"in":{"n":${n},"total":${tenths}}`;
@@ -62,7 +62,8 @@ describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
       const m = count(seen.out, row.k);
       return { sent: `${text},"out":{"n":${m},"s":${m}.0}}` };
     });
-    const lines = (which: "sent" | "dead") => wanted.flatMap((one) => (one[which] ? [`${one[which]}\n`] : [])).join("");
+    const lines = (which: "sent" | "dead") =>
+      expected.flatMap((one) => (one[which] ? [`${one[which]}\n`] : [])).join("");
     expect(await dir.read("out.jsonl")).toBe(lines("sent"));
     expect(await dir.read("dlq.jsonl")).toBe(lines("dead"));
     expect(route.status().accounting).toMatchObject({
@@ -77,7 +78,7 @@ describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
 
 describe("aggregate with retry", () => {
   /** The counts that arrive at a sink that fails twice, and the stored state. */
-  async function counts(middlewares: readonly object[]): Promise<{ given: string[]; stored: string }> {
+  async function counts(middlewares: readonly object[]): Promise<{ actual: string[]; stored: string }> {
     const sink = new CollectingPublisher();
     for (let n = 0; n < 2; n++) sink.rejectNext(new MqbError("MQB_TEST_BUSY", "retryable", "busy"));
     const fakes = fakePlugin({ sink: { publisher: () => sink } });
@@ -92,22 +93,22 @@ describe("aggregate with retry", () => {
     } as never);
     await route.start();
     await route.done;
-    const given = sink.messages.map((message) => /"n":(\d+)/.exec(message.text())![1]!);
+    const actual = sink.messages.map((message) => /"n":(\d+)/.exec(message.text())![1]!);
     const states = JSON.parse(await dir.read("states.json")) as Record<string, string>;
-    return { given, stored: Object.values(states)[0]! };
+    return { actual, stored: Object.values(states)[0]! };
   }
   const aggregate = { aggregate: { store: "file:states.json", key, into: "a", fields: { n: "count" } } };
 
   it("listed before it sends the same numbers again: no gap, and the last one is the stored one", async () => {
     expect(await counts([{ retry: { initial_interval_ms: 1 } }, aggregate])).toEqual({
-      given: ["1", "2", "3"],
+      actual: ["1", "2", "3"],
       stored: "[3.0]",
     });
   });
 
   it("listed after it aggregates again on each attempt, and the last number is the stored one", async () => {
     expect(await counts([aggregate, { retry: { initial_interval_ms: 1 } }])).toEqual({
-      given: ["3", "4", "5"],
+      actual: ["3", "4", "5"],
       stored: "[5.0]",
     });
   });
@@ -165,7 +166,7 @@ function statesIn(text: string): Record<string, unknown> {
   return Object.fromEntries(all.filter(([entry]) => !entry.includes("/:writer:")));
 }
 
-/** Adds to the stored count, whatever it is by then. */
+/** Adds to the stored count, retrying on conflict. */
 async function addTo(baseDir: string, count: number): Promise<void> {
   const store = await openStates(baseDir);
   for (;;) {

@@ -2,7 +2,7 @@ import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
 import { describe, expect, it } from "vitest";
 import type { AggregateConfig } from "../src/index.ts";
-import { byK, definition } from "./folding.ts";
+import { byK, definition } from "./setup.ts";
 
 const context = { expressions: () => expression.expressions! } as unknown as CheckContext;
 
@@ -14,8 +14,8 @@ function codes(config: AggregateConfig): string[] {
   return check(config).map(({ path, code }) => `${path.join(".")} ${code.replace("MQB_AGGREGATE_", "")}`);
 }
 
-describe("aggregate before the start", () => {
-  it("accepts entries of both kinds, times beside expressions, and any number of keys", () => {
+describe("aggregate configuration check", () => {
+  it("accepts entries of both kinds, `time` with expressions, and any number of keys", () => {
     const entries = [
       { key: "${payload:k}", into: "f", fields: { n: "count" } },
       { key: "${metadata:m}", into: "x", expression: "state ?? 0", output: "state", emit: "previous" as const },
@@ -88,11 +88,11 @@ describe("aggregate before the start", () => {
     ["sum(v", /a name, or name\(input/],
     ["sum(max(v))", /a name, or name\(input/],
     ["toString(v)", /toString is unknown/],
-  ])("rejects the built-in aggregate %s", (written, reason) => {
-    const [finding, ...others] = check({ ...byK, fields: { "my field": written } });
+  ])("rejects the built-in aggregate %s", (source, reason) => {
+    const [diagnostic, ...others] = check({ ...byK, fields: { "my field": source } });
     expect(others).toEqual([]);
-    expect(finding).toMatchObject({ path: ["fields", "my field"], code: "MQB_AGGREGATE_FIELD" });
-    expect(finding!.message).toContain(`fields.my field: "${written}"`);
-    expect(finding!.message).toMatch(reason);
+    expect(diagnostic).toMatchObject({ path: ["fields", "my field"], code: "MQB_AGGREGATE_FIELD" });
+    expect(diagnostic!.message).toContain(`fields.my field: "${source}"`);
+    expect(diagnostic!.message).toMatch(reason);
   });
 });

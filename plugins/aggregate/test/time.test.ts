@@ -1,7 +1,7 @@
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { readTime } from "../src/time.ts";
-import { batchFrom, byK, contextWith, folded, never, opened, results } from "./folding.ts";
+import { aggregateAll, batchFrom, byK, contextWith, never, openOutput, results } from "./setup.ts";
 
 const T = 1_700_000_000;
 
@@ -76,7 +76,7 @@ describe("aggregates over time", () => {
   });
 
   it("mark a message that is older than the newest of its key, keep the last value, and warn once", async () => {
-    const { publisher, sink, context } = await opened({
+    const { publisher, sink, context } = await openOutput({
       ...timed,
       fields: { la: "last(v)" },
       entries: [
@@ -101,7 +101,7 @@ describe("aggregates over time", () => {
   });
 
   it("treat a flagged message as the newest and reset the clock to its time", async () => {
-    const { publisher, sink } = await opened({ ...timed, fields: { la: "last(v)", c: "decayed_count(1m)" } });
+    const { publisher, sink } = await openOutput({ ...timed, fields: { la: "last(v)", c: "decayed_count(1m)" } });
     await publisher.send(batchFrom([row(9_000_000_000, 1)]), never);
     await publisher.send(batchFrom([row(60, 2)], { "mqb.aggregate.overwrite": "true" }), never);
     await publisher.send(batchFrom([row(120, 3)]), never);
@@ -115,7 +115,7 @@ describe("aggregates over time", () => {
 
   it("use the clock without `time`, and a clock that moves back marks nothing as late", async () => {
     const clock = new FakeClock(1000 * T);
-    const { publisher, sink, context } = await opened(
+    const { publisher, sink, context } = await openOutput(
       { ...byK, fields: { c: "decayed_count(1m)" } },
       contextWith({ clock }),
     );
@@ -144,7 +144,7 @@ describe("aggregates over time", () => {
 
   it("need the time of each message", async () => {
     const rows = [row(0), '{"k":1,"v":1}', row('"soon"'), row(1)];
-    expect(await folded({ ...timed, fields: { n: "count" } }, rows)).toEqual([
+    expect(await aggregateAll({ ...timed, fields: { n: "count" } }, rows)).toEqual([
       '{"k":1,"t":0,"v":1,"a":{"n":1}}',
       "aggregate cannot process the message: the field t is missing or not a time",
       "aggregate cannot process the message: the field t is missing or not a time",

@@ -2,14 +2,14 @@ import type { Delivery, StateStore, StateWrite, WriteResult } from "@mqb/core/pl
 import { eventually, isPending, ScriptedConsumer, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { AggregateConfig } from "../src/index.ts";
-import { batchFrom, byK, contextWith, definition, never, opened, storeOf } from "./folding.ts";
+import { batchFrom, byK, contextWith, definition, never, openOutput, storeOf } from "./setup.ts";
 
 const config: AggregateConfig = { ...byK, store: "memory:", fields: { n: "count" } };
 const row = (k: number | string): string => JSON.stringify({ k });
 const KEY = "mqb_aggregate_test/a:1";
 
 /** A store whose state writes wait for the test. Lease writes do not wait. */
-class HeldStore implements StateStore {
+class ManualStore implements StateStore {
   readonly writes: (readonly StateWrite[])[] = [];
   reads = 0;
   private readonly inner: StateStore;
@@ -48,7 +48,7 @@ function isLease(key: string): boolean {
 
 async function input() {
   const context = contextWith({ below: { redelivery: "durable" } });
-  const store = new HeldStore(storeOf(context));
+  const store = new ManualStore(storeOf(context));
   const source = new ScriptedConsumer();
   const consumer = await definition.input!(source, config, { ...context, openStore: async () => store });
   const receive = (...keys: (number | string)[]): Promise<Delivery> => {
@@ -132,10 +132,10 @@ describe("states of a single writer with a store", () => {
     expect(await stored(context)).toBe("[40.0]");
   });
 
-  it("are not written when the lease has run out meanwhile", async () => {
+  it("are not written after the lease has expired", async () => {
     const { store, source, receive, context } = await input();
     const commits = [(await receive(1)).commit(), (await receive(1)).commit()];
-    storeOf(context).fail(new Error("out of reach"));
+    storeOf(context).fail(new Error("unreachable"));
     await context.clock.advance(15_000);
     storeOf(context).fail(undefined);
     await store.next();
@@ -161,7 +161,7 @@ describe("states of a single writer with a store", () => {
 
   it("are evicted if there are too many, and reloaded on demand", async () => {
     const context = contextWith();
-    const { publisher, sink } = await opened({ ...config, max_keys: 4 }, context);
+    const { publisher, sink } = await openOutput({ ...config, max_keys: 4 }, context);
     for (let n = 0; n < 3; n++) {
       for (let k = 0; k < 20; k += 5) {
         await publisher.send(batchFrom([k, k + 1, k + 2, k + 3, k + 4].map(row)), never);
@@ -177,8 +177,8 @@ describe("states of a single writer with a store", () => {
 describe("a send with states of a single writer", () => {
   it("returns the sink's outcomes only after the covering write", async () => {
     const context = contextWith();
-    const store = new HeldStore(storeOf(context));
-    const { publisher, sink } = await opened(config, { ...context, openStore: async () => store });
+    const store = new ManualStore(storeOf(context));
+    const { publisher, sink } = await openOutput(config, { ...context, openStore: async () => store });
     sink.failAt([1], new Error("refused"));
     const sending = publisher.send(batchFrom([row(1), row(2), "plain"]), never);
     await sink.sent(1);
@@ -189,8 +189,8 @@ describe("a send with states of a single writer", () => {
 
   it("fails as retryable when the write does, although the sink has accepted", async () => {
     const context = contextWith();
-    const store = new HeldStore(storeOf(context));
-    const { publisher } = await opened(config, { ...context, openStore: async () => store });
+    const store = new ManualStore(storeOf(context));
+    const { publisher } = await openOutput(config, { ...context, openStore: async () => store });
     const sending = publisher.send(batchFrom([row(1), row(2)]), never);
     await store.next(new Error("full"));
     expect(await sending).toMatchObject([
@@ -201,8 +201,8 @@ describe("a send with states of a single writer", () => {
 
   it("stops waiting for the store when its signal aborts", async () => {
     const context = contextWith();
-    const store = new HeldStore(storeOf(context));
-    const { publisher } = await opened(config, { ...context, openStore: async () => store });
+    const store = new ManualStore(storeOf(context));
+    const { publisher } = await openOutput(config, { ...context, openStore: async () => store });
     const stop = new AbortController();
     const sending = publisher.send(batchFrom([row(1)]), stop.signal);
     await eventually(() => store.writes.length === 1, "a write");

@@ -172,7 +172,7 @@ export class Deduplicator implements Consumer {
     for (const [at, number] of replied) await this.replay(dispositions, at, number);
     if (waiting.length > 0) await this.resolveDuplicates(waiting, dispositions, delivery.batch);
     if (this.closing.signal.aborted) throw closedError();
-    await delivery.commit(dispositions.every((one) => one === ACK) ? undefined : dispositions);
+    await delivery.commit(dispositions.every((item) => item === ACK) ? undefined : dispositions);
   }
 
   /** Waits for the first messages, and nacks the duplicates of those that failed. */
@@ -207,7 +207,7 @@ export class Deduplicator implements Consumer {
 
   /** Resolves when all reservations are settled, on timeout, or on close. */
   private waitUntilSettled(waiting: readonly Duplicate[]): Promise<void> {
-    const open = new Set(waiting.map((one) => one.reservation).filter((reservation) => !reservation.isSettled));
+    const open = new Set(waiting.map((item) => item.reservation).filter((reservation) => !reservation.isSettled));
     if (open.size === 0) return Promise.resolve();
     return new Promise((resolve) => {
       const { signal } = this.closing;
@@ -252,14 +252,14 @@ function leadingIndices(count: number, length: number): Uint32Array {
 }
 
 function failedOf(keptDispositions: readonly Disposition[] | undefined): Uint8Array | undefined {
-  if (!keptDispositions?.some((one) => one.type === "nack")) return undefined;
-  return Uint8Array.from(keptDispositions, (one) => (one.type === "nack" ? 1 : 0));
+  if (!keptDispositions?.some((item) => item.type === "nack")) return undefined;
+  return Uint8Array.from(keptDispositions, (item) => (item.type === "nack" ? 1 : 0));
 }
 
 function repliesOf(keptDispositions: readonly Disposition[] | undefined): ReadonlyMap<number, Message> | undefined {
   const replies = new Map<number, Message>();
-  keptDispositions?.forEach((one, at) => {
-    if (one.type === "reply") replies.set(at, one.message);
+  keptDispositions?.forEach((item, at) => {
+    if (item.type === "reply") replies.set(at, item.message);
   });
   return replies.size > 0 ? replies : undefined;
 }

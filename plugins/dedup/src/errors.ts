@@ -63,7 +63,7 @@ export const errors = defineErrors("MQB_DEDUP", {
   }),
   REPLAY_STORE: errorRow<None>({
     kind: "config",
-    message: () => "replay_response needs a store that keeps replies, and the table of a database keeps keys alone",
+    message: () => "replay_response needs a store that keeps replies, and a database table keeps only keys",
     hint: "use a memory: or file: store",
   }),
   FIRST_FAILED: errorRow<None>({

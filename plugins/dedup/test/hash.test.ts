@@ -3,15 +3,15 @@ import { KeyHash, KeyKind } from "../src/key/hash.ts";
 
 const SEED = Uint8Array.from({ length: 16 }, (_, i) => i);
 
-function hash(text: string | Uint8Array, seed = SEED, origin: number = KeyKind.text): string {
+function hash(text: string | Uint8Array, seed = SEED, kind: number = KeyKind.text): string {
   const bytes = Buffer.from(text as string);
   const hashed = new KeyHash(seed);
-  hashed.hash(bytes, 0, bytes.length, origin);
+  hashed.hash(bytes, 0, bytes.length, kind);
   return Buffer.from(hashed.words.buffer).toString("hex");
 }
 
 it("is HalfSipHash-2-4 of 64 bits, with the two halves of the seed", () => {
-  // The reference's own vectors, for the key 00 01 .. 07 and the texts 00 01 .. of growing length.
+  // The reference's own vectors, for the key 00 01 .. 07 and the messages 00 01 .. of growing length.
   const vectors = [
     "218d1f59b9b83cc8",
     "be552412f8387315",
@@ -26,16 +26,16 @@ it("is HalfSipHash-2-4 of 64 bits, with the two halves of the seed", () => {
   expect(found).toEqual(vectors);
 });
 
-it("differs for each seed, origin and string, at any length", () => {
+it("differs for each seed, key kind and string, at any length", () => {
   const texts = Array.from({ length: 300 }, (_, n) => "x".repeat(n));
   const seeds = [SEED, SEED.map((byte) => byte + 1)];
   const all = seeds.flatMap((seed) =>
-    Object.values(KeyKind).flatMap((origin) => texts.map((text) => hash(text, seed, origin))),
+    Object.values(KeyKind).flatMap((kind) => texts.map((text) => hash(text, seed, kind))),
   );
   expect(new Set(all).size).toBe(all.length);
 });
 
-it("depends on every bit of a text", () => {
+it("depends on every bit of its input", () => {
   const text = Buffer.from("the quick brown fox");
   const hashes = new Set([hash(text)]);
   for (let bit = 0; bit < 8 * text.length; bit++) {

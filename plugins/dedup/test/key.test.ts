@@ -17,8 +17,9 @@ function keyOf(key: KeyConfig | undefined, message: Message | MessageBatch, env 
   return reader.read(0) ? [...hash.words].join(" ") : undefined;
 }
 
-const of = (payload: string, metadata = {}) => new Message(payload, new Map(Object.entries(metadata)), ID);
-const same = (key: KeyConfig, ...payloads: string[]) => new Set(payloads.map((one) => keyOf(key, of(one)))).size === 1;
+const messageOf = (payload: string, metadata = {}) => new Message(payload, new Map(Object.entries(metadata)), ID);
+const same = (key: KeyConfig, ...payloads: string[]) =>
+  new Set(payloads.map((one) => keyOf(key, messageOf(one)))).size === 1;
 
 describe("a key that is one field of the payload", () => {
   const key = "${payload:k}";
@@ -48,7 +49,7 @@ describe("a key that is one field of the payload", () => {
       "plain",
       "",
     ];
-    const messages = payloads.map((payload) => of(payload));
+    const messages = payloads.map((payload) => messageOf(payload));
     const hash = new KeyHash(SEED);
     const reader = new KeyReader(key, hash, {});
     reader.begin(slabOf(messages));
@@ -60,13 +61,13 @@ describe("a key that is one field of the payload", () => {
   it.each(["{}", '{"k":null}', "plain", "", "[1]", '{"k":1', '{"K":1}', '{"a":{"k":1}}'])(
     "is missing in %s",
     (payload) => {
-      expect(keyOf(key, of(payload))).toBeUndefined();
+      expect(keyOf(key, messageOf(payload))).toBeUndefined();
     },
   );
 
-  it("may be nested, and a number is a key or a position", () => {
+  it("may be nested, and a number is a key or an array index", () => {
     expect(same("${payload:a.0.b}", '{"a":[{"b":1}]}', '{"a":{"0":{"b":1}}}')).toBe(true);
-    expect(keyOf("${payload:a.1}", of('{"a":[1]}'))).toBeUndefined();
+    expect(keyOf("${payload:a.1}", messageOf('{"a":[1]}'))).toBeUndefined();
     expect(same("${payload:__proto__.constructor}", '{"__proto__":{"constructor":"x"}}')).toBe(true);
   });
 });
@@ -74,13 +75,17 @@ describe("a key that is one field of the payload", () => {
 describe("a key of several parts", () => {
   it("joins the values and the literal text", () => {
     const key = "${payload:a}-${metadata:m}";
-    expect(keyOf(key, of('{"a":1}', { m: "2" }))).toBe(keyOf("${message:payload}", of("1-2")));
-    expect(keyOf(key, of('{"a":1}'))).toBeUndefined();
+    expect(keyOf(key, messageOf('{"a":1}', { m: "2" }))).toBe(keyOf("${message:payload}", messageOf("1-2")));
+    expect(keyOf(key, messageOf('{"a":1}'))).toBeUndefined();
   });
 
   it("takes the environment, the id, and base64", () => {
-    expect(keyOf("${env:E}/${message:id}", of("x"), { E: "e" })).toBe(keyOf("${message:payload}", of(`e/${ID}`)));
-    expect(keyOf("${payload:a | base64}", of('{"a":"hi"}'))).toBe(keyOf("${message:payload}", of("aGk=")));
+    expect(keyOf("${env:E}/${message:id}", messageOf("x"), { E: "e" })).toBe(
+      keyOf("${message:payload}", messageOf(`e/${ID}`)),
+    );
+    expect(keyOf("${payload:a | base64}", messageOf('{"a":"hi"}'))).toBe(
+      keyOf("${message:payload}", messageOf("aGk=")),
+    );
   });
 
   it("as a list is the same only where every part is", () => {
@@ -92,9 +97,9 @@ describe("a key of several parts", () => {
       '{"a":"","b":"z"}',
       '{"a":"x","b":""}',
     ];
-    expect(new Set(payloads.map((one) => keyOf(key, of(one)))).size).toBe(payloads.length);
-    for (const missing of ['{"a":null,"b":"z"}', '{"b":"z"}']) expect(keyOf(key, of(missing))).toBeUndefined();
-    expect(keyOf(["${payload:a}"], of('{"a":1}'))).not.toBe(keyOf("${payload:a}", of('{"a":1}')));
+    expect(new Set(payloads.map((one) => keyOf(key, messageOf(one)))).size).toBe(payloads.length);
+    for (const missing of ['{"a":null,"b":"z"}', '{"b":"z"}']) expect(keyOf(key, messageOf(missing))).toBeUndefined();
+    expect(keyOf(["${payload:a}"], messageOf('{"a":1}'))).not.toBe(keyOf("${payload:a}", messageOf('{"a":1}')));
   });
 });
 
@@ -107,10 +112,10 @@ describe("the message id as key", () => {
       reader.read(0);
       return [...hash.words].join(" ");
     };
-    expect(read(undefined, of("a"))).toBe(read("${payload:k}", of("b")));
-    expect(read(undefined, of("a"))).not.toBe(read(undefined, new Message("a")));
-    expect(read(undefined, of("a")), "no value of a field can stand for an id").not.toBe(
-      read("${payload:k}", of(`{"k":"${ID}"}`)),
+    expect(read(undefined, messageOf("a"))).toBe(read("${payload:k}", messageOf("b")));
+    expect(read(undefined, messageOf("a"))).not.toBe(read(undefined, new Message("a")));
+    expect(read(undefined, messageOf("a")), "a field value must not collide with an id").not.toBe(
+      read("${payload:k}", messageOf(`{"k":"${ID}"}`)),
     );
   });
 });

@@ -5,7 +5,7 @@ import { FakeScope, isPending, TempDir, texts } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { errors, inspectFolder, isDamaged, repairFolder } from "../src/index.ts";
 import { openFolder } from "../src/log/open.ts";
-import { NEVER, type Opened, open } from "./opened.ts";
+import { NEVER, type Opened, open } from "./setup.ts";
 
 let dir: TempDir;
 beforeEach(async () => {
@@ -20,7 +20,7 @@ const files = () => readdirSync(folder()).filter((name) => name.endsWith(".log")
 const first = () => `${folder()}/keys-0000000001.log`;
 
 /** Sends payloads through a separate route and returns those that passed. */
-async function pass(payloads: readonly string[], config = {}, overrides = {}): Promise<string[]> {
+async function deliver(payloads: readonly string[], config = {}, overrides = {}): Promise<string[]> {
   const { source, consumer, context } = await onDisk(config, overrides);
   source.push(payloads.map((payload) => new Message(payload)));
   const { batch, commit } = await consumer.receive(10_000, NEVER);
@@ -36,10 +36,10 @@ describe("keys on disk", () => {
     source.push([new Message("a"), new Message("b")]);
     await (await consumer.receive(10, NEVER)).commit();
     await consumer.close();
-    expect(await pass(["b", "c", "a"])).toEqual(["c"]);
+    expect(await deliver(["b", "c", "a"])).toEqual(["c"]);
     const later = context.clock;
     await later.advance(60_000);
-    expect(await pass(["a", "b", "c"], {}, { clock: later })).toEqual(["a", "b", "c"]);
+    expect(await deliver(["a", "b", "c"], {}, { clock: later })).toEqual(["a", "b", "c"]);
   });
 
   it.each([
@@ -48,14 +48,14 @@ describe("keys on disk", () => {
     ["sled: with durable", () => `sled://${folder()}?durable=true`],
     ["file: with one slash", () => `file:${folder()}`],
   ])("may be named by %s", async (_, store) => {
-    expect(await pass(["a"], { store: store() })).toEqual(["a"]);
-    expect(await pass(["a"])).toEqual([]);
+    expect(await deliver(["a"], { store: store() })).toEqual(["a"]);
+    expect(await deliver(["a"])).toEqual([]);
   });
 
   it("may be named by sled_path, relative to the configuration", async () => {
     const config = { store: undefined, sled_path: "keys" };
-    expect(await pass(["a"], config, { baseDir: dir.path })).toEqual(["a"]);
-    expect(await pass(["a"])).toEqual([]);
+    expect(await deliver(["a"], config, { baseDir: dir.path })).toEqual(["a"]);
+    expect(await deliver(["a"])).toEqual([]);
   });
 
   it("are stored before the ack, and only for accepted messages", async () => {
@@ -71,14 +71,14 @@ describe("keys on disk", () => {
     source.releaseCommits();
     await committing;
     await consumer.close();
-    expect(await pass(["a", "b"])).toEqual(["b"]);
+    expect(await deliver(["a", "b"])).toEqual(["b"]);
   });
 
   it("are appended to the same file", async () => {
-    await pass(["a"]);
-    await pass(["b"]);
+    await deliver(["a"]);
+    await deliver(["b"]);
     expect(files()).toEqual(["keys-0000000001.log"]);
-    expect(await pass(["a", "b"])).toEqual([]);
+    expect(await deliver(["a", "b"])).toEqual([]);
   });
 
   it("of several routes of one bridge are shared", async () => {
@@ -96,25 +96,25 @@ describe("keys on disk", () => {
 
   it("cannot be used by two processes at once", async () => {
     const { consumer, context } = await onDisk();
-    const impatient = { clock: context.clock, log: context.log, readOnly: false, lockWaitMs: 0 };
-    await expect(openFolder(folder(), impatient)).rejects.toMatchObject({
+    const noWait = { clock: context.clock, log: context.log, readOnly: false, lockWaitMs: 0 };
+    await expect(openFolder(folder(), noWait)).rejects.toMatchObject({
       code: errors.LOCKED.code,
       kind: "config",
       message: expect.stringContaining(`process ${process.pid}`),
     });
     await consumer.close();
-    expect(await pass(["a"])).toEqual(["a"]);
+    expect(await deliver(["a"])).toEqual(["a"]);
   });
 
   it("that were stored while the source was closing are known, and the source is not acked", async () => {
     const { source, consumer } = await onDisk();
     source.push([new Message("a")]);
     const { commit } = await consumer.receive(10, NEVER);
-    const refused = expect(commit()).rejects.toMatchObject({ code: "MQB_CLOSED" });
+    const rejection = expect(commit()).rejects.toMatchObject({ code: "MQB_CLOSED" });
     await consumer.close();
-    await refused;
+    await rejection;
     expect(source.commits).toHaveLength(0);
-    expect(await pass(["a"])).toEqual([]);
+    expect(await deliver(["a"])).toEqual([]);
   });
 
   it("that cannot be stored fail the commit and are released", async () => {
@@ -130,22 +130,22 @@ describe("keys on disk", () => {
   });
 
   it("in a dry run are read, and nothing is written", async () => {
-    await pass(["a"]);
+    await deliver(["a"]);
     const before = readFileSync(first());
     const dryRun = () => {
       const scope = new FakeScope();
       scope.local("mqb:dry-run", () => true);
       return { scope };
     };
-    expect(await pass(["a", "b"], {}, dryRun())).toEqual(["b"]);
+    expect(await deliver(["a", "b"], {}, dryRun())).toEqual(["b"]);
     expect(readFileSync(first()).equals(before)).toBe(true);
-    expect(await pass(["x"], { store: dir.file("never") }, dryRun())).toEqual(["x"]);
+    expect(await deliver(["x"], { store: dir.file("never") }, dryRun())).toEqual(["x"]);
     expect(readdirSync(dir.path)).toEqual(["keys"]);
   });
 });
 
-describe("a folder that cannot be used", () => {
-  it("is one with a sled database, or with something else", async () => {
+describe("an unusable directory", () => {
+  it("contains a sled database or unrelated files", async () => {
     await mkdir(folder());
     writeFileSync(`${folder()}/notes.txt`, "mine");
     await expect(onDisk()).rejects.toMatchObject({
@@ -165,15 +165,15 @@ describe("a folder that cannot be used", () => {
     await expect(onDisk()).rejects.toMatchObject({ code: errors.NOT_A_FOLDER.code, kind: "config" });
   });
 
-  it("is one with files of two stores", async () => {
-    await pass(["a"]);
-    await pass(["a"], { store: dir.file("other") });
+  it("contains files of two stores", async () => {
+    await deliver(["a"]);
+    await deliver(["a"], { store: dir.file("other") });
     await rename(dir.file("other/keys-0000000001.log"), `${folder()}/keys-0000000002.log`);
     await expect(onDisk()).rejects.toMatchObject({ code: errors.SEED_MISMATCH.code });
   });
 
-  it("is one of a newer version", async () => {
-    await pass(["a"]);
+  it("has a newer format version", async () => {
+    await deliver(["a"]);
     const { crc32 } = await import("node:zlib");
     const bytes = readFileSync(first());
     bytes.writeUInt32LE(2, 8);
@@ -185,30 +185,30 @@ describe("a folder that cannot be used", () => {
 
 describe("an incomplete write", () => {
   it("is skipped at any length, with one log line that names file and offset", async () => {
-    await pass(["a"]);
-    await pass(["b"]);
+    await deliver(["a"]);
+    await deliver(["b"]);
     const whole = readFileSync(first());
-    for (let cut = 1; cut < 40; cut++) {
-      writeFileSync(first(), whole.subarray(0, whole.length - cut));
+    for (let missing = 1; missing < 40; missing++) {
+      writeFileSync(first(), whole.subarray(0, whole.length - missing));
       const { consumer, context } = await onDisk();
       await consumer.close();
       expect(context.log.at("warn")).toEqual([
         expect.stringMatching(/keys-0000000001\.log ends at byte 104 in a write of \d+ bytes/),
       ]);
     }
-    expect(await pass(["a", "b"])).toEqual(["b"]);
-    expect(await pass(["a", "b"])).toEqual([]);
+    expect(await deliver(["a", "b"])).toEqual(["b"]);
+    expect(await deliver(["a", "b"])).toEqual([]);
     const reports = (await inspectFolder(folder(), 0))!;
     expect(reports.map(({ unfinished }) => unfinished?.from)).toEqual([104, undefined]);
     expect(reports.some(isDamaged)).toBe(false);
   });
 
-  it("may be that of a whole new file", async () => {
-    await pass(["a"]);
+  it("of a new file's header is skipped", async () => {
+    await deliver(["a"]);
     for (const size of [0, 8, 63]) {
       writeFileSync(`${folder()}/keys-0000000002.log`, Buffer.alloc(size));
       expect((await inspectFolder(folder(), 0))!.some(isDamaged)).toBe(false);
-      expect(await pass(["a"])).toEqual([]);
+      expect(await deliver(["a"])).toEqual([]);
       expect(files()).toEqual(["keys-0000000001.log"]);
     }
   });
@@ -216,8 +216,8 @@ describe("an incomplete write", () => {
 
 describe("corruption", () => {
   /** Three writes, of which the second is corrupted. */
-  async function spoil(): Promise<Buffer> {
-    for (const payload of ["a", "b", "c"]) await pass([payload]);
+  async function corrupt(): Promise<Buffer> {
+    for (const payload of ["a", "b", "c"]) await deliver([payload]);
     const bytes = readFileSync(first());
     bytes[64 + 40 + 20]! ^= 1;
     writeFileSync(first(), bytes);
@@ -225,17 +225,17 @@ describe("corruption", () => {
   }
 
   it("is reported, and the other keys are loaded", async () => {
-    await spoil();
+    await corrupt();
     const { consumer, context } = await onDisk();
     await consumer.close();
     expect(context.log.at("warn")).toEqual([
       expect.stringMatching(/keys-0000000001\.log is damaged from byte 104 to 144.*mqb state repair/),
     ]);
-    expect(await pass(["a", "b", "c"])).toEqual(["b"]);
+    expect(await deliver(["a", "b", "c"])).toEqual(["b"]);
   });
 
   it("is found by a check, removed by a repair and backed up", async () => {
-    const bytes = await spoil();
+    const bytes = await corrupt();
     const [report] = (await inspectFolder(folder(), 0))!;
     expect([isDamaged(report!), report!.damaged, report!.keys]).toEqual([true, [{ from: 104, to: 144 }], 2]);
     const repaired = await repairFolder(folder());
@@ -243,32 +243,32 @@ describe("corruption", () => {
     expect(readFileSync(`${first()}.damaged`).equals(bytes)).toBe(true);
     expect((await inspectFolder(folder(), 0))!.some(isDamaged)).toBe(false);
     expect(await repairFolder(folder())).toEqual([]);
-    expect(await pass(["a", "b", "c"])).toEqual(["b"]);
+    expect(await deliver(["a", "b", "c"])).toEqual(["b"]);
   });
 
   it("of a file header is repaired from the other files", async () => {
-    await pass(["a"]);
-    await pass(["b"]);
+    await deliver(["a"]);
+    await deliver(["b"]);
     truncateSync(first(), statSync(first()).size - 1);
-    await pass(["c"]);
+    await deliver(["c"]);
     const second = `${folder()}/keys-0000000002.log`;
     const bytes = readFileSync(second);
     bytes.fill(0, 0, 64);
     writeFileSync(second, bytes);
     expect((await inspectFolder(folder(), 0))!.map((one) => one.headless)).toEqual([false, true]);
-    expect(await pass(["a"]), "it starts").toEqual([]);
+    expect(await deliver(["a"]), "it starts").toEqual([]);
     const repaired = await repairFolder(folder());
     expect(repaired.map(({ lost }) => lost)).toEqual([39, 0]);
-    expect(await pass(["a", "b", "c"])).toEqual(["b"]);
+    expect(await deliver(["a", "b", "c"])).toEqual(["b"]);
   });
 
   it("of a whole file removes the file and keeps a backup", async () => {
-    await pass(["a"]);
+    await deliver(["a"]);
     writeFileSync(first(), Buffer.alloc(500, "x"));
     const [repaired] = await repairFolder(folder());
     expect([repaired!.lost, repaired!.bytes]).toEqual([500, 0]);
     expect(readdirSync(folder())).toEqual(["keys-0000000001.log.damaged"]);
-    expect(await pass(["a"])).toEqual(["a"]);
+    expect(await deliver(["a"])).toEqual(["a"]);
   });
 
   it("is not repaired under a running route", async () => {
@@ -280,7 +280,7 @@ describe("corruption", () => {
   });
 
   it("at any byte of any file is never read as keys", async () => {
-    for (const payload of ["a", "b", "c"]) await pass([payload]);
+    for (const payload of ["a", "b", "c"]) await deliver([payload]);
     const whole = readFileSync(first());
     for (let at = 0; at < whole.length; at += 7) {
       const bytes = Buffer.from(whole);
@@ -299,12 +299,12 @@ describe("expired keys", () => {
       return opened;
     });
     const { clock } = context;
-    await pass(["a"], { ttl_seconds: 1 }, { clock });
+    await deliver(["a"], { ttl_seconds: 1 }, { clock });
     appendFileSync(first(), "half a write");
-    await pass(["b"], { ttl_seconds: 60 }, { clock });
+    await deliver(["b"], { ttl_seconds: 60 }, { clock });
     expect(files()).toHaveLength(2);
     await clock.advance(10_000);
-    expect(await pass(["b"], {}, { clock })).toEqual([]);
+    expect(await deliver(["b"], {}, { clock })).toEqual([]);
     expect(files()).toEqual(["keys-0000000002.log"]);
   });
 
@@ -315,9 +315,9 @@ describe("expired keys", () => {
     await (await consumer.receive(old.length, NEVER)).commit();
     await consumer.close();
     const { clock } = context;
-    await pass(["a", "b"], {}, { clock });
+    await deliver(["a", "b"], {}, { clock });
     await clock.advance(10_000);
-    expect(await pass(["a", "old 1"], {}, { clock })).toEqual(["old 1"]);
+    expect(await deliver(["a", "old 1"], {}, { clock })).toEqual(["old 1"]);
     expect(files()).toEqual(["keys-0000000002.log"]);
     expect(statSync(`${folder()}/keys-0000000002.log`).size).toBeLessThan(300);
   });

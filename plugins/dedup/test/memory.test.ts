@@ -1,9 +1,9 @@
 import { Message } from "@mqb/core/plugin";
 import { FakeScope, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, open } from "./opened.ts";
+import { NEVER, open } from "./setup.ts";
 
-async function pass(opened: Awaited<ReturnType<typeof open>>, ...payloads: string[]): Promise<string[]> {
+async function deliver(opened: Awaited<ReturnType<typeof open>>, ...payloads: string[]): Promise<string[]> {
   opened.source.push(payloads.map((payload) => new Message(payload)));
   const { batch, commit } = await opened.consumer.receive(100, NEVER);
   await commit();
@@ -13,19 +13,19 @@ async function pass(opened: Awaited<ReturnType<typeof open>>, ...payloads: strin
 it("is shared by routes that name it, and keeps its keys across reconnects", async () => {
   const scope = new FakeScope();
   const one = await open({ store: "memory://orders" }, { scope, route: "one" });
-  expect(await pass(one, "a")).toEqual(["a"]);
+  expect(await deliver(one, "a")).toEqual(["a"]);
   await one.consumer.close();
   const two = await open({ store: "memory://orders" }, { scope, route: "two" });
   const other = await open({ store: "memory://" }, { scope, route: "two" });
-  expect([await pass(two, "a", "b"), await pass(other, "a")]).toEqual([["b"], ["a"]]);
+  expect([await deliver(two, "a", "b"), await deliver(other, "a")]).toEqual([["b"], ["a"]]);
 });
 
 it("evicts the oldest keys beyond max_keys and warns once", async () => {
   const opened = await open({ store: "memory://?max_keys=2" });
-  await pass(opened, "a", "b", "c");
-  await pass(opened, "d");
-  expect(await pass(opened, "c", "d", "a")).toEqual(["a"]);
-  expect(await pass(opened, "b")).toEqual(["b"]);
+  await deliver(opened, "a", "b", "c");
+  await deliver(opened, "d");
+  expect(await deliver(opened, "c", "d", "a")).toEqual(["a"]);
+  expect(await deliver(opened, "b")).toEqual(["b"]);
   expect(opened.context.log.at("warn")).toEqual([expect.stringMatching(/memory:\/\/test .*max_keys=2/)]);
 });
 

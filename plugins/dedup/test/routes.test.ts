@@ -60,9 +60,9 @@ describe.each([1, 8])("a route with concurrency %i", (concurrency) => {
 
   it("nacks a failed message and its duplicates, and delivers it on redelivery", async () => {
     const { source, sink, start } = prepare("memory:", { concurrency });
-    let refused = 0;
+    let failures = 0;
     sink.failWhen((message) =>
-      message.text() === "message 3" && refused++ === 0
+      message.text() === "message 3" && failures++ === 0
         ? new MqbError("MQB_TEST_BUSY", "retryable", "busy")
         : undefined,
     );
@@ -80,7 +80,7 @@ describe.each([1, 8])("a route with concurrency %i", (concurrency) => {
 });
 
 /** A pseudo-random number below `limit`, the same in every run. */
-function randomly(seed: number): (limit: number) => number {
+function seededRandom(seed: number): (limit: number) => number {
   let state = seed;
   return (limit) => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
@@ -90,29 +90,29 @@ function randomly(seed: number): (limit: number) => number {
 
 describe("with a redelivering queue and a sink that fails at random", () => {
   it.each([1, 2, 3, 4, 5, 6])("each key arrives once and every message is settled once: seed %i", async (seed) => {
-    const below = randomly(seed);
+    const randomBelow = seededRandom(seed);
     const sink = new CollectingPublisher();
-    const hopeless = new Set<string>();
+    const rejectedKeys = new Set<string>();
     sink.failWhen((message) => {
       const text = message.text();
-      if (hopeless.has(text) || below(40) === 0) {
-        hopeless.add(text);
+      if (rejectedKeys.has(text) || randomBelow(40) === 0) {
+        rejectedKeys.add(text);
         return new MqbError("MQB_TEST_REFUSED", "permanent", "never");
       }
-      return below(4) === 0 ? new MqbError("MQB_TEST_BUSY", "retryable", "busy") : undefined;
+      return randomBelow(4) === 0 ? new MqbError("MQB_TEST_BUSY", "retryable", "busy") : undefined;
     });
     const fakes = fakePlugin({ sink: { publisher: () => sink } });
     const bridge = createBridge({ registry: createRegistry([standard, plugin, fakes]), drainIdleMs: 50 });
     const queue = await bridge.openPublisher({ memory: { topic: "q", capacity: 10_000 } });
-    const sent = Array.from({ length: 600 }, () => `key ${below(150)}`);
+    const sent = Array.from({ length: 600 }, () => `key ${randomBelow(150)}`);
     for (let at = 0; at < sent.length; at += 20) {
       await queue.send(batchOf(sent.slice(at, at + 20).map((text) => new Message(text))), new AbortController().signal);
     }
     const deduplication = { store: "memory:", ttl_seconds: 60, key: "${message:payload}" };
     const route = bridge.route("r", {
       exit_on_empty: true,
-      concurrency: 1 + below(8),
-      batch_size: 1 + below(30),
+      concurrency: 1 + randomBelow(8),
+      batch_size: 1 + randomBelow(30),
       input: { memory: { topic: "q", enable_nack: true }, middlewares: [{ deduplication }] },
       output: { sink: {} },
     });
@@ -121,10 +121,10 @@ describe("with a redelivering queue and a sink that fails at random", () => {
     expect(outcome).toBe("completed");
     const arrived = texts(sink.messages);
     expect(new Set(arrived).size).toBe(arrived.length);
-    expect(new Set([...arrived, ...hopeless])).toEqual(new Set(sent));
-    const { received, inFlight, ...ends } = accounting;
-    expect([received, inFlight]).toEqual([Object.values(ends).reduce((sum, count) => sum + count, 0), 0]);
-    expect([accounting.delivered, accounting.dropped]).toEqual([arrived.length, hopeless.size]);
+    expect(new Set([...arrived, ...rejectedKeys])).toEqual(new Set(sent));
+    const { received, inFlight, ...settledCounts } = accounting;
+    expect([received, inFlight]).toEqual([Object.values(settledCounts).reduce((sum, count) => sum + count, 0), 0]);
+    expect([accounting.delivered, accounting.dropped]).toEqual([arrived.length, rejectedKeys.size]);
     await queue.close();
   });
 });

@@ -2,34 +2,34 @@ import { API_VERSION, type Disposition, definePlugin, Message, nack } from "@mqb
 import { FakeClock, FakeStateStore, isPending, testMiddleware, texts, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { NEVER, open, toldOf } from "./opened.ts";
+import { committedTypes, NEVER, open } from "./setup.ts";
 
-const NO = nack(new Error("the sink is full"));
-const of = (...payloads: string[]) => payloads.map((payload) => new Message(payload));
+const NACKED = nack(new Error("the sink is full"));
+const messagesOf = (...payloads: string[]) => payloads.map((payload) => new Message(payload));
 const STORE = "postgres://h/d";
 
 /** Two processes that share one store. */
-function together() {
+function sharedStore() {
   const clock = new FakeClock();
   const store = new FakeStateStore(clock);
-  const asked: unknown[] = [];
+  const storeArgs: unknown[] = [];
   const openStore = async (...args: unknown[]) => {
-    asked.push(...args);
+    storeArgs.push(...args);
     return store;
   };
-  const one = () => open({ store: STORE }, { clock, openStore });
-  return { clock, store, asked, one };
+  const openProcess = () => open({ store: STORE }, { clock, openStore });
+  return { clock, store, storeArgs, openProcess };
 }
 
 describe("keys in a shared store", () => {
   it("use a table named after the route, in the layout of mq-bridge", async () => {
-    const { one, asked } = together();
-    await one();
-    expect(asked).toEqual(["postgres://h/d", { purpose: "dedup", namespace: "test" }]);
+    const { openProcess, storeArgs } = sharedStore();
+    await openProcess();
+    expect(storeArgs).toEqual(["postgres://h/d", { purpose: "dedup", namespace: "test" }]);
   });
 
   it("are the bytes of the value in hex, or the id without its hyphens", async () => {
-    const { store, clock } = together();
+    const { store, clock } = sharedStore();
     const { source, consumer } = await open(
       { store: STORE, key: "${payload:k}" },
       { clock, openStore: async () => store },
@@ -47,10 +47,10 @@ describe("keys in a shared store", () => {
   });
 
   it("do not block close if the store does not respond", async () => {
-    const { one, store, clock } = together();
-    const { source, consumer } = await one();
-    source.push(of("a"));
-    source.push(of("b"));
+    const { openProcess, store, clock } = sharedStore();
+    const { source, consumer } = await openProcess();
+    source.push(messagesOf("a"));
+    source.push(messagesOf("b"));
     await consumer.receive(10, NEVER);
     await consumer.receive(10, NEVER);
     store.putMany = () => new Promise(() => {});
@@ -62,10 +62,10 @@ describe("keys in a shared store", () => {
   });
 
   it("let a message pass once across processes, with one store call before and one after", async () => {
-    const { one, store } = together();
-    const [first, second] = [await one(), await one()];
-    first.source.push(of("a", "b", "a"));
-    second.source.push(of("b", "c"));
+    const { openProcess, store } = sharedStore();
+    const [first, second] = [await openProcess(), await openProcess()];
+    first.source.push(messagesOf("a", "b", "a"));
+    second.source.push(messagesOf("b", "c"));
     const delivery = await first.consumer.receive(10, NEVER);
     expect(texts(delivery.batch)).toEqual(["a", "b"]);
     await delivery.commit();
@@ -73,88 +73,88 @@ describe("keys in a shared store", () => {
     const other = await second.consumer.receive(10, NEVER);
     expect(texts(other.batch)).toEqual(["c"]);
     await other.commit();
-    expect(await toldOf(second.source, 0)).toEqual(["ack", "ack"]);
+    expect(await committedTypes(second.source, 0)).toEqual(["ack", "ack"]);
     expect(first.context.accounting.get("deduplicated")).toBe(1);
     expect(second.context.accounting.get("deduplicated")).toBe(1);
   });
 
   it("of a message in flight elsewhere wait for its outcome", async () => {
-    const { one, clock } = together();
-    const [first, second] = [await one(), await one()];
-    first.source.push(of("a", "b"));
-    second.source.push(of("a", "b"));
+    const { openProcess, clock } = sharedStore();
+    const [first, second] = [await openProcess(), await openProcess()];
+    first.source.push(messagesOf("a", "b"));
+    second.source.push(messagesOf("a", "b"));
     const held = await first.consumer.receive(10, NEVER);
     const waiting = await second.consumer.receive(10, NEVER);
     expect(waiting.batch.length).toBe(0);
     const committing = waiting.commit();
     await turns(5);
     expect(await isPending(committing)).toBe(true);
-    await held.commit([{ type: "ack" }, NO] as Disposition[]);
+    await held.commit([{ type: "ack" }, NACKED] as Disposition[]);
     await clock.advance(100);
     await committing;
-    expect(await toldOf(second.source, 0)).toEqual(["ack", "nack"]);
+    expect(await committedTypes(second.source, 0)).toEqual(["ack", "nack"]);
   });
 
-  it("stay held while their process lives, however long the sink takes", async () => {
-    const { one, clock } = together();
-    const [first, second] = [await one(), await one()];
-    first.source.push(of("a"));
+  it("stay reserved while their process lives, however long the sink takes", async () => {
+    const { openProcess, clock } = sharedStore();
+    const [first, second] = [await openProcess(), await openProcess()];
+    first.source.push(messagesOf("a"));
     const held = await first.consumer.receive(10, NEVER);
     for (let i = 0; i < 20; i++) {
       await clock.advance(1500);
       await turns(5);
     }
-    second.source.push(of("a"));
+    second.source.push(messagesOf("a"));
     expect((await second.consumer.receive(10, NEVER)).batch.length).toBe(0);
     await held.commit();
   });
 
   it("are released five seconds after their process dies, which cannot overwrite the new holder", async () => {
-    const { store, clock, one } = together();
+    const { store, clock, openProcess } = sharedStore();
     const dead = await open(
       { store: STORE },
       { clock: Object.assign(Object.create(clock), { timer: () => () => {} }), openStore: async () => store },
     );
-    dead.source.push(of("a"));
+    dead.source.push(messagesOf("a"));
     const old = await dead.consumer.receive(10, NEVER);
-    const next = await one();
+    const next = await openProcess();
     await clock.advance(5000);
-    next.source.push(of("a"));
-    const taken = await next.consumer.receive(10, NEVER);
-    expect(texts(taken.batch)).toEqual(["a"]);
+    next.source.push(messagesOf("a"));
+    const takenOver = await next.consumer.receive(10, NEVER);
+    expect(texts(takenOver.batch)).toEqual(["a"]);
     const [before] = await store.getMany(["61"]);
     // The first process resumes, but its write is ignored.
-    await old.commit([NO]);
+    await old.commit([NACKED]);
     expect((await store.getMany(["61"]))[0]).toEqual(before);
-    await taken.commit();
+    await takenOver.commit();
     expect(dead.context.log.at("warn").join()).toContain("delivered twice");
   });
 
-  it("are freed at once by a failure, and by the close", async () => {
-    const { one } = together();
-    const [first, second] = [await one(), await one()];
-    first.source.push(of("a")).push(of("a")).push(of("b"));
-    await (await first.consumer.receive(10, NEVER)).commit([NO]);
+  it("are released immediately on failure and on close", async () => {
+    const { openProcess } = sharedStore();
+    const [first, second] = [await openProcess(), await openProcess()];
+    first.source.push(messagesOf("a")).push(messagesOf("a")).push(messagesOf("b"));
+    await (await first.consumer.receive(10, NEVER)).commit([NACKED]);
     const again = await first.consumer.receive(10, NEVER);
     expect(texts(again.batch)).toEqual(["a"]);
     await again.commit();
     await first.consumer.receive(10, NEVER);
     await first.consumer.close();
-    second.source.push(of("b"));
+    second.source.push(messagesOf("b"));
     expect(texts((await second.consumer.receive(10, NEVER)).batch)).toEqual(["b"]);
   });
 
   it("that cannot be queried nack the whole batch", async () => {
-    const { one, store } = together();
-    const { source, consumer } = await one();
-    source.push(of("a", "b"));
+    const { openProcess, store } = sharedStore();
+    const { source, consumer } = await openProcess();
+    source.push(messagesOf("a", "b"));
     store.fail(new Error("gone"));
     const { batch, commit } = await consumer.receive(10, NEVER);
     expect(batch.length).toBe(0);
     await commit();
     await expect(consumer.receive(10, NEVER)).rejects.toMatchObject({ code: "MQB_UNAVAILABLE" });
-    const untried = { type: "nack", error: { kind: "connection" } };
-    expect(await source.deliveries[0]!.committed).toMatchObject([untried, untried]);
+    const connectionNack = { type: "nack", error: { kind: "connection" } };
+    expect(await source.deliveries[0]!.committed).toMatchObject([connectionNack, connectionNack]);
   });
 });
 

@@ -2,17 +2,17 @@ import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { type DeduplicationConfig, deduplicationSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { open } from "./opened.ts";
+import { open } from "./setup.ts";
 
 const context = { route: "r", service: () => ({}) } as unknown as CheckContext;
 
-function findings(config: Partial<DeduplicationConfig>): readonly Diagnostic[] {
+function diagnostics(config: Partial<DeduplicationConfig>): readonly Diagnostic[] {
   const settings = deduplicationSchema.parse({ ttl_seconds: 60, ...config });
   return plugin.middlewares!["deduplication"]!.check!(settings, context);
 }
 
 const codes = (config: Partial<DeduplicationConfig>) =>
-  findings(config).map(({ level, path, code }) => `${level} ${path.join(".")} ${code}`);
+  diagnostics(config).map(({ level, path, code }) => `${level} ${path.join(".")} ${code}`);
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -50,17 +50,17 @@ describe("a configuration", () => {
     { store: "memory:", key: "${payload:a}" },
     { store: "memory:", key: ["${payload:a}", "${metadata:b}"] },
     { store: "memory:", key: "prefix-${message:id}", replay_response: true },
-  ])("%j is fine", (config) => {
-    expect(findings(config)).toEqual([]);
+  ])("%j is valid", (config) => {
+    expect(diagnostics(config)).toEqual([]);
   });
 
   it("proposes the list for a key of several parts", () => {
-    const [note] = findings({ store: "memory:", key: "${payload:a}-${payload:b}" });
+    const [note] = diagnostics({ store: "memory:", key: "${payload:a}-${payload:b}" });
     expect(note!.hint).toContain('key: ["${payload:a}", "${payload:b}"]');
   });
 
   it.each([{ store: "memory:" }, { store: "memory:", ttl_seconds: 0 }, { store: "memory:", ttl_seconds: 1.5 }])(
-    "without a time that can be: %j",
+    "is rejected without a valid TTL: %j",
     (config) => {
       expect(deduplicationSchema.safeParse(config).success).toBe(false);
     },

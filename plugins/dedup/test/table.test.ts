@@ -8,7 +8,7 @@ function key(n: number): Uint32Array {
 
 const FOREVER = 2 ** 52;
 
-/** Takes and accepts keys as one batch. */
+/** Reserves and accepts keys as one batch. */
 function accept(table: Table, numbers: readonly number[], expiresAt = FOREVER, now = 0): number[] {
   table.evict(now);
   const first = table.begin(numbers.length);
@@ -23,7 +23,7 @@ function accept(table: Table, numbers: readonly number[], expiresAt = FOREVER, n
 }
 
 describe("the table of keys", () => {
-  it("tracks in-flight keys with their holder, and accepted keys", () => {
+  it("tracks in-flight keys with their reservation, and accepted keys", () => {
     const table = new Table();
     const first = table.begin(2);
     expect(table.reserve(key(1), 0, 7)).toBe(ReserveResult.reserved);
@@ -99,9 +99,9 @@ describe("the table of keys", () => {
 
   it("continues when the sequence numbers wrap around", () => {
     const table = new Table(5);
-    const inside = table as unknown as { head: number; next: number };
-    inside.head = 2 ** 32 - 20;
-    inside.next = 2 ** 32 - 20;
+    const internals = table as unknown as { head: number; next: number };
+    internals.head = 2 ** 32 - 20;
+    internals.next = 2 ** 32 - 20;
     for (let n = 0; n < 40; n += 2)
       expect(accept(table, [n, n + 1])).toEqual([ReserveResult.reserved, ReserveResult.reserved]);
     expect(accept(table, [39, 38, 37])).toEqual([
@@ -140,7 +140,7 @@ describe("the table of keys", () => {
 class Model {
   private readonly entries = new Map<number, { expiresAt: number } | "in flight">();
 
-  take(n: number, now: number): number {
+  reserve(n: number, now: number): number {
     const entry = this.entries.get(n);
     if (entry === "in flight") return ReserveResult.inFlight;
     if (entry && entry.expiresAt > now) return ReserveResult.accepted;
@@ -154,40 +154,40 @@ class Model {
   }
 }
 
-function random(seed: number): (below: number) => number {
+function random(seed: number): (randomBelow: number) => number {
   let state = seed;
-  return (below) => {
+  return (randomBelow) => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return Math.floor((state / 2 ** 32) * below);
+    return Math.floor((state / 2 ** 32) * randomBelow);
   };
 }
 
 it.each([1, 2, 3, 4])("behaves like a map when many batches settle in any order: seed %i", (seed) => {
-  const below = random(seed);
+  const randomBelow = random(seed);
   const table = new Table();
   const model = new Model();
   const open: { first: number; keys: number[] }[] = [];
   let now = 0;
   for (let step = 0; step < 4_000; step++) {
-    now += below(3);
+    now += randomBelow(3);
     table.evict(now);
-    if (open.length < 6 && below(2) === 0) {
-      const size = 1 + below(40);
+    if (open.length < 6 && randomBelow(2) === 0) {
+      const size = 1 + randomBelow(40);
       const first = table.begin(size);
       const keys: number[] = [];
       for (let i = 0; i < size; i++) {
-        const n = below(5_000);
+        const n = randomBelow(5_000);
         const found = table.reserve(key(n), now, open.length);
-        if (found !== model.take(n, now)) expect.unreachable(`step ${step}: found ${found}`);
+        if (found !== model.reserve(n, now)) expect.unreachable(`step ${step}: found ${found}`);
         if (found === ReserveResult.reserved) keys.push(n);
       }
       open.push({ first, keys });
     } else if (open.length > 0) {
-      const [{ first, keys }] = open.splice(below(open.length), 1) as [{ first: number; keys: number[] }];
-      const fates = keys.map(() => (below(3) === 0 ? undefined : now + 1 + below(400)));
-      for (const [i, expiresAt] of fates.entries()) if (expiresAt !== undefined) table.accept(first + i, expiresAt);
-      for (const [i, expiresAt] of fates.entries()) if (expiresAt === undefined) table.release(first + i);
-      for (const [i, n] of keys.entries()) model.end(n, fates[i]);
+      const [{ first, keys }] = open.splice(randomBelow(open.length), 1) as [{ first: number; keys: number[] }];
+      const expiries = keys.map(() => (randomBelow(3) === 0 ? undefined : now + 1 + randomBelow(400)));
+      for (const [i, expiresAt] of expiries.entries()) if (expiresAt !== undefined) table.accept(first + i, expiresAt);
+      for (const [i, expiresAt] of expiries.entries()) if (expiresAt === undefined) table.release(first + i);
+      for (const [i, n] of keys.entries()) model.end(n, expiries[i]);
     }
   }
 });

@@ -53,9 +53,9 @@ export class ResultCache {
     const copy = { found: result.found, json: Uint8Array.from(result.json) };
     this.entries.set(key, { result: copy, expiresAt: now + ttl, size });
     this.bytes += size;
-    for (const [oldest, one] of this.entries) {
+    for (const [oldest, item] of this.entries) {
       if (this.entries.size <= max_entries && this.bytes <= max_bytes) break;
-      this.remove(oldest, one);
+      this.remove(oldest, item);
     }
   }
 

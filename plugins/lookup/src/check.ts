@@ -42,7 +42,7 @@ function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): re
       if (into === "") throw errors.EMPTY_INTO({});
       const path = parseInto(into);
       if (path.length === 0 && lookups.length > 1) throw errors.ROOT_WITH_OTHERS({});
-      const other = targets.find((one) => overlap(one.path, path));
+      const other = targets.find((item) => overlap(item.path, path));
       if (other) throw errors.INTO_OVERLAP({ into, other: other.into });
       if (path.length > 0) targets.push({ into, path });
     });
@@ -54,7 +54,7 @@ function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): re
 /** Such a lookup fails for every message. mq-bridge does not check this. */
 function checkReplies(lookups: readonly ConfiguredLookup[], children: CheckContext["children"]): readonly Diagnostic[] {
   return children.flatMap(({ path, type, output }) => {
-    const lookup = lookups.find((one) => pathOf(one) === path);
+    const lookup = lookups.find((item) => pathOf(item) === path);
     if (!lookup || !output || output.replies) return [];
     const error = errors.NEVER_REPLIES({ path: `lookup.${path}`, type });
     return [{ ...diagnostic([...lookup.at, "from"], error), level: "warning" as const }];

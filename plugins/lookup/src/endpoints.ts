@@ -5,8 +5,8 @@ import type { Lookup } from "./enricher.ts";
 /** Opens the endpoints concurrently. If one fails, closes the others and throws its error. */
 export async function openAll(openings: readonly Promise<Lookup>[]): Promise<readonly Lookup[]> {
   const settled = await Promise.allSettled(openings);
-  const opened = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  const failure = settled.find((one) => one.status === "rejected");
+  const opened = settled.flatMap((item) => (item.status === "fulfilled" ? [item.value] : []));
+  const failure = settled.find((item) => item.status === "rejected");
   if (!failure) return opened;
   await Promise.allSettled(opened.map(({ client }) => client.setup.publisher.close()));
   throw failure.reason;
@@ -51,6 +51,6 @@ export function statusOf(inner: EndpointStatus | undefined, lookups: readonly Lo
 
 async function runAll(actions: readonly (() => Promise<void> | undefined)[]): Promise<void> {
   const settled = await Promise.allSettled(actions.map(async (action) => action()));
-  const failure = settled.find((one) => one.status === "rejected");
+  const failure = settled.find((item) => item.status === "rejected");
   if (failure) throw failure.reason;
 }

@@ -51,7 +51,7 @@ export class CacheKey {
 
 function fieldOf(fields: readonly number[], found: LocatedFields, base: number, index: number): string | undefined {
   const { kinds, starts, ends } = found;
-  const field = fields.find((one) => kinds[base + one] !== FieldKind.absent);
+  const field = fields.find((item) => kinds[base + item] !== FieldKind.absent);
   if (field === undefined) return undefined;
   const bytes = found.bytesOf(index);
   const start = starts[base + field]!;

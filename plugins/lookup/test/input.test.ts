@@ -4,12 +4,12 @@ import { isPending, ScriptedConsumer, texts, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, batch, contextWith, LookupBatch, lines, never, type Written } from "./looking.ts";
+import { batch, CONFIG, contextWith, FakeEndpoint, lines, never, type TestConfig } from "./setup.ts";
 
-async function opened(asked: LookupBatch, config: Partial<Written> = {}) {
-  const context = contextWith({ asked });
+async function opened(remote: FakeEndpoint, config: Partial<TestConfig> = {}) {
+  const context = contextWith({ remote });
   const source = new ScriptedConsumer();
-  const settings = lookupSchema.parse({ ...ASKED, ...config });
+  const settings = lookupSchema.parse({ ...CONFIG, ...config });
   const counted: Consumer = {
     async receive(max, signal) {
       const delivery = await source.receive(max, signal);
@@ -23,14 +23,14 @@ async function opened(asked: LookupBatch, config: Partial<Written> = {}) {
 }
 
 const bad = (kind: "permanent" | "retryable" | "config") =>
-  new LookupBatch((request) => {
+  new FakeEndpoint((request) => {
     if (!request.text().includes('"bad"')) return '"x"';
     return failed(new MqbError("MQB_TEST", kind, "the query cannot be run"));
   });
 
 describe("a lookup on an input", () => {
   it("enriches what is received, and passes dispositions on by position", async () => {
-    const { source, consumer } = await opened(new LookupBatch((request) => request.text()));
+    const { source, consumer } = await opened(new FakeEndpoint((request) => request.text()));
     source.push(lines('{"n":0}', '{"n":1}'));
     const delivery = await consumer.receive(10, never);
     expect(texts(delivery.batch)).toEqual(['{"n":0,"user":{"n":0}}', '{"n":1,"user":{"n":1}}']);
@@ -59,7 +59,7 @@ describe("a lookup on an input", () => {
   });
 
   it("counts messages removed by on_missing as filtered", async () => {
-    const { context, source, consumer } = await opened(new LookupBatch(() => ""), { on_missing: "drop" });
+    const { context, source, consumer } = await opened(new FakeEndpoint(() => ""), { on_missing: "drop" });
     source.push(batch("{}", "{}"));
     await consumer.receive(10, never);
     expect(context.accounting.snapshot()).toMatchObject({ received: 2, filtered: 2, inFlight: 0 });
@@ -68,39 +68,36 @@ describe("a lookup on an input", () => {
   it.each([
     ["retryable", "connection", "MQB_LOOKUP_UNAVAILABLE"],
     ["config", "config", "MQB_LOOKUP_MISCONFIGURED"],
-  ] as const)(
-    "a failure of kind %s gives the whole batch back and is a %s error of the source",
-    async (kind, as, code) => {
-      const { source, consumer } = await opened(bad(kind));
-      source.push(batch('{"n":0}', '{"bad":1}'));
-      const error: unknown = await consumer.receive(10, never).catch((thrown: unknown) => thrown);
-      expect([codeOf(error), kindOf(error, "end")]).toEqual([code, as]);
-      expect(source.commits).toEqual([]);
-    },
-  );
+  ] as const)("a failure of kind %s nacks the whole batch and is a %s error of the source", async (kind, as, code) => {
+    const { source, consumer } = await opened(bad(kind));
+    source.push(batch('{"n":0}', '{"bad":1}'));
+    const error: unknown = await consumer.receive(10, never).catch((thrown: unknown) => thrown);
+    expect([codeOf(error), kindOf(error, "end")]).toEqual([code, as]);
+    expect(source.commits).toEqual([]);
+  });
 
   it("returns received messages after an abort as soon as they are ready", async () => {
-    const asked = new LookupBatch(() => "1");
-    asked.hold();
-    const { source, consumer } = await opened(asked);
+    const remote = new FakeEndpoint(() => "1");
+    remote.hold();
+    const { source, consumer } = await opened(remote);
     source.push(batch("{}"));
     const stop = new AbortController();
     const receiving = consumer.receive(10, stop.signal);
-    await asked.sent(1);
+    await remote.sent(1);
     stop.abort();
     expect(await isPending(receiving)).toBe(true);
-    asked.release();
+    remote.release();
     expect(texts((await receiving).batch)).toEqual(['{"user":1}']);
   });
 
   it("does not count as idle while it waits for responses", async () => {
-    const asked = new LookupBatch(() => "1");
-    asked.hold();
-    const { context, source, consumer } = await opened(asked);
+    const remote = new FakeEndpoint(() => "1");
+    remote.hold();
+    const { context, source, consumer } = await opened(remote);
     source.push(batch("{}"));
     const stop = new AbortController();
     const receiving = consumer.receive(10, stop.signal);
-    await asked.sent(1);
+    await remote.sent(1);
     stop.abort();
     await context.clock.advance(500);
     const notYet = await receiving;
@@ -109,22 +106,22 @@ describe("a lookup on an input", () => {
     expect(source.commits).toEqual([]);
     const next = consumer.receive(10, never);
     await turns();
-    asked.release();
+    remote.release();
     expect(texts((await next).batch)).toEqual(['{"user":1}']);
     expect(source.requested).toHaveLength(1);
     expect(context.clock.pending).toBe(0);
   });
 
-  it("ends its waiting when it is closed, and closes the endpoint", async () => {
-    const asked = new LookupBatch(() => "1");
-    asked.hold();
-    const { source, consumer } = await opened(asked);
+  it("stops waiting when it is closed, and closes the endpoint", async () => {
+    const remote = new FakeEndpoint(() => "1");
+    remote.hold();
+    const { source, consumer } = await opened(remote);
     source.push(batch("{}"));
     const receiving = consumer.receive(10, never);
-    await asked.sent(1);
+    await remote.sent(1);
     await consumer.close();
     await expect(receiving).rejects.toMatchObject({ code: "MQB_LOOKUP_UNAVAILABLE" });
-    expect([asked.closes, source.closes]).toEqual([1, 1]);
+    expect([remote.closes, source.closes]).toEqual([1, 1]);
     expect(source.commits).toEqual([]);
   });
 });

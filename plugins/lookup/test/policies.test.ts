@@ -3,13 +3,13 @@ import { CollectingPublisher, fakeContext, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, batch, LookupBatch, never, openOutput, type Written } from "./looking.ts";
+import { batch, CONFIG, FakeEndpoint, never, openOutput, type TestConfig } from "./setup.ts";
 
 const ERROR = new MqbError("MQB_TEST", "retryable", "the users are busy");
 const PAYLOADS = ['{"n":0}', '{"n":1,"user":9}', '{"n":2}'];
 
-async function settle(config: Partial<Written>, asked: LookupBatch) {
-  const { publisher, sink } = await openOutput({ ...ASKED, ...config }, { asked });
+async function settle(config: Partial<TestConfig>, remote: FakeEndpoint) {
+  const { publisher, sink } = await openOutput({ ...CONFIG, ...config }, { remote });
   const outcomes = await publisher.send(batch(...PAYLOADS), never);
   return {
     types: (outcomes ?? []).map(({ type }) => type),
@@ -19,7 +19,7 @@ async function settle(config: Partial<Written>, asked: LookupBatch) {
 }
 
 const second = (outcome: () => Outcome | string) =>
-  new LookupBatch((request) => (request.text().includes('"n":1') ? outcome() : '"x"'));
+  new FakeEndpoint((request) => (request.text().includes('"n":1') ? outcome() : '"x"'));
 
 describe("on_missing", () => {
   const missing = () => second(() => "");
@@ -39,7 +39,7 @@ describe("on_missing", () => {
   });
 
   it("fail names the path", async () => {
-    const { publisher } = await openOutput({ ...ASKED, on_missing: "fail" }, { asked: missing() });
+    const { publisher } = await openOutput({ ...CONFIG, on_missing: "fail" }, { remote: missing() });
     const [, outcome] = (await publisher.send(batch(...PAYLOADS), never))!;
     expect(outcome).toMatchObject({ error: { code: "MQB_LOOKUP_MISSING", kind: "permanent" } });
   });
@@ -59,14 +59,14 @@ describe("on_error", () => {
 
   it("drop rejects a message whose lookup failed permanently", async () => {
     const error = new MqbError("MQB_TEST", "permanent", "invalid id");
-    const { publisher } = await openOutput({ ...ASKED, on_error: "drop" }, { asked: second(() => failed(error)) });
+    const { publisher } = await openOutput({ ...CONFIG, on_error: "drop" }, { remote: second(() => failed(error)) });
     expect((await publisher.send(batch(...PAYLOADS), never))![1]).toEqual({ type: "filtered", error });
   });
 
   it("fails only the message whose request cannot be rendered", async () => {
     const { publisher } = await openOutput(
-      { ...ASKED, payload: "${payload:n}" },
-      { asked: new LookupBatch(() => '"x"') },
+      { ...CONFIG, payload: "${payload:n}" },
+      { remote: new FakeEndpoint(() => '"x"') },
     );
     const messages = ['{"n":0}', '{"n":"\xff"}', '{"n":2}'].map((text) => new Message(Buffer.from(text, "latin1")));
     const outcomes = await publisher.send(batchOf(messages), never);
@@ -74,7 +74,7 @@ describe("on_error", () => {
   });
 
   it("fails a message whose response is not UTF-8", async () => {
-    const { publisher } = await openOutput(ASKED, { asked: new LookupBatch(() => new Message(Buffer.of(0xff))) });
+    const { publisher } = await openOutput(CONFIG, { remote: new FakeEndpoint(() => new Message(Buffer.of(0xff))) });
     expect(await publisher.send(batch("{}"), never)).toMatchObject([{ error: { code: "MQB_LOOKUP_BINARY_RESPONSE" } }]);
   });
 
@@ -85,8 +85,8 @@ describe("on_error", () => {
       { "lookup.user.found": "false", "lookup.found": "false", "lookup.error": "the users are busy" },
       { "lookup.user.found": "true", "lookup.found": "true" },
     ]);
-    const { publisher, sink } = await openOutput(ASKED, { asked: new LookupBatch(() => "1") });
-    await publisher.send(batch(new Message("{}", new Map([["lookup.error", "of before"]]))), never);
+    const { publisher, sink } = await openOutput(CONFIG, { remote: new FakeEndpoint(() => "1") });
+    await publisher.send(batch(new Message("{}", new Map([["lookup.error", "stale"]]))), never);
     expect(sink.messages[0]!.metadata.has("lookup.error")).toBe(false);
   });
 
@@ -100,17 +100,20 @@ describe("on_error", () => {
   });
 
   it("does not hide a payload that cannot hold a response", async () => {
-    const { publisher } = await openOutput({ ...ASKED, on_error: "write_null" }, { asked: new LookupBatch(() => "1") });
+    const { publisher } = await openOutput(
+      { ...CONFIG, on_error: "write_null" },
+      { remote: new FakeEndpoint(() => "1") },
+    );
     expect((await publisher.send(batch("plain"), never))!.map(({ type }) => type)).toEqual(["failed"]);
   });
 
   it("reopens a disconnected endpoint, because the route does not", async () => {
     const gone = new MqbError("MQB_TEST", "connection", "gone");
-    const [first, then] = [new LookupBatch(() => failed(gone)), new LookupBatch(() => "1")];
+    const [first, then] = [new FakeEndpoint(() => failed(gone)), new FakeEndpoint(() => "1")];
     const publishers = [first, then];
-    const context = fakeContext({ plugins: [fakePlugin({ asked: { publisher: () => publishers.shift()! } })] });
+    const context = fakeContext({ plugins: [fakePlugin({ remote: { publisher: () => publishers.shift()! } })] });
     const sink = new CollectingPublisher();
-    const settings = lookupSchema.parse({ ...ASKED, on_error: "write_null" });
+    const settings = lookupSchema.parse({ ...CONFIG, on_error: "write_null" });
     const publisher = await plugin.middlewares!["lookup"]!.output!(sink, settings, context);
     await publisher.send(batch("{}"), never);
     await publisher.send(batch("{}"), never);
@@ -120,7 +123,7 @@ describe("on_error", () => {
 
   it("leaves connection errors to the route with `fail`", async () => {
     const gone = new MqbError("MQB_TEST", "connection", "gone");
-    const { publisher } = await openOutput(ASKED, { asked: new LookupBatch(() => failed(gone)) });
+    const { publisher } = await openOutput(CONFIG, { remote: new FakeEndpoint(() => failed(gone)) });
     expect(await publisher.send(batch("{}"), never)).toEqual([failed(gone)]);
   });
 });

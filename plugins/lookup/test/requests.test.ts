@@ -3,7 +3,7 @@ import { CollectingPublisher, fakeContext, fakePlugin, slabOf } from "@mqb/testk
 import { describe, expect, it, vi } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, batch, enriched, LookupBatch, never, openOutput, type Written } from "./looking.ts";
+import { batch, CONFIG, enriched, FakeEndpoint, never, openOutput, type TestConfig } from "./setup.ts";
 
 const INHERITED = new Map([
   ["kept", "1"],
@@ -12,26 +12,26 @@ const INHERITED = new Map([
   ["http_query", "a=1"],
   ["http_status_code", "404"],
   ["correlation_id", "c"],
-  ["reply_to", "somebody"],
+  ["reply_to", "sender"],
 ]);
 
-async function requestFor(config: Partial<Written>, message: Message): Promise<Message> {
-  const asked = new LookupBatch(() => "1");
-  const { publisher } = await openOutput({ ...ASKED, ...config }, { asked });
+async function requestFor(config: Partial<TestConfig>, message: Message): Promise<Message> {
+  const remote = new FakeEndpoint(() => "1");
+  const { publisher } = await openOutput({ ...CONFIG, ...config }, { remote });
   await publisher.send(batch(message), never);
-  return asked.requests[0]!;
+  return remote.requests[0]!;
 }
 
 describe("a request", () => {
   it.each([
     ["a list of messages", (message: Message) => batch(message)],
     ["lines", (message: Message) => slabOf([message])],
-  ])("is the message without its routing and reply metadata: %s", async (_, made) => {
-    const asked = new LookupBatch(() => "1");
-    const { publisher } = await openOutput(ASKED, { asked });
+  ])("is the message without its routing and reply metadata: %s", async (_, toBatch) => {
+    const remote = new FakeEndpoint(() => "1");
+    const { publisher } = await openOutput(CONFIG, { remote });
     const message = new Message('{"a":1}', INHERITED);
-    await publisher.send(made(message), never);
-    const [request] = asked.requests;
+    await publisher.send(toBatch(message), never);
+    const [request] = remote.requests;
     expect(request!.text()).toBe('{"a":1}');
     expect(request!.id).toBe(message.id);
     expect([...request!.metadata]).toEqual([["kept", "1"]]);
@@ -51,11 +51,11 @@ describe("a request", () => {
   });
 
   it("is not sent if a value in its path is missing or empty", async () => {
-    const asked = new LookupBatch((request) => JSON.stringify(request.metadata.get("http_path")));
-    const config = { ...ASKED, metadata: { http_path: "/users/${payload:id}" } };
-    const results = await enriched(config, asked, "{}", '{"id":1}', '{"id":""}', '{"id":null}', '{"id":2}');
+    const remote = new FakeEndpoint((request) => JSON.stringify(request.metadata.get("http_path")));
+    const config = { ...CONFIG, metadata: { http_path: "/users/${payload:id}" } };
+    const results = await enriched(config, remote, "{}", '{"id":1}', '{"id":""}', '{"id":null}', '{"id":2}');
     expect(results.map((text) => JSON.parse(text).user)).toEqual([null, "/users/1", null, null, "/users/2"]);
-    expect(asked.requests).toHaveLength(2);
+    expect(remote.requests).toHaveLength(2);
   });
 
   it("has the configured metadata, rendered from the message", async () => {
@@ -85,22 +85,22 @@ describe("a request", () => {
   it.each([
     ["given", { "Content-Type": "application/json" }, new Map<string, string>()],
     ["inherited", {}, new Map([["content-type", "application/ld+json; charset=utf-8"]])],
-  ])("with a %s content type of JSON has values escaped in it", async (_, metadata, own) => {
-    const message = new Message('{"id":"a\\"b","o":{"x":1}}', own);
+  ])("with a %s content type of JSON has values escaped in it", async (_, metadata, inherited) => {
+    const message = new Message('{"id":"a\\"b","o":{"x":1}}', inherited);
     const request = await requestFor({ payload: '{"id":"${payload:id}","o":${payload:o | raw}}', metadata }, message);
     expect(request.text()).toBe('{"id":"a\\"b","o":{"x":1}}');
   });
 
   it("takes variables from the environment, and counts", async () => {
     vi.stubEnv("LOOKUP_TEST", "here");
-    const asked = new LookupBatch(() => "1");
+    const remote = new FakeEndpoint(() => "1");
     const { publisher } = await openOutput(
-      { ...ASKED, payload: "${env:LOOKUP_TEST} ${gen:counter}", concurrency: 1 },
-      { asked },
+      { ...CONFIG, payload: "${env:LOOKUP_TEST} ${gen:counter}", concurrency: 1 },
+      { remote },
     );
     await publisher.send(batch("{}", "{}"), never);
     await publisher.send(batch("{}"), never);
-    expect(asked.texts).toEqual(["here 0", "here 1", "here 2"]);
+    expect(remote.texts).toEqual(["here 0", "here 1", "here 2"]);
   });
 
   it("to an http endpoint always requests its status", async () => {
@@ -108,7 +108,7 @@ describe("a request", () => {
     const http = {
       publisher(config: unknown) {
         opened.push(config);
-        return new LookupBatch(() => "1");
+        return new FakeEndpoint(() => "1");
       },
     };
     const from = { http: { url: "http://h", pass_through_status: false }, middlewares: [] };

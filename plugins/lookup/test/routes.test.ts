@@ -53,10 +53,10 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
     await bridge.stop();
 
     const known = rows.map((row, n) => ({ row: row.slice(0, -1), user: n % 100 })).filter(({ user }) => user % 7 !== 0);
-    const answer = (user: number) => `{"name":"u${user}","score":${user}.50}`;
+    const response = (user: number) => `{"name":"u${user}","score":${user}.50}`;
     const [good, missing] = [known.filter(({ user }) => user % 5 !== 0), known.filter(({ user }) => user % 5 === 0)];
     expect(await dir.read("out.jsonl")).toBe(
-      good.map(({ row, user }) => `${row},"in":${answer(user)},"out":{"rec":${answer(user)}}}\n`).join(""),
+      good.map(({ row, user }) => `${row},"in":${response(user)},"out":{"rec":${response(user)}}}\n`).join(""),
     );
     expect(await dir.read("dlq.jsonl")).toBe(missing.map(({ row }) => `${row},"in":null}\n`).join(""));
     expect(route.status().accounting).toMatchObject({
@@ -72,11 +72,11 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
 it("a retry listed after a lookup repeats only the retryable requests", async () => {
   await using dir = await TempDir.create();
   const bridge = createBridge({ registry, baseDir: dir.path });
-  const asked: string[] = [];
+  const remote: string[] = [];
   const handler: Handler = (message) => {
     const text = message.text();
-    asked.push(text);
-    const first = asked.filter((one) => one === text).length === 1;
+    remote.push(text);
+    const first = remote.filter((one) => one === text).length === 1;
     return new Message("1", new Map(first && text === '{"n":1}' ? [["http_status_code", "503"]] : []));
   };
   bridge.route("users", { input: { memory: { topic: "users" } }, output: { response: {} } }, { handler });
@@ -95,6 +95,6 @@ it("a retry listed after a lookup repeats only the retryable requests", async ()
   await bridge.start();
   expect(await route.done).toMatchObject({ outcome: "completed", drops: [] });
   await bridge.stop();
-  expect(asked).toEqual(['{"n":0}', '{"n":1}', '{"n":2}', '{"n":1}']);
+  expect(remote).toEqual(['{"n":0}', '{"n":1}', '{"n":2}', '{"n":1}']);
   expect(await dir.read("out.jsonl")).toBe('{"n":0,"a":1}\n{"n":2,"a":1}\n{"n":1,"a":1}\n');
 });

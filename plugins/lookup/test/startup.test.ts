@@ -66,8 +66,8 @@ describe("the check of a lookup", () => {
     [{ entries: [{ into: "a" }] }, "lookup.entries.0.from"],
     [{ entries: [{ from }] }, "lookup.entries.0.into"],
     [{ from: { nothing: {} }, into: "a" }, "lookup.from.nothing"],
-  ])("of %j names the path %s", (lookup, place) => {
-    expect(problemsOf(lookup)).toEqual([expect.stringMatching(`^error ${place} `)]);
+  ])("of %j names the path %s", (lookup, location) => {
+    expect(problemsOf(lookup)).toEqual([expect.stringMatching(`^error ${location} `)]);
   });
 
   it.each([

@@ -11,10 +11,9 @@ const vectors = new URL("./vectors/", import.meta.url);
 
 /** Deliberate differences. The `ours.*` files contain mqb's output. */
 const DIFFERENT: Readonly<Record<string, string>> = {
-  "133-weak-join-branch-fire":
-    "the documents let a group that is not whole fire; the original loses it at the end of a drain",
+  "133-weak-join-branch-fire": "an incomplete group fires, as documented; mq-bridge loses it at the end of a drain",
   "134-weak-join-branch": "numbers of joined payloads keep their digits",
-  "231-err-fault-injection-disabled": "the documents let the route start without the faults; the original refuses it",
+  "231-err-fault-injection-disabled": "the route starts without the faults, as documented; mq-bridge rejects it",
 };
 
 // The file endpoint depends on this package, so this package cannot name it.
@@ -25,7 +24,7 @@ const registry = createRegistry([standard, file]);
 const names = (await readdir(vectors)).sort();
 
 describe("recorded runs of mq-bridge", () => {
-  it("every difference is one of a run that is here", () => {
+  it("every listed difference names an existing vector", () => {
     expect(Object.keys(DIFFERENT).filter((name) => !names.includes(name))).toEqual([]);
   });
 
@@ -41,16 +40,16 @@ describe("recorded runs of mq-bridge", () => {
 
     const files = await readdir(source);
     const isDifferent = DIFFERENT[name] !== undefined;
-    const wanted = files.filter((one) => one.startsWith(isDifferent ? "ours." : "expected."));
-    expect(wanted.length).toBeGreaterThan(0);
-    for (const one of wanted) {
+    const expected = files.filter((one) => one.startsWith(isDifferent ? "ours." : "expected."));
+    expect(expected.length).toBeGreaterThan(0);
+    for (const one of expected) {
       const output = one.slice(one.indexOf(".") + 1);
       const [got, want] = await Promise.all([dir.read(output), readFile(new URL(one, source), "utf8")]);
       expect(comparable(got), output).toEqual(comparable(want));
-      const theirs = `expected.${output}`;
-      if (!isDifferent || !files.includes(theirs)) continue;
+      const recorded = `expected.${output}`;
+      if (!isDifferent || !files.includes(recorded)) continue;
       // A listed difference must still exist.
-      expect(comparable(got), output).not.toEqual(comparable(await readFile(new URL(theirs, source), "utf8")));
+      expect(comparable(got), output).not.toEqual(comparable(await readFile(new URL(recorded, source), "utf8")));
     }
   });
 });

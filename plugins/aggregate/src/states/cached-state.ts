@@ -1,6 +1,6 @@
 import type { StateEntry, StateStore } from "@mqb/core/plugin";
-import type { Entry } from "../aggregator.ts";
 import { errors } from "../errors.ts";
+import type { Reducer } from "../reducers/reducer.ts";
 
 /** A cached state. */
 export interface CachedState {
@@ -30,7 +30,7 @@ export interface States {
 /** Loads states from the store. Rejects with STORE_READ, or with STATE if one cannot be parsed. */
 export async function loadStates(
   store: StateStore,
-  entries: readonly Entry[],
+  entries: readonly { readonly reducer: Reducer }[],
   targets: readonly { readonly entry: number; readonly cached: CachedState }[],
 ): Promise<void> {
   if (targets.length === 0) return;

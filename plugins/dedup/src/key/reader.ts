@@ -67,7 +67,7 @@ export class KeyReader {
   constructor(key: KeyConfig | undefined, hash: KeySink, env: Env) {
     this.hash = hash;
     const paths: JsonPath[] = [];
-    this.templates = key === undefined ? undefined : parseKey(key, env).map((one) => partsOf(one, paths));
+    this.templates = key === undefined ? undefined : parseKey(key, env).map((item) => partsOf(item, paths));
     this.keyKind = typeof key === "string" ? KeyKind.text : KeyKind.list;
     this.fields = paths.length > 0 ? compileBatchFields(paths) : undefined;
     this.singleField = onlyField(this.templates, this.keyKind);

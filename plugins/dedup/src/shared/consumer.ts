@@ -161,7 +161,7 @@ export class SharedDeduplicator implements Consumer {
   ): Promise<void> {
     if (this.closing.signal.aborted) throw closedError();
     const failed = keptDispositions?.some(isNack)
-      ? Uint8Array.from(keptDispositions, (one) => (isNack(one) ? 1 : 0))
+      ? Uint8Array.from(keptDispositions, (item) => (isNack(item) ? 1 : 0))
       : undefined;
     // The claim's keys are in the order of the kept messages.
     const expiresAt = this.context.clock.now() + this.options.ttlMs;
@@ -180,7 +180,7 @@ export class SharedDeduplicator implements Consumer {
     for (let i = 0; keptDispositions && i < kept.length; i++) dispositions[kept[i]!] = keptDispositions[i]!;
     if (waiting.length > 0) await this.resolveDuplicates(waiting, dispositions);
     if (this.closing.signal.aborted) throw closedError();
-    await delivery.commit(dispositions.every((one) => one === ACK) ? undefined : dispositions);
+    await delivery.commit(dispositions.every((item) => item === ACK) ? undefined : dispositions);
   }
 
   private begin(claim: Claim): InFlight {

@@ -39,7 +39,7 @@ export class AcceptedCache {
     const duplicate = this.entries.get(key)?.legs;
     this.delete(key);
     const cached = duplicate ? legs.map((outcome, index) => duplicate[index] && outcome) : legs;
-    const bytes = cached.reduce((sum, one) => sum + (one?.type === "replied" ? one.message.payload.length : 0), 0);
+    const bytes = cached.reduce((sum, item) => sum + (item?.type === "replied" ? item.message.payload.length : 0), 0);
     this.entries.set(key, { legs: cached, bytes: bytes + BYTES_PER_ENTRY, expiresAt: now + LIMITS.ms });
     this.bytes += bytes + BYTES_PER_ENTRY;
     this.evict(now);

@@ -41,11 +41,11 @@ export class FanoutPublisher implements Publisher {
       return [{ publisher, path: `[${leg}]`, batch: positions ? batch.select(positions) : batch }];
     });
     const results = await sendParts(parts, signal, clock);
-    if (!cached && results.every((one) => one === undefined)) return undefined;
+    if (!cached && results.every((item) => item === undefined)) return undefined;
     let next = 0;
     const byLeg = pendingByLeg.map((positions, leg) => {
       if (!positions) return results[next++];
-      const outcomes = cached!.map((one) => one?.[leg] ?? ACCEPTED);
+      const outcomes = cached!.map((item) => item?.[leg] ?? ACCEPTED);
       if (positions.length === 0) return outcomes;
       const part = results[next++];
       positions.forEach((at, i) => {
@@ -75,10 +75,10 @@ export class FanoutPublisher implements Publisher {
     accepted.evict(clock.monotonic());
     const keys = Array.from({ length: batch.length }, (_, index) => redeliveryKey(batch, index));
     const cached = keys.map((key) => accepted.get(key));
-    if (cached.every((one) => one === undefined)) return undefined;
+    if (cached.every((item) => item === undefined)) return undefined;
     // Evict after all lookups, because a batch may contain identical messages.
-    cached.forEach((one, index) => {
-      if (one) accepted.delete(keys[index]!);
+    cached.forEach((item, index) => {
+      if (item) accepted.delete(keys[index]!);
     });
     return cached;
   }
@@ -87,13 +87,13 @@ export class FanoutPublisher implements Publisher {
     const { accepted, clock } = this.setup;
     let ignored = 0;
     const outcomes = Array.from({ length: batch.length }, (_, index) => {
-      const legs = byLeg.map((one) => one?.[index] ?? ACCEPTED);
+      const legs = byLeg.map((item) => item?.[index] ?? ACCEPTED);
       const outcome = combine(legs);
       if (mayBeRedelivered(outcome)) {
-        const succeeded = legs.map((one) => (one.type === "failed" ? undefined : one));
-        if (succeeded.some((one) => one !== undefined))
+        const succeeded = legs.map((item) => (item.type === "failed" ? undefined : item));
+        if (succeeded.some((item) => item !== undefined))
           accepted.set(redeliveryKey(batch, index), succeeded, clock.monotonic());
-      } else if (legs.filter((one) => one.type === "replied").length > 1) ignored++;
+      } else if (legs.filter((item) => item.type === "replied").length > 1) ignored++;
       return outcome;
     });
     if (ignored > 0) this.logIgnoredReplies(ignored);
@@ -111,8 +111,8 @@ export class FanoutPublisher implements Publisher {
 /** Returns the indices that this leg has not accepted, or undefined if it has accepted none. */
 function notAccepted(cached: readonly (Legs | undefined)[], leg: number): Uint32Array | undefined {
   const positions: number[] = [];
-  cached.forEach((one, index) => {
-    if (one?.[leg] === undefined) positions.push(index);
+  cached.forEach((item, index) => {
+    if (item?.[leg] === undefined) positions.push(index);
   });
   return positions.length === cached.length ? undefined : Uint32Array.from(positions);
 }
@@ -140,8 +140,8 @@ function mayBeRedelivered(outcome: Outcome): boolean {
 }
 
 function success(outcomes: readonly Outcome[]): Outcome {
-  const reply = outcomes.find((one) => one.type === "replied");
+  const reply = outcomes.find((item) => item.type === "replied");
   if (reply) return reply;
-  if (outcomes.some((one) => one.type === "accepted")) return ACCEPTED;
-  return outcomes.find((one) => one.type === "dead_lettered") ?? outcomes[0]!;
+  if (outcomes.some((item) => item.type === "accepted")) return ACCEPTED;
+  return outcomes.find((item) => item.type === "dead_lettered") ?? outcomes[0]!;
 }

@@ -96,12 +96,12 @@ export class RequestPublisher implements Publisher {
   /** Warns when requests start to fail, not for every batch. */
   private warnOnFailure(outcomes: readonly Outcome[] | undefined): void {
     const { log, route, discards, repliesToSender } = this.setup;
-    const first = outcomes?.find((one) => one.type === "failed");
+    const first = outcomes?.find((item) => item.type === "failed");
     if (!first || repliesToSender) {
       this.failing = false;
       return;
     }
-    const count = outcomes!.filter((one) => one.type === "failed").length;
+    const count = outcomes!.filter((item) => item.type === "failed").length;
     const consequence = discards
       ? "the failures are discarded"
       : "the original messages are forwarded instead of replies";

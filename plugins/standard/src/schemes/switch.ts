@@ -29,7 +29,7 @@ export const switchScheme: SchemeDefinition = {
     const params: (readonly [string, unknown])[] = [
       ...(key == null ? [] : [["metadata_key", key] as const]),
       ...Object.entries(cases ?? {}).map(([value, to]) => [CASE + value, to] as const),
-      ...(when ?? []).flatMap((one) => [["when", one.if] as const, ["to", one.to] as const]),
+      ...(when ?? []).flatMap((item) => [["when", item.if] as const, ["to", item.to] as const]),
       ...(fallback === undefined ? [] : [["default", fallback] as const]),
     ];
     return uriOf("switch", params);

@@ -32,15 +32,15 @@ export const sequence = defineEndpoint({
 
 /** Offers the guarantees that all phases share, and has the requirements of any phase. */
 function capabilitiesOf(children: readonly ResolvedChild[]): InputCapabilities {
-  const all = children.map((child) => child.input).filter((one) => one !== undefined);
+  const all = children.map((child) => child.input).filter((item) => item !== undefined);
   return {
     redelivery:
-      (["none", "in-process"] as const).find((level) => all.some((one) => one.redelivery === level)) ?? "durable",
-    orderedCommit: all.some((one) => one.orderedCommit),
-    replies: all.every((one) => one.replies),
-    stableIds: all.every((one) => one.stableIds),
+      (["none", "in-process"] as const).find((level) => all.some((item) => item.redelivery === level)) ?? "durable",
+    orderedCommit: all.some((item) => item.orderedCommit),
+    replies: all.every((item) => item.replies),
+    stableIds: all.every((item) => item.stableIds),
     positions:
-      (["none", "transient"] as const).find((level) => all.some((one) => one.positions === level)) ?? "replayable",
+      (["none", "transient"] as const).find((level) => all.some((item) => item.positions === level)) ?? "replayable",
     // The sequence reports its own end; an idle phase does not end it.
     bounded: true,
   };

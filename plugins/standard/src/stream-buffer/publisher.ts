@@ -41,7 +41,7 @@ export class StreamBufferPublisher implements Publisher {
       const [id] = positions.keys();
       if (id !== undefined) return this.sender(id).send(batch, signal);
     }
-    const withId = [...positions].filter((one): one is [string, number[]] => one[0] !== undefined);
+    const withId = [...positions].filter((item): item is [string, number[]] => item[0] !== undefined);
     const parts = withId.map(
       ([id, indices]): Part => ({
         publisher: this.sender(id),

@@ -12,13 +12,13 @@ export function outputField(meta: FieldMeta) {
 
 /** A composite sink offers the guarantees that all children share, and has the requirements of any child. */
 export function combineCapabilities(children: readonly ResolvedChild[]): OutputCapabilities {
-  const all = children.map((child) => child.output).filter((one) => one !== undefined);
-  const requiresPositions = all.find((one) => one.requiresPositions !== undefined)?.requiresPositions;
+  const all = children.map((child) => child.output).filter((item) => item !== undefined);
+  const requiresPositions = all.find((item) => item.requiresPositions !== undefined)?.requiresPositions;
   return {
-    confirms: all.every((one) => one.confirms),
-    replies: all.some((one) => one.replies),
-    ordered: all.some((one) => one.ordered),
-    idempotent: all.every((one) => one.idempotent),
+    confirms: all.every((item) => item.confirms),
+    replies: all.some((item) => item.replies),
+    ordered: all.some((item) => item.ordered),
+    idempotent: all.every((item) => item.idempotent),
     ...(requiresPositions === undefined ? {} : { requiresPositions }),
   };
 }

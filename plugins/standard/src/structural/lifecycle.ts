@@ -3,26 +3,26 @@ import type { EndpointStatus, Publisher } from "@mqb/core/plugin";
 /** Opens publishers concurrently. If one fails, closes the others and throws its error. */
 export async function openAll(openings: readonly Promise<Publisher>[]): Promise<Publisher[]> {
   const settled = await Promise.allSettled(openings);
-  const opened = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  const failure = settled.find((one) => one.status === "rejected");
+  const opened = settled.flatMap((item) => (item.status === "fulfilled" ? [item.value] : []));
+  const failure = settled.find((item) => item.status === "rejected");
   if (!failure) return opened;
-  await Promise.allSettled(opened.map((one) => one.close()));
+  await Promise.allSettled(opened.map((item) => item.close()));
   throw failure.reason;
 }
 
 /** Flushes all publishers, then throws the first error, if any. */
 export function flushAll(publishers: readonly Publisher[]): Promise<void> {
-  return runAll(publishers, async (one) => one.flush?.());
+  return runAll(publishers, async (item) => item.flush?.());
 }
 
 /** Closes all publishers, then throws the first error, if any. */
 export function closeAll(publishers: readonly Publisher[]): Promise<void> {
-  return runAll(publishers, (one) => one.close());
+  return runAll(publishers, (item) => item.close());
 }
 
-async function runAll(publishers: readonly Publisher[], action: (one: Publisher) => Promise<void>): Promise<void> {
+async function runAll(publishers: readonly Publisher[], action: (item: Publisher) => Promise<void>): Promise<void> {
   const settled = await Promise.allSettled(publishers.map(action));
-  const failure = settled.find((one) => one.status === "rejected");
+  const failure = settled.find((item) => item.status === "rejected");
   if (failure) throw failure.reason;
 }
 
@@ -34,12 +34,12 @@ export function statusOf(
 ): EndpointStatus {
   const statuses = new Map([...parts].map(([name, part]) => [name, part.status?.() ?? { healthy: true, target: "" }]));
   const all = [...statuses.values()];
-  const error = all.find((one) => one.error !== undefined)?.error;
-  const pending = all.flatMap((one) => one.pending ?? []);
+  const error = all.find((item) => item.error !== undefined)?.error;
+  const pending = all.flatMap((item) => item.pending ?? []);
   return {
-    healthy: all.every((one) => one.healthy),
-    target: `${kind}: ${all.map((one) => one.target).join(", ")}`,
-    ...(pending.length > 0 ? { pending: pending.reduce((sum, one) => sum + one) } : {}),
+    healthy: all.every((item) => item.healthy),
+    target: `${kind}: ${all.map((item) => item.target).join(", ")}`,
+    ...(pending.length > 0 ? { pending: pending.reduce((sum, item) => sum + item) } : {}),
     ...(error === undefined ? {} : { error }),
     details: { ...details, [kind]: Object.fromEntries(statuses) },
   };

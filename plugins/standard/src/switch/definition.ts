@@ -30,9 +30,9 @@ async function open(settings: SwitchSettings, context: OpenContext): Promise<Swi
 
 /** Compiles every expression and reports errors at its configuration path. */
 function check({ when }: SwitchSettings, context: CheckContext): Diagnostic[] {
-  return (when ?? []).flatMap((one, index): Diagnostic[] => {
+  return (when ?? []).flatMap((item, index): Diagnostic[] => {
     try {
-      context.expressions().predicate(one.if);
+      context.expressions().predicate(item.if);
       return [];
     } catch (error) {
       if (!isMqbError(error)) throw error;

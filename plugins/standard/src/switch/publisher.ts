@@ -81,7 +81,7 @@ export class SwitchPublisher implements Publisher {
     const sent = used.reduce((sum, { positions }) => sum + positions.length, 0);
     this.drop(batch.length - sent - unevaluated.length);
     const results = await sendParts(parts, signal, this.setup.clock);
-    if (sent === batch.length && results.every((one) => one === undefined)) return undefined;
+    if (sent === batch.length && results.every((item) => item === undefined)) return undefined;
     const outcomes = new Array<Outcome>(batch.length).fill(FILTERED);
     for (const { index, error } of unevaluated) outcomes[index] = failed(error);
     used.forEach(({ positions }, part) => {

@@ -28,7 +28,7 @@ export function routerOf(settings: SwitchSettings, expressions: () => Expression
   const { metadata_key: key, cases, when, default: other } = settings;
   const fallback = (index: number): number => (other === undefined ? NO_DESTINATION : index);
   if (key == null) {
-    const tested = (when ?? []).map((one) => caseOf(one.if, expressions()));
+    const tested = (when ?? []).map((item) => caseOf(item.if, expressions()));
     return {
       route: (batch) => byExpression(batch, tested, fallback(tested.length)),
       missingFields: () =>

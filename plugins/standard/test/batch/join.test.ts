@@ -9,15 +9,15 @@ const slabs = () => [lineBatch(2), lineBatch(3, { from: 2 })];
 
 it.each([
   ["batches of messages", lists],
-  ["batches that lie in slabs", slabs],
+  ["slab-backed batches", slabs],
 ])("reads as the concatenation of its parts: %s", (_, parts) => {
-  const made: MessageBatch[] = parts();
-  const joined = joinBatches(made);
+  const built: MessageBatch[] = parts();
+  const joined = joinBatches(built);
   expect(joined.length).toBe(5);
-  expect(joined.byteLength).toBe(made.reduce((sum, part) => sum + part.byteLength, 0));
+  expect(joined.byteLength).toBe(built.reduce((sum, part) => sum + part.byteLength, 0));
   expect(texts(joined)).toEqual(["message 0", "message 1", "message 2", "message 3", "message 4"]);
   for (const index of [4, 0, 3, 1, 2]) {
-    const [part, at] = index < 2 ? [made[0]!, index] : [made[1]!, index - 2];
+    const [part, at] = index < 2 ? [built[0]!, index] : [built[1]!, index - 2];
     expect(joined.id(index)).toBe(part.id(at));
     expect(joined.metadata(index)).toEqual(part.metadata(at));
     expect(Buffer.from(joined.payload(index)).toString()).toBe(`message ${index}`);

@@ -3,8 +3,8 @@ import { CollectingPublisher, FakeClock, isPending, messageBatch, texts, within 
 import { expect, it } from "vitest";
 import type { BufferSettings } from "../../src/buffer/config.ts";
 import { BufferedPublisher } from "../../src/buffer/publisher.ts";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 
 function setUp(settings: Partial<BufferSettings> = {}) {
   const sink = new CollectingPublisher();
@@ -73,12 +73,12 @@ it("gives each caller its own outcomes", async () => {
 
 it("a batch that fails as a whole fails each of its callers once, and the next one is sent", async () => {
   const { sink, send } = setUp({ max_messages: 2 });
-  sink.rejectNext(cut);
+  sink.rejectNext(connectionLost);
   const sends = [send(0), send(1), send(2), send(3)];
   const results = await within(Promise.allSettled(sends), "all are settled");
   expect(results).toEqual([
-    { status: "rejected", reason: cut },
-    { status: "rejected", reason: cut },
+    { status: "rejected", reason: connectionLost },
+    { status: "rejected", reason: connectionLost },
     { status: "fulfilled", value: undefined },
     { status: "fulfilled", value: undefined },
   ]);
@@ -98,10 +98,10 @@ it("sends waiting calls on flush, then flushes the sink", async () => {
 it("does not send a call that is aborted while waiting", async () => {
   const { sink, clock, send } = setUp();
   const stop = new AbortController();
-  const given = expect(send(0, 1, stop.signal)).rejects.toBe(busy);
+  const aborted = expect(send(0, 1, stop.signal)).rejects.toBe(busy);
   const other = send(1);
   stop.abort(busy);
-  await given;
+  await aborted;
   await clock.advance(20);
   await within(other, "the other is sent");
   expect(sink.messages.map((message) => message.text())).toEqual(["message 1"]);
@@ -112,10 +112,10 @@ it("aborting one call does not abort the batch in flight", async () => {
   const { sink, send } = setUp({ max_messages: 2 });
   sink.stall();
   const stop = new AbortController();
-  const given = expect(send(0, 1, stop.signal)).rejects.toBe(busy);
+  const aborted = expect(send(0, 1, stop.signal)).rejects.toBe(busy);
   const other = send(1);
   stop.abort(busy);
-  await given;
+  await aborted;
   expect(sink.lastSignal!.aborted).toBe(false);
   sink.release();
   expect(await within(other, "the other is sent")).toBeUndefined();

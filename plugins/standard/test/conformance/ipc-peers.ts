@@ -4,7 +4,7 @@ import { batchOf, type Message } from "@mqb/core/plugin";
 import { encodeFrame } from "../../src/memory/ipc/frame.ts";
 import { FrameStream } from "../../src/memory/ipc/frame-stream.ts";
 
-const TRY_AGAIN_MS = 5;
+const RECONNECT_MS = 5;
 
 /** An external publisher that queues messages until a consumer listens. */
 export class Feeder {
@@ -18,12 +18,12 @@ export class Feeder {
     this.path = path;
   }
 
-  give(messages: readonly Message[]): void {
+  enqueue(messages: readonly Message[]): void {
     for (let at = 0; at < messages.length; at += 500) {
       const part = messages.slice(at, at + 500);
       this.frames.push(encodeFrame(batchOf(part), 0, part.length)!);
     }
-    this.work();
+    this.flush();
   }
 
   stop(): void {
@@ -32,7 +32,7 @@ export class Feeder {
     this.socket?.destroy();
   }
 
-  private work(): void {
+  private flush(): void {
     if (this.stopped || this.timer) return;
     if (!this.socket) this.connect();
     if (!this.socket || this.socket.connecting) return;
@@ -48,16 +48,16 @@ export class Feeder {
     this.socket = socket;
     socket.resume();
     socket.on("error", () => {});
-    socket.on("connect", () => this.work());
-    socket.on("drain", () => this.work());
+    socket.on("connect", () => this.flush());
+    socket.on("drain", () => this.flush());
     socket.on("close", () => {
       this.socket = undefined;
       if (this.stopped) return;
       // The consumer is starting or reconnecting, which can only be detected by polling.
       this.timer = setTimeout(() => {
         this.timer = undefined;
-        this.work();
-      }, TRY_AGAIN_MS);
+        this.flush();
+      }, RECONNECT_MS);
       this.timer.unref();
     });
   }
@@ -102,7 +102,7 @@ export class Relay {
     const frames = new FrameStream();
     this.sockets.add(socket);
     socket.on("error", () => {});
-    socket.on("data", (chunk: Buffer) => frames.push(chunk, (batch) => this.feeder.give([...batch])));
+    socket.on("data", (chunk: Buffer) => frames.push(chunk, (batch) => this.feeder.enqueue([...batch])));
     socket.on("close", () => this.sockets.delete(socket));
   }
 }

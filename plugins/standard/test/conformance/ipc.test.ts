@@ -35,7 +35,7 @@ for (const enable_nack of [true, false]) {
             { name: "a relative path", side: "output", config: { url: "unix://q.sock" } },
             { name: "a subscriber", side: "input", config: { url, subscribe_mode: true } },
             { name: "a request", side: "output", config: { url, request_reply: true } },
-            { name: "a file in the place of the socket", side: "input", config: { url: "ipc:///proc/self/status" } },
+            { name: "a regular file at the socket path", side: "input", config: { url: "ipc:///proc/self/status" } },
           ],
         },
       },

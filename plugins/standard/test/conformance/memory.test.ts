@@ -2,25 +2,25 @@ import { batchOf, type Message, type OpenContext } from "@mqb/core/plugin";
 import { testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import standard from "../../src/index.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 /** A topic; each test has a bridge of its own, so all may have the same name. */
-function place(input: object, output: object = {}) {
+function topicFixture(input: object, output: object = {}) {
   return {
     input: { topic: "t", ...input },
     output: { topic: "t", capacity: 1_000, ...output },
     async request(message: Message, context: OpenContext): Promise<Message> {
       const publisher = await context.openPublisher({ memory: { topic: "t", request_reply: true } }, "request");
       const [outcome] = (await publisher.send(batchOf([message]), NEVER)) ?? [];
-      if (outcome?.type !== "replied") throw new Error("there was no answer");
+      if (outcome?.type !== "replied") throw new Error("there was no reply");
       return outcome.message;
     },
   };
 }
 
-const WAYS = [{ enable_nack: true }, { enable_nack: false }, { subscribe_mode: true, enable_nack: true }];
+const INPUT_MODES = [{ enable_nack: true }, { enable_nack: false }, { subscribe_mode: true, enable_nack: true }];
 
-for (const input of WAYS) {
+for (const input of INPUT_MODES) {
   describe(`read with ${JSON.stringify(input)}`, () => {
     testConnector(
       { describe, it },
@@ -28,11 +28,11 @@ for (const input of WAYS) {
         plugin: standard,
         endpoint: "memory",
         ...(!input.enable_nack && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
-        config: place(input),
+        config: topicFixture(input),
         fixture: {
           environmentFaults: { none: "an in-process topic has no permissions and cannot be removed" },
-          fresh: async () => place(input),
-          limitedCapacity: { capacity: 1, fresh: async () => place(input, { capacity: 1 }) },
+          fresh: async () => topicFixture(input),
+          limitedCapacity: { capacity: 1, fresh: async () => topicFixture(input, { capacity: 1 }) },
           invalidConfigs: [
             { name: "an unknown transport", side: "input", config: { topic: "http://h/q" } },
             { name: "no topic", side: "output", config: {} },

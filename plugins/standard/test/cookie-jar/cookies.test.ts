@@ -2,7 +2,7 @@ import { batchOf } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { FakeScope, lineBatch, messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { jarOnInput, jarOnOutput } from "./setup.ts";
 
 it("adds the cookies of a reply to later messages", async () => {
@@ -13,13 +13,13 @@ it("adds the cookies of a reply to later messages", async () => {
 
 it("exports entries to messages and replies under distinct prefixed names", async () => {
   const { request } = await jarOnOutput({ capture_metadata_keys: ["x-csrf"], export_metadata_prefix: "session." });
-  const answer = { "set-cookie": "sid=1; Path=/\nx-csrf=evil\nb=2; Max-Age=0", "x-csrf": "tok" };
+  const response = { "set-cookie": "sid=1; Path=/\nx-csrf=evil\nb=2; Max-Age=0", "x-csrf": "tok" };
   const exported = {
     "session.cookie.sid": "1",
     "session.cookie.x-csrf": "evil",
     "session.value.x-csrf": "tok",
   };
-  expect(await request({}, answer)).toEqual({ sent: {}, answered: { ...answer, ...exported } });
+  expect(await request({}, response)).toEqual({ sent: {}, replyMetadata: { ...response, ...exported } });
   expect((await request()).sent).toEqual({ cookie: "sid=1; x-csrf=evil", ...exported });
 });
 

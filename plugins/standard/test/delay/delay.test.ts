@@ -9,7 +9,7 @@ import {
 } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 const delay = standard.middlewares!["delay"]!;
 
@@ -22,7 +22,7 @@ it("pauses before each receive", async () => {
     await context.clock.advance(99);
     expect(source.requested).toHaveLength(i - 1);
     await context.clock.advance(1);
-    expect((await within(received, "the batch comes")).batch.length).toBe(1);
+    expect((await within(received, "the batch arrives")).batch.length).toBe(1);
   }
 });
 
@@ -30,16 +30,16 @@ it("pauses after each batch in a drain, and returns the batch on abort", async (
   const context = fakeContext({ draining: true });
   const source = new ScriptedConsumer().push(messageBatch(1)).push(messageBatch(1)).pushEnd();
   const consumer = await delay.input!(source, { delay_ms: 2000 }, context);
-  const silence = new AbortController();
-  const first = consumer.receive(1, silence.signal).catch(emptyAtEnd);
+  const idle = new AbortController();
+  const first = consumer.receive(1, idle.signal).catch(emptyAtEnd);
   await context.clock.advance(1000);
   expect([source.requested.length, await isPending(first)]).toEqual([1, true]);
-  silence.abort();
-  expect((await within(first, "the batch comes")).batch.length).toBe(1);
+  idle.abort();
+  expect((await within(first, "the batch arrives")).batch.length).toBe(1);
 
   const second = consumer.receive(1, NEVER).catch(emptyAtEnd);
   await context.clock.advance(2000);
-  expect((await within(second, "the batch comes")).batch.length).toBe(1);
+  expect((await within(second, "the batch arrives")).batch.length).toBe(1);
   expect((await within(consumer.receive(1, NEVER).catch(emptyAtEnd), "the end comes at once")).batch.length).toBe(0);
 });
 

@@ -2,7 +2,7 @@ import { DEAD_LETTERED, type Outcome } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const codeOf = (outcome: Outcome | undefined) =>

@@ -2,8 +2,8 @@ import { ACCEPTED, DEAD_LETTERED, failed, MqbError } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { errors } from "../../src/errors.ts";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const exhausted = errors.RETRIES_EXHAUSTED({ attempts: 2 }, { cause: busy, exhausted: true });
@@ -18,14 +18,14 @@ it("creates no dead letter for accepted messages", async () => {
 
 it("captures only permanent failures and exhausted retries, in order", async () => {
   const { sink, letters, publisher } = await setUp();
-  const errorsByPosition = [undefined, rejected, busy, exhausted, cut];
+  const errorsByPosition = [undefined, rejected, busy, exhausted, connectionLost];
   sink.failWhen((_, index) => errorsByPosition[index]);
   expect(await publisher.send(messageBatch(5), NEVER)).toEqual([
     ACCEPTED,
     DEAD_LETTERED,
     failed(busy),
     DEAD_LETTERED,
-    failed(cut),
+    failed(connectionLost),
   ]);
   expect(letters.sends.map((batch) => texts(batch))).toEqual([["message 1", "message 3"]]);
 });
@@ -74,7 +74,7 @@ it("captures a whole batch that fails permanently", async () => {
 
 it.each([
   ["retryable", busy],
-  ["connection", cut],
+  ["connection", connectionLost],
 ])("leaves a %s failure of the whole batch to the route", async (_, error) => {
   const { sink, letters, publisher } = await setUp();
   sink.rejectNext(error);
@@ -97,19 +97,19 @@ it("sends its letters one batch after another", async () => {
 it("logs at once, and then their sum at most every ten seconds and at the end", async () => {
   const { sink, context, clock, publisher } = await setUp();
   sink.failWhen(() => rejected);
-  const told = () => context.log.at("warn").map((line) => Number.parseInt(line, 10));
+  const loggedCounts = () => context.log.at("warn").map((line) => Number.parseInt(line, 10));
   const send = (count: number) => publisher.send(messageBatch(count), NEVER);
   await send(100);
   expect(context.log.at("warn")).toEqual([expect.stringMatching(/^100 message\(s\) failed permanently.*rejects/)]);
   await send(1);
   await send(2);
-  expect(told()).toEqual([100]);
+  expect(loggedCounts()).toEqual([100]);
   await clock.advance(10_000);
   await send(3);
   await send(5);
-  expect(told()).toEqual([100, 6]);
+  expect(loggedCounts()).toEqual([100, 6]);
   await publisher.close();
-  expect(told()).toEqual([100, 6, 5]);
+  expect(loggedCounts()).toEqual([100, 6, 5]);
 });
 
 it("flushes and closes both endpoints, and reports both", async () => {

@@ -2,8 +2,8 @@ import { ACCEPTED, DEAD_LETTERED, describeError, isExhausted, kindOf, type Outco
 import { messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { errors } from "../../src/errors.ts";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const errorOf = (outcome: Outcome | undefined) => (outcome?.type === "failed" ? outcome.error : undefined);
@@ -35,10 +35,10 @@ it("propagates a connection error of the dead-letter endpoint with the original 
   for (const thrown of [true, false]) {
     const { sink, letters, publisher } = await setUp();
     sink.failAt([0], rejected);
-    if (thrown) letters.rejectNext(cut);
-    else letters.failAt([0], cut);
+    if (thrown) letters.rejectNext(connectionLost);
+    else letters.failAt([0], connectionLost);
     const failure = errorOf((await publisher.send(messageBatch(1), NEVER))![0]);
-    expect(failure).toMatchObject({ kind: "connection", cause: cut });
+    expect(failure).toMatchObject({ kind: "connection", cause: connectionLost });
     expect(describeError(failure)).toContain("the sink rejects the message");
   }
 });

@@ -2,7 +2,7 @@ import { batchOf, DEAD_LETTERED, failed, Message } from "@mqb/core/plugin";
 import { messageBatch, messages } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const byText = (rules: Record<string, unknown>) => (message: Message) => rules[message.text()];

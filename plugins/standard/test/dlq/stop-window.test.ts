@@ -2,7 +2,7 @@ import { ACCEPTED, DEAD_LETTERED, type Outcome } from "@mqb/core/plugin";
 import { messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const count = (outcomes: readonly Outcome[], type: Outcome["type"]) =>
@@ -19,7 +19,7 @@ it("stops the route when too many of the last messages failed permanently", asyn
   expect(count(outcomes, "failed")).toBe(512 - 21);
 });
 
-it("sends nothing any more after that", async () => {
+it("sends nothing after that", async () => {
   const { sink, publisher } = await setUp({ stop_window: 2, stop_threshold: 0 });
   sink.failWhen(() => rejected);
   expect(await publisher.send(messageBatch(1), NEVER)).toEqual([DEAD_LETTERED]);

@@ -2,8 +2,8 @@ import { ACCEPTED, DEAD_LETTERED, FILTERED, failed, Message, type Outcome, type 
 import { fakeContext, lineBatch, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp, types } from "./setup.ts";
 
 it("passes the same batch to every leg without materializing messages", async () => {
@@ -38,17 +38,17 @@ it("fails a message by position where one leg fails it", async () => {
 
 it("fails all messages if a leg throws, preserving other legs' outcomes", async () => {
   const { sinks, publisher } = await setUp(2);
-  sinks[0]!.rejectNext(cut);
+  sinks[0]!.rejectNext(connectionLost);
   sinks[1]!.failAt([1], rejected);
-  expect(await publisher.send(messageBatch(2), NEVER)).toEqual([failed(cut), failed(cut)]);
+  expect(await publisher.send(messageBatch(2), NEVER)).toEqual([failed(connectionLost), failed(connectionLost)]);
   expect(texts(sinks[1]!.messages)).toEqual(["message 0"]);
 });
 
 it.each([
   [[rejected, busy], busy],
   [[busy, rejected], busy],
-  [[busy, cut], cut],
-  [[rejected, cut, busy], cut],
+  [[busy, connectionLost], connectionLost],
+  [[rejected, connectionLost, busy], connectionLost],
 ])("reports the most severe error: %#", async (errors, expected) => {
   const { sinks, publisher } = await setUp(errors.length);
   for (const [index, error] of errors.entries()) sinks[index]!.failAt([0], error);
@@ -96,9 +96,9 @@ it("keeps the order of each leg when the route sends in order", async () => {
 });
 
 it("preserves other outcomes if a leg ignores an abort", async () => {
-  const deaf: Publisher = { send: () => new Promise(() => {}), close: async () => {} };
+  const unresponsive: Publisher = { send: () => new Promise(() => {}), close: async () => {} };
   const { sinks, clock, session } = await setUp(1);
-  const context = fakeContext({ clock, session, openPublisher: async (leg) => (leg === 0 ? sinks[0]! : deaf) });
+  const context = fakeContext({ clock, session, openPublisher: async (leg) => (leg === 0 ? sinks[0]! : unresponsive) });
   const publisher = await standard.endpoints!["fanout"]!.output!.open([0, 1], context);
   const stop = new AbortController();
   const batch = messageBatch(2);
@@ -117,7 +117,7 @@ it("preserves other outcomes if a leg ignores an abort", async () => {
   async function setUpAgain() {
     const second = fakeContext({
       session,
-      openPublisher: async (leg) => (leg === 0 ? sinks[0]! : { ...deaf, send: async () => undefined }),
+      openPublisher: async (leg) => (leg === 0 ? sinks[0]! : { ...unresponsive, send: async () => undefined }),
     });
     return standard.endpoints!["fanout"]!.output!.open([0, 1], second);
   }
@@ -133,9 +133,9 @@ it("fails if a leg returns too few outcomes", async () => {
 it("flushes and closes every leg, then reports a failure", async () => {
   const { sinks, publisher } = await setUp(3);
   sinks[0]!.flush = async () => Promise.reject(busy);
-  sinks[1]!.close = async () => Promise.reject(cut);
+  sinks[1]!.close = async () => Promise.reject(connectionLost);
   await expect(publisher.flush!()).rejects.toBe(busy);
-  await expect(publisher.close()).rejects.toBe(cut);
+  await expect(publisher.close()).rejects.toBe(connectionLost);
   expect(sinks.map((sink) => [sink.flushes, sink.closes])).toEqual([
     [0, 1],
     [1, 0],
@@ -158,8 +158,8 @@ it("is healthy when all legs are, and shows each", async () => {
 it("closes the legs that it has opened when another cannot be opened", async () => {
   const { sinks } = await setUp(1);
   const context = fakeContext({
-    openPublisher: async (leg) => (leg === 0 ? sinks[0]! : Promise.reject(cut)),
+    openPublisher: async (leg) => (leg === 0 ? sinks[0]! : Promise.reject(connectionLost)),
   });
-  await expect(standard.endpoints!["fanout"]!.output!.open([0, 1], context)).rejects.toBe(cut);
+  await expect(standard.endpoints!["fanout"]!.output!.open([0, 1], context)).rejects.toBe(connectionLost);
   expect(sinks[0]!.closed).toBe(true);
 });

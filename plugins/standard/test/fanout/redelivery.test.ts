@@ -2,8 +2,8 @@ import { ACCEPTED, batchOf, Message } from "@mqb/core/plugin";
 import { messageBatch, messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { AcceptedCache } from "../../src/fanout/accepted-cache.ts";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp, types } from "./setup.ts";
 
 it("sends a message again only to the leg that has failed it", async () => {
@@ -25,7 +25,7 @@ it("sends a message again only to the leg that has failed it", async () => {
 
 it("does so across a reconnect, and in a batch with new messages", async () => {
   const first = await setUp();
-  first.sinks[1]!.rejectNext(cut);
+  first.sinks[1]!.rejectNext(connectionLost);
   const list = messages(4);
   await first.publisher.send(batchOf(list.slice(0, 2)), NEVER);
   const second = await setUp(2, first.session);
@@ -76,12 +76,12 @@ it("distinguishes messages with the same id but different payloads", async () =>
 it("resends both of two identical messages to a leg that failed one", async () => {
   const { sinks, publisher } = await setUp();
   const [one] = messages(1);
-  const twins = batchOf([one!, one!]);
+  const duplicates = batchOf([one!, one!]);
   sinks[0]!.failAt([0], busy);
   sinks[1]!.failAt([1], busy);
-  await publisher.send(twins, NEVER);
+  await publisher.send(duplicates, NEVER);
   for (const sink of sinks) sink.failWhen(undefined);
-  await publisher.send(twins, NEVER);
+  await publisher.send(duplicates, NEVER);
   for (const sink of sinks) expect(sink.messages.length).toBeGreaterThanOrEqual(2);
 });
 
@@ -93,28 +93,28 @@ it("does not cache permanently failed messages", async () => {
 });
 
 it("evicts the oldest entries above the entry limit", () => {
-  const taken = new AcceptedCache();
-  for (let n = 0; n < 70_000; n++) taken.set(`key ${n}`, [ACCEPTED, undefined], 0);
-  expect(taken.size).toBeLessThanOrEqual(65_536);
-  expect(taken.get("key 69999")).toEqual([ACCEPTED, undefined]);
-  expect(taken.get("key 0")).toBeUndefined();
+  const cache = new AcceptedCache();
+  for (let n = 0; n < 70_000; n++) cache.set(`key ${n}`, [ACCEPTED, undefined], 0);
+  expect(cache.size).toBeLessThanOrEqual(65_536);
+  expect(cache.get("key 69999")).toEqual([ACCEPTED, undefined]);
+  expect(cache.get("key 0")).toBeUndefined();
 });
 
 it("expires entries after 15 minutes", async () => {
   const { sinks, publisher, session, clock } = await setUp();
   sinks[1]!.rejectNext(busy);
   await publisher.send(messageBatch(3), NEVER);
-  const taken = session.get("fanout accepted") as AcceptedCache;
-  expect(taken.size).toBe(3);
+  const cache = session.get("fanout accepted") as AcceptedCache;
+  expect(cache.size).toBe(3);
   await clock.advance(16 * 60_000);
   await publisher.send(messageBatch(1), NEVER);
-  expect(taken.size).toBe(0);
+  expect(cache.size).toBe(0);
 });
 
 it("limits the size of cached replies", () => {
-  const taken = new AcceptedCache();
-  const answer = { type: "replied", message: new Message(Buffer.alloc(1024 * 1024)) } as const;
-  for (let n = 0; n < 100; n++) taken.set(`key ${n}`, [answer, undefined], 0);
-  expect(taken.size).toBeLessThan(33);
-  expect(taken.get("key 99")).toEqual([answer, undefined]);
+  const cache = new AcceptedCache();
+  const response = { type: "replied", message: new Message(Buffer.alloc(1024 * 1024)) } as const;
+  for (let n = 0; n < 100; n++) cache.set(`key ${n}`, [response, undefined], 0);
+  expect(cache.size).toBeLessThan(33);
+  expect(cache.get("key 99")).toEqual([response, undefined]);
 });

@@ -2,10 +2,10 @@ import { ACK, batchOf, Message, NACK } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { lineBatch, messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { filteredSource } from "./setup.ts";
 
-const some = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
+const batchFrom = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
 
 it("returns a fully matching delivery unchanged", async () => {
   const { source, consumer } = await filteredSource();
@@ -19,7 +19,7 @@ it("returns a fully matching delivery unchanged", async () => {
 
 it("removes non-matching messages and acks them with the batch", async () => {
   const { source, context, consumer } = await filteredSource();
-  source.push(some("drop 0", "a", "drop 1", "b"));
+  source.push(batchFrom("drop 0", "a", "drop 1", "b"));
   context.accounting.receive(4);
   const delivery = await consumer.receive(100, NEVER);
   expect(texts(delivery.batch)).toEqual(["a", "b"]);
@@ -30,7 +30,7 @@ it("removes non-matching messages and acks them with the batch", async () => {
 
 it("marks a batch that it has emptied, so that it is committed and is not the end", async () => {
   const { source, consumer } = await filteredSource();
-  source.push(some("drop 0", "drop 1")).pushEmpty();
+  source.push(batchFrom("drop 0", "drop 1")).pushEmpty();
   const emptied = await consumer.receive(100, NEVER);
   expect(emptied).toMatchObject({ batch: { length: 0 } });
   expect(source.commits).toHaveLength(0);
@@ -78,7 +78,7 @@ it("creates no message objects", async () => {
   const { source, consumer } = await filteredSource("7");
   const batch = lineBatch(100);
   batch.at = () => {
-    throw new Error("a message was made");
+    throw new Error("a message object was created");
   };
   source.push(batch);
   expect((await consumer.receive(1_000, NEVER)).batch.length).toBe(81);
@@ -86,7 +86,7 @@ it("creates no message objects", async () => {
 
 it("keeps the positions of messages apart from those of other batches", async () => {
   const { source, consumer } = await filteredSource();
-  source.push(batchOf(messages(3))).push(some("drop", "x"));
+  source.push(batchOf(messages(3))).push(batchFrom("drop", "x"));
   await (await consumer.receive(10, NEVER)).commit();
   const second = await consumer.receive(10, NEVER);
   await second.commit([NACK]);

@@ -2,15 +2,15 @@ import { ACCEPTED, batchOf, FILTERED, failed, Message } from "@mqb/core/plugin";
 import { lineBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { filteredSink } from "./setup.ts";
 
-const some = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
+const batchFrom = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
 
 it("sends only matching messages and settles the rest as filtered", async () => {
   const { sink, context, publisher } = await filteredSink();
   sink.failAt([1], busy);
-  expect(await publisher.send(some("drop 1", "a", "drop 2", "b"), NEVER)).toEqual([
+  expect(await publisher.send(batchFrom("drop 1", "a", "drop 2", "b"), NEVER)).toEqual([
     FILTERED,
     ACCEPTED,
     FILTERED,
@@ -30,6 +30,6 @@ it("sends a fully matching batch unchanged", async () => {
 
 it("does not call the sink for an emptied batch", async () => {
   const { sink, publisher } = await filteredSink();
-  expect(await publisher.send(some("drop 1", "drop 2"), NEVER)).toEqual([FILTERED, FILTERED]);
+  expect(await publisher.send(batchFrom("drop 1", "drop 2"), NEVER)).toEqual([FILTERED, FILTERED]);
   expect(sink.sends).toEqual([]);
 });

@@ -2,14 +2,14 @@ import { ACCEPTED, batchOf, FILTERED, Message } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { filteredSink } from "./setup.ts";
 
-const some = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
+const batchFrom = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
 
 it("sends the matches of each prepared batch, in any order", async () => {
   const { sink, publisher } = await filteredSink();
-  const [first, second] = [some("drop", "a"), some("b", "drop", "c")];
+  const [first, second] = [batchFrom("drop", "a"), batchFrom("b", "drop", "c")];
   publisher.unsafePrepareSend!(second);
   publisher.unsafePrepareSend!(first);
   expect(sink.sends).toEqual([]);
@@ -20,7 +20,7 @@ it("sends the matches of each prepared batch, in any order", async () => {
 
 it("reports an evaluation error at the send and sends nothing", async () => {
   const { sink, publisher } = await filteredSink();
-  const batch = some("a", "broken");
+  const batch = batchFrom("a", "broken");
   publisher.unsafePrepareSend!(batch);
   await expect(publisher.send(batch, NEVER)).rejects.toMatchObject({ code: "MQB_STANDARD_FILTER_FAILED" });
   expect(sink.sends).toEqual([]);
@@ -28,7 +28,7 @@ it("reports an evaluation error at the send and sends nothing", async () => {
 
 it("evaluates a prepared batch only once", async () => {
   const { context, publisher } = await filteredSink({ expression: "drop", on_error: "drop" });
-  const batch = some("a", "broken");
+  const batch = batchFrom("a", "broken");
   publisher.unsafePrepareSend!(batch);
   await publisher.send(batch, NEVER);
   expect(context.log.at("warn")).toHaveLength(1);

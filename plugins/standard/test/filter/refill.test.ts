@@ -1,8 +1,8 @@
 import { ACK, batchOf, Message, NACK } from "@mqb/core/plugin";
 import { isPending, messageBatch, texts, turns, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { cut } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { connectionLost } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { filteredSource } from "./setup.ts";
 
 /** Ten messages of which every second one is dropped. */
@@ -64,13 +64,13 @@ it("does not wait for an idle source, and loses no later messages", async () => 
 
   source.push(messageBatch(2));
   await turns();
-  const second = await within(consumer.receive(10, NEVER), "the open read is the next answer");
+  const second = await within(consumer.receive(10, NEVER), "the pending read is returned");
   expect(texts(second.batch)).toEqual(["message 0", "message 1"]);
   expect(source.violations).toEqual([]);
   expect(source.requested).toEqual([10, 5]);
 });
 
-it("ends the open read with the signal of the next call", async () => {
+it("aborts the pending read with the signal of the next call", async () => {
   const { source, context, consumer } = await filteredSource();
   source.push(half(0));
   const first = consumer.receive(10, NEVER);
@@ -85,7 +85,7 @@ it("ends the open read with the signal of the next call", async () => {
   expect(source.violations).toEqual([]);
 });
 
-it("ends the open read when it closes", async () => {
+it("aborts the pending read when it closes", async () => {
   const { source, context, consumer } = await filteredSource();
   source.push(half(0));
   const first = consumer.receive(10, NEVER);
@@ -103,14 +103,14 @@ it("stops reading ahead when its signal aborts", async () => {
   const first = consumer.receive(10, stop.signal);
   await context.clock.waiting();
   stop.abort();
-  expect((await within(first, "what is there is passed on")).batch.length).toBe(5);
+  expect((await within(first, "the partial batch is returned")).batch.length).toBe(5);
 });
 
 it("delivers collected messages before a read-ahead error", async () => {
   const { source, consumer } = await filteredSource();
-  source.push(half(0)).pushError(cut);
+  source.push(half(0)).pushError(connectionLost);
   expect((await consumer.receive(10, NEVER)).batch.length).toBe(5);
-  await expect(consumer.receive(10, NEVER)).rejects.toBe(cut);
+  await expect(consumer.receive(10, NEVER)).rejects.toBe(connectionLost);
 });
 
 it("ends and commits the batch at the end of input", async () => {

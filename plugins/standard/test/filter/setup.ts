@@ -6,7 +6,7 @@ import { fakeExpressions } from "../fake-expressions.ts";
 const filter = standard.middlewares!["filter"]!;
 const settings = (config: unknown) => {
   const result = filter.schema["~standard"].validate(config);
-  if (result instanceof Promise || result.issues) throw new Error("the configuration is refused");
+  if (result instanceof Promise || result.issues) throw new Error("the configuration is invalid");
   return result.value;
 };
 

@@ -4,7 +4,7 @@ import type {} from "@mqb/core/unstable";
 import { fakeContext, lineBatch, ScriptedConsumer, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 const PAYLOAD_ID = "${payload:order_id}";
 
@@ -58,7 +58,7 @@ it("passes a batch on as it is when no message has an id", async () => {
 it("creates message objects lazily", async () => {
   const batch = slabOf([new Message('{"order_id":1}')]);
   batch.at = () => {
-    throw new Error("a message was made");
+    throw new Error("a message object was created");
   };
   const after = await received(PAYLOAD_ID, batch);
   expect(after.unsafeSlab).toBe(batch.unsafeSlab);
@@ -88,7 +88,7 @@ const bridge = createBridge({ registry: createRegistry([standard]) });
 const check = (id: unknown) => bridge.check("r", { input: { memory: { topic: "a" }, middlewares: [{ id }] } }).problems;
 
 it.each([["${payload:order_id"], ["orders"], [""], ["$${payload:n}"], ["${body:n}"], ["${gen:nothing}"]])(
-  "refuses the template %s at the check",
+  "rejects the template %s",
   (template) => {
     expect(check(template)).toEqual([
       expect.objectContaining({ level: "error", path: ["input", "middlewares", 0, "id"] }),

@@ -3,7 +3,7 @@ import { isEndOfInput } from "@mqb/core/plugin";
 import { fakeContext, isPending, messageBatch, ScriptedConsumer, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 async function setUp(messages_per_second: number, draining = false, below: Partial<InputCapabilities> = {}) {
   const context = fakeContext({ draining, below });
@@ -20,7 +20,7 @@ it("requests at most a quarter second of messages, and at least one", async () =
   await clock.advance(249);
   expect(source.requested).toEqual([25]);
   await clock.advance(1);
-  expect((await within(second, "it comes")).batch.length).toBe(10);
+  expect((await within(second, "a delivery arrives")).batch.length).toBe(10);
   const slow = await setUp(0.25);
   slow.source.push(messageBatch(2));
   expect((await slow.consumer.receive(512, NEVER)).batch.length).toBe(1);
@@ -44,20 +44,20 @@ it("does not treat its delay as the end of a drain", async () => {
   const { clock, source, consumer } = await setUp(0.5, true);
   source.push(messageBatch(2)).pushEnd();
   expect((await consumer.receive(512, NEVER)).batch.length).toBe(1);
-  const silence = new AbortController();
-  const second = consumer.receive(512, silence.signal);
+  const idle = new AbortController();
+  const second = consumer.receive(512, idle.signal);
   await clock.advance(1_000);
   expect([source.requested.length, await isPending(second)]).toEqual([2, true]);
   // Simulates the route's idle timeout.
-  silence.abort();
-  const pause = await within(second, "it answers");
+  idle.abort();
+  const pause = await within(second, "it returns");
   expect(pause.batch.length).toBe(0);
   await pause.commit();
   const again = consumer.receive(512, NEVER);
   await clock.advance(999);
   expect(await isPending(again)).toBe(true);
   await clock.advance(1);
-  const delivery = await within(again, "the message comes in its time");
+  const delivery = await within(again, "the message arrives after its delay");
   expect(delivery.batch.at(0).text()).toBe("message 1");
   await delivery.commit();
   await expect(within(consumer.receive(512, NEVER), "the end comes at once")).rejects.toSatisfy(isEndOfInput);
@@ -71,5 +71,5 @@ it("in a drain, returns a delivery immediately if the source does not redeliver"
   const second = consumer.receive(512, stop.signal);
   await clock.waiting();
   stop.abort();
-  expect((await within(second, "it comes")).batch.length).toBe(1);
+  expect((await within(second, "a delivery arrives")).batch.length).toBe(1);
 });

@@ -1,7 +1,7 @@
 import { CollectingPublisher, fakeContext, isPending, messageBatch, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 async function setUp(messages_per_second: number, session = new Map<string, unknown>()) {
   const context = fakeContext({ side: "output", session });

@@ -1,7 +1,7 @@
 import { isMqbError } from "@mqb/core/plugin";
 import { type FakeContext, isPending, messageBatch, texts, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 it("blocks senders while full and admits them in order", async () => {
   const bridge = new TestBridge();
@@ -47,7 +47,7 @@ it("admits waiting senders when another endpoint raises the capacity", async () 
   await publisher.send(messageBatch(1), NEVER);
   const waiting = publisher.send(messageBatch(1), NEVER);
   await bridge.consumer({ memory: { topic: "t", capacity: 2 } });
-  await within(waiting, "there is room");
+  await within(waiting, "capacity is available");
 });
 
 it("aborts only the send whose signal aborts", async () => {
@@ -55,13 +55,13 @@ it("aborts only the send whose signal aborts", async () => {
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
   await publisher.send(messageBatch(1, { from: 0 }), NEVER);
   const stop = new AbortController();
-  const given = publisher.send(messageBatch(1, { from: 1 }), stop.signal);
+  const aborted = publisher.send(messageBatch(1, { from: 1 }), stop.signal);
   const kept = publisher.send(messageBatch(1, { from: 2 }), NEVER);
   stop.abort();
-  await expect(given).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_FULL", kind: "retryable" });
+  await expect(aborted).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_FULL", kind: "retryable" });
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   const first = await consumer.receive(1, NEVER);
-  await within(kept, "the other send goes on");
+  await within(kept, "the other send continues");
   const second = await consumer.receive(1, NEVER);
   expect([...texts(first.batch), ...texts(second.batch)]).toEqual(["message 0", "message 2"]);
 });
@@ -81,13 +81,13 @@ it("removes listeners of finished sends", async () => {
   for (let i = 0; i < 200; i++) {
     const { signal } = new AbortController();
     const { addEventListener, removeEventListener } = signal;
-    signal.addEventListener = (...given: Parameters<typeof addEventListener>) => {
+    signal.addEventListener = (...args: Parameters<typeof addEventListener>) => {
       listeners++;
-      addEventListener.apply(signal, given);
+      addEventListener.apply(signal, args);
     };
-    signal.removeEventListener = (...given: Parameters<typeof removeEventListener>) => {
+    signal.removeEventListener = (...args: Parameters<typeof removeEventListener>) => {
       listeners--;
-      removeEventListener.apply(signal, given);
+      removeEventListener.apply(signal, args);
     };
     await publisher.send(messageBatch(1), signal);
     const waiting = publisher.send(messageBatch(1), signal);

@@ -1,7 +1,7 @@
 import { ACK, NACK } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 it("redelivers nacked messages in order, before newer ones", async () => {
   const bridge = new TestBridge();

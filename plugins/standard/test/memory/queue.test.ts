@@ -1,6 +1,6 @@
 import { lineBatch, messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 it("delivers the same batch object that was sent", async () => {
   const bridge = new TestBridge();
@@ -88,7 +88,7 @@ it("creates no timers or message objects when forwarding", async () => {
   for (let i = 0; i < 50; i++) {
     const batch = lineBatch(100);
     batch.at = () => {
-      throw new Error("a message was made");
+      throw new Error("a message object was created");
     };
     await publisher.send(batch, NEVER);
     await (await consumer.receive(100, NEVER)).commit();

@@ -1,7 +1,7 @@
 import { ACK, batchOf, Message, NACK, type Outcome, reply } from "@mqb/core/plugin";
 import { isPending, messageBatch, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 const REQUEST = { memory: { topic: "t", request_reply: true, request_timeout_ms: 500 } };
 const request = (text: string, id?: string) =>
@@ -44,9 +44,9 @@ it("gives a reply the id and the correlation_id of its request, unless it has it
   const delivery = await consumer.receive(10, NEVER);
   await delivery.commit([reply(new Message("A")), reply(request("B", "mine"))]);
   const outcomes = (await sent)!;
-  const answers = outcomes.map((outcome) => (outcome.type === "replied" ? outcome.message : undefined));
-  expect(answers.map((answer) => answer?.id)).toEqual([batch.id(0), batch.id(1)]);
-  expect(answers.map((answer) => answer?.metadata.get("correlation_id"))).toEqual(["one", "mine"]);
+  const replies = outcomes.map((outcome) => (outcome.type === "replied" ? outcome.message : undefined));
+  expect(replies.map((response) => response?.id)).toEqual([batch.id(0), batch.id(1)]);
+  expect(replies.map((response) => response?.metadata.get("correlation_id"))).toEqual(["one", "mine"]);
 });
 
 it("generates a correlation_id for a request without one", async () => {
@@ -92,9 +92,9 @@ it("fails as retryable when no reply comes in time, and frees the id", async () 
 it("stops waiting when the signal aborts, and frees the id", async () => {
   const { publisher } = await setUp();
   const stop = new AbortController();
-  const given = publisher.send(batchOf([request("a", "x")]), stop.signal);
+  const aborted = publisher.send(batchOf([request("a", "x")]), stop.signal);
   stop.abort();
-  expect(summary(await given)).toEqual(["MQB_ABORTED"]);
+  expect(summary(await aborted)).toEqual(["MQB_ABORTED"]);
   const again = publisher.send(batchOf([request("a", "x")]), AbortSignal.abort());
   expect(summary(await again)).toEqual(["MQB_ABORTED"]);
 });

@@ -1,7 +1,7 @@
 import { NACK } from "@mqb/core/plugin";
 import { isPending, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 const SUBSCRIBE = { memory: { topic: "t", subscribe_mode: true } };
 const QUEUE = { memory: { topic: "t" } };
@@ -55,7 +55,7 @@ it("buffers messages up to the capacity until the first subscriber connects", as
   expect(await isPending(third)).toBe(true);
   const consumer = await bridge.consumer(SUBSCRIBE);
   expect(texts((await consumer.receive(10, NEVER)).batch)).toEqual(["message 0", "message 1"]);
-  await within(third, "there is room again");
+  await within(third, "capacity is available again");
   expect(texts((await consumer.receive(10, NEVER)).batch)).toEqual(["message 2"]);
 });
 
@@ -65,9 +65,9 @@ it.each([
 ])("rejects a topic that is read as both a queue and a subscription", async (first, second) => {
   const bridge = new TestBridge();
   await bridge.consumer(first);
-  const refused = bridge.consumer(second);
-  await expect(refused).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_TOPIC_MODE", kind: "config" });
-  await expect(refused).rejects.toThrow(/"t"/);
+  const rejection = bridge.consumer(second);
+  await expect(rejection).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_TOPIC_MODE", kind: "config" });
+  await expect(rejection).rejects.toThrow(/"t"/);
 });
 
 it("lets a publisher decide that the topic has subscribers", async () => {

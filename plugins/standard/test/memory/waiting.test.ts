@@ -1,6 +1,6 @@
 import { isPending, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 it("waits for the first message", async () => {
   const bridge = new TestBridge();

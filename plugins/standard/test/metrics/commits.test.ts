@@ -3,7 +3,7 @@ import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { CollectingPublisher, FakeScope, fakeContext, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 const metrics = standard.middlewares!["metrics"]!;
 

@@ -4,8 +4,8 @@ import { CollectingPublisher, FakeScope, fakeContext, messageBatch, ScriptedCons
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
 import { retrySchema } from "../../src/retry/config.ts";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 
 const { metrics, retry } = standard.middlewares!;
 
@@ -24,7 +24,7 @@ it("counts failed messages by error kind", async () => {
   const publisher = await metrics!.output!(sink, {}, { ...context, side: "output" });
   sink.failWhen((_, index) => [busy, rejected, undefined, rejected, new Error("unknown")][index]);
   await publisher.send(messageBatch(5), NEVER);
-  sink.rejectNext(cut);
+  sink.rejectNext(connectionLost);
   await publisher.send(messageBatch(3), NEVER).catch(codeOf);
   expect(failures(registry)).toEqual({ retryable: 2, permanent: 2, connection: 3 });
   expect(registry.list()[0]).toMatchObject({ processed: 1, bytes: "message 2".length, inFlight: 0 });
@@ -34,14 +34,14 @@ it("counts failed reads and commits, but not aborts", async () => {
   const { context, registry } = setUp();
   const source = new ScriptedConsumer();
   const consumer = await metrics!.input!(source, {}, context);
-  source.pushError(cut);
-  await expect(consumer.receive(1, NEVER)).rejects.toBe(cut);
+  source.pushError(connectionLost);
+  await expect(consumer.receive(1, NEVER)).rejects.toBe(connectionLost);
   source.push(messageBatch(1));
   const delivery = await consumer.receive(1, NEVER);
   source.failNextCommit(new Error("lost"));
   await expect(delivery.commit()).rejects.toThrow("lost");
-  source.pushError(new Error("told to end"));
-  await expect(consumer.receive(1, AbortSignal.abort())).rejects.toThrow("told to end");
+  source.pushError(new Error("aborted"));
+  await expect(consumer.receive(1, AbortSignal.abort())).rejects.toThrow("aborted");
   expect(failures(registry)).toEqual({ connection: 2 });
 });
 

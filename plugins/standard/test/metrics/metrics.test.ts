@@ -4,7 +4,7 @@ import { CollectingPublisher, FakeScope, fakeContext, messageBatch, ScriptedCons
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
 import { busy } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 const metrics = standard.middlewares!["metrics"]!;
 

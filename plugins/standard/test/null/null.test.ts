@@ -6,7 +6,7 @@ import standard from "../../src/index.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
 
 it.each([
-  ["left out", undefined],
+  ["omitted", undefined],
   ["null", null],
   ["an empty map", {}],
   ["its name", { null: null }],

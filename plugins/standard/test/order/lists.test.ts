@@ -3,7 +3,7 @@ import { batchOf, DEAD_LETTERED, failed, Message, type Outcome } from "@mqb/core
 import { CollectingPublisher, fakePlugin, ScriptedConsumer, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { busy } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { ROWS } from "./rows.ts";
 import { workspacePlugins } from "./workspace.ts";
 
@@ -39,17 +39,17 @@ const ENCRYPTION = { encryption: encryption!.config };
 describe("the middleware lists in the documentation", () => {
   it("[transform, retry, dlq]: a rejection is dead-lettered at once; a transient failure is retried first", async () => {
     const set = setUp();
-    const tries = new Map<string, number>();
+    const attempts = new Map<string, number>();
     set.sink.failWhen((message) => {
-      const count = (tries.get(message.text()) ?? 0) + 1;
-      tries.set(message.text(), count);
+      const count = (attempts.get(message.text()) ?? 0) + 1;
+      attempts.set(message.text(), count);
       return message.text().includes("never") || (message.text().includes("soon") && count < 3) ? busy : undefined;
     });
     const messages = json('{"x":1}', '{"id":"soon"}', '{"id":"never"}', '{"id":1}');
     const outcomes = await send([TRANSFORM, RETRY, DLQ], messages, set);
     expect(outcomes.map(({ type }) => type)).toEqual(["dead_lettered", "accepted", "dead_lettered", "accepted"]);
     expect(texts(set.dead.messages)).toEqual(['{"x":1}', '{"id":"never"}']);
-    expect([...tries]).toEqual([
+    expect([...attempts]).toEqual([
       ['{"id":"soon"}', 3],
       ['{"id":"never"}', 3],
       ['{"id":1}', 1],
@@ -104,7 +104,7 @@ describe("the middleware lists in the documentation", () => {
   });
 
   it.runIf(has("pack"))(
-    "[pack, buffer]: a physical message holds what several sends brought; [buffer, pack]: what one did",
+    "[pack, buffer]: a packed message contains several sends; [buffer, pack]: only one",
     async () => {
       const buffer = { buffer: { max_messages: 3, max_delay_ms: 60_000 } };
       const both = async (list: readonly unknown[]) => {

@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, definePlugin, Message, type Side } from "@mqb/core/plugin";
 import { ANY_CONFIG, CollectingPublisher, fakePlugin, ScriptedConsumer, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { canCombine, entry, mirrored, NEEDS_SERVER, ROWS, SIDES } from "./rows.ts";
 import { traced } from "./traced.ts";
 import { workspacePlugins } from "./workspace.ts";

@@ -1,7 +1,7 @@
 import { batchOf, codeOf, DEAD_LETTERED, FILTERED, Message, MqbError } from "@mqb/core/plugin";
 import { lineBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { packedSink, types } from "./setup.ts";
 
 const BUSY = new MqbError("MQB_TEST_BUSY", "retryable", "busy");

@@ -2,7 +2,7 @@ import { batchOf, type Message, type MessageBatch, type Outcome } from "@mqb/cor
 import { CollectingPublisher } from "@mqb/testkit";
 import { type PackConfig, packSchema } from "../../src/pack/config.ts";
 import { packPublisher } from "../../src/pack/publisher.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 /** A `pack` around a collecting sink. */
 export function packedSink(config: PackConfig = {}) {

@@ -3,11 +3,11 @@ import { kindOf } from "@mqb/core/plugin";
 import { CollectingPublisher, fakeContext, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 const randomPanic = standard.middlewares!["random_panic"]!;
 
-async function around(config: object, allowFaultInjection = true, session = new Map<string, unknown>()) {
+async function setUp(config: object, allowFaultInjection = true, session = new Map<string, unknown>()) {
   const context = fakeContext({ allowFaultInjection, session });
   const settings = { mode: "panic", enabled: true, ...config };
   const sink = new CollectingPublisher();
@@ -31,18 +31,18 @@ it.each([
   ["timeout", "retryable", "Simulated timeout"],
   ["nack", "retryable", "Simulated nack"],
   ["json_format_error", "permanent", "Simulated JSON format error"],
-])("%s fails every send as %s, and the sink sees none", async (mode, kind, words) => {
-  const { sink, publisher, failure } = await around({ mode });
+])("%s fails every send as %s, and the sink sees none", async (mode, kind, text) => {
+  const { sink, publisher, failure } = await setUp({ mode });
   for (let i = 0; i < 2; i++) {
     const error = await failure(publisher.send(messageBatch(2), NEVER));
     expect(kindOf(error, "retryable")).toBe(kind);
-    expect((error as Error).message).toBe(`RandomPanicPublisher: ${words}`);
+    expect((error as Error).message).toBe(`RandomPanicPublisher: ${text}`);
   }
   expect(sink.sends).toEqual([]);
 });
 
 it("with a number, fails that send alone", async () => {
-  const { sink, publisher, failure } = await around({ mode: "timeout", trigger_on_message: 2 });
+  const { sink, publisher, failure } = await setUp({ mode: "timeout", trigger_on_message: 2 });
   const results = [];
   for (let i = 0; i < 3; i++) results.push(await failure(publisher.send(messageBatch(3), NEVER)));
   expect(results.map((error) => error === undefined)).toEqual([true, false, true]);
@@ -50,9 +50,9 @@ it("with a number, fails that send alone", async () => {
 });
 
 it.each(["panic", "disconnect", "timeout", "nack"])(
-  "%s fails every receive, and the source is not asked",
+  "%s fails every receive, without reading the source",
   async (mode) => {
-    const { source, consumer, failure } = await around({ mode });
+    const { source, consumer, failure } = await setUp({ mode });
     source.push(messageBatch(1));
     expect(String(await failure(consumer.receive(1, NEVER)))).toContain("RandomPanicConsumer: Simulated");
     expect(source.requested).toEqual([]);
@@ -60,7 +60,7 @@ it.each(["panic", "disconnect", "timeout", "nack"])(
 );
 
 it("json_format_error injects a non-JSON message that is counted and committed separately", async () => {
-  const { context, source, consumer } = await around({ mode: "json_format_error" });
+  const { context, source, consumer } = await setUp({ mode: "json_format_error" });
   const delivery = await consumer.receive(10, NEVER);
   expect(delivery.batch.length).toBe(1);
   expect(() => delivery.batch.at(0).json()).toThrow(SyntaxError);
@@ -70,9 +70,9 @@ it("json_format_error injects a non-JSON message that is counted and committed s
 
 it("a numbered fault occurs once, even if it causes a reconnect", async () => {
   const session = new Map<string, unknown>();
-  const first = await around({ mode: "disconnect", trigger_on_message: 1 }, true, session);
+  const first = await setUp({ mode: "disconnect", trigger_on_message: 1 }, true, session);
   await first.failure(first.consumer.receive(1, NEVER));
-  const again = await around({ mode: "disconnect", trigger_on_message: 1 }, true, session);
+  const again = await setUp({ mode: "disconnect", trigger_on_message: 1 }, true, session);
   again.source.push(messageBatch(1));
   expect((await again.consumer.receive(1, NEVER)).batch.length).toBe(1);
 });
@@ -81,7 +81,7 @@ it.each([
   ["without the route's permission", {}, false],
   ["when it is not enabled", { enabled: false }, true],
 ])("is not in the chain %s", async (_, config, allowed) => {
-  const { context, sink, source, publisher, consumer } = await around(config, allowed);
+  const { context, sink, source, publisher, consumer } = await setUp(config, allowed);
   expect([publisher, consumer]).toEqual([sink, source]);
   expect(context.log.at("info").length).toBe(allowed ? 0 : 2);
 });

@@ -2,15 +2,15 @@ import { Message } from "@mqb/core/plugin";
 import { FakeClock, fakeContext, lineBatch, messageBatch, ScriptedConsumer, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { busy, cut, failures, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, failures, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 
 async function setUp(draining = false) {
   const source = new ScriptedConsumer();
   const clock = new FakeClock();
   const context = fakeContext({ clock, draining, side: "output", path: "output", openConsumer: async () => source });
   const publisher = await standard.endpoints!["reader"]!.output!.open({ source: {} }, context);
-  const ask = async (count: number, signal = NEVER) => {
+  const request = async (count: number, signal = NEVER) => {
     const triggers = messageBatch(count, { from: 100 });
     const outcomes = await publisher.send(triggers, signal);
     return outcomes!.map((one, index) => {
@@ -19,7 +19,7 @@ async function setUp(draining = false) {
       return one.message.text();
     });
   };
-  return { source, clock, publisher, ask };
+  return { source, clock, publisher, request };
 }
 
 const EMPTY = expect.objectContaining({ kind: "retryable", code: "MQB_STANDARD_READER_EMPTY" });
@@ -28,9 +28,9 @@ it("replies with the source's next message under the request's id", async () => 
   const { source, publisher } = await setUp();
   const read = new Message("hello", new Map([["k", "v"]]));
   source.push([read]);
-  const question = messageBatch(1);
-  const [outcome] = (await publisher.send(question, NEVER))!;
-  expect(outcome?.type === "replied" && outcome.message).toMatchObject({ id: question.id(0) });
+  const requests = messageBatch(1);
+  const [outcome] = (await publisher.send(requests, NEVER))!;
+  expect(outcome?.type === "replied" && outcome.message).toMatchObject({ id: requests.id(0) });
   expect(outcome?.type === "replied" && [...outcome.message.metadata]).toEqual([
     ["k", "v"],
     ["mqb.reader.message_id", read.id],
@@ -40,27 +40,27 @@ it("replies with the source's next message under the request's id", async () => 
 });
 
 it("reads one message per request and fails the remainder as retryable", async () => {
-  const { source, ask } = await setUp();
+  const { source, request } = await setUp();
   source.push(lineBatch(2));
-  expect(await ask(4)).toEqual(["message 0", "message 1", EMPTY, EMPTY]);
+  expect(await request(4)).toEqual(["message 0", "message 1", EMPTY, EMPTY]);
   expect(source.requested).toEqual([4]);
 });
 
 it("waits for a message from an idle source", async () => {
-  const { source, clock, ask } = await setUp();
+  const { source, clock, request } = await setUp();
   source.pushEmpty().pushEmpty().pushEmpty().push(messageBatch(1));
-  expect(await clock.runUntil(ask(1))).toEqual(["message 0"]);
+  expect(await clock.runUntil(request(1))).toEqual(["message 0"]);
   expect(source.deliveries.map(({ commits }) => commits)).toEqual([1, 1, 1, 1]);
 });
 
 it("does not wait in a drain", async () => {
-  const { source, ask } = await setUp(true);
+  const { source, request } = await setUp(true);
   source.pushEnd();
-  expect(await ask(1)).toEqual([EMPTY]);
+  expect(await request(1)).toEqual([EMPTY]);
 });
 
 it("retains the result of an aborted send for the next one", async () => {
-  const { source, ask } = await setUp();
+  const { source, request } = await setUp();
   const stop = new AbortController();
   const receive = source.receive.bind(source);
   source.receive = async (max, signal) => {
@@ -69,40 +69,40 @@ it("retains the result of an aborted send for the next one", async () => {
     return delivery;
   };
   source.push(messageBatch(1));
-  expect(await ask(1, stop.signal)).toEqual([EMPTY]);
+  expect(await request(1, stop.signal)).toEqual([EMPTY]);
   expect(source.deliveries[0]!.commits).toBe(0);
-  expect(await ask(1)).toEqual(["message 0"]);
+  expect(await request(1)).toEqual(["message 0"]);
   expect(source.deliveries[0]!.commits).toBe(1);
 });
 
 it("returns surplus messages before reading again", async () => {
-  const { source, ask } = await setUp();
+  const { source, request } = await setUp();
   const all = messageBatch(3);
   source.receive = async () => ({ batch: all, commit: async () => void committed++ });
   let committed = 0;
-  expect(await ask(2)).toEqual(["message 0", "message 1"]);
+  expect(await request(2)).toEqual(["message 0", "message 1"]);
   expect(committed).toBe(0);
-  expect(await ask(2)).toEqual(["message 2", EMPTY]);
+  expect(await request(2)).toEqual(["message 2", EMPTY]);
   expect(committed).toBe(1);
 });
 
 it("stops on abort and serializes reads", async () => {
-  const { source, ask } = await setUp();
+  const { source, request } = await setUp();
   const stop = new AbortController();
-  const first = ask(1, stop.signal);
-  const second = ask(1);
+  const first = request(1, stop.signal);
+  const second = request(1);
   await source.received(1);
   stop.abort();
-  expect(await within(first, "the first gives up")).toEqual([EMPTY]);
+  expect(await within(first, "the first send is aborted")).toEqual([EMPTY]);
   source.push(messageBatch(1));
   expect(await second).toEqual(["message 0"]);
   expect(source.violations).toEqual([]);
 });
 
 it.each([
-  ["connection", cut],
+  ["connection", connectionLost],
   ["connection", busy],
-  ["connection", new Error("no error of mqb")],
+  ["connection", new Error("not an mqb error")],
   ["config", failures.CONFIG({})],
   ["config", rejected],
 ])("fails with kind %s, without dropping the request, after %s", async (kind, error) => {
@@ -117,17 +117,17 @@ it.each([
 it("fails when the source's commit fails", async () => {
   const { source, publisher } = await setUp();
   source.push(messageBatch(1));
-  source.failNextCommit(cut);
-  await expect(publisher.send(messageBatch(1), NEVER)).rejects.toBe(cut);
+  source.failNextCommit(connectionLost);
+  await expect(publisher.send(messageBatch(1), NEVER)).rejects.toBe(connectionLost);
 });
 
 it("closes the source, reports its status and ends pending sends", async () => {
-  const { source, publisher, ask } = await setUp();
+  const { source, publisher, request } = await setUp();
   expect(publisher.status!()).toBe(source.health);
   source.pushEnd();
-  const asking = ask(1);
+  const requester = request(1);
   await source.received(1);
   await publisher.close();
-  expect(await within(asking, "nobody waits")).toEqual([EMPTY]);
+  expect(await within(requester, "the send ends")).toEqual([EMPTY]);
   expect(source.closes).toBe(1);
 });

@@ -5,11 +5,11 @@ import standard from "../../src/index.ts";
 export interface RequestOptions {
   readonly discards?: boolean;
   /** The behavior of `forward_to` is to reply. */
-  readonly answers?: boolean;
+  readonly replies?: boolean;
 }
 
 /** A request from one collecting sink to another. */
-export async function setUp({ discards = false, answers = false }: RequestOptions = {}) {
+export async function setUp({ discards = false, replies = false }: RequestOptions = {}) {
   const to = new CollectingPublisher();
   const forward = new CollectingPublisher();
   const opened: string[] = [];
@@ -18,7 +18,7 @@ export async function setUp({ discards = false, answers = false }: RequestOption
   const clock = new FakeClock();
   const declared: OutputCapabilities = {
     confirms: true,
-    replies: answers,
+    replies: replies,
     ordered: false,
     idempotent: false,
   };

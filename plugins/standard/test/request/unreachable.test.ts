@@ -1,20 +1,20 @@
 import { ACCEPTED, Message } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { busy, cut } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 it("fails to open if the endpoint is unreachable and replies are needed", async () => {
   const { down, open, opened } = await setUp();
-  down.error = cut;
-  await expect(open()).rejects.toBe(cut);
+  down.error = connectionLost;
+  await expect(open()).rejects.toBe(connectionLost);
   expect(opened).toEqual(["to"]);
 });
 
 it("opens without it where the replies are discarded, and opens it later", async () => {
   const { to, down, open, opened, clock, context } = await setUp({ discards: true });
-  down.error = cut;
+  down.error = connectionLost;
   const publisher = await open();
   expect(publisher.status!()).toMatchObject({ healthy: true, details: { to: { healthy: false } } });
   // It does not reconnect for every batch during the outage.
@@ -58,7 +58,7 @@ it("reconnects after a connection loss, once pending sends have finished", async
   const stalled = to.send.bind(to);
   to.send = async () => {
     to.send = stalled;
-    throw cut;
+    throw connectionLost;
   };
   expect(await publisher.send(messageBatch(1, { from: 1 }), NEVER)).toEqual([ACCEPTED]);
   expect(to.closes).toBe(0);
@@ -72,7 +72,7 @@ it("reconnects after a connection loss, once pending sends have finished", async
 
 it("closes an endpoint that opens late, and opens none after close", async () => {
   const { to, down, open, opened, clock } = await setUp({ discards: true });
-  down.error = cut;
+  down.error = connectionLost;
   const publisher = await open();
   delete down.error;
   const sending = publisher.send(messageBatch(1), NEVER);

@@ -1,6 +1,6 @@
 import { messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 it("replies to each message with itself", async () => {
   const publisher = await new TestBridge().publisher({ response: {} });
@@ -10,15 +10,15 @@ it("replies to each message with itself", async () => {
 
 it("replies to the sender through a topic", async () => {
   const bridge = new TestBridge();
-  const asking = await bridge.publisher({ memory: { topic: "t", request_reply: true } });
+  const requester = await bridge.publisher({ memory: { topic: "t", request_reply: true } });
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
-  const answering = await bridge.publisher({ response: {} });
-  const asked = asking.send(messageBatch(1), NEVER);
+  const responder = await bridge.publisher({ response: {} });
+  const pending = requester.send(messageBatch(1), NEVER);
   const delivery = await consumer.receive(10, NEVER);
-  const outcomes = await answering.send(delivery.batch, NEVER);
+  const outcomes = await responder.send(delivery.batch, NEVER);
   await delivery.commit(
     outcomes!.map((one) => (one.type === "replied" ? { type: "reply", message: one.message } : { type: "ack" })),
   );
-  const [outcome] = (await asked)!;
+  const [outcome] = (await pending)!;
   expect(outcome?.type === "replied" && outcome.message.text()).toBe("message 0");
 });

@@ -1,14 +1,15 @@
 import { ACCEPTED, describeError, isExhausted, type Message, type Outcome } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 /** Fails each listed payload the given number of times. */
 function failing(times: Record<string, number>, error: unknown = busy) {
-  const left = { ...times };
-  return (message: Message) => ((left[message.text()] ?? 0) > 0 && left[message.text()]!-- > 0 ? error : undefined);
+  const remaining = { ...times };
+  return (message: Message) =>
+    (remaining[message.text()] ?? 0) > 0 && remaining[message.text()]!-- > 0 ? error : undefined;
 }
 
 const errorOf = (outcome: Outcome | undefined) => (outcome?.type === "failed" ? outcome.error : undefined);
@@ -91,20 +92,20 @@ it("treats an unclassified error as retryable", async () => {
 it("does not retry messages that an inner retry exhausted", async () => {
   const inner = setUp();
   inner.sink.failAt([0], busy);
-  const [given] = (await inner.clock.runUntil(inner.publisher.send(messageBatch(1), NEVER)))!;
+  const [exhausted] = (await inner.clock.runUntil(inner.publisher.send(messageBatch(1), NEVER)))!;
   const outer = setUp();
-  outer.sink.failAt([0], errorOf(given));
-  expect(await outer.clock.runUntil(outer.publisher.send(messageBatch(1), NEVER))).toEqual([given]);
+  outer.sink.failAt([0], errorOf(exhausted));
+  expect(await outer.clock.runUntil(outer.publisher.send(messageBatch(1), NEVER))).toEqual([exhausted]);
   expect(outer.sink.sends).toHaveLength(1);
 });
 
 it("passes a connection error to the route at once, thrown or as an outcome", async () => {
   const { sink, clock, publisher } = setUp();
-  sink.rejectNext(cut);
-  await expect(publisher.send(messageBatch(2), NEVER)).rejects.toBe(cut);
-  sink.failWhen((_, index) => (index === 0 ? cut : busy));
+  sink.rejectNext(connectionLost);
+  await expect(publisher.send(messageBatch(2), NEVER)).rejects.toBe(connectionLost);
+  sink.failWhen((_, index) => (index === 0 ? connectionLost : busy));
   expect(await publisher.send(messageBatch(2), NEVER)).toEqual([
-    { type: "failed", error: cut },
+    { type: "failed", error: connectionLost },
     { type: "failed", error: busy },
   ]);
   expect(clock.armed).toBe(0);
@@ -118,7 +119,7 @@ it("retries a whole batch that fails as one", async () => {
 
 it.each([
   ["retryable", busy, "MQB_STANDARD_RETRIES_EXHAUSTED"],
-  ["connection", cut, "MQB_TEST_CUT"],
+  ["connection", connectionLost, "MQB_TEST_CONNECTION_LOST"],
   ["permanent", rejected, "MQB_TEST_REJECTED"],
 ])("preserves the first attempt's successes when the second fails entirely (%s)", async (_, error, code) => {
   const { sink, clock, publisher } = setUp({ max_attempts: 2 });

@@ -8,8 +8,8 @@ it("the dead-letter endpoint has its own middleware list", async () => {
   const { source, sink, dead, bridge } = setUp();
   source.push(messageBatch(3)).pushEnd();
   sink.failWhen((message: Message) => (message.text() === "message 1" ? rejected : undefined));
-  let refused = 0;
-  dead.failWhen(() => (++refused <= 2 ? busy : undefined));
+  let failures = 0;
+  dead.failWhen(() => (++failures <= 2 ? busy : undefined));
   const endpoint = { dead: {}, middlewares: [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }] };
   const result = await run(bridge, "r", {
     input: { source: {} },

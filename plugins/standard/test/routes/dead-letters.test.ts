@@ -2,7 +2,7 @@ import type { Message } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { run, setUp } from "./setup.ts";
 
 const RETRY = { retry: { max_attempts: 3, initial_interval_ms: 1 } };

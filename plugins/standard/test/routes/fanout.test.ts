@@ -3,9 +3,9 @@ import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher, fakePlugin, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { busy, cut, failures, rejected } from "../failures.ts";
+import { busy, connectionLost, failures, rejected } from "../failures.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { run } from "./setup.ts";
 
 /** A bridge with the sinks `a`, `b` and `dead`, and a filled topic `t` that requeues unsettled messages. */
@@ -18,7 +18,7 @@ async function setUp(batches: number, ordered = false) {
     a: { publisher: sinks.a, output },
     b: { publisher: sinks.b, output },
     dead: { publisher: sinks.dead },
-    lost: { publisher: () => Promise.reject(cut) },
+    lost: { publisher: () => Promise.reject(connectionLost) },
   });
   const bridge = createBridge({ registry: createRegistry([standard, fakes, fakeExpressions]), drainIdleMs: 50 });
   const publisher = await bridge.openPublisher({ memory: { topic: "t", capacity: 1_000 } });
@@ -54,9 +54,9 @@ it.each([1, 8])(
 
 it("retries only the failed leg, and dead-letters its rejections", async () => {
   const { a, b, dead, bridge } = await setUp(10);
-  const refused = (message: Message) => message.text().endsWith("3");
+  const isRejected = (message: Message) => message.text().endsWith("3");
   let flaky = 0;
-  b.failWhen((message) => (refused(message) ? rejected : ++flaky % 5 === 0 ? busy : undefined));
+  b.failWhen((message) => (isRejected(message) ? rejected : ++flaky % 5 === 0 ? busy : undefined));
   const result = await run(bridge, "r", {
     input: INPUT,
     output: {
@@ -98,7 +98,7 @@ it("does not resend to a successful leg when another leg causes a reconnect", as
   let calls = 0;
   const accept = b.send.bind(b);
   b.send = async (batch, signal) => {
-    if (++calls === 3) throw cut;
+    if (++calls === 3) throw connectionLost;
     return accept(batch, signal);
   };
   const result = await run(bridge, "r", {
@@ -168,11 +168,11 @@ it("replies from one leg, and reports another leg's failure to the requester", a
     },
   });
   await route.start();
-  const asking = await bridge.openPublisher({ memory: { topic: "ask", request_reply: true } });
-  const [answered] = (await within(asking.send(messageBatch(1), NEVER), "the answer"))!;
-  expect(answered?.type === "replied" && answered.message.text()).toBe("re: message 0");
+  const requester = await bridge.openPublisher({ memory: { topic: "ask", request_reply: true } });
+  const [outcome] = (await within(requester.send(messageBatch(1), NEVER), "the reply"))!;
+  expect(outcome?.type === "replied" && outcome.message.text()).toBe("re: message 0");
   b.failWhen(() => busy);
-  const [failing] = (await within(asking.send(messageBatch(1), NEVER), "the failure"))!;
+  const [failing] = (await within(requester.send(messageBatch(1), NEVER), "the failure"))!;
   expect(failing!.type).toBe("failed");
   await bridge.stop();
 });

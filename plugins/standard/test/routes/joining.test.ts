@@ -2,7 +2,7 @@ import { batchOf, type Message } from "@mqb/core/plugin";
 import { FakeClock, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { message } from "../weak-join/setup.ts";
 import { run, setUp } from "./setup.ts";
 

@@ -2,26 +2,28 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import { messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { run, setUp } from "./setup.ts";
 
 it("carries everything from route to route, in order, through small topics", async () => {
   const { source, sink, bridge } = setUp();
   for (let i = 0; i < 50; i++) source.push(messageBatch(20, { from: i * 20 }));
   source.pushEnd();
-  const second = run(bridge, "second", {
+  const second = bridge.route("second", {
     input: { memory: { topic: "t", capacity: 1 } },
     output: { sink: {} },
-    exit_on_empty: true,
     batch_size: 7,
   });
+  await second.start();
   const first = run(bridge, "first", {
     input: { source: {} },
     output: { memory: { topic: "t" } },
     exit_on_empty: true,
   });
   expect((await first).accounting).toMatchObject({ received: 1_000, delivered: 1_000, inFlight: 0 });
-  expect((await second).accounting).toMatchObject({ received: 1_000, delivered: 1_000, inFlight: 0 });
+  await within(sink.collected(1_000), "all messages arrive");
+  await second.stop();
+  expect((await second.done).accounting).toMatchObject({ received: 1_000, delivered: 1_000, inFlight: 0 });
   expect(texts(sink.messages)).toEqual(texts(messageBatch(1_000)));
 });
 
@@ -56,10 +58,10 @@ it("delivers a valid message after one that always fails, and backs off between 
   });
   await route.start();
   await within(sink.collected(1), "the good message arrives");
-  const tries = sink.sends.length;
+  const attempts = sink.sends.length;
   await bridge.stop();
   expect(texts(sink.messages)).toEqual(["message 1"]);
-  expect(tries).toBeLessThan(40);
+  expect(attempts).toBeLessThan(40);
 });
 
 it("one route replies to the requests of another", async () => {
@@ -76,9 +78,9 @@ it("one route replies to the requests of another", async () => {
   await Promise.all([back.start(), front.start()]);
   await source.received(1);
   const dispositions = await within(source.deliveries[0]!.committed, "the requests are settled");
-  const answers = dispositions.map((disposition) => (disposition.type === "reply" ? disposition.message : undefined));
-  expect(answers.map((answer) => answer?.text())).toEqual(["re:ping", "re:pong"]);
-  expect(Object.fromEntries(answers[0]!.metadata)).toEqual({
+  const replies = dispositions.map((disposition) => (disposition.type === "reply" ? disposition.message : undefined));
+  expect(replies.map((reply) => reply?.text())).toEqual(["re:ping", "re:pong"]);
+  expect(Object.fromEntries(replies[0]!.metadata)).toEqual({
     "x-m": "1",
     correlation_id: expect.stringMatching(/.{36}/),
   });
@@ -89,12 +91,11 @@ it("gives every subscribing route everything", async () => {
   const { source, sink, dead, bridge } = setUp();
   source.push(messageBatch(30)).pushEnd();
   const input = { memory: { topic: "news", subscribe_mode: true } };
-  const readers = [
-    run(bridge, "a", { input, output: { sink: {} }, exit_on_empty: true }),
-    run(bridge, "b", { input, output: { dead: {} }, exit_on_empty: true }),
-  ];
+  await bridge.route("a", { input, output: { sink: {} } }).start();
+  await bridge.route("b", { input, output: { dead: {} } }).start();
   await run(bridge, "writer", { input: { source: {} }, output: { memory: { topic: "news" } }, exit_on_empty: true });
-  await Promise.all(readers);
+  await within(Promise.all([sink.collected(30), dead.collected(30)]), "all messages arrive");
+  await bridge.stop();
   expect(texts(sink.messages)).toEqual(texts(messageBatch(30)));
   expect(texts(dead.messages)).toEqual(texts(messageBatch(30)));
 });

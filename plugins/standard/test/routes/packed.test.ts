@@ -40,10 +40,10 @@ it("a nack redelivers the whole packed message", async () => {
     output: { memory: topic, middlewares: ["pack"] },
     exit_on_empty: true,
   });
-  let refused = false;
+  let failures = false;
   sink.failWhen((message) => {
-    if (refused || message.text() !== "message 2") return undefined;
-    refused = true;
+    if (failures || message.text() !== "message 2") return undefined;
+    failures = true;
     return new Error("once");
   });
   const result = await run(bridge, "unpack", {

@@ -3,78 +3,78 @@ import { batchOf, definePlugin, Message, type Publisher } from "@mqb/core/plugin
 import { CollectingPublisher, dropping, FakeClock, fakePlugin, integer, type Random, randomFrom } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { busy, cut, rejected } from "../failures.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 /** A seeded pseudorandom generator. */
-class Dice {
+class Rng {
   private readonly random: Random;
 
   constructor(seed: number) {
     this.random = randomFrom(seed);
   }
 
-  /** An integer below `sides`. */
-  roll(sides: number): number {
-    return integer(this.random, 0, sides - 1);
+  /** An integer below `bound`. */
+  below(bound: number): number {
+    return integer(this.random, 0, bound - 1);
   }
 
-  between(least: number, most: number): number {
-    return least + this.roll(most - least + 1);
+  between(min: number, max: number): number {
+    return min + this.below(max - min + 1);
   }
 
   pick<T>(list: readonly T[]): T {
-    return list[this.roll(list.length)]!;
+    return list[this.below(list.length)]!;
   }
 }
 
-type Make = (dice: Dice) => Record<string, unknown>;
+type MiddlewareFactory = (rng: Rng) => Record<string, unknown>;
 
-const BOTH: readonly Make[] = [
-  (dice) => ({ buffer: { max_messages: dice.between(1, 20), max_delay_ms: dice.roll(50) } }),
-  (dice) => ({ limiter: { messages_per_second: 10 ** dice.between(1, 5) } }),
-  (dice) => ({ delay: { delay_ms: dice.roll(5) } }),
+const BOTH: readonly MiddlewareFactory[] = [
+  (rng) => ({ buffer: { max_messages: rng.between(1, 20), max_delay_ms: rng.below(50) } }),
+  (rng) => ({ limiter: { messages_per_second: 10 ** rng.between(1, 5) } }),
+  (rng) => ({ delay: { delay_ms: rng.below(5) } }),
   () => ({ filter: "filtered" }),
   () => ({ cookie_jar: { capture_metadata_keys: ["g"], export_metadata_prefix: "s." } }),
   () => ({ metrics: {} }),
 ];
-const INPUT: readonly Make[] = [
+const INPUT: readonly MiddlewareFactory[] = [
   ...BOTH,
   () => ({ drops_some: {} }),
   () => ({ id: "${metadata:g}" }),
-  (dice) => ({
+  (rng) => ({
     weak_join: {
       group_by: "g",
-      expected_count: dice.between(1, 4),
-      timeout_ms: dice.between(1, 100),
-      on_timeout: dice.pick(["fire", "discard"]),
+      expected_count: rng.between(1, 4),
+      timeout_ms: rng.between(1, 100),
+      on_timeout: rng.pick(["fire", "discard"]),
     },
   }),
-  (dice) => ({
-    random_panic: { mode: dice.pick(["panic", "disconnect", "nack"]), trigger_on_message: dice.between(1, 6) },
+  (rng) => ({
+    random_panic: { mode: rng.pick(["panic", "disconnect", "nack"]), trigger_on_message: rng.between(1, 6) },
   }),
 ];
-const OUTPUT: readonly Make[] = [
+const OUTPUT: readonly MiddlewareFactory[] = [
   ...BOTH,
   // Longer than all buffers of a list wait together: with less, nothing would ever be sent.
-  (dice) => ({ timeout: { timeout_ms: dice.between(300, 900) } }),
-  (dice) => ({ retry: { max_attempts: dice.between(1, 4), initial_interval_ms: dice.roll(10), jitter: 0.5 } }),
+  (rng) => ({ timeout: { timeout_ms: rng.between(300, 900) } }),
+  (rng) => ({ retry: { max_attempts: rng.between(1, 4), initial_interval_ms: rng.below(10), jitter: 0.5 } }),
   () => ({ dlq: { endpoint: { dead: {} } } }),
-  (dice) => ({
+  (rng) => ({
     random_panic: {
-      mode: dice.pick(["panic", "disconnect", "timeout", "nack"]),
-      trigger_on_message: dice.between(1, 6),
+      mode: rng.pick(["panic", "disconnect", "timeout", "nack"]),
+      trigger_on_message: rng.between(1, 6),
     },
   }),
 ];
 
-const listOf = (makes: readonly Make[], dice: Dice) =>
-  Array.from({ length: dice.roll(5) }, () => dice.pick(makes)(dice));
+const listOf = (factories: readonly MiddlewareFactory[], rng: Rng) =>
+  Array.from({ length: rng.below(5) }, () => rng.pick(factories)(rng));
 
 /** Message `n`. Its payload determines whether `filter` or `drops_some` removes it. */
-function message(n: number, dice: Dice): Message {
-  const text = `m${n}. ${dice.pick(["", "", "", "", "filtered", "dropped"])}`;
+function message(n: number, rng: Rng): Message {
+  const text = `m${n}. ${rng.pick(["", "", "", "", "filtered", "dropped"])}`;
   return new Message(text, new Map([["g", String(n % 7)]]));
 }
 
@@ -94,8 +94,8 @@ async function remaining(bridge: Bridge, clock: FakeClock): Promise<Message[]> {
   return found;
 }
 
-/** One opening of a sink: a route that reconnects has several. */
-function opening(sink: CollectingPublisher, violations: string[]): Publisher {
+/** One connection to a sink. A route that reconnects opens several. */
+function connectionTo(sink: CollectingPublisher, violations: string[]): Publisher {
   let isClosed = false;
   return {
     send(batch, signal) {
@@ -109,24 +109,26 @@ function opening(sink: CollectingPublisher, violations: string[]): Publisher {
 }
 
 async function run(seed: number) {
-  const dice = new Dice(seed);
+  const rng = new Rng(seed);
   const clock = new FakeClock();
   const sink = new CollectingPublisher();
   const dead = new CollectingPublisher();
-  const refused = new Set<number>();
+  const rejectedNumbers = new Set<number>();
   // Failures are not injected for a source without redelivery, which would lose them.
-  const redelivers = dice.roll(5) > 0;
-  const [forGood, forNow, broken] = redelivers ? [dice.roll(12), dice.roll(6), dice.roll(40)] : [0, 0, 0];
+  const redelivers = rng.below(5) > 0;
+  const [permanentRate, retryableRate, disconnectRate] = redelivers
+    ? [rng.below(12), rng.below(6), rng.below(40)]
+    : [0, 0, 0];
   sink.failWhen((one) => {
-    if (dice.roll(100) < forGood) {
-      for (const n of members(one)) refused.add(n);
+    if (rng.below(100) < permanentRate) {
+      for (const n of members(one)) rejectedNumbers.add(n);
       return rejected;
     }
-    if (dice.roll(20) < forNow) return busy;
-    return dice.roll(400) < broken ? cut : undefined;
+    if (rng.below(20) < retryableRate) return busy;
+    return rng.below(400) < disconnectRate ? connectionLost : undefined;
   });
-  const answers = dice.roll(3) === 0;
-  if (answers) sink.replyWith((one) => new Message(`re: ${one.text()}`));
+  const replies = rng.below(3) === 0;
+  if (replies) sink.replyWith((one) => new Message(`re: ${one.text()}`));
   const host = definePlugin({
     name: "host",
     apiVersion: 1,
@@ -134,49 +136,49 @@ async function run(seed: number) {
   });
   const violations: string[] = [];
   const fakes = fakePlugin({
-    sink: { publisher: () => opening(sink, violations) },
-    dead: { publisher: () => opening(dead, violations) },
+    sink: { publisher: () => connectionTo(sink, violations) },
+    dead: { publisher: () => connectionTo(dead, violations) },
   });
   const registry = createRegistry([standard, fakes, fakeExpressions, host]);
   const bridge = createBridge({ registry, clock, drainIdleMs: 1_000 });
-  const count = dice.between(1, 80);
+  const count = rng.between(1, 80);
   const publisher = await bridge.openPublisher({ memory: { topic: "t", capacity: 1_000 } });
-  const sent = Array.from({ length: count }, (_, n) => message(n, dice));
+  const sent = Array.from({ length: count }, (_, n) => message(n, rng));
   for (let at = 0; at < count; ) {
-    const size = dice.between(1, 9);
+    const size = rng.between(1, 9);
     await publisher.send(batchOf(sent.slice(at, at + size)), NEVER);
     at += size;
   }
   const harmless = (list: readonly object[]) =>
     redelivers ? list : list.filter((entry) => !("random_panic" in entry || "timeout" in entry));
   const config = {
-    input: { memory: { topic: "t", enable_nack: redelivers }, middlewares: harmless(listOf(INPUT, dice)) },
-    output: { sink: {}, middlewares: harmless(listOf(OUTPUT, dice)) },
-    concurrency: dice.pick([1, 2, 8]),
-    batch_size: dice.between(1, 16),
+    input: { memory: { topic: "t", enable_nack: redelivers }, middlewares: harmless(listOf(INPUT, rng)) },
+    output: { sink: {}, middlewares: harmless(listOf(OUTPUT, rng)) },
+    concurrency: rng.pick([1, 2, 8]),
+    batch_size: rng.between(1, 16),
     exit_on_empty: true,
     reconnect_interval_ms: 1,
     allow_fault_injection: true,
   };
   const route = bridge.route("r", config);
   await route.start();
-  if (redelivers && dice.roll(2) === 0) {
-    await clock.advance(dice.roll(200));
-    void route.stop({ graceMs: dice.roll(50) });
+  if (redelivers && rng.below(2) === 0) {
+    await clock.advance(rng.below(200));
+    void route.stop({ graceMs: rng.below(50) });
   }
   const result = await clock.runUntil(route.done, 24 * 3_600_000);
-  return { config, sent, result, sink, dead, refused, violations, left: await remaining(bridge, clock), clock };
+  return { config, sent, result, sink, dead, rejectedNumbers, violations, left: await remaining(bridge, clock), clock };
 }
 
 /** Whether a middleware may have removed the message, or the joined message that contains it. */
-function takenOut(one: Message, sent: readonly Message[], list: readonly object[]): boolean {
+function mayBeRemoved(one: Message, sent: readonly Message[], list: readonly object[]): boolean {
   const joins = list.flatMap((entry) => ("weak_join" in entry ? [entry.weak_join as { on_timeout: string }] : []));
   if (joins.some((join) => join.on_timeout === "discard")) return true;
   const has = (name: string) => list.some((entry) => name in entry);
-  const isOut = (text: string) =>
+  const isRemoved = (text: string) =>
     (text.includes("filtered") && has("filter")) || (text.includes("dropped") && has("drops_some"));
-  const isNear = (other: Message) => other === one || (joins.length > 0 && group(other) === group(one));
-  return sent.some((other) => isNear(other) && isOut(other.text()));
+  const isSameGroup = (other: Message) => other === one || (joins.length > 0 && group(other) === group(one));
+  return sent.some((other) => isSameGroup(other) && isRemoved(other.text()));
 }
 
 const group = ({ metadata }: Message) => metadata.get("g");
@@ -186,19 +188,21 @@ describe("random middlewares, faults and stops account for every message", () =>
   const PER_TEST = 20;
   it.each(Array.from({ length: RUNS / PER_TEST }, (_, i) => i * PER_TEST))("seeds from %d", async (first) => {
     for (let seed = first; seed < first + PER_TEST; seed++) {
-      const { config, sent, result, sink, dead, refused, violations, left, clock } = await run(seed);
-      const told = `seed ${seed}: ${JSON.stringify(config)}`;
-      const { received, inFlight, ...endings } = result.accounting;
-      const ended = Object.values(endings).reduce((sum, one) => sum + one, 0);
-      expect({ inFlight, ended }, told).toEqual({ inFlight: 0, ended: received });
+      const { config, sent, result, sink, dead, rejectedNumbers, violations, left, clock } = await run(seed);
+      const label = `seed ${seed}: ${JSON.stringify(config)}`;
+      const { received, inFlight, ...settledCounts } = result.accounting;
+      const ended = Object.values(settledCounts).reduce((sum, one) => sum + one, 0);
+      expect({ inFlight, ended }, label).toEqual({ inFlight: 0, ended: received });
       const arrived = new Set([...sink.messages, ...dead.messages, ...left].flatMap(members));
       const lists = [...config.input.middlewares, ...config.output.middlewares];
-      const lost = sent.filter((one, n) => !arrived.has(n) && !refused.has(n) && !takenOut(one, sent, lists));
+      const lost = sent.filter(
+        (one, n) => !arrived.has(n) && !rejectedNumbers.has(n) && !mayBeRemoved(one, sent, lists),
+      );
       expect(
         lost.map((one) => one.text()),
-        told,
+        label,
       ).toEqual([]);
-      expect([violations, clock.pending], told).toEqual([[], 0]);
+      expect([violations, clock.pending], label).toEqual([[], 0]);
     }
   });
 });

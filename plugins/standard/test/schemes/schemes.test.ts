@@ -92,8 +92,8 @@ it("reads the body of a static message from a file", async () => {
 });
 
 it("preserves a metadata key that is also an Object.prototype property", () => {
-  const { static: made } = config("static:?body=x&__proto__=y&constructor=z") as { static: { metadata: object } };
-  expect(Object.entries(made.metadata)).toEqual([
+  const { static: built } = config("static:?body=x&__proto__=y&constructor=z") as { static: { metadata: object } };
+  expect(Object.entries(built.metadata)).toEqual([
     ["__proto__", "y"],
     ["constructor", "z"],
   ]);

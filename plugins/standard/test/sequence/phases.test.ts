@@ -2,20 +2,20 @@ import { isEndOfInput, NACK } from "@mqb/core/plugin";
 import { FakeClock, FakeScope, fakeContext, messageBatch, recordingLogger, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { cut, failures } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { connectionLost, failures } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 
-interface Given {
+interface Options {
   readonly phases?: number;
   readonly draining?: boolean;
   readonly session?: Map<string, unknown>;
   readonly scope?: FakeScope;
   readonly marker?: boolean;
   /** The error with which the second phase fails to open. */
-  readonly refusal?: unknown;
+  readonly openError?: unknown;
 }
 
-async function setUp({ phases = 2, draining = false, session, scope, marker = false, refusal }: Given = {}) {
+async function setUp({ phases = 2, draining = false, session, scope, marker = false, openError }: Options = {}) {
   const sources = Array.from({ length: phases }, () => new ScriptedConsumer());
   const opened: string[] = [];
   const clock = new FakeClock();
@@ -29,7 +29,7 @@ async function setUp({ phases = 2, draining = false, session, scope, marker = fa
     openConsumer: async (_, path, options) => {
       opened.push(`open ${path}${options?.draining ? " to its end" : ""}`);
       const phase = Number(/\d+/.exec(String(path))![0]);
-      if (refusal !== undefined && phase === 1) throw refusal;
+      if (openError !== undefined && phase === 1) throw openError;
       return sources[phase]!;
     },
     pin: async (_, path) => void opened.push(`pin ${path}`),
@@ -77,16 +77,16 @@ it("begins the next phase when every batch of the one before is acknowledged", a
   sources[1]!.push(messageBatch(1, { from: 2 }));
   const [first, second] = [await read(), await read()];
   const third = read();
-  let isThere = false;
-  void third.then(() => (isThere = true));
+  let resolved = false;
+  void third.then(() => (resolved = true));
   await second.delivery.commit();
   await new Promise(setImmediate);
-  expect(isThere).toBe(false);
+  expect(resolved).toBe(false);
   await first.delivery.commit();
   expect((await third).texts).toEqual(["message 2"]);
 });
 
-it("reads the same phase again when something of it was not acknowledged", async () => {
+it("reads the same phase again after a nack", async () => {
   const { sources, read } = await setUp();
   sources[0]!.push(messageBatch(1)).pushEnd().push(messageBatch(1)).pushEnd();
   sources[1]!.push(messageBatch(1, { from: 2 }));
@@ -172,22 +172,22 @@ it("resumes the current phase after a reconnect", async () => {
   const session = new Map<string, unknown>();
   const first = await setUp({ session });
   first.sources[0]!.pushEnd();
-  first.sources[1]!.pushError(cut);
+  first.sources[1]!.pushError(connectionLost);
   await expect(first.read()).rejects.toThrow();
   const second = await setUp({ session });
   expect(second.opened).toEqual(["open endpoints[1]"]);
 });
 
 it.each([
-  ["connect, which the route tries again", cut, "connection"],
-  ["be an input, which stops the route", failures.CONFIG({}), "config"],
-])("continues in the next phase, without the one before, when that cannot %s", async (_, refusal, kind) => {
+  ["connect, which the route retries", connectionLost, "connection"],
+  ["validate, which stops the route", failures.CONFIG({}), "config"],
+])("resumes at the next phase if that phase fails to %s", async (_, openError, kind) => {
   const session = new Map<string, unknown>();
-  const first = await setUp({ session, refusal });
+  const first = await setUp({ session, openError });
   first.sources[0]!.push(messageBatch(1)).pushEnd();
   const { delivery } = await first.read();
   await delivery.commit();
-  await expect(first.read()).rejects.toMatchObject({ code: (refusal as { code: string }).code, kind });
+  await expect(first.read()).rejects.toMatchObject({ code: (openError as { code: string }).code, kind });
   await first.consumer.close();
   expect((await setUp({ session })).opened).toEqual(["open endpoints[1]"]);
 });
@@ -224,6 +224,6 @@ it.each([
   const scope = new FakeScope();
   const store = await fakeContext({ scope }).openStore("memory:");
   await store.putMany([{ key: "sequence:c", value: Buffer.from(text) }]);
-  const refused = setUp({ scope, marker: true });
-  await expect(refused).rejects.toMatchObject({ code, kind: "config", message: expect.stringMatching(message) });
+  const opening = setUp({ scope, marker: true });
+  await expect(opening).rejects.toMatchObject({ code, kind: "config", message: expect.stringMatching(message) });
 });

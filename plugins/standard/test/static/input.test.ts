@@ -2,7 +2,7 @@ import { ACK, isEndOfInput, NACK } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 const bridge = new TestBridge();
 
@@ -25,14 +25,14 @@ it("renders a template per message with an increasing counter", async () => {
   expect(first.metadata(1).get("k")).toBe("v");
 });
 
-it("gives bodies with newlines and empty ones", async () => {
+it("emits empty bodies and bodies with newlines", async () => {
   for (const body of ["a\nb", ""]) {
     const consumer = await bridge.consumer({ static: body });
     expect(texts((await consumer.receive(3, NEVER)).batch)).toEqual([body, body, body]);
   }
 });
 
-it("gives one batch in a drain, and then the end", async () => {
+it("emits one batch in a drain, then ends", async () => {
   const context = bridge.context({ draining: true });
   const consumer = await bridge.consumer({ static: "hi" }, context);
   const first = await consumer.receive(5, NEVER);

@@ -7,7 +7,7 @@ const clock = new FakeClock();
 const probe = (scheme: string, url: string, baseDir = "/") => standard.stores![scheme]!.probe!(url, { baseDir, clock });
 
 describe("a probe of a file store", () => {
-  it("counts the entries of a file that is there", async () => {
+  it("counts the entries of an existing file", async () => {
     await using dir = await TempDir.create();
     await writeFile(dir.file("s.json"), '{"a": "1", "b": "2"}');
     expect(await probe("file", "file:s.json", dir.path)).toEqual([
@@ -18,8 +18,8 @@ describe("a probe of a file store", () => {
 
   it("passes for a missing file and directories without creating them", async () => {
     await using dir = await TempDir.create();
-    const findings = await probe("file", "file:deep/er/s.json", dir.path);
-    expect(findings.map(({ check, ok }) => [check, ok])).toEqual([
+    const results = await probe("file", "file:deep/er/s.json", dir.path);
+    expect(results.map(({ check, ok }) => [check, ok])).toEqual([
       ["exists", true],
       ["writable", true],
     ]);
@@ -27,7 +27,7 @@ describe("a probe of a file store", () => {
   });
 
   it.each([
-    ["no store", "no json"],
+    ["invalid", "not JSON"],
     ["empty", ""],
   ])("rejects a file that is %s, and leaves it as it is", async (_, text) => {
     await using dir = await TempDir.create();
@@ -54,7 +54,7 @@ describe("a probe of an endpoint without a system", () => {
     ["null", {}, "discarded"],
     ["static", { body: "x" }, "generated locally"],
   ])("passes: %s", async (name, config, detail) => {
-    const findings = await standard.endpoints![name]!.probe!(config, {} as never);
-    expect(findings).toMatchObject([{ check: "reachable", ok: true, detail: expect.stringContaining(detail) }]);
+    const results = await standard.endpoints![name]!.probe!(config, {} as never);
+    expect(results).toMatchObject([{ check: "reachable", ok: true, detail: expect.stringContaining(detail) }]);
   });
 });

@@ -1,7 +1,7 @@
 import { batchOf, failed, Message } from "@mqb/core/plugin";
 import { FakeClock, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER, TestBridge } from "../opened.ts";
+import { NEVER, TestBridge } from "../setup.ts";
 
 const of = (id: string | undefined, ...payloads: string[]) =>
   payloads.map((text) => new Message(text, id === undefined ? undefined : new Map([["correlation_id", id]])));
@@ -18,7 +18,7 @@ function setUp(output: object = {}, input: object = {}) {
   };
 }
 
-it("gives each reader the messages of its correlation id, in order, also those sent before it came", async () => {
+it("gives each reader the messages of its correlation id, in order, including those sent before it opened", async () => {
   const { publisher, consumer } = setUp();
   const sink = await publisher();
   const b = await consumer("b");
@@ -44,10 +44,10 @@ it("passes on a batch of one stream as it is", async () => {
 it("rejects messages without a correlation id permanently, and no others", async () => {
   const { publisher, consumer } = setUp();
   const sink = await publisher();
-  const refused = failed(expect.objectContaining({ code: "MQB_STANDARD_STREAM_NO_ID", kind: "permanent" }));
-  expect(await sink.send(batchOf(of(undefined, "1")), NEVER)).toEqual([refused]);
+  const rejection = failed(expect.objectContaining({ code: "MQB_STANDARD_STREAM_NO_ID", kind: "permanent" }));
+  expect(await sink.send(batchOf(of(undefined, "1")), NEVER)).toEqual([rejection]);
   const outcomes = await sink.send(batchOf([...of("a", "1"), ...of(undefined, "2")]), NEVER);
-  expect(outcomes).toEqual([{ type: "accepted" }, refused]);
+  expect(outcomes).toEqual([{ type: "accepted" }, rejection]);
   expect(texts((await (await consumer("a")).receive(10, NEVER)).batch)).toEqual(["1"]);
 });
 
@@ -127,9 +127,9 @@ it("fails a blocked send as retryable if its stream is discarded", async () => {
   const sink = await publisher();
   await sink.send(batchOf(of("a", "1")), NEVER);
   const waiting = sink.send(batchOf(of("a", "2")), NEVER);
-  const refused = expect(waiting).rejects.toMatchObject({ kind: "retryable", code: "MQB_STANDARD_STREAM_DISCARDED" });
+  const rejection = expect(waiting).rejects.toMatchObject({ kind: "retryable", code: "MQB_STANDARD_STREAM_DISCARDED" });
   await clock.advance(11_000);
-  await refused;
+  await rejection;
   expect(await sink.send(batchOf(of("a", "2")), NEVER)).toBeUndefined();
 });
 
@@ -151,8 +151,8 @@ it("wakes the senders that wait when it closes", async () => {
   const sink = await publisher();
   await sink.send(batchOf(of("a", "1")), NEVER);
   const waiting = sink.send(batchOf(of("a", "2")), NEVER);
-  const refused = expect(waiting).rejects.toMatchObject({ kind: "connection" });
+  const rejection = expect(waiting).rejects.toMatchObject({ kind: "connection" });
   await sink.close();
-  await refused;
+  await rejection;
   await expect(sink.send(batchOf(of("a", "3")), NEVER)).rejects.toMatchObject({ kind: "connection" });
 });

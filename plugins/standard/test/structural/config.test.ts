@@ -8,8 +8,8 @@ const sink = { publisher: new CollectingPublisher() };
 const fakes = fakePlugin({
   source: { consumer: new ScriptedConsumer() },
   sink,
-  mute: { ...sink, output: { replies: false } },
-  careless: { ...sink, output: { confirms: false, replies: false } },
+  no_replies: { ...sink, output: { replies: false } },
+  unconfirmed: { ...sink, output: { confirms: false, replies: false } },
   ordered: { ...sink, output: { ordered: true, replies: false }, hints: { defaultBatchSize: 7 } },
   once: { ...sink, output: { idempotent: true, replies: false, requiresPositions: "name_by" } },
 });
@@ -17,7 +17,7 @@ const bridge = createBridge({ registry: createRegistry([standard, fakes, fakeExp
 const checked = (output: object) => bridge.check("r", { input: { source: {} }, output: output as never });
 const found = (output: object) =>
   checked(output).problems.map(({ level, path, message }) => `${level} ${path.slice(1).join(".")}: ${message}`);
-const abilities = (output: object) => checked(output).plan?.output.output;
+const capabilities = (output: object) => checked(output).plan?.output.output;
 
 it("combines the guarantees and requirements of all legs and cases", () => {
   const legs = [{ ordered: {} }, { once: {} }];
@@ -28,7 +28,7 @@ it("combines the guarantees and requirements of all legs and cases", () => {
     idempotent: false,
     requiresPositions: "name_by",
   };
-  expect(checked({ fanout: [{ ordered: {} }, { mute: {} }] }).plan?.options.batchSize).toBe(7);
+  expect(checked({ fanout: [{ ordered: {} }, { no_replies: {} }] }).plan?.options.batchSize).toBe(7);
   const resolved = (output: object) => {
     const { problems } = checked(output);
     // The fake source has no positions.
@@ -41,25 +41,25 @@ it("combines the guarantees and requirements of all legs and cases", () => {
   ]) {
     expect(resolved(output)).toEqual([]);
   }
-  expect(abilities({ fanout: [{ ordered: {} }, { mute: {} }] })).toEqual({
+  expect(capabilities({ fanout: [{ ordered: {} }, { no_replies: {} }] })).toEqual({
     ...expected,
     requiresPositions: undefined,
     idempotent: false,
   });
-  expect(abilities({ fanout: [{ mute: {} }, { careless: {} }] })).toMatchObject({ confirms: false });
-  expect(abilities({ fanout: [{ mute: {} }, { response: {} }] })).toMatchObject({ replies: true });
-  expect(abilities({ switch: { metadata_key: "k", cases: { a: { careless: {} } } } })).toMatchObject({
+  expect(capabilities({ fanout: [{ no_replies: {} }, { unconfirmed: {} }] })).toMatchObject({ confirms: false });
+  expect(capabilities({ fanout: [{ no_replies: {} }, { response: {} }] })).toMatchObject({ replies: true });
+  expect(capabilities({ switch: { metadata_key: "k", cases: { a: { unconfirmed: {} } } } })).toMatchObject({
     confirms: false,
   });
 });
 
 it("`request` inherits the guarantees of `forward_to`, and is ordered if either endpoint is", () => {
-  const ask = (to: object, next: unknown) => abilities({ request: { to, forward_to: next } });
-  expect(ask({ sink: {} }, { mute: {} })).toMatchObject({ confirms: true, replies: false, ordered: false });
-  expect(ask({ sink: {} }, { careless: {} })).toMatchObject({ confirms: false });
-  expect(ask({ careless: {} }, null)).toMatchObject({ confirms: true, replies: false });
-  expect(ask({ sink: {} }, { response: {} })).toMatchObject({ replies: true });
-  expect(ask({ ordered: {} }, {})).toMatchObject({ ordered: true });
+  const request = (to: object, next: unknown) => capabilities({ request: { to, forward_to: next } });
+  expect(request({ sink: {} }, { no_replies: {} })).toMatchObject({ confirms: true, replies: false, ordered: false });
+  expect(request({ sink: {} }, { unconfirmed: {} })).toMatchObject({ confirms: false });
+  expect(request({ unconfirmed: {} }, null)).toMatchObject({ confirms: true, replies: false });
+  expect(request({ sink: {} }, { response: {} })).toMatchObject({ replies: true });
+  expect(request({ ordered: {} }, {})).toMatchObject({ ordered: true });
 });
 
 it.each([
@@ -80,8 +80,8 @@ it.each([
   [{ request: { to: { sink: {} } } }, "request.forward_to"],
   [{ request: { forward_to: { sink: {} } } }, "request.to"],
   [
-    { request: { to: { mute: {} }, forward_to: { sink: {} } } },
-    'request.to: `request.to` is "mute", which never replies',
+    { request: { to: { no_replies: {} }, forward_to: { sink: {} } } },
+    'request.to: `request.to` is "no_replies", which never replies',
   ],
   [
     { request: { to: { memory: { topic: "t" } }, forward_to: { sink: {} } } },
@@ -98,9 +98,9 @@ it.each([
   [{ fanout: [{ fanout: [{ sink: {} }] }] }],
   [{ switch: { metadata_key: "k", cases: { x: null, "": { sink: {} }, "a.b[0]": { sink: {} } } } }],
   [{ switch: { metadata_key: "k", cases: { x: { sink: {} } }, when: null, default: null } }],
-  [{ request: { to: { mute: {} }, forward_to: null } }],
-  [{ request: { to: { mute: {} }, forward_to: {} } }],
-  [{ request: { to: { mute: {} }, forward_to: { null: null } } }],
+  [{ request: { to: { no_replies: {} }, forward_to: null } }],
+  [{ request: { to: { no_replies: {} }, forward_to: {} } }],
+  [{ request: { to: { no_replies: {} }, forward_to: { null: null } } }],
   [{ request: { to: { memory: { topic: "t", request_reply: true } }, forward_to: { sink: {} } } }],
 ])("accepts %j", (output) => {
   expect(found(output)).toEqual([]);

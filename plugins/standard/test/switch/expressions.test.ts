@@ -11,7 +11,7 @@ import {
 import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 /** An expression `x` is true for payloads that hold `x`, and cannot be computed for those that hold `x!`. */

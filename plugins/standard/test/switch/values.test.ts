@@ -2,8 +2,8 @@ import { ACCEPTED, batchOf, FILTERED, failed, Message } from "@mqb/core/plugin";
 import { type Slab, slabBatch } from "@mqb/core/unstable";
 import { slabOf, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { busy, cut } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const CASES = { metadata_key: "kind", cases: { a: "A", "200": "B" }, default: "D" };
@@ -39,12 +39,12 @@ it("passes a batch on as it is when all of it goes to one destination", async ()
   expect(sinks["A"]!.sends[0]).toBe(batch);
 });
 
-it("looks at metadata that a batch shares only once", async () => {
+it("reads shared batch metadata only once", async () => {
   const { sinks, publisher } = await setUp(CASES);
   const slab: Slab = { bytes: Buffer.from("xy"), starts: Uint32Array.of(0, 1), ends: Uint32Array.of(1, 2) };
   const fields = {
     metadata: () => {
-      throw new Error("nobody needs the metadata of single messages");
+      throw new Error("per-message metadata must not be read");
     },
   };
   const batch = slabBatch(slab, fields, new Map([["kind", "200"]]));
@@ -70,16 +70,16 @@ it("drops a whole batch, and that of shared metadata, without a send", async () 
 
 it("gives outcomes by position, also when one destination fails as a whole", async () => {
   const { sinks, publisher } = await setUp(CASES);
-  sinks["A"]!.rejectNext(cut);
+  sinks["A"]!.rejectNext(connectionLost);
   sinks["B"]!.failAt([1], busy);
   sinks["D"]!.replyWith((message) => message);
   const batch = batchOf(ofKinds("a", "200", "200", "d", "a"));
   expect(await publisher.send(batch, NEVER)).toEqual([
-    failed(cut),
+    failed(connectionLost),
     ACCEPTED,
     failed(busy),
     { type: "replied", message: batch.at(3) },
-    failed(cut),
+    failed(connectionLost),
   ]);
 });
 

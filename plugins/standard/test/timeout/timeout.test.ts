@@ -4,20 +4,20 @@ import { expect, it } from "vitest";
 import { retrySchema } from "../../src/retry/config.ts";
 import { retryPublisher } from "../../src/retry/publisher.ts";
 import { timeoutPublisher } from "../../src/timeout/publisher.ts";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 
 /** A sink that the test settles manually; it ignores its signal. */
-class DeafSink implements Publisher {
+class ManualSink implements Publisher {
   readonly signals: AbortSignal[] = [];
-  readonly answers: ((outcomes: readonly Outcome[] | undefined) => void)[] = [];
-  readonly refusals: ((error: unknown) => void)[] = [];
+  readonly replies: ((outcomes: readonly Outcome[] | undefined) => void)[] = [];
+  readonly rejects: ((error: unknown) => void)[] = [];
 
   send(_: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     this.signals.push(signal);
     return new Promise((resolve, reject) => {
-      this.answers.push(resolve);
-      this.refusals.push(reject);
+      this.replies.push(resolve);
+      this.rejects.push(reject);
     });
   }
 
@@ -40,7 +40,7 @@ it("returns a timely reply and clears its timer", async () => {
 });
 
 it("aborts a late send and fails it as retryable", async () => {
-  const sink = new DeafSink();
+  const sink = new ManualSink();
   const { clock, publisher } = setUp(sink);
   const sending = publisher.send(messageBatch(2), NEVER);
   await clock.advance(999);
@@ -54,11 +54,11 @@ it("aborts a late send and fails it as retryable", async () => {
 });
 
 it("preserves the outcomes that an aborted sink reports", async () => {
-  const sink = new DeafSink();
+  const sink = new ManualSink();
   const { clock, publisher } = setUp(sink);
   const sending = publisher.send(messageBatch(4), NEVER);
   await clock.advance(1_000);
-  sink.answers[0]!([ACCEPTED, failed(busy), failed(rejected), failed(cut)]);
+  sink.replies[0]!([ACCEPTED, failed(busy), failed(rejected), failed(connectionLost)]);
   const outcomes = (await within(sending, "it gives the outcomes"))!;
   expect(outcomes[0]).toBe(ACCEPTED);
   expect(outcomes[1]).toEqual(failed(expect.objectContaining({ code: "MQB_STANDARD_SEND_TIMEOUT", cause: busy })));
@@ -73,22 +73,22 @@ it("preserves the outcomes that an aborted sink reports", async () => {
 
 it.each([
   ["the reason of its signal", undefined, timedOut],
-  ["a connection error", cut, timedOut],
+  ["a connection error", connectionLost, timedOut],
   ["a permanent error", rejected, rejected],
-])("an aborted sink that rejects with %s", async (_, given, wanted) => {
-  const sink = new DeafSink();
+])("an aborted sink that rejects with %s", async (_, error, expected) => {
+  const sink = new ManualSink();
   const { clock, publisher } = setUp(sink);
   const sending = publisher.send(messageBatch(1), NEVER);
   await clock.advance(1_000);
-  sink.refusals[0]!(given ?? sink.signals[0]!.reason);
-  await expect(sending).rejects.toEqual(wanted);
+  sink.rejects[0]!(error ?? sink.signals[0]!.reason);
+  await expect(sending).rejects.toEqual(expected);
 });
 
 it("passes an error that comes in time as it is", async () => {
   const sink = new CollectingPublisher();
   const { publisher } = setUp(sink);
-  sink.rejectNext(cut);
-  await expect(publisher.send(messageBatch(1), NEVER)).rejects.toBe(cut);
+  sink.rejectNext(connectionLost);
+  await expect(publisher.send(messageBatch(1), NEVER)).rejects.toBe(connectionLost);
 });
 
 it("limits each attempt of an outer retry", async () => {
@@ -101,13 +101,13 @@ it("limits each attempt of an outer retry", async () => {
   await clock.advance(60);
   await sink.sent(2);
   sink.release();
-  const outcomes = await within(sending, "the second attempt is taken");
+  const outcomes = await within(sending, "the second attempt is accepted");
   expect(outcomes).toEqual([ACCEPTED]);
   expect(sink.sends.length).toBe(2);
 });
 
 it("does not overlap sends to an ordered sink", async () => {
-  const sink = new DeafSink();
+  const sink = new ManualSink();
   const { clock, publisher } = setUp(sink, 1_000, { ordered: true });
   const first = expect(publisher.send(messageBatch(1), NEVER)).rejects.toEqual(timedOut);
   await clock.advance(1_100);
@@ -117,32 +117,32 @@ it("does not overlap sends to an ordered sink", async () => {
   await second;
   expect(sink.signals.length).toBe(1);
   const third = publisher.send(messageBatch(1), NEVER);
-  sink.answers[0]!(undefined);
+  sink.replies[0]!(undefined);
   await clock.advance(0);
   expect(sink.signals.length).toBe(2);
-  sink.answers[1]!(undefined);
-  expect(await within(third, "the third is taken")).toBeUndefined();
+  sink.replies[1]!(undefined);
+  expect(await within(third, "the third is accepted")).toBeUndefined();
 });
 
 it("propagates a route abort without reporting a timeout", async () => {
-  const sink = new DeafSink();
+  const sink = new ManualSink();
   const { publisher } = setUp(sink);
   const stop = new AbortController();
   const sending = publisher.send(messageBatch(1), stop.signal);
   const reason = new Error("the grace period is over");
   stop.abort(reason);
   expect(sink.signals[0]!.reason).toBe(reason);
-  sink.refusals[0]!(reason);
+  sink.rejects[0]!(reason);
   await expect(sending).rejects.toBe(reason);
 });
 
 it("reuses the signal after a timely send, but not after a late one", async () => {
-  const sink = new DeafSink();
+  const sink = new ManualSink();
   const { clock, publisher } = setUp(sink);
   for (const late of [false, false, true, false]) {
     const sending = publisher.send(messageBatch(1), NEVER);
     await clock.advance(late ? 1_000 : 999);
-    sink.answers.at(-1)!(undefined);
+    sink.replies.at(-1)!(undefined);
     await sending;
   }
   const [first, second, third, fourth] = sink.signals;

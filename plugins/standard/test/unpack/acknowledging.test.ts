@@ -1,8 +1,8 @@
 import { ACK, batchOf, Message, NACK, nack, reply } from "@mqb/core/plugin";
 import { messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
 import { packedMessage } from "../pack/setup.ts";
+import { NEVER } from "../setup.ts";
 import { unpackedSource } from "./setup.ts";
 
 const frame = (count: number, from = 0) => packedMessage(messages(count, { from }));
@@ -51,10 +51,10 @@ it("settles the frames of one delivery independently", async () => {
 it("forwards a reply only for a single-message frame", async () => {
   const { source, consumer } = unpackedSource();
   source.push([await frame(1)]).push([await frame(2)]);
-  const answer = reply(new Message("yes"));
-  await (await consumer.receive(10, NEVER)).commit([answer]);
-  await (await consumer.receive(10, NEVER)).commit([answer, answer]);
-  expect(source.commits.map(({ dispositions }) => dispositions)).toEqual([[answer], undefined]);
+  const response = reply(new Message("yes"));
+  await (await consumer.receive(10, NEVER)).commit([response]);
+  await (await consumer.receive(10, NEVER)).commit([response, response]);
+  expect(source.commits.map(({ dispositions }) => dispositions)).toEqual([[response], undefined]);
 });
 
 it("propagates a failed source commit at the last part, so that the route reconnects", async () => {

@@ -1,9 +1,9 @@
 import { batchOf, type Message } from "@mqb/core/plugin";
 import { slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
 import { RECORDED } from "../pack/recorded.ts";
 import { packedMessage } from "../pack/setup.ts";
+import { NEVER } from "../setup.ts";
 import { unpacked, unpackedSource } from "./setup.ts";
 
 const parts = (messages: readonly Message[]) =>

@@ -4,7 +4,7 @@ import { packedMessage } from "../pack/setup.ts";
 import { unpacked } from "./setup.ts";
 
 const FORMATS = ["mqb", "benthos_binary"] as const;
-const some = [
+const samples = [
   new Message(
     "one",
     new Map([
@@ -17,7 +17,7 @@ const some = [
 ];
 
 /** The code of the error's cause, or undefined if the payload was accepted. */
-async function refusal(payload: Uint8Array, format: (typeof FORMATS)[number]): Promise<string | undefined> {
+async function causeCode(payload: Uint8Array, format: (typeof FORMATS)[number]): Promise<string | undefined> {
   try {
     await unpacked(payload, { format });
     return undefined;
@@ -32,23 +32,23 @@ const mqb = (...rest: number[]) => Buffer.from([...Buffer.from("MQB1"), 1, 0, ..
 
 describe.each(FORMATS)("a packed message of the format %s", (format) => {
   it("is rejected when truncated at any offset", async () => {
-    const { payload } = await packedMessage(some, { format });
+    const { payload } = await packedMessage(samples, { format });
     for (let length = 0; length < payload.length; length++)
-      expect(await refusal(payload.subarray(0, length), format), `cut to ${length}`).toBe(MALFORMED);
+      expect(await causeCode(payload.subarray(0, length), format), `truncated to ${length}`).toBe(MALFORMED);
   });
 
   it("is rejected when bytes follow", async () => {
-    const { payload } = await packedMessage(some, { format });
-    expect(await refusal(Buffer.concat([payload, Buffer.alloc(1)]), format)).toBe(MALFORMED);
+    const { payload } = await packedMessage(samples, { format });
+    expect(await causeCode(Buffer.concat([payload, Buffer.alloc(1)]), format)).toBe(MALFORMED);
   });
 
   it("gives messages within its bytes or a coded error, whatever byte is changed", async () => {
-    const { payload } = await packedMessage(some, { format });
+    const { payload } = await packedMessage(samples, { format });
     for (let at = 0; at < payload.length; at++) {
       for (const value of [0, 127, 255, payload[at]! ^ 1]) {
         const changed = Buffer.from(payload);
         changed[at] = value;
-        const code = await refusal(changed, format);
+        const code = await causeCode(changed, format);
         if (code === undefined) {
           for (const message of await unpacked(changed, { format })) {
             expect(message.payload.length).toBeLessThanOrEqual(payload.length);
@@ -70,7 +70,7 @@ describe("oversized counts and lengths", () => {
     ["2^28 metadata pairs", "mqb", mqb(1, 0, 1, 0, 0x80, 0x80, 0x80, 0x80, 0x01)],
     ["more messages than ids fit", "mqb", mqb(2, 0, 3, ...new Array<number>(40).fill(0))],
   ] as const)("are rejected before allocation: %s", async (_, format, bytes) => {
-    expect(await refusal(bytes, format)).toBe(MALFORMED);
+    expect(await causeCode(bytes, format)).toBe(MALFORMED);
   });
 
   it("accept non-minimal encodings", async () => {
@@ -79,7 +79,7 @@ describe("oversized counts and lengths", () => {
 });
 
 it("metadata that is not UTF-8 is rejected, and keys like __proto__ are keys", async () => {
-  expect(await refusal(mqb(1, 0, 1, 0, 1, 1, 0xff, 0), "mqb")).toBe(MALFORMED);
+  expect(await causeCode(mqb(1, 0, 1, 0, 1, 1, 0xff, 0), "mqb")).toBe(MALFORMED);
   const evil = new Message(
     "a",
     new Map([

@@ -1,8 +1,8 @@
 import { batchOf, codeOf, describeError, kindOf, Message } from "@mqb/core/plugin";
 import { messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
 import { packedMessage } from "../pack/setup.ts";
+import { NEVER } from "../setup.ts";
 import { unpacked, unpackedSource } from "./setup.ts";
 
 const good = (count = 2) => packedMessage(messages(count));

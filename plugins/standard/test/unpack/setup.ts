@@ -2,7 +2,7 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import { fakeContext, ScriptedConsumer } from "@mqb/testkit";
 import { type UnpackConfig, unpackSchema } from "../../src/unpack/config.ts";
 import { UnpackingConsumer } from "../../src/unpack/consumer.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 /** An `unpack` around a scripted source. */
 export function unpackedSource(config: UnpackConfig = {}) {

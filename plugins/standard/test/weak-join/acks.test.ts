@@ -1,8 +1,8 @@
 import { ACK, isEndOfInput, Message, nack, reply } from "@mqb/core/plugin";
 import { within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { cut } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { connectionLost } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { message, payloads, setUp } from "./setup.ts";
 
 const types = (list: readonly { readonly dispositions: readonly { type: string }[] | undefined }[]) =>
@@ -26,7 +26,7 @@ it("acks a member only when its joined message is committed", async () => {
 
 it("propagates a nack or reply of the joined message to its members", async () => {
   const { source, receive } = await setUp();
-  const answer = new Message("done");
+  const response = new Message("done");
   source.push([
     message("x", "1"),
     message("y", "2"),
@@ -37,8 +37,15 @@ it("propagates a nack or reply of the joined message to its members", async () =
   ]);
   const joined = await receive();
   expect(payloads(joined.batch)).toEqual(["[2,4]", "[1,5]", "[3,6]"]);
-  await joined.commit([nack(cut), ACK, reply(answer)]);
-  expect(source.commits[0]!.dispositions).toEqual([ACK, nack(cut), reply(answer), nack(cut), ACK, reply(answer)]);
+  await joined.commit([nack(connectionLost), ACK, reply(response)]);
+  expect(source.commits[0]!.dispositions).toEqual([
+    ACK,
+    nack(connectionLost),
+    reply(response),
+    nack(connectionLost),
+    ACK,
+    reply(response),
+  ]);
 });
 
 it("commits batches in arrival order if the source requires it, even when groups complete out of order", async () => {
@@ -52,7 +59,7 @@ it("commits batches in arrival order if the source requires it, even when groups
   await second.commit();
   expect(source.commits).toEqual([]);
   const third = await receive();
-  await third.commit([nack(cut)]);
+  await third.commit([nack(connectionLost)]);
   expect(source.commits.map((one) => payloads(one.batch))).toEqual([["1"], ["2", "3"], ["4"]]);
   expect(types(source.commits)).toEqual([["nack"], "all acked", ["nack"]]);
 });
@@ -62,9 +69,9 @@ it("commits nothing after a failed commit if the source requires order", async (
   source.push([message("x", "1"), message("x", "2")]).push([message("y", "3"), message("y", "4")]);
   const first = await receive();
   const second = await receive();
-  source.failNextCommit(cut);
-  await expect(first.commit()).rejects.toBe(cut);
-  await expect(second.commit()).rejects.toBe(cut);
+  source.failNextCommit(connectionLost);
+  await expect(first.commit()).rejects.toBe(connectionLost);
+  await expect(second.commit()).rejects.toBe(connectionLost);
   expect(source.commits.length).toBe(1);
 });
 
@@ -90,7 +97,7 @@ it("with on_receive, acknowledges at once and keeps open groups across a reconne
   again.source.push([message("x", "3")]);
   const joined = await again.receive();
   expect(payloads(joined.batch)).toEqual(["[1,3]"]);
-  await joined.commit([nack(cut)]);
+  await joined.commit([nack(connectionLost)]);
   expect(again.source.violations).toEqual([]);
 });
 
@@ -181,7 +188,7 @@ it("in a drain, fires incomplete groups at the end of input", async () => {
   expect([source.commits.length, clock.pending]).toEqual([1, 0]);
 });
 
-it.each([true, false])("in a drain of a source that knows its end: %s, reads on by itself", async (bounded) => {
+it.each([true, false])("in a drain, continues reading only if the source is bounded (%s)", async (bounded) => {
   const { source, receive } = await setUp({ expected_count: 3 }, { draining: true, below: { bounded } });
   source
     .push([message("x", "1")])

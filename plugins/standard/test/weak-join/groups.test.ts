@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import { message, payloads, setUp } from "./setup.ts";
 
-it("joins messages of a group as an array in the order in which they came, with the metadata of the first and a fresh id", async () => {
+it("joins messages of a group as an array in arrival order, with the metadata of the first and a fresh id", async () => {
   const { source, receive } = await setUp();
   const first = message("x", '{"a":1}', { k: "1" });
   source.push([first, message("y", "0"), message("x", '{"b":2}', { k: "2" })]);

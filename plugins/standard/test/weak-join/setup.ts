@@ -2,7 +2,7 @@ import { type Delivery, type InputCapabilities, Message, type MessageBatch } fro
 import { fakeContext, ScriptedConsumer, within } from "@mqb/testkit";
 import standard from "../../src/index.ts";
 import { weakJoinSchema } from "../../src/weak-join/config.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 interface Options {
   readonly draining?: boolean;
@@ -24,7 +24,7 @@ export async function setUp(config: object = {}, options: Options = {}) {
     close: () => source.close(),
   };
   const consumer = await standard.middlewares!["weak_join"]!.input!(counting, settings, context);
-  const receive = (max = 100): Promise<Delivery> => within(consumer.receive(max, NEVER), "something comes");
+  const receive = (max = 100): Promise<Delivery> => within(consumer.receive(max, NEVER), "a delivery arrives");
   return { context, clock: context.clock, source, consumer, receive };
 }
 

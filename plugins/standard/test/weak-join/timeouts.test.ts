@@ -1,6 +1,6 @@
 import { isPending, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { message, payloads, setUp } from "./setup.ts";
 
 it("fires an incomplete group on timeout without aborting the pending read", async () => {
@@ -51,7 +51,7 @@ it("discards, acks and counts an incomplete group on timeout", async () => {
   const joined = await receive();
   const waiting = consumer.receive(100, NEVER);
   await clock.advance(300);
-  const nothing = await within(waiting, "it answers");
+  const nothing = await within(waiting, "it returns");
   expect(nothing.batch.length).toBe(0);
   await nothing.commit();
   expect(source.commits).toEqual([]);
@@ -82,7 +82,7 @@ it("pauses reading at max_open_bytes until the oldest group times out", async ()
 });
 
 it.each([
-  [true, "until the oldest group is over"],
+  [true, "until the oldest group times out"],
   [false, "until one of them is committed"],
 ])("with commits in order: %s, reads no more while batches wait for open groups, %s", async (orderedCommit) => {
   const { clock, source, consumer, receive } = await setUp({ max_open_bytes: 2_000 }, { below: { orderedCommit } });
@@ -105,7 +105,7 @@ it.each([
     await (await within(blocked, "the oldest groups fire")).commit();
     expect(source.commits.length).toBe(3);
   } else {
-    await within(blocked, "it reads on");
+    await within(blocked, "reading resumes");
     expect([source.requested.length, source.commits.length, clock.monotonic()]).toEqual([4, 1, 0]);
   }
 });

@@ -10,8 +10,8 @@ describe("an address between processes", () => {
     ["ipc://team/jobs", { kind: "name", name: "team/jobs" }],
     ["ipc:///run/app/q.sock", { kind: "path", path: "/run/app/q.sock" }],
     ["unix:///run/app/q.sock", { kind: "path", path: "/run/app/q.sock" }],
-  ])("%s is a socket on Unix", (url, place) => {
-    expect(parse(url)).toEqual({ topic: url, ipc: { url, ...place } });
+  ])("%s is a socket on Unix", (url, location) => {
+    expect(parse(url)).toEqual({ topic: url, ipc: { url, ...location } });
   });
 
   it.each([

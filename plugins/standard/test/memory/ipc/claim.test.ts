@@ -105,8 +105,8 @@ describe("a socket is not claimed", () => {
     const path = dir.file("q.sock");
     const server = createServer();
     const { release } = await claim(server, path);
-    const refusal = await codeOfClaim(path);
-    expect(refusal).toEqual({ code: "MQB_STANDARD_IPC_IN_USE", text: expect.stringContaining(path) });
+    const failure = await codeOfClaim(path);
+    expect(failure).toEqual({ code: "MQB_STANDARD_IPC_IN_USE", text: expect.stringContaining(path) });
     expect(await isListening(path)).toBe(true);
     await release();
     await closed(server);
@@ -130,9 +130,9 @@ it("release removes only its own socket file", async () => {
   const server = createServer();
   const { release } = await claim(server, path);
   await rename(path, dir.file("moved.sock"));
-  await writeFile(path, "of somebody else");
+  await writeFile(path, "unrelated");
   await release();
-  expect(await dir.read("q.sock")).toBe("of somebody else");
+  expect(await dir.read("q.sock")).toBe("unrelated");
   await rm(dir.file("moved.sock"));
   await closed(server);
 });

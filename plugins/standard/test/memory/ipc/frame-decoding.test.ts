@@ -1,7 +1,7 @@
 import { idFromText } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { encodeFrame, InvalidFrameError } from "../../../src/memory/ipc/frame.ts";
-import { ID, read, shown } from "./frames.ts";
+import { comparable, ID, read } from "./frames.ts";
 
 const str = (text: string): Buffer => {
   const bytes = Buffer.from(text);
@@ -15,7 +15,7 @@ const hex = (text: string): Buffer => Buffer.from(text.replaceAll(" ", ""), "hex
 describe("a frame is read", () => {
   it("with messages as lists of two or three parts", () => {
     const frame = body(0x92, 0x92, str(ID), bin("a"), 0x93, str(ID), bin("b"), 0x81, str("k"), str("v"));
-    expect(shown(read(frame))).toEqual([
+    expect(comparable(read(frame))).toEqual([
       { id: ID, payload: "a", metadata: [] },
       { id: ID, payload: "b", metadata: [["k", "v"]] },
     ]);
@@ -36,7 +36,7 @@ describe("a frame is read", () => {
         str("metadata"),
         0x80,
       );
-      expect(shown(read(frame)), value).toEqual([{ id: ID, payload: "m", metadata: [] }]);
+      expect(comparable(read(frame)), value).toEqual([{ id: ID, payload: "m", metadata: [] }]);
     }
   });
 
@@ -57,14 +57,19 @@ describe("a frame is read", () => {
       0xa1,
       0x78,
     );
-    expect(shown(read(frame)).map(({ payload }) => payload)).toEqual(["text", "\x00\x7f\x80\xff", "\x01\x02", "x"]);
+    expect(comparable(read(frame)).map(({ payload }) => payload)).toEqual([
+      "text",
+      "\x00\x7f\x80\xff",
+      "\x01\x02",
+      "x",
+    ]);
   });
 
   it("with the long forms of every length", () => {
     const id = body(0xda, 0, 36, Buffer.from(ID));
     const payload = body(0xc6, 0, 0, 0, 1, 0x61);
     const map = body(0xdf, 0, 0, 0, 1, 0xdb, 0, 0, 0, 1, 0x6b, str("v"));
-    expect(shown(read(body(0xdd, 0, 0, 0, 1, 0xdc, 0, 3, id, payload, map)))).toEqual([
+    expect(comparable(read(body(0xdd, 0, 0, 0, 1, 0xdc, 0, 3, id, payload, map)))).toEqual([
       { id: ID, payload: "a", metadata: [["k", "v"]] },
     ]);
   });
@@ -92,17 +97,17 @@ describe("an invalid frame is rejected", () => {
   it.each([
     ["nothing", hex("")],
     ["a number", hex("01")],
-    ["a text", str("hello")],
+    ["a string", str("hello")],
     ["a count without messages", hex("dd ffffffff")],
-    ["a count that is cut off", hex("dc 00")],
+    ["a count that is truncated", hex("dc 00")],
     ["a message that is a number", hex("91 01 000000")],
     ["a message of one part", body(0x91, 0x91, str(ID))],
     ["a message of four parts", body(0x91, 0x94, str(ID), bin("a"), 0x80, 0xc0)],
     ["an id that is a number", body(0x91, 0x92, 7, bin("abc"))],
-    ["an id that is cut off", body(0x91, 0x92, str(ID).subarray(0, 20))],
+    ["an id that is truncated", body(0x91, 0x92, str(ID).subarray(0, 20))],
     ["a payload that is nil", body(0x91, 0x92, str(ID), 0xc0, 0xc0)],
     ["a payload longer than the frame", body(0x91, 0x92, str(ID), hex("c6 ffffffff 00"))],
-    ["a payload whose length is cut off", body(0x91, 0x92, str(ID), hex("c6 00"))],
+    ["a payload whose length is truncated", body(0x91, 0x92, str(ID), hex("c6 00"))],
     ["a payload of large numbers", body(0x91, 0x92, str(ID), hex("91 cd0100"))],
     ["a list of numbers longer than the frame", body(0x91, 0x92, str(ID), hex("dd ffffffff 01"))],
     ["metadata that is a list", body(0x91, 0x93, str(ID), bin("a"), 0x90)],
@@ -114,7 +119,7 @@ describe("an invalid frame is rejected", () => {
     ["a map without a payload", body(0x91, 0x81, str("message_id"), str(ID))],
     ["a map with a name that is a number", body(0x91, 0x81, 1, bin("abc"))],
     ["a value of no type", body(0x91, 0x83, str("x"), 0xc1, str("message_id"), str(ID))],
-    ["bytes behind the messages", body(0x91, message, 0)],
+    ["trailing bytes", body(0x91, message, 0)],
   ])("%s", (_, frame) => {
     expect(() => read(frame)).toThrow(InvalidFrameError);
   });
@@ -162,7 +167,7 @@ describe("an invalid frame is rejected", () => {
       str("payload"),
       hex("92 01 cc80"),
     );
-    let taken = 0;
+    let accepted = 0;
     for (let round = 0; round < 4000; round++) {
       const bytes =
         round % 2 === 0 ? Buffer.from(good) : Buffer.from(Array.from({ length: random(40) }, () => random(256)));
@@ -170,14 +175,14 @@ describe("an invalid frame is rejected", () => {
         bytes[random(bytes.length)] = random(256);
       try {
         const batch = read(bytes);
-        shown(batch);
+        comparable(batch);
         encodeFrame(batch, 0, batch.length);
-        taken++;
+        accepted++;
       } catch (error) {
         if (!(error instanceof InvalidFrameError)) throw error;
       }
     }
-    expect(taken).toBeGreaterThan(500);
+    expect(accepted).toBeGreaterThan(500);
   });
 });
 

@@ -3,7 +3,7 @@ import { slabBatch } from "@mqb/core/unstable";
 import { slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { encodeFrame } from "../../../src/memory/ipc/frame.ts";
-import { ID, read, shown } from "./frames.ts";
+import { comparable, ID, read } from "./frames.ts";
 
 const id = (n: number): string => `00000000-0000-4000-8000-${String(n).padStart(12, "0")}`;
 const write = (...messages: Message[]): Buffer => encodeFrame(batchOf(messages), 0, messages.length)!;
@@ -53,7 +53,7 @@ describe("a frame", () => {
       ["__proto__", ""],
     ]);
     const frame = write(new Message("x", metadata, ID));
-    expect(shown(read(frame.subarray(4)))).toEqual([{ id: ID, payload: "x", metadata: [...metadata] }]);
+    expect(comparable(read(frame.subarray(4)))).toEqual([{ id: ID, payload: "x", metadata: [...metadata] }]);
   });
 
   it("holds more pairs than fit into a small map", () => {
@@ -68,8 +68,8 @@ describe("a frame", () => {
     const own = new Map([["line", "2"]]);
     const batch = slabBatch(slab!, { metadata: (index) => (index === 1 ? own : undefined) }, shared);
     const frame = encodeFrame(batch, 0, 3)!;
-    expect(shown(read(frame.subarray(4)))).toEqual(shown(batch));
-    expect(shown(read(encodeFrame(batch, 1, 3)!.subarray(4)))).toEqual(shown(batch).slice(1));
+    expect(comparable(read(frame.subarray(4)))).toEqual(comparable(batch));
+    expect(comparable(read(encodeFrame(batch, 1, 3)!.subarray(4)))).toEqual(comparable(batch).slice(1));
   });
 
   it("is undefined when payloads, metadata or the message count exceed the limit", () => {

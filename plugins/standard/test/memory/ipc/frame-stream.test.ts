@@ -3,7 +3,7 @@ import { messages } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { encodeFrame } from "../../../src/memory/ipc/frame.ts";
 import { FrameStream } from "../../../src/memory/ipc/frame-stream.ts";
-import { framed, ID, shown } from "./frames.ts";
+import { comparable, framed, ID } from "./frames.ts";
 
 const frameOf = (...list: Message[]): Buffer => encodeFrame(batchOf(list), 0, list.length)!;
 
@@ -29,7 +29,7 @@ describe("the bytes of a connection", () => {
       );
       const stream = new FrameStream();
       const received = readAll(stream, chunks).flatMap((batch) => [...batch]);
-      expect(shown(received), `pieces of ${size}`).toEqual(shown(sent));
+      expect(comparable(received), `pieces of ${size}`).toEqual(comparable(sent));
       expect(stream.pending).toBe(0);
     }
   });
@@ -44,7 +44,7 @@ describe("the bytes of a connection", () => {
     const pieces = function* () {
       for (let at = 0; at < frame.length; at += 65_536) yield frame.subarray(at, at + 65_536);
     };
-    expect(shown(readAll(new FrameStream(), pieces())[0]!)).toEqual(shown([large, sent[0]!]));
+    expect(comparable(readAll(new FrameStream(), pieces())[0]!)).toEqual(comparable([large, sent[0]!]));
   });
 
   it("yield the frames before an invalid one, then fail", () => {
@@ -52,7 +52,7 @@ describe("the bytes of a connection", () => {
     const stream = new FrameStream();
     const wrong = Buffer.concat([frameOf(sent[0]!), framed(Buffer.from([0xc0]))]);
     expect(() => stream.push(wrong, (batch) => got.push(batch))).toThrow(/not an array/);
-    expect(shown(got[0]!)).toEqual(shown([sent[0]!]));
+    expect(comparable(got[0]!)).toEqual(comparable([sent[0]!]));
   });
 
   it.each([

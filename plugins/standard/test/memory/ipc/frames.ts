@@ -15,14 +15,14 @@ export function read(body: Uint8Array): MessageBatch {
   return batchOf(decodeFrame(Buffer.from(body)));
 }
 
-export interface Shown {
+export interface ComparableMessage {
   readonly id: string;
   readonly payload: string;
   readonly metadata: readonly (readonly [string, string])[];
 }
 
 /** A comparable form of a batch, with payloads as latin1. */
-export function shown(batch: Iterable<Message>): Shown[] {
+export function comparable(batch: Iterable<Message>): ComparableMessage[] {
   return Array.from(batch, (message) => ({
     id: message.id,
     payload: Buffer.from(message.payload).toString("latin1"),

@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { eventually, isPending, recordingLogger, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { encodeFrame } from "../../../src/memory/ipc/frame.ts";
-import { NEVER } from "../../opened.ts";
+import { NEVER } from "../../setup.ts";
 import { framed } from "./frames.ts";
-import { Socketed, settle, text } from "./setup.ts";
+import { SocketFixture, settle, text } from "./setup.ts";
 
 describe("a client that sends no frames", () => {
   it.each([
@@ -14,7 +14,7 @@ describe("a client that sends no frames", () => {
     ["half a message", framed(Buffer.from("9192d924303030", "hex")), "not valid MessagePack"],
     ["an empty frame", Buffer.alloc(4), "empty"],
   ])("but %s is disconnected with a coded warning, without affecting others", async (_, bytes, reason) => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const log = recordingLogger();
     const consumer = await at.consumer({}, at.context({ log }));
     const publisher = await at.publisher();
@@ -37,7 +37,7 @@ describe("a client that sends no frames", () => {
   });
 
   it("and disconnects mid-frame delivers nothing", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const log = recordingLogger();
     const consumer = await at.consumer({}, at.context({ log }));
     const client = await at.client();
@@ -50,7 +50,7 @@ describe("a client that sends no frames", () => {
 });
 
 it("a partial frame survives an aborted receive", async () => {
-  await using at = await Socketed.make();
+  await using at = await SocketFixture.create();
   const consumer = await at.consumer();
   const client = await at.client();
   const frame = encodeFrame(text("whole"), 0, 1)!;

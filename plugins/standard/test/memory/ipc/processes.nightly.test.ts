@@ -7,7 +7,7 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import { eventually, type RunningProcess, runProcess, TempDir, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../../src/index.ts";
-import { NEVER } from "../../opened.ts";
+import { NEVER } from "../../setup.ts";
 
 const CONSUMER = fileURLToPath(new URL("ipc-consumer.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../../../..", import.meta.url));

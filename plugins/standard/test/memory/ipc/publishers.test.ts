@@ -2,12 +2,12 @@ import { once } from "node:events";
 import { codeOf, kindOf } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { IpcPublisher } from "../../../src/memory/ipc/publisher.ts";
-import { NEVER } from "../../opened.ts";
-import { failure, Socketed, settle, text } from "./setup.ts";
+import { NEVER } from "../../setup.ts";
+import { failure, SocketFixture, settle, text } from "./setup.ts";
 
 describe("publishers", () => {
   it("may be many, and all are read at once", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const consumer = await at.consumer();
     const publishers = await Promise.all([at.publisher(), at.publisher(), at.publisher()]);
     for (let round = 0; round < 3; round++) {
@@ -18,7 +18,7 @@ describe("publishers", () => {
   });
 
   it("keep their order", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const consumer = await at.consumer();
     const publisher = await at.publisher();
     const sends = Array.from({ length: 50 }, (_, i) => publisher.send(text(`${i}a`, `${i}b`), NEVER));
@@ -27,17 +27,17 @@ describe("publishers", () => {
   });
 
   it("report that no consumer is listening", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     expect(await failure(at.publisher())).toBe("MQB_STANDARD_IPC_UNREACHABLE");
-    const deaf = await at.deaf();
-    const moved = once(deaf.server, "close");
-    deaf.server.close();
+    const unresponsive = await at.unresponsive();
+    const moved = once(unresponsive.server, "close");
+    unresponsive.server.close();
     await moved;
     expect(await failure(at.publisher())).toBe("MQB_STANDARD_IPC_UNREACHABLE");
   });
 
   it("deliver their last message when closed immediately", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const consumer = await at.consumer();
     for (let round = 0; round < 20; round++) {
       const publisher = await at.publisher();
@@ -49,7 +49,7 @@ describe("publishers", () => {
 });
 
 it("an oversized batch is split, and an oversized message fails permanently", async () => {
-  await using at = await Socketed.make();
+  await using at = await SocketFixture.create();
   const consumer = await at.consumer();
   const address = { url: at.url, kind: "path", path: at.path } as const;
   const publisher = await IpcPublisher.connect(address, at.context(), { limit: 200 });
@@ -57,10 +57,13 @@ it("an oversized batch is split, and an oversized message fails permanently", as
   const list = ["a", "b", large, "c", "d", "e", large, "f"];
   const outcomes = await publisher.send(text(...list), NEVER);
   expect(outcomes?.map((outcome) => outcome.type)).toEqual(list.map((one) => (one === large ? "failed" : "accepted")));
-  const refused = outcomes![2]!;
-  if (refused.type !== "failed") expect.unreachable();
+  const rejection = outcomes![2]!;
+  if (rejection.type !== "failed") expect.unreachable();
   else
-    expect([codeOf(refused.error), kindOf(refused.error, "retryable")]).toEqual(["MQB_MESSAGE_TOO_LARGE", "permanent"]);
+    expect([codeOf(rejection.error), kindOf(rejection.error, "retryable")]).toEqual([
+      "MQB_MESSAGE_TOO_LARGE",
+      "permanent",
+    ]);
   expect((await publisher.send(text(large), NEVER))?.map((outcome) => outcome.type)).toEqual(["failed"]);
   expect(await settle(consumer, 6)).toEqual(["a", "b", "c", "d", "e", "f"]);
   await publisher.close();

@@ -1,12 +1,12 @@
 import { Message, NACK, reply } from "@mqb/core/plugin";
 import { eventually, messageBatch, recordingLogger, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { NEVER } from "../../opened.ts";
-import { Socketed, settle, take, text } from "./setup.ts";
+import { NEVER } from "../../setup.ts";
+import { SocketFixture, settle, take, text } from "./setup.ts";
 
 describe("messages that are nacked", () => {
   it("are redelivered before new ones, in their order", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const consumer = await at.consumer();
     const publisher = await at.publisher();
     await publisher.send(text("a", "b", "c"), NEVER);
@@ -17,7 +17,7 @@ describe("messages that are nacked", () => {
   });
 
   it("are lost with a warning without `enable_nack`", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const log = recordingLogger();
     const consumer = await at.consumer({ enable_nack: false }, at.context({ log }));
     const publisher = await at.publisher();
@@ -29,7 +29,7 @@ describe("messages that are nacked", () => {
   });
 
   it("are retained for the process's next consumer, with a warning", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const log = recordingLogger();
     const consumer = await at.consumer({}, at.context({ log }));
     const publisher = await at.publisher();
@@ -44,7 +44,7 @@ describe("messages that are nacked", () => {
 });
 
 it("a reply is discarded with one warning", async () => {
-  await using at = await Socketed.make();
+  await using at = await SocketFixture.create();
   const log = recordingLogger();
   const consumer = await at.consumer({}, at.context({ log }));
   const publisher = await at.publisher();
@@ -55,7 +55,7 @@ it("a reply is discarded with one warning", async () => {
 });
 
 it("a batch is split to the requested size", async () => {
-  await using at = await Socketed.make();
+  await using at = await SocketFixture.create();
   const consumer = await at.consumer();
   const publisher = await at.publisher();
   await publisher.send(messageBatch(10), NEVER);

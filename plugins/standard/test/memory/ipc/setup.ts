@@ -20,10 +20,10 @@ import {
   TempDir,
 } from "@mqb/testkit";
 import standard from "../../../src/index.ts";
-import { NEVER } from "../../opened.ts";
+import { NEVER } from "../../setup.ts";
 
 /** A socket and its endpoints for one test. All are closed after the test. */
-export class Socketed implements AsyncDisposable {
+export class SocketFixture implements AsyncDisposable {
   readonly path: string;
   readonly url: string;
   private readonly dir: TempDir;
@@ -36,8 +36,8 @@ export class Socketed implements AsyncDisposable {
     this.url = `ipc://${this.path}`;
   }
 
-  static async make(): Promise<Socketed> {
-    return new Socketed(await TempDir.create());
+  static async create(): Promise<SocketFixture> {
+    return new SocketFixture(await TempDir.create());
   }
 
   context(overrides: FakeContextOverrides<Clock, RecordingLogger> = {}): FakeContext<Clock> {
@@ -71,7 +71,7 @@ export class Socketed implements AsyncDisposable {
   }
 
   /** A consumer that accepts connections and reads nothing until `resume`. */
-  async deaf(): Promise<{ connections: Socket[]; server: Server }> {
+  async unresponsive(): Promise<{ connections: Socket[]; server: Server }> {
     const connections: Socket[] = [];
     const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (socket) => {
       socket.on("error", () => {});

@@ -12,7 +12,7 @@ const named: IpcAddress = { url: "ipc://jobs", kind: "name", name: "jobs" };
 const mode = async (path: string): Promise<string> => ((await stat(path)).mode & 0o777).toString(8);
 
 /** A regular file replaces `/run`, so that even root cannot create a directory there. */
-async function around(dir: TempDir, changes: Partial<SocketEnvironment> = {}): Promise<SocketEnvironment> {
+async function environmentIn(dir: TempDir, changes: Partial<SocketEnvironment> = {}): Promise<SocketEnvironment> {
   await dir.write("run", "");
   await dir.write("tmp-is-a-file", "");
   await mkdir(dir.file("tmp"));
@@ -35,19 +35,19 @@ async function listenAt(path: string) {
 describe("the socket of a name", () => {
   it("is in /run/mq-bridge, the user's runtime directory or /tmp, in that order", async () => {
     await using dir = await TempDir.create();
-    const base = await around(dir);
+    const base = await environmentIn(dir);
     await mkdir(dir.file("good-run"));
     await mkdir(dir.file("user"));
-    const place = (changes: Partial<SocketEnvironment>) => resolveListenPath(named, { ...base, ...changes });
-    expect(await place({ run: dir.file("good-run") })).toBe(dir.file("good-run", "mq-bridge", "jobs.sock"));
-    expect(await place({ runtimeDir: dir.file("user") })).toBe(dir.file("user", "mq-bridge", "jobs.sock"));
-    expect(await place({})).toBe(dir.file("tmp", "mq-bridge", "jobs.sock"));
-    expect(await place({ runtimeDir: "relative" })).toBe(dir.file("tmp", "mq-bridge", "jobs.sock"));
+    const listenPath = (changes: Partial<SocketEnvironment>) => resolveListenPath(named, { ...base, ...changes });
+    expect(await listenPath({ run: dir.file("good-run") })).toBe(dir.file("good-run", "mq-bridge", "jobs.sock"));
+    expect(await listenPath({ runtimeDir: dir.file("user") })).toBe(dir.file("user", "mq-bridge", "jobs.sock"));
+    expect(await listenPath({})).toBe(dir.file("tmp", "mq-bridge", "jobs.sock"));
+    expect(await listenPath({ runtimeDir: "relative" })).toBe(dir.file("tmp", "mq-bridge", "jobs.sock"));
   });
 
   it("is in a new owner-only directory, or an existing one with unchanged permissions", async () => {
     await using dir = await TempDir.create();
-    const socketEnvironment = await around(dir);
+    const socketEnvironment = await environmentIn(dir);
     await chmod(dir.file("tmp"), 0o755);
     await resolveListenPath(named, socketEnvironment);
     expect(await mode(dir.file("tmp", "mq-bridge"))).toBe("700");
@@ -59,28 +59,30 @@ describe("the socket of a name", () => {
 
   it("ignores another user's directory", async () => {
     await using dir = await TempDir.create();
-    const socketEnvironment = await around(dir);
+    const socketEnvironment = await environmentIn(dir);
     await mkdir(dir.file("tmp", "mq-bridge"));
     const path = dir.file("tmp", "mq-bridge", "jobs.sock");
     using _ = await listenAt(path);
     // The owner must be neither this user nor root, so the test cannot run as root.
     const owner = (await stat(dir.file("tmp", "mq-bridge"))).uid;
-    const stranger = { ...socketEnvironment, user: owner + 1 };
+    const otherUser = { ...socketEnvironment, user: owner + 1 };
     if (owner === 0) {
-      expect(await resolveConnectPath(named, stranger)).toBe(path);
+      expect(await resolveConnectPath(named, otherUser)).toBe(path);
       return;
     }
-    const listening = await rejection(resolveListenPath(named, stranger));
+    const listening = await rejection(resolveListenPath(named, otherUser));
     expect(codeOf(listening)).toBe("MQB_STANDARD_IPC_NO_DIRECTORY");
     expect(describeError(listening)).toContain(`belongs to another user (${owner})`);
-    const connecting = await rejection(resolveConnectPath(named, stranger));
+    const connecting = await rejection(resolveConnectPath(named, otherUser));
     expect(codeOf(connecting)).toBe("MQB_STANDARD_IPC_UNTRUSTED");
     expect(describeError(connecting)).toContain(path);
   });
 
   it("fails with all candidates if none is usable", async () => {
     await using dir = await TempDir.create();
-    const error = await rejection(resolveListenPath(named, await around(dir, { tmp: dir.file("tmp-is-a-file") })));
+    const error = await rejection(
+      resolveListenPath(named, await environmentIn(dir, { tmp: dir.file("tmp-is-a-file") })),
+    );
     expect(codeOf(error)).toBe("MQB_STANDARD_IPC_NO_DIRECTORY");
     expect(describeError(error)).toContain("ipc://jobs");
     expect(describeError(error)).toContain(dir.file("run", "mq-bridge"));
@@ -90,7 +92,7 @@ describe("the socket of a name", () => {
   it("is searched in all candidates, which the error lists", async () => {
     await using dir = await TempDir.create();
     await mkdir(dir.file("user"));
-    const socketEnvironment = await around(dir, { runtimeDir: dir.file("user") });
+    const socketEnvironment = await environmentIn(dir, { runtimeDir: dir.file("user") });
     const error = await rejection(resolveConnectPath(named, socketEnvironment));
     expect(codeOf(error)).toBe("MQB_STANDARD_IPC_UNREACHABLE");
     for (const base of ["run", "user", "tmp"]) {
@@ -104,7 +106,9 @@ describe("the socket of a name", () => {
   it("is rejected where its path would be too long, with the path and the limit", async () => {
     await using dir = await TempDir.create();
     const name = "n".repeat(108);
-    const error = await rejection(resolveListenPath({ url: `ipc://${name}`, kind: "name", name }, await around(dir)));
+    const error = await rejection(
+      resolveListenPath({ url: `ipc://${name}`, kind: "name", name }, await environmentIn(dir)),
+    );
     expect(codeOf(error)).toBe("MQB_STANDARD_IPC_PATH_TOO_LONG");
     expect(describeError(error)).toMatch(new RegExp(`${name}\\.sock, which has \\d+ bytes; .* at most 10[37]`));
   });

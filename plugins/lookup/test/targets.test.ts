@@ -1,10 +1,10 @@
 import { codeOf, type Outcome } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { errors } from "../src/index.ts";
-import { batch, enriched, LookupBatch, lines, never, openOutput } from "./looking.ts";
+import { batch, enriched, FakeEndpoint, lines, never, openOutput } from "./setup.ts";
 
-const at = (into: string) => ({ from: { asked: {} }, into });
-const one = () => new LookupBatch(() => "1");
+const at = (into: string) => ({ from: { remote: {} }, into });
+const one = () => new FakeEndpoint(() => "1");
 
 describe("the target path of a response", () => {
   it.each([
@@ -23,29 +23,29 @@ describe("the target path of a response", () => {
   });
 
   it.each([
-    ["no JSON", "plain", "MQB_LOOKUP_NOT_JSON"],
-    ["cut off", '{"a":', "MQB_LOOKUP_NOT_JSON"],
+    ["not JSON", "plain", "MQB_LOOKUP_NOT_JSON"],
+    ["truncated", '{"a":', "MQB_LOOKUP_NOT_JSON"],
     ["empty", "", "MQB_LOOKUP_NOT_JSON"],
-    ["a list", "[{}]", "MQB_LOOKUP_NOT_AN_OBJECT"],
-    ["a text", '"a"', "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["an array", "[{}]", "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["a string", '"a"', "MQB_LOOKUP_NOT_AN_OBJECT"],
     ["null", "null", "MQB_LOOKUP_NOT_AN_OBJECT"],
-    ["a text on the way", '{"a":"x"}', "MQB_LOOKUP_NOT_AN_OBJECT"],
-    ["null on the way", '{"a":null}', "MQB_LOOKUP_NOT_AN_OBJECT"],
-    ["a list on the way", '{"a":{"b":[1]}}', "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["a string as a parent", '{"a":"x"}', "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["null as a parent", '{"a":null}', "MQB_LOOKUP_NOT_AN_OBJECT"],
+    ["an array as a parent", '{"a":{"b":[1]}}', "MQB_LOOKUP_NOT_AN_OBJECT"],
   ])("is invalid, %s: the message fails permanently without a request", async (_, payload, code) => {
-    const asked = one();
-    const { publisher, sink } = await openOutput(at("a.b.c"), { asked });
+    const remote = one();
+    const { publisher, sink } = await openOutput(at("a.b.c"), { remote });
     const outcomes = await publisher.send(batch('{"n":0}', payload, '{"n":2}'), never);
     expect(codesOf(outcomes!)).toEqual([undefined, code, undefined]);
     expect(sink.messages.map((message) => message.text())).toEqual([
       '{"n":0,"a":{"b":{"c":1}}}',
       '{"n":2,"a":{"b":{"c":1}}}',
     ]);
-    expect(asked.texts).toEqual(['{"n":0}', '{"n":2}']);
+    expect(remote.texts).toEqual(['{"n":0}', '{"n":2}']);
   });
 
   it("is named in the error, without any payload value", async () => {
-    const { publisher } = await openOutput(at("a.b.c"), { asked: one() });
+    const { publisher } = await openOutput(at("a.b.c"), { remote: one() });
     const [outcome] = (await publisher.send(batch('{"a":{"b":"secret"}}'), never))!;
     const text = String((outcome as { error: unknown }).error);
     expect(text).toContain("a.b of the payload is not a JSON object");
@@ -56,7 +56,7 @@ describe("the target path of a response", () => {
 describe("into: $", () => {
   it("replaces a payload of any kind, and keeps id and metadata", async () => {
     const { publisher, sink } = await openOutput(at("$"), {
-      asked: new LookupBatch((request) => `${request.text()}!`),
+      remote: new FakeEndpoint((request) => `${request.text()}!`),
     });
     const sent = lines("plain", "{}");
     await publisher.send(sent, never);
@@ -66,11 +66,11 @@ describe("into: $", () => {
   });
 
   it("writes null where nothing is found", async () => {
-    expect(await enriched(at("$"), new LookupBatch(() => ""), "plain")).toEqual(["null"]);
+    expect(await enriched(at("$"), new FakeEndpoint(() => ""), "plain")).toEqual(["null"]);
   });
 
   it("leaves the payload as it is with on_missing: leave_out", async () => {
-    expect(await enriched({ ...at("$"), on_missing: "leave_out" }, new LookupBatch(() => ""), "plain")).toEqual([
+    expect(await enriched({ ...at("$"), on_missing: "leave_out" }, new FakeEndpoint(() => ""), "plain")).toEqual([
       "plain",
     ]);
   });
@@ -78,13 +78,13 @@ describe("into: $", () => {
 
 describe("several lookups", () => {
   const config = (...intos: string[]) => ({
-    from: { asked: {} },
+    from: { remote: {} },
     into: intos[0]!,
-    entries: intos.slice(1).map((into, n) => ({ from: { [`asked${n}`]: {} }, into })),
+    entries: intos.slice(1).map((into, n) => ({ from: { [`remote${n}`]: {} }, into })),
   });
 
   it("write to separate fields and create missing objects", async () => {
-    const endpoints = { asked: one(), asked0: new LookupBatch(() => "2"), asked1: new LookupBatch(() => "") };
+    const endpoints = { remote: one(), remote0: new FakeEndpoint(() => "2"), remote1: new FakeEndpoint(() => "") };
     const { publisher, sink } = await openOutput(config("f.a", "f.b", "c"), endpoints);
     await publisher.send(batch('{"n":1}'), never);
     expect(sink.messages[0]!.text()).toBe('{"n":1,"f":{"a":1,"b":2},"c":null}');
@@ -97,22 +97,22 @@ describe("several lookups", () => {
   });
 
   it("run concurrently on the original payload", async () => {
-    const [asked, asked0] = [one(), new LookupBatch((request) => JSON.stringify(request.text()))];
-    asked.hold();
-    const { publisher, sink } = await openOutput(config("a", "b"), { asked, asked0 });
+    const [remote, remote0] = [one(), new FakeEndpoint((request) => JSON.stringify(request.text()))];
+    remote.hold();
+    const { publisher, sink } = await openOutput(config("a", "b"), { remote, remote0 });
     const sending = publisher.send(batch("{}"), never);
-    await asked0.sent(1);
-    asked.release();
+    await remote0.sent(1);
+    remote.release();
     await sending;
     expect(sink.messages[0]!.text()).toBe('{"a":1,"b":"{}"}');
   });
 
   it("fail the message when one of them fails, permanently when one does permanently", async () => {
     const { BUSY, REJECTED } = errors;
-    const [asked, asked0] = [one(), one()];
-    asked.answer = () => ({ type: "failed", error: BUSY({ path: "p", status: 503 }) });
-    asked0.answer = () => ({ type: "failed", error: REJECTED({ path: "p", status: 400 }) });
-    const { publisher } = await openOutput(config("a", "b"), { asked, asked0 });
+    const [remote, remote0] = [one(), one()];
+    remote.respond = () => ({ type: "failed", error: BUSY({ path: "p", status: 503 }) });
+    remote0.respond = () => ({ type: "failed", error: REJECTED({ path: "p", status: 400 }) });
+    const { publisher } = await openOutput(config("a", "b"), { remote, remote0 });
     expect(codesOf((await publisher.send(batch("{}"), never))!)).toEqual(["MQB_LOOKUP_REJECTED"]);
   });
 });

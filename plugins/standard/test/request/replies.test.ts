@@ -1,17 +1,17 @@
 import { ACCEPTED, FILTERED, failed, Message } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { busy, cut, failures, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, failures, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
-const answer = (message: Message) =>
+const response = (message: Message) =>
   new Message(`re: ${message.text()}`, new Map([["http_status_code", "200"]]), message.id);
 
 it("forwards replies in order, in one send, with their metadata", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
-  to.replyWith(answer);
+  to.replyWith(response);
   const batch = messageBatch(3, { metadata: true });
   expect(await publisher.send(batch, NEVER)).toEqual([ACCEPTED, ACCEPTED, ACCEPTED]);
   expect(to.sends).toEqual([batch]);
@@ -21,10 +21,10 @@ it("forwards replies in order, in one send, with their metadata", async () => {
   expect(forward.messages.map(({ id }) => id)).toEqual([0, 1, 2].map((at) => batch.id(at)));
 });
 
-it.each([busy, rejected, cut])("forwards the original message if the request failed: %s", async (error) => {
+it.each([busy, rejected, connectionLost])("forwards the original message if the request failed: %s", async (error) => {
   const { to, forward, open, context } = await setUp();
   const publisher = await open();
-  to.replyWith(answer);
+  to.replyWith(response);
   to.failAt([1], error);
   expect(await publisher.send(messageBatch(3), NEVER)).toEqual([ACCEPTED, ACCEPTED, ACCEPTED]);
   expect(texts(forward.messages)).toEqual(["re: message 0", "message 1", "re: message 2"]);
@@ -42,12 +42,12 @@ it("forwards all original messages if the entire request failed", async () => {
 it("returns the outcomes of `forward_to` by index", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
-  to.replyWith(answer);
+  to.replyWith(response);
   forward.failAt([1], rejected);
   expect(await publisher.send(messageBatch(2), NEVER)).toEqual([ACCEPTED, failed(rejected)]);
   forward.failWhen(undefined);
-  forward.rejectNext(cut);
-  expect(await publisher.send(messageBatch(2), NEVER)).toEqual([failed(cut), failed(cut)]);
+  forward.rejectNext(connectionLost);
+  expect(await publisher.send(messageBatch(2), NEVER)).toEqual([failed(connectionLost), failed(connectionLost)]);
 });
 
 it("forwards nothing for a message without a reply", async () => {
@@ -62,9 +62,9 @@ it("forwards nothing for a message without a reply", async () => {
 });
 
 it("fails a failed request that expects a reply instead of echoing it", async () => {
-  const { to, forward, open } = await setUp({ answers: true });
+  const { to, forward, open } = await setUp({ replies: true });
   const publisher = await open();
-  to.replyWith(answer);
+  to.replyWith(response);
   forward.replyWith((message) => message);
   to.failAt([0], busy);
   const outcomes = await publisher.send(messageBatch(2), NEVER);
@@ -74,7 +74,7 @@ it("fails a failed request that expects a reply instead of echoing it", async ()
 });
 
 it("never echoes the request, even if a reply was not expected", async () => {
-  const { to, forward, open } = await setUp({ answers: false });
+  const { to, forward, open } = await setUp({ replies: false });
   const publisher = await open();
   to.rejectNext(busy);
   forward.replyWith((message) => message);

@@ -31,6 +31,6 @@ export async function open(
 }
 
 /** The dispositions that the source received for delivery number `at`. */
-export async function toldOf(source: ScriptedConsumer, at: number): Promise<string[]> {
+export async function committedTypes(source: ScriptedConsumer, at: number): Promise<string[]> {
   return (await source.deliveries[at]!.committed).map(({ type }) => type);
 }

@@ -23,7 +23,7 @@ export function contextWith(overrides: FakeContextOverrides<FakeClock, Recording
 }
 
 /** An aggregate on an output, and the sink that it writes to. */
-export async function opened(
+export async function openOutput(
   config: AggregateConfig,
   context: FakeContext = contextWith(),
 ): Promise<{ publisher: Publisher; sink: CollectingPublisher; context: FakeContext }> {
@@ -36,12 +36,12 @@ export function batchFrom(payloads: readonly string[], metadata?: Readonly<Recor
 }
 
 /** One result per input: the output payload or the error message. */
-export async function folded(
+export async function aggregateAll(
   config: AggregateConfig,
   payloads: readonly string[],
   context: FakeContext = contextWith(),
 ): Promise<string[]> {
-  const { publisher, sink } = await opened(config, context);
+  const { publisher, sink } = await openOutput(config, context);
   const outcomes = await publisher.send(batchFrom(payloads), never);
   await publisher.close();
   const sent = sink.messages.map((message) => message.text());
@@ -57,7 +57,7 @@ export async function results(
   payloads: readonly string[],
   context?: FakeContext,
 ): Promise<string[]> {
-  const all = await folded(config, payloads, context);
+  const all = await aggregateAll(config, payloads, context);
   return all.map((text) => /"a":(.*)\}$/s.exec(text)?.[1] ?? text);
 }
 

@@ -7,11 +7,11 @@ import { Output } from "../src/output.ts";
 import { TargetFields } from "../src/target-fields.ts";
 
 const KEYS = ["a", "b", "c", "__proto__", 'q"', "ä"];
-const BLANKS = ["", "", "", " ", "\n\t"];
+const WHITESPACE = ["", "", "", " ", "\n\t"];
 
 function documents(next: () => number) {
   const pick = <T>(list: readonly T[]): T => list[Math.floor(next() * list.length)]!;
-  const blank = () => pick(BLANKS);
+  const space = () => pick(WHITESPACE);
   const key = () => (next() < 0.1 ? '"\\u0061"' : JSON.stringify(pick(KEYS)));
   const value = (depth: number): string => {
     if (depth > 0 && next() < 0.5) return object(depth - 1);
@@ -19,13 +19,13 @@ function documents(next: () => number) {
   };
   const object = (depth: number): string => {
     const members = Array.from({ length: Math.floor(next() * 4) }, () => {
-      return `${blank()}${key()}${blank()}:${blank()}${value(depth)}${blank()}`;
+      return `${space()}${key()}${space()}:${space()}${value(depth)}${space()}`;
     });
-    return `{${members.length > 0 ? members.join(",") : blank()}}`;
+    return `{${members.length > 0 ? members.join(",") : space()}}`;
   };
   const paths = (): JsonPath[] => {
     const found: JsonPath[] = [];
-    for (let tries = 0; tries < 4; tries++) {
+    for (let attempt = 0; attempt < 4; attempt++) {
       const path = Array.from({ length: 1 + Math.floor(next() * 3) }, () => pick(KEYS));
       const overlaps = found.some((one) => {
         const length = Math.min(one.length, path.length);
@@ -35,14 +35,14 @@ function documents(next: () => number) {
     }
     return found;
   };
-  return { object: () => `${blank()}${object(3)}${blank()}`, paths, pick };
+  return { object: () => `${space()}${object(3)}${space()}`, paths, pick };
 }
 
 it("responses are written as by a slow per-document reference", () => {
   const next = randomFrom(20_261_130);
   const { object, paths, pick } = documents(next);
   let written = 0;
-  let refused = 0;
+  let rejected = 0;
   for (let round = 0; round < 200; round++) {
     const into = inOrder(paths());
     const payloads = Array.from({ length: 10 }, object);
@@ -52,10 +52,10 @@ it("responses are written as by a slow per-document reference", () => {
     const got: string[] = [];
     const expected: string[] = [];
     for (const [index, payload] of payloads.entries()) {
-      expected.push(hasRoom(payload, into) ? payload : `no room in ${payload}`);
-      got.push(found.validate(index) ? `no room in ${payload}` : payload);
+      expected.push(isWritable(payload, into) ? payload : `not writable: ${payload}`);
+      got.push(found.validate(index) ? `not writable: ${payload}` : payload);
       if (found.validate(index)) {
-        refused++;
+        rejected++;
         continue;
       }
       const values = into.map(() => (next() < 0.2 ? undefined : Buffer.from(pick(["null", '{"new":[1.50]}', '"t"']))));
@@ -70,7 +70,7 @@ it("responses are written as by a slow per-document reference", () => {
     expect(got, JSON.stringify(into)).toEqual(expected);
   }
   expect(written).toBeGreaterThan(500);
-  expect(refused).toBeGreaterThan(100);
+  expect(rejected).toBeGreaterThan(100);
 });
 
 /** New members are ordered by their first mention in the paths, grouped by prefix. */
@@ -83,7 +83,7 @@ function inOrder(paths: readonly JsonPath[], depth = 0): JsonPath[] {
 }
 
 /** The last of two duplicate keys wins, as in JSON.parse. */
-function hasRoom(payload: string, paths: readonly JsonPath[]): boolean {
+function isWritable(payload: string, paths: readonly JsonPath[]): boolean {
   return paths.every((path) => {
     let at: unknown = JSON.parse(payload);
     for (const step of path.slice(0, -1)) {

@@ -3,22 +3,22 @@ import { fakeContext, lineBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 
 const CONFIGURATIONS: Readonly<Record<string, unknown>> = {
   filter: { expression: "nothing has this", on_error: "fail" },
   id: "${message:id}",
   metrics: {},
 };
-const keepers = Object.entries(standard.middlewares!).filter(
+const recyclers = Object.entries(standard.middlewares!).filter(
   ([, { unsafeBufferReuse, input }]) => unsafeBufferReuse && input,
 );
 
 it("lists the input middlewares that retain no buffers", () => {
-  expect(keepers.map(([name]) => name).sort()).toEqual(Object.keys(CONFIGURATIONS));
+  expect(recyclers.map(([name]) => name).sort()).toEqual(Object.keys(CONFIGURATIONS));
 });
 
-it.each(keepers)("%s recycles the source's batch", async (name, middleware) => {
+it.each(recyclers)("%s recycles the source's batch", async (name, middleware) => {
   const source = new ScriptedConsumer().push(lineBatch(3));
   let released = 0;
   const receive = source.receive.bind(source);
@@ -33,7 +33,7 @@ it.each(keepers)("%s recycles the source's batch", async (name, middleware) => {
 });
 
 it("a filter recycles emptied batches and all parts of refilled ones", async () => {
-  for (const left of [0, 2]) {
+  for (const matches of [0, 2]) {
     const source = new ScriptedConsumer();
     const batch = lineBatch(4);
     source.push(batch).push(lineBatch(1));
@@ -42,7 +42,7 @@ it("a filter recycles emptied batches and all parts of refilled ones", async () 
     source.receive = async (max, signal) => ({ ...(await receive(max, signal)), unsafeRecycle: () => void released++ });
     const predicate = {
       test: ({ length }: { length: number }) => ({
-        matched: Uint32Array.from({ length: length === 4 ? left : length }, (_, i) => i),
+        matched: Uint32Array.from({ length: length === 4 ? matches : length }, (_, i) => i),
       }),
     };
     const expressions = () => ({ predicate: () => predicate }) as never;

@@ -4,11 +4,11 @@ import { expect, it, vi } from "vitest";
 import { retrySchema } from "../../src/retry/config.ts";
 import { retryPublisher } from "../../src/retry/publisher.ts";
 import { busy } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 /** The backoff delays for a message that always fails. */
-async function pauses(config: object, error: unknown = busy): Promise<number[]> {
+async function delays(config: object, error: unknown = busy): Promise<number[]> {
   const { sink, clock, publisher } = setUp(config);
   sink.failAt([0], error);
   const sent = publisher.send(messageBatch(1), NEVER);
@@ -23,25 +23,25 @@ async function pauses(config: object, error: unknown = busy): Promise<number[]> 
 }
 
 it("grows with each attempt up to the maximum", async () => {
-  expect(await pauses({})).toEqual([100, 200]);
-  expect(await pauses({ max_attempts: 6, initial_interval_ms: 10, max_interval_ms: 100, multiplier: 3 })).toEqual([
+  expect(await delays({})).toEqual([100, 200]);
+  expect(await delays({ max_attempts: 6, initial_interval_ms: 10, max_interval_ms: 100, multiplier: 3 })).toEqual([
     10, 30, 90, 100, 100,
   ]);
-  expect(await pauses({ initial_interval_ms: 700, max_interval_ms: 50 })).toEqual([50, 50]);
+  expect(await delays({ initial_interval_ms: 700, max_interval_ms: 50 })).toEqual([50, 50]);
 });
 
 it("honors a requested retry delay, including one in the cause chain", async () => {
-  const asks = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 9_000 });
-  expect(await pauses({}, asks)).toEqual([9_000, 9_000]);
-  expect(await pauses({}, new Error("wrapped", { cause: asks }))).toEqual([9_000, 9_000]);
+  const delayError = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 9_000 });
+  expect(await delays({}, delayError)).toEqual([9_000, 9_000]);
+  expect(await delays({}, new Error("wrapped", { cause: delayError }))).toEqual([9_000, 9_000]);
   const soon = new MqbError("MQB_TEST_SOON", "retryable", "soon", { retryAfterMs: 1 });
-  expect(await pauses({}, soon)).toEqual([100, 200]);
+  expect(await delays({}, soon)).toEqual([100, 200]);
 });
 
 it("is skipped if the requested delay exceeds the maximum: retryable messages fail at once", async () => {
   const { sink, clock, publisher } = setUp({ max_asked_wait_ms: 10_000 });
-  const asks = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_001 });
-  sink.failAt([1], asks);
+  const delayError = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_001 });
+  sink.failAt([1], delayError);
   const outcomes = await within(publisher.send(messageBatch(3), NEVER), "the send ends");
   expect(outcomes!.map(({ type }) => type)).toEqual(["accepted", "failed", "accepted"]);
   const { error } = outcomes![1] as { error: MqbError };
@@ -49,19 +49,19 @@ it("is skipped if the requested delay exceeds the maximum: retryable messages fa
     code: "MQB_STANDARD_RETRY_DELAY_TOO_LONG",
     kind: "retryable",
     exhausted: true,
-    cause: asks,
+    cause: delayError,
   });
   expect(error.message).toBe("the server requested a retry delay of 10001 ms, which exceeds the limit of 10000 ms");
   expect([sink.sends.length, clock.pending]).toEqual([1, 0]);
-  const most = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_000 });
-  expect(await pauses({ max_asked_wait_ms: 10_000 }, most)).toEqual([10_000, 10_000]);
+  const atLimit = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_000 });
+  expect(await delays({ max_asked_wait_ms: 10_000 }, atLimit)).toEqual([10_000, 10_000]);
 });
 
 it("still applies to the rest of a batch when one requested delay is too long", async () => {
-  const asking = (retryAfterMs: number) =>
+  const retryAfter = (retryAfterMs: number) =>
     failed(new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs }));
-  const answers = [[asking(3_600_000), asking(500)]];
-  const inner = { send: async () => answers.shift(), close: async () => {} };
+  const replies = [[retryAfter(3_600_000), retryAfter(500)]];
+  const inner = { send: async () => replies.shift(), close: async () => {} };
   const clock = new FakeClock();
   const publisher = retryPublisher(inner, retrySchema.parse({ max_asked_wait_ms: 10_000 }), clock);
   const sent = publisher.send(messageBatch(2), NEVER);
@@ -76,9 +76,9 @@ it("still applies to the rest of a batch when one requested delay is too long", 
 it("is shortened by a random fraction up to the jitter", async () => {
   const random = vi.spyOn(Math, "random");
   random.mockReturnValue(0);
-  expect(await pauses({ jitter: 0.5 })).toEqual([100, 200]);
+  expect(await delays({ jitter: 0.5 })).toEqual([100, 200]);
   random.mockReturnValue(0.5);
-  expect(await pauses({ jitter: 0.5 })).toEqual([75, 150]);
+  expect(await delays({ jitter: 0.5 })).toEqual([75, 150]);
 });
 
 it("ends on abort; failed messages stay retryable", async () => {

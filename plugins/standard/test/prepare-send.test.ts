@@ -4,17 +4,17 @@ import { CollectingPublisher, fakeContext, messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../src/index.ts";
 import { fakeExpressions } from "./fake-expressions.ts";
-import { NEVER } from "./opened.ts";
+import { NEVER } from "./setup.ts";
 
-/** Records the announcements and sends that reach the inner sink. */
-async function toldAndSent(name: string, config: unknown) {
-  const told: MessageBatch[] = [];
+/** Records the prepared and sent batches that reach the inner sink. */
+async function preparedAndSent(name: string, config: unknown) {
+  const prepared: MessageBatch[] = [];
   const sink = Object.assign(new CollectingPublisher(), {
-    unsafePrepareSend: (batch: MessageBatch) => void told.push(batch),
+    unsafePrepareSend: (batch: MessageBatch) => void prepared.push(batch),
   });
   const middleware = standard.middlewares![name]!;
   const parsed = middleware.schema["~standard"].validate(config);
-  if (parsed instanceof Promise || parsed.issues) throw new Error("the configuration is refused");
+  if (parsed instanceof Promise || parsed.issues) throw new Error("the configuration is invalid");
   const context = fakeContext({
     plugins: [standard, fakeExpressions],
     side: "output",
@@ -26,7 +26,7 @@ async function toldAndSent(name: string, config: unknown) {
   publisher.unsafePrepareSend?.(batch);
   await publisher.send(batch, NEVER);
   await publisher.close();
-  return { told: told.map((one) => one === batch), sent: sink.sends.map((one) => one === batch) };
+  return { prepared: prepared.map((one) => one === batch), sent: sink.sends.map((one) => one === batch) };
 }
 
 it.each([
@@ -38,14 +38,14 @@ it.each([
   ["dlq", { endpoint: { sink: {} } }],
   ["random_panic", { trigger_on_message: 9 }],
   ["filter", "drop"],
-])("%s forwards the announcement of an unchanged batch", async (name, config) => {
-  expect(await toldAndSent(name, config)).toEqual({ told: [true], sent: [true] });
+])("%s forwards unsafePrepareSend for an unchanged batch", async (name, config) => {
+  expect(await preparedAndSent(name, config)).toEqual({ prepared: [true], sent: [true] });
 });
 
-it("pack does not announce the original batch", async () => {
-  expect(await toldAndSent("pack", {})).toEqual({ told: [], sent: [false] });
+it("pack does not prepare the original batch", async () => {
+  expect(await preparedAndSent("pack", {})).toEqual({ prepared: [], sent: [false] });
 });
 
-it("cookie_jar announces nothing", async () => {
-  expect((await toldAndSent("cookie_jar", {})).told).toEqual([]);
+it("cookie_jar prepares nothing", async () => {
+  expect((await preparedAndSent("cookie_jar", {})).prepared).toEqual([]);
 });

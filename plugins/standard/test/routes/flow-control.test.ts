@@ -1,15 +1,15 @@
 import { FakeClock, messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
-const PATIENT = { buffer: { max_messages: 10_000, max_delay_ms: 180_000 } };
+const SLOW_BUFFER = { buffer: { max_messages: 10_000, max_delay_ms: 180_000 } };
 
 it("a stop flushes a buffer and acks its messages immediately", async () => {
   const clock = new FakeClock();
   const { source, sink, bridge } = setUp({ clock });
   source.push(messageBatch(5));
-  const route = bridge.route("r", { input: { source: {} }, output: { sink: {}, middlewares: [PATIENT] } });
+  const route = bridge.route("r", { input: { source: {} }, output: { sink: {}, middlewares: [SLOW_BUFFER] } });
   await route.start();
   await clock.runUntil(source.received(1), 0);
   await clock.advance(1_000);
@@ -27,7 +27,7 @@ it("a drain does not wait for the buffer's delay", async () => {
     .push(messageBatch(3))
     .push(messageBatch(2, { from: 3 }))
     .pushEnd();
-  const config = { input: { source: {} }, output: { sink: {}, middlewares: [PATIENT] }, exit_on_empty: true };
+  const config = { input: { source: {} }, output: { sink: {}, middlewares: [SLOW_BUFFER] }, exit_on_empty: true };
   const route = bridge.route("r", { ...config, concurrency: 4 });
   await route.start();
   expect(await clock.runUntil(route.done, 10_000)).toMatchObject({
@@ -53,7 +53,7 @@ it("an input buffer merges small batches and loses nothing on stop", async () =>
 });
 
 it.each(["input", "output"])(
-  "a drain of a source that is only silent at its end is paced to its last message: on the %s",
+  "a drain that ends by idle timeout is rate-limited up to its last message: on the %s",
   async (side) => {
     const clock = new FakeClock();
     const { sink, bridge } = setUp({ clock, drainIdleMs: 1_000 });

@@ -10,12 +10,12 @@ import {
   type Outcome,
 } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { ASKED, batch, contextWith, enriched, LookupBatch, never, openOutput, type Reply } from "./looking.ts";
+import { batch, CONFIG, contextWith, enriched, FakeEndpoint, never, openOutput, type Reply } from "./setup.ts";
 
 const HUGE = "123456789012345678901234567890.10";
 
-async function outcomesFor(answer: Reply): Promise<readonly Outcome[] | undefined> {
-  const { publisher } = await openOutput(ASKED, { asked: new LookupBatch(() => answer) });
+async function outcomesFor(response: Reply): Promise<readonly Outcome[] | undefined> {
+  const { publisher } = await openOutput(CONFIG, { remote: new FakeEndpoint(() => response) });
   return publisher.send(batch("{}"), never);
 }
 
@@ -27,18 +27,20 @@ describe("a response", () => {
     ["JSON, byte for byte", `{"n":1.0,"big":${HUGE},"e":"\\u00e4\\/"}`, `{"n":1.0,"big":${HUGE},"e":"\\u00e4\\/"}`],
     ["a number", "1e400", "1e400"],
     [
-      "without the blanks between its tokens",
+      "without the whitespace between its tokens",
       ' {\n "a b" : [ 1 ,\t2 ],\r\n"\\" " : " }" } ',
       '{"a b":[1,2],"\\" ":" }"}',
     ],
-    ["keys twice and hostile keys as they are", '{"__proto__":1,"a":1,"a":2}', '{"__proto__":1,"a":1,"a":2}'],
+    ["duplicate and hostile keys unchanged", '{"__proto__":1,"a":1,"a":2}', '{"__proto__":1,"a":1,"a":2}'],
     ["text as a JSON string", 'no "json"\n', '"no \\"json\\"\\n"'],
-    ["half JSON as a JSON string", '{"a":', '"{\\"a\\":"'],
-    ["JSON and more as a JSON string", "{} {}", '"{} {}"'],
+    ["truncated JSON as a JSON string", '{"a":', '"{\\"a\\":"'],
+    ["JSON with trailing data as a JSON string", "{} {}", '"{} {}"'],
     ["nothing as null", "", "null"],
     ["null", " null ", "null"],
-  ])("is written: %s", async (_, answer, written) => {
-    expect(await enriched(ASKED, new LookupBatch(() => answer), '{"id":1}')).toEqual([`{"id":1,"user":${written}}`]);
+  ])("is written: %s", async (_, response, written) => {
+    expect(await enriched(CONFIG, new FakeEndpoint(() => response), '{"id":1}')).toEqual([
+      `{"id":1,"user":${written}}`,
+    ]);
   });
 
   it.each([
@@ -49,8 +51,8 @@ describe("a response", () => {
     ["text", "true"],
     ["", "false"],
     ["null", "false"],
-  ])("%j is found: %s", async (answer, found) => {
-    const { publisher, sink } = await openOutput(ASKED, { asked: new LookupBatch(() => answer) });
+  ])("%j is found: %s", async (response, found) => {
+    const { publisher, sink } = await openOutput(CONFIG, { remote: new FakeEndpoint(() => response) });
     await publisher.send(batch(new Message("{}", new Map([["k", "v"]]))), never);
     expect([...sink.messages[0]!.metadata]).toEqual([
       ["k", "v"],
@@ -62,11 +64,11 @@ describe("a response", () => {
 
 describe("the HTTP status of a response", () => {
   it.each([200, 204, 299, "abc", ""])("%s: the response is used", async (code) => {
-    expect(await enriched(ASKED, new LookupBatch(() => status(code)), "{}")).toEqual(['{"user":{"a":1}}']);
+    expect(await enriched(CONFIG, new FakeEndpoint(() => status(code)), "{}")).toEqual(['{"user":{"a":1}}']);
   });
 
   it("404: nothing was found", async () => {
-    expect(await enriched(ASKED, new LookupBatch(() => status(404)), "{}")).toEqual(['{"user":null}']);
+    expect(await enriched(CONFIG, new FakeEndpoint(() => status(404)), "{}")).toEqual(['{"user":null}']);
   });
 
   it.each([
@@ -103,20 +105,20 @@ describe("an endpoint that returns no response", () => {
   });
 
   it("only records the request in a dry run: nothing was found", async () => {
-    const asked = new LookupBatch(() => undefined);
-    const context = contextWith({ asked });
+    const remote = new FakeEndpoint(() => undefined);
+    const context = contextWith({ remote });
     context.local("mqb:dry-run", () => true);
-    const { publisher, sink } = await openOutput(ASKED, { asked }, context);
+    const { publisher, sink } = await openOutput(CONFIG, { remote }, context);
     await publisher.send(batch("{}"), never);
-    expect([asked.texts, sink.messages.map((message) => message.text())]).toEqual([["{}"], ['{"user":null}']]);
+    expect([remote.texts, sink.messages.map((message) => message.text())]).toEqual([["{}"], ['{"user":null}']]);
   });
 
   it("filters the request out: nothing was found", async () => {
-    expect(await enriched(ASKED, new LookupBatch(() => FILTERED), "{}")).toEqual(['{"user":null}']);
+    expect(await enriched(CONFIG, new FakeEndpoint(() => FILTERED), "{}")).toEqual(['{"user":null}']);
   });
 
   it.each(["retryable", "permanent", "connection", "config"] as const)(
-    "fails with %s: the kind stays",
+    "fails with %s: the kind is preserved",
     async (kind) => {
       const error = new MqbError("MQB_TEST", kind, "no");
       const [outcome] = (await outcomesFor(failed(error)))!;
@@ -125,19 +127,19 @@ describe("an endpoint that returns no response", () => {
   );
 
   it("throws: only the messages of that batch fail", async () => {
-    const asked = new LookupBatch((request) => {
+    const remote = new FakeEndpoint((request) => {
       if (request.text() === "{}") throw new MqbError("MQB_TEST", "connection", "gone");
       return "1";
     });
-    const { publisher, sink } = await openOutput(ASKED, { asked });
+    const { publisher, sink } = await openOutput(CONFIG, { remote });
     expect(codesOf(await publisher.send(batch('{"a":1}', "{}"), never))).toEqual([undefined, "MQB_TEST"]);
     expect(sink.messages.map((message) => message.text())).toEqual(['{"a":1,"user":1}']);
   });
 
   it("returns too many outcomes: treated as a connection error", async () => {
-    const asked = new LookupBatch(() => "1");
-    asked.send = async () => [ACCEPTED, ACCEPTED];
-    const { publisher } = await openOutput(ASKED, { asked });
+    const remote = new FakeEndpoint(() => "1");
+    remote.send = async () => [ACCEPTED, ACCEPTED];
+    const { publisher } = await openOutput(CONFIG, { remote });
     expect(codesOf(await publisher.send(batch("{}"), never))).toEqual(["MQB_LOOKUP_OUTCOMES"]);
   });
 });

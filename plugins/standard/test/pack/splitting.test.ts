@@ -3,8 +3,8 @@ import { lineBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { packed } from "./setup.ts";
 
-const counts = async (...given: Parameters<typeof packed>) =>
-  (await packed(...given)).map(({ metadata }) => metadata.get("mqb.pack.count"));
+const counts = async (...args: Parameters<typeof packed>) =>
+  (await packed(...args)).map(({ metadata }) => metadata.get("mqb.pack.count"));
 
 it("packs as many messages as allowed, and the rest into a last one", async () => {
   expect(await counts(lineBatch(10), { max_messages: 4 })).toEqual(["4", "4", "2"]);

@@ -1,8 +1,8 @@
 import { ACCEPTED, DEAD_LETTERED, type Message } from "@mqb/core/plugin";
 import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { busy, cut, rejected } from "../failures.ts";
-import { NEVER } from "../opened.ts";
+import { busy, connectionLost, rejected } from "../failures.ts";
+import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const OUTAGE = 10;
@@ -10,9 +10,9 @@ const LIMITS = [{ stop_after: 3 }, { stop_window: 100, stop_threshold: 3 }];
 
 it.each([
   ["fails as a whole", LIMITS[0]!, true, busy],
-  ["fails as a whole", LIMITS[1]!, true, cut],
-  ["refuses each letter", LIMITS[0]!, false, busy],
-  ["refuses each letter", LIMITS[1]!, false, busy],
+  ["fails as a whole", LIMITS[1]!, true, connectionLost],
+  ["rejects each letter", LIMITS[0]!, false, busy],
+  ["rejects each letter", LIMITS[1]!, false, busy],
 ])("an endpoint that %s for a while does not use up %j", async (_, limits, thrown, error) => {
   const { sink, letters, publisher } = await setUp(limits);
   sink.failWhen(() => rejected);

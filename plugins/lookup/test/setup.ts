@@ -10,20 +10,20 @@ export const never = new AbortController().signal;
 export type Reply = string | Message | Outcome | undefined;
 
 /** A fake lookup endpoint that responds immediately unless it is held. */
-export class LookupBatch implements Publisher {
+export class FakeEndpoint implements Publisher {
   /** Every batch of requests, in order. */
   readonly sends: MessageBatch[] = [];
   inFlight = 0;
   maxInFlight = 0;
   closes = 0;
   flushes = 0;
-  answer: (request: Message) => Reply;
+  respond: (request: Message) => Reply;
   private gate: Promise<void> | undefined;
   private open: (() => void) | undefined;
   private readonly waiters: { readonly count: number; readonly resolve: () => void }[] = [];
 
-  constructor(answer: (request: Message) => Reply) {
-    this.answer = answer;
+  constructor(respond: (request: Message) => Reply) {
+    this.respond = respond;
   }
 
   get requests(): Message[] {
@@ -58,7 +58,7 @@ export class LookupBatch implements Publisher {
     for (const { count, resolve } of this.waiters) if (this.sends.length >= count) resolve();
     await this.gate;
     this.inFlight--;
-    return Array.from(batch, (request) => outcomeOf(this.answer(request)));
+    return Array.from(batch, (request) => outcomeOf(this.respond(request)));
   }
 
   async flush(): Promise<void> {
@@ -82,7 +82,7 @@ export interface Opened {
   readonly context: FakeContext;
 }
 
-/** Endpoints by their configuration key: `{ asked: {} }`. */
+/** Endpoints by their configuration key: `{ remote: {} }`. */
 export type Endpoints = Readonly<Record<string, Publisher>>;
 
 export function contextWith(endpoints: Endpoints): FakeContext {
@@ -91,7 +91,7 @@ export function contextWith(endpoints: Endpoints): FakeContext {
 }
 
 export async function openOutput(
-  config: Written,
+  config: TestConfig,
   endpoints: Endpoints,
   context = contextWith(endpoints),
 ): Promise<Opened> {
@@ -101,12 +101,12 @@ export async function openOutput(
 }
 
 /** Endpoints of a test have no types. */
-export type Written = Omit<LookupConfig, "from" | "entries"> & {
+export type TestConfig = Omit<LookupConfig, "from" | "entries"> & {
   readonly from?: unknown;
   readonly entries?: readonly unknown[];
 };
 
-export const ASKED = { from: { asked: {} }, into: "user" };
+export const CONFIG = { from: { remote: {} }, into: "user" };
 
 export function batch(...payloads: readonly (string | Message)[]): MessageBatch {
   return batchOf(payloads.map((one) => (typeof one === "string" ? new Message(one) : one)));
@@ -117,8 +117,8 @@ export function lines(...payloads: readonly string[]): MessageBatch {
 }
 
 /** Sends one batch of payloads and returns what reached the sink. */
-export async function enriched(config: Written, asked: Publisher, ...payloads: string[]): Promise<string[]> {
-  const { publisher, sink } = await openOutput(config, { asked });
+export async function enriched(config: TestConfig, remote: Publisher, ...payloads: string[]): Promise<string[]> {
+  const { publisher, sink } = await openOutput(config, { remote });
   await publisher.send(lines(...payloads), never);
   return sink.messages.map((message) => message.text());
 }

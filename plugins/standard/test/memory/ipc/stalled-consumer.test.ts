@@ -2,15 +2,15 @@ import { once } from "node:events";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { eventually, FakeClock, isPending, recordingLogger, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { NEVER } from "../../opened.ts";
-import { failure, Socketed, settle, take, text } from "./setup.ts";
+import { NEVER } from "../../setup.ts";
+import { failure, SocketFixture, settle, take, text } from "./setup.ts";
 
 describe("a consumer that does not read", () => {
   const big = () => batchOf(Array.from({ length: 100 }, () => new Message(Buffer.alloc(64 * 1024))));
 
   it("makes a send wait until it reads", async () => {
-    await using at = await Socketed.make();
-    const { connections, server } = await at.deaf();
+    await using at = await SocketFixture.create();
+    const { connections, server } = await at.unresponsive();
     const connected = once(server, "connection");
     const publisher = await at.publisher();
     await connected;
@@ -21,8 +21,8 @@ describe("a consumer that does not read", () => {
   });
 
   it("causes one warning per stall, after five seconds", async () => {
-    await using at = await Socketed.make();
-    const { connections, server } = await at.deaf();
+    await using at = await SocketFixture.create();
+    const { connections, server } = await at.unresponsive();
     const clock = new FakeClock();
     const log = recordingLogger();
     const connected = once(server, "connection");
@@ -40,18 +40,18 @@ describe("a consumer that does not read", () => {
   });
 
   it("lets a send be aborted, which closes the connection", async () => {
-    await using at = await Socketed.make();
-    const { connections, server } = await at.deaf();
+    await using at = await SocketFixture.create();
+    const { connections, server } = await at.unresponsive();
     const connected = once(server, "connection");
     const publisher = await at.publisher();
     await connected;
     const stop = new AbortController();
-    const given = failure(publisher.send(big(), stop.signal));
-    const behind = failure(publisher.send(text("behind"), NEVER));
-    expect(await isPending(given, 100)).toBe(true);
+    const aborted = failure(publisher.send(big(), stop.signal));
+    const queued = failure(publisher.send(text("behind"), NEVER));
+    expect(await isPending(aborted, 100)).toBe(true);
     stop.abort();
-    expect(await within(given, "the send")).toBe("MQB_ABORTED");
-    expect(await within(behind, "the send behind it")).toBe("MQB_CONNECTION_LOST");
+    expect(await within(aborted, "the send")).toBe("MQB_ABORTED");
+    expect(await within(queued, "the queued send")).toBe("MQB_CONNECTION_LOST");
     expect(await failure(publisher.send(text("later"), NEVER))).toBe("MQB_CONNECTION_LOST");
     expect(publisher.status?.().healthy).toBe(false);
     const ended = once(connections[0]!, "end");
@@ -60,8 +60,8 @@ describe("a consumer that does not read", () => {
   });
 
   it("lets the publisher be closed", async () => {
-    await using at = await Socketed.make();
-    const { server } = await at.deaf();
+    await using at = await SocketFixture.create();
+    const { server } = await at.unresponsive();
     const connected = once(server, "connection");
     const publisher = await at.publisher();
     await connected;
@@ -72,8 +72,8 @@ describe("a consumer that does not read", () => {
   });
 
   it("fails all incomplete sends if it disappears", async () => {
-    await using at = await Socketed.make();
-    const { connections, server } = await at.deaf();
+    await using at = await SocketFixture.create();
+    const { connections, server } = await at.unresponsive();
     const connected = once(server, "connection");
     const publisher = await at.publisher();
     await connected;
@@ -84,7 +84,7 @@ describe("a consumer that does not read", () => {
   });
 
   it("applies backpressure after a small read-ahead", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const consumer = await at.consumer();
     const publisher = await at.publisher();
     const sent: Promise<unknown>[] = [];
@@ -99,7 +99,7 @@ describe("a consumer that does not read", () => {
   });
 
   it("reads at most `capacity` batches ahead", async () => {
-    await using at = await Socketed.make();
+    await using at = await SocketFixture.create();
     const consumer = await at.consumer({ capacity: 2 });
     const publisher = await at.publisher();
     for (let i = 0; i < 6; i++) void publisher.send(batchOf([new Message(Buffer.alloc(100 * 1024))]), NEVER);

@@ -1,11 +1,11 @@
 import { batchOf } from "@mqb/core/plugin";
 import { within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { NEVER } from "../opened.ts";
+import { NEVER } from "../setup.ts";
 import { message, payloads, setUp } from "./setup.ts";
 
-it.each(["the time of a group is over", "its signal aborts"])(
-  "over a source that takes nothing back, leaves no read open when %s, and loses nothing of it",
+it.each(["a group times out", "its signal aborts"])(
+  "leaves no read pending and loses nothing when %s, if the source does not redeliver",
   async (when) => {
     const { clock, source, consumer, receive } = await setUp({}, { below: { redelivery: "none" } });
     source.push([message("x", "1")]);
@@ -21,7 +21,7 @@ it.each(["the time of a group is over", "its signal aborts"])(
     await source.received(2);
     if (when === "its signal aborts") stop.abort();
     else await clock.advance(300);
-    await within(waiting, "it answers");
+    await within(waiting, "it returns");
     expect([source.lastSignal!.aborted, consumer.status!().details]).toMatchObject([true, { open_messages: 2 }]);
     source.push([message("y", "3")]);
     const joined: string[] = [];
@@ -30,7 +30,7 @@ it.each(["the time of a group is over", "its signal aborts"])(
   },
 );
 
-it("over a source that requeues, its read stays open", async () => {
+it("keeps its read pending if the source redelivers", async () => {
   const { clock, source, consumer, receive } = await setUp();
   source.push([message("x", "1")]);
   await receive();
