@@ -44,13 +44,13 @@ export class Codings {
 
   async encode(bytes: Uint8Array, codec: CodecName): Promise<Buffer> {
     if (codec === "gzip") return gzipAsync(bytes);
-    const whole = {
+    const payloads = {
       bytes: Buffer.from(bytes),
       starts: Uint32Array.of(0),
       ends: Uint32Array.of(bytes.length),
       count: 1,
     };
-    const out = await (await this.codec(codec)).compress(whole);
+    const out = await (await this.codec(codec)).compress(payloads);
     return Buffer.from(out.bytes.subarray(out.starts[0]!, out.ends[0]!));
   }
 

@@ -34,10 +34,10 @@ export const codecErrors = defineErrors("MQB_CODECS", {
     message: (p) => `the ${p.codec} data decompresses to more than ${p.limit} bytes`,
     hint: "raise max_decompressed_bytes, if such payloads are expected",
   }),
-  RATIO_TOO_HIGH: errorRow<{ codec: string; size: number; ratio: number; free: number }>({
+  RATIO_TOO_HIGH: errorRow<{ codec: string; size: number; ratio: number; exemptBytes: number }>({
     kind: "permanent",
     message: (p) =>
-      `${p.size} bytes of ${p.codec} data decompress to more than ${p.free} bytes and more than ${p.ratio} times their size`,
+      `${p.size} bytes of ${p.codec} data decompress to more than ${p.exemptBytes} bytes and more than ${p.ratio} times their size`,
     hint: "it looks like a decompression bomb; raise max_ratio, if such payloads are expected",
   }),
   NO_CODEC: errorRow<{ codec: string; package: string }>({

@@ -1,13 +1,25 @@
 import { availableParallelism } from "node:os";
 import type { TransformOptions } from "node:stream";
-import { crc32, createGunzip, type Gunzip, gzip, inflateRawSync, type ZlibOptions } from "node:zlib";
+import {
+  crc32,
+  createGunzip,
+  type Gunzip,
+  gunzipSync,
+  gzip,
+  gzipSync,
+  inflateRawSync,
+  type ZlibOptions,
+} from "node:zlib";
 import type { Compressor, Decompressor } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
+import type { GrowingBuffer } from "./growing-buffer.ts";
+import { allowedBytes, type DecompressionLimits, limitError } from "./limits.ts";
+import { compressEach, PAYLOAD, type PayloadCodec, type Payloads } from "./payload-codec.ts";
 
 const MEMBER_MIN = 64 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 
-/** gzip in libuv's thread pool. A large batch becomes several members, so that every core takes part. */
+/** gzip in libuv's thread pool. A large batch becomes several members, which are compressed in parallel. */
 export class GzipCompressor implements Compressor {
   private readonly parallel = Math.min(4, availableParallelism());
 
@@ -44,7 +56,7 @@ export class GzipDecompressor implements Decompressor {
   /** The current stream reached padding or the end of input. */
   private ended = false;
   /** The last chunk written to the current stream. */
-  private last: Buffer = NOTHING;
+  private last: Buffer = EMPTY;
   /** Valid output that zlib discarded because of later corruption. */
   private salvaged: Buffer[] = [];
 
@@ -67,7 +79,7 @@ export class GzipDecompressor implements Decompressor {
       if (this.failure) throw this.failure;
       if (this.ended && this.last.length > 0) {
         const rest = this.last.subarray(this.last.length - (this.pushed - this.base - this.stream.bytesWritten));
-        this.last = NOTHING;
+        this.last = EMPTY;
         this.continueAfterEnd(rest);
       } else if (!this.writing) return undefined;
       else
@@ -104,7 +116,7 @@ export class GzipDecompressor implements Decompressor {
     });
     stream.on("error", (error) => {
       if (stream !== this.stream) return;
-      this.failed(error);
+      this.handleError(error);
       signal();
     });
   }
@@ -137,7 +149,7 @@ export class GzipDecompressor implements Decompressor {
     this.write(bytes.subarray(at));
   }
 
-  private failed(error: NodeJS.ErrnoException): void {
+  private handleError(error: NodeJS.ErrnoException): void {
     this.writing = false;
     if (error.code === "Z_BUF_ERROR") {
       this.failure = codecErrors.TRUNCATED({
@@ -149,13 +161,13 @@ export class GzipDecompressor implements Decompressor {
     } else if (!this.isGzip)
       this.failure = codecErrors.WRONG_CODEC({ source: this.source, codec: "gzip" }, { cause: error });
     else {
-      const given = this.pushed - this.base;
+      const streamInput = this.pushed - this.base;
       // If the stream started with this chunk, its complete members can be recovered.
-      const whole = given === this.last.length ? wholeMembers(this.last) : undefined;
-      if (whole) this.salvaged = whole.decoded;
-      const offset = this.pushed - this.last.length + (whole?.end ?? 0);
-      const isOther = whole && whole.end > 0 && this.last[whole.end] !== 0x1f;
-      this.failure = isOther
+      const recovered = streamInput === this.last.length ? decodeCompleteMembers(this.last) : undefined;
+      if (recovered) this.salvaged = recovered.decoded;
+      const offset = this.pushed - this.last.length + (recovered?.end ?? 0);
+      const isTrailingData = recovered && recovered.end > 0 && this.last[recovered.end] !== 0x1f;
+      this.failure = isTrailingData
         ? this.trailingData(offset)
         : codecErrors.CORRUPT({ source: this.source, offset, codec: "gzip", reason: error.message }, { cause: error });
     }
@@ -173,22 +185,22 @@ export class GzipDecompressor implements Decompressor {
   }
 }
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 const SALVAGE_MAX = 64 * 1024 * 1024;
 
 /** Decodes the leading valid members and returns their end offset. */
-function wholeMembers(bytes: Buffer): { readonly decoded: Buffer[]; readonly end: number } {
+function decodeCompleteMembers(bytes: Buffer): { readonly decoded: Buffer[]; readonly end: number } {
   const decoded: Buffer[] = [];
   let end = 0;
-  for (let room = SALVAGE_MAX; room > 0; ) {
+  for (let remaining = SALVAGE_MAX; remaining > 0; ) {
     try {
-      const options = { info: true, maxOutputLength: room } as const;
+      const options = { info: true, maxOutputLength: remaining } as const;
       const start = end + headerLength(bytes.subarray(end));
       const { buffer, engine } = inflateRawSync(bytes.subarray(start), options) as unknown as Inflated;
       const tail = start + engine.bytesWritten;
       if (crc32(buffer) !== bytes.readUInt32LE(tail) || buffer.length !== bytes.readUInt32LE(tail + 4)) break;
       decoded.push(buffer);
-      room -= buffer.length;
+      remaining -= buffer.length;
       end = tail + 8;
     } catch {
       break;
@@ -202,7 +214,7 @@ interface Inflated {
   readonly engine: { readonly bytesWritten: number };
 }
 
-/** Throws a RangeError where the header does not end within the bytes. */
+/** Throws a RangeError if the header is incomplete. */
 function headerLength(bytes: Buffer): number {
   if (bytes.readUInt16LE(0) !== 0x8b1f) throw new RangeError("no member begins here");
   const flags = bytes.readUInt8(3);
@@ -215,4 +227,60 @@ function headerLength(bytes: Buffer): number {
     at = zero + 1;
   }
   return flags & 2 ? at + 2 : at;
+}
+
+const MIN_CHUNK = 256;
+const MAX_CHUNK = 256 * 1024;
+/** Header and trailer of a member. */
+const MEMBER_OVERHEAD = 18;
+
+/** Synchronous gzip: for typical payloads, the thread pool costs more than the compression. */
+export class GzipPayloads implements PayloadCodec {
+  async compress(payloads: Payloads): Promise<Payloads> {
+    return compressEach(payloads, (payload) => gzipSync(payload, zlibOptions(payload.length)));
+  }
+
+  decompress(bytes: Buffer, start: number, end: number, limits: DecompressionLimits, out: GrowingBuffer): void {
+    const payload = bytes.subarray(start, end);
+    const allowed = allowedBytes(payload.length, limits);
+    let decompressed: Inflated;
+    try {
+      decompressed = gunzipSync(payload, {
+        info: true,
+        chunkSize: chunkSizeFor(payload, allowed),
+        maxOutputLength: Math.max(1, allowed),
+      }) as unknown as Inflated;
+    } catch (cause) {
+      throw toCodecError(payload, limits, cause);
+    }
+    if (decompressed.buffer.length > allowed) throw limitError("gzip", payload.length, limits);
+    // zlib stops at zero padding after a member and ignores the rest.
+    const rest = payload.subarray(decompressed.engine.bytesWritten);
+    if (payload.length === 0 || rest.some((byte) => byte !== 0)) throw toCodecError(payload, limits);
+    out.append(decompressed.buffer);
+  }
+}
+
+/** Allocation dominates for short payloads, so size the zlib state for one block. */
+function zlibOptions(length: number): { windowBits?: number; memLevel?: number; chunkSize?: number } {
+  if (length > 16 * 1024) return {};
+  const bits = Math.max(9, 32 - Math.clz32(length));
+  return { windowBits: bits, memLevel: bits - 6, chunkSize: Math.max(MIN_CHUNK, length + MEMBER_OVERHEAD) };
+}
+
+/** The last four bytes declare the decompressed size. A false value costs at most a few chunks. */
+function chunkSizeFor(payload: Buffer, allowed: number): number {
+  const declared = payload.length < MEMBER_OVERHEAD ? 0 : payload.readUInt32LE(payload.length - 4);
+  return Math.max(MIN_CHUNK, Math.min(declared + 1, allowed + 1, MAX_CHUNK));
+}
+
+function toCodecError(payload: Buffer, limits: DecompressionLimits, cause?: unknown): Error {
+  const { code, message } = (cause ?? {}) as Partial<NodeJS.ErrnoException>;
+  if (code === "ERR_BUFFER_TOO_LARGE") return limitError("gzip", payload.length, limits);
+  if (payload.length > 0 && (payload[0] !== 0x1f || (payload.length > 1 && payload[1] !== 0x8b)))
+    return codecErrors.WRONG_CODEC({ source: PAYLOAD, codec: "gzip" }, { cause });
+  if (payload.length === 0 || code === "Z_BUF_ERROR")
+    return codecErrors.TRUNCATED({ source: PAYLOAD, codec: "gzip", missing: "a member" });
+  const reason = message ?? "unexpected data follows the last member";
+  return codecErrors.CORRUPT({ source: PAYLOAD, codec: "gzip", reason }, { cause });
 }

@@ -1,8 +1,8 @@
 /** A FIFO byte queue over input chunks. */
 export class InputQueue {
-  /** Offset in the whole input of the first byte held. */
+  /** The input offset of the first buffered byte. */
   offset = 0;
-  /** Bytes held. */
+  /** The number of buffered bytes. */
   length = 0;
   private chunks: Buffer[] = [];
 
@@ -12,11 +12,11 @@ export class InputQueue {
     this.length += bytes.length;
   }
 
-  /** The first `count` bytes without taking them; undefined when there are fewer. Valid until the next `push`. */
+  /** The first `count` bytes without consuming them; undefined when there are fewer. Valid until the next `push`. */
   peek(count: number): Buffer | undefined {
     if (this.length < count) return undefined;
     if (this.chunks[0] === undefined) return Buffer.alloc(0);
-    if (this.chunks[0].length < count) this.gather(count);
+    if (this.chunks[0].length < count) this.coalesce(count);
     return this.chunks[0].subarray(0, count);
   }
 
@@ -25,12 +25,12 @@ export class InputQueue {
     if (this.length < at + count) return undefined;
     const out = Buffer.allocUnsafe(count);
     let skip = at;
-    let filled = 0;
+    let copied = 0;
     for (const chunk of this.chunks) {
-      if (filled === count) break;
+      if (copied === count) break;
       if (skip >= chunk.length) skip -= chunk.length;
       else {
-        filled += chunk.copy(out, filled, skip);
+        copied += chunk.copy(out, copied, skip);
         skip = 0;
       }
     }
@@ -39,16 +39,16 @@ export class InputQueue {
 
   /** Discards up to `count` bytes and returns the number discarded. */
   drop(count: number): number {
-    let left = Math.min(count, this.length);
-    const dropped = left;
-    while (left > 0) {
+    let remaining = Math.min(count, this.length);
+    const dropped = remaining;
+    while (remaining > 0) {
       const first = this.chunks[0]!;
-      if (first.length > left) {
-        this.chunks[0] = first.subarray(left);
+      if (first.length > remaining) {
+        this.chunks[0] = first.subarray(remaining);
         break;
       }
       this.chunks.shift();
-      left -= first.length;
+      remaining -= first.length;
     }
     this.length -= dropped;
     this.offset += dropped;
@@ -69,7 +69,7 @@ export class InputQueue {
   }
 
   /** Joins just enough chunks that the first holds `count` bytes. */
-  private gather(count: number): void {
+  private coalesce(count: number): void {
     let size = 0;
     let used = 0;
     while (size < count) size += this.chunks[used++]!.length;

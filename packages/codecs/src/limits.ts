@@ -22,7 +22,7 @@ export function limitError(codec: string, size: number, limits: DecompressionLim
   if (allowedBytes(size, limits) === limits.maxBytes) {
     return codecErrors.OUTPUT_TOO_LARGE({ codec, limit: limits.maxBytes });
   }
-  return codecErrors.RATIO_TOO_HIGH({ codec, size, ratio: limits.maxRatio, free: RATIO_EXEMPT_BYTES });
+  return codecErrors.RATIO_TOO_HIGH({ codec, size, ratio: limits.maxRatio, exemptBytes: RATIO_EXEMPT_BYTES });
 }
 
 /** Decompresses a payload, holding at most one chunk beyond the limit. */

@@ -2,19 +2,21 @@ import type { XXHash, XXHashAPI } from "xxhash-wasm";
 import { type Compressor, memberChunks, type SyncDecompressor } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
 import { InputQueue } from "./input-queue.ts";
-import { type Lz4, loadLz4 } from "./libraries.ts";
+import { type Lz4, loadLz4, loadXxhash } from "./libraries.ts";
+import { decompressBounded } from "./limits.ts";
+import { compressEach, PAYLOAD, type PayloadCodec } from "./payload-codec.ts";
 
 export async function loadLz4Compressor(): Promise<Compressor> {
   const native = await loadLz4();
   const compress = async (chunk: Buffer): Promise<Buffer> =>
-    chunk.length < SMALL ? native.compressFrameSync(chunk) : native.compressFrame(chunk);
+    chunk.length < MIN_ASYNC_BYTES ? native.compressFrameSync(chunk) : native.compressFrame(chunk);
   return { compress: (bytes) => Promise.all(memberChunks(bytes).map(compress)) };
 }
 
-const FRAME = 0x184d2204;
-/** Below this, handing over to another thread costs more than it saves. */
-const SMALL = 16 * 1024;
-const HISTORY = 64 * 1024;
+const LZ4_MAGIC = 0x184d2204;
+/** For smaller input, the thread pool costs more than the compression. */
+const MIN_ASYNC_BYTES = 16 * 1024;
+const HISTORY_BYTES = 64 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 
 interface Frame {
@@ -89,7 +91,7 @@ export class Lz4Decompressor implements SyncDecompressor {
   private header(): Buffer | undefined {
     if (this.skip > 0) {
       this.skip -= this.input.drop(this.skip);
-      return this.skip > 0 ? undefined : NOTHING;
+      return this.skip > 0 ? undefined : EMPTY;
     }
     this.input.dropZeros();
     const head = this.input.peek(4);
@@ -100,9 +102,9 @@ export class Lz4Decompressor implements SyncDecompressor {
       if (size === undefined) return undefined;
       this.skip = size.readUInt32LE(4);
       this.input.drop(8);
-      return NOTHING;
+      return EMPTY;
     }
-    if (magic !== FRAME) {
+    if (magic !== LZ4_MAGIC) {
       if (this.input.offset === 0) throw codecErrors.WRONG_CODEC({ source: this.source, codec: "lz4" });
       throw this.corrupt("unexpected data follows the last frame");
     }
@@ -110,11 +112,11 @@ export class Lz4Decompressor implements SyncDecompressor {
     if (flags === undefined) return undefined;
     const flg = flags[4]!;
     const size = 7 + (flg & 8 ? 8 : 0) + (flg & 1 ? 4 : 0);
-    const whole = this.input.peek(size);
-    if (whole === undefined) return undefined;
-    const blockSize = (whole[5]! >> 4) & 7;
+    const data = this.input.peek(size);
+    if (data === undefined) return undefined;
+    const blockSize = (data[5]! >> 4) & 7;
     if (flg >> 6 !== 1 || blockSize < 4) throw this.corrupt("its header is of an unknown version");
-    if (((this.xxhash.h32Raw(whole.subarray(4, size - 1)) >> 8) & 0xff) !== whole[size - 1])
+    if (((this.xxhash.h32Raw(data.subarray(4, size - 1)) >> 8) & 0xff) !== data[size - 1])
       throw this.corrupt("its header's checksum does not match");
     if (flg & 1) throw this.corrupt("it needs a dictionary");
     this.frame = {
@@ -123,9 +125,9 @@ export class Lz4Decompressor implements SyncDecompressor {
       blockMax: 1 << (8 + 2 * blockSize),
       checksum: flg & 4 ? this.xxhash.create32() : undefined,
     };
-    this.history = NOTHING;
+    this.history = EMPTY;
     this.input.drop(size);
-    return NOTHING;
+    return EMPTY;
   }
 
   private block(frame: Frame): Buffer | undefined {
@@ -134,15 +136,15 @@ export class Lz4Decompressor implements SyncDecompressor {
     if (word === 0) return this.endOfFrame(frame);
     const size = word & 0x7fffffff;
     if (size > frame.blockMax) throw this.corrupt(`a block of ${size} bytes in a frame of ${frame.blockMax}`);
-    const whole = this.input.peek(4 + size + (frame.blockChecksums ? 4 : 0));
-    if (whole === undefined) return undefined;
-    const block = whole.subarray(4, 4 + size);
-    if (frame.blockChecksums && this.xxhash.h32Raw(block) !== whole.readUInt32LE(4 + size))
+    const data = this.input.peek(4 + size + (frame.blockChecksums ? 4 : 0));
+    if (data === undefined) return undefined;
+    const block = data.subarray(4, 4 + size);
+    if (frame.blockChecksums && this.xxhash.h32Raw(block) !== data.readUInt32LE(4 + size))
       throw this.corrupt("a block's checksum does not match");
     const chunk = word === size ? this.decode(block, frame) : Buffer.from(block);
     frame.checksum?.update(chunk);
-    if (!frame.independent) this.remember(chunk);
-    this.input.drop(whole.length);
+    if (!frame.independent) this.updateHistory(chunk);
+    this.input.drop(data.length);
     return chunk;
   }
 
@@ -160,23 +162,23 @@ export class Lz4Decompressor implements SyncDecompressor {
     }
   }
 
-  private remember(chunk: Buffer): void {
-    if (chunk.length >= HISTORY) this.history = chunk.subarray(chunk.length - HISTORY);
+  private updateHistory(chunk: Buffer): void {
+    if (chunk.length >= HISTORY_BYTES) this.history = chunk.subarray(chunk.length - HISTORY_BYTES);
     else {
-      const keep = Math.min(this.history.length, HISTORY - chunk.length);
+      const keep = Math.min(this.history.length, HISTORY_BYTES - chunk.length);
       this.history = Buffer.concat([this.history.subarray(this.history.length - keep), chunk]);
     }
   }
 
   private endOfFrame(frame: Frame): Buffer | undefined {
     const size = frame.checksum ? 8 : 4;
-    const whole = this.input.peek(size);
-    if (whole === undefined) return undefined;
-    if (frame.checksum && frame.checksum.digest() !== whole.readUInt32LE(4))
+    const data = this.input.peek(size);
+    if (data === undefined) return undefined;
+    if (frame.checksum && frame.checksum.digest() !== data.readUInt32LE(4))
       throw this.corrupt("the content's checksum does not match");
     this.input.drop(size);
     this.frame = undefined;
-    return NOTHING;
+    return EMPTY;
   }
 
   private corrupt(reason: string): Error {
@@ -188,4 +190,16 @@ export class Lz4Decompressor implements SyncDecompressor {
   }
 }
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
+
+/** Loads a codec that stores each payload as one lz4 frame. */
+export async function loadLz4Payloads(): Promise<PayloadCodec> {
+  const [lz4, xxhash] = await Promise.all([loadLz4(), loadXxhash()]);
+  return {
+    compress: async (payloads) => compressEach(payloads, (payload) => lz4.compressFrameSync(payload)),
+    decompress(bytes, start, end, limits, out) {
+      if (start === end) throw codecErrors.TRUNCATED({ source: PAYLOAD, codec: "lz4", missing: "a frame" });
+      decompressBounded(new Lz4Decompressor(PAYLOAD, lz4, xxhash), "lz4", bytes.subarray(start, end), limits, out);
+    },
+  };
+}

@@ -1,12 +1,9 @@
 import type { CodecName, Compressor, Decompressor } from "./codec.ts";
-import { GzipCompressor, GzipDecompressor } from "./gzip.ts";
-import { GzipPayloads } from "./gzip-payloads.ts";
+import { GzipCompressor, GzipDecompressor, GzipPayloads } from "./gzip.ts";
 import { loadLz4, loadXxhash } from "./libraries.ts";
-import { Lz4Decompressor, loadLz4Compressor } from "./lz4.ts";
-import { loadLz4Payloads } from "./lz4-payloads.ts";
+import { Lz4Decompressor, loadLz4Compressor, loadLz4Payloads } from "./lz4.ts";
 import type { PayloadCodec } from "./payload-codec.ts";
-import { loadZstdCompressor, loadZstdDecoders, ZstdDecompressor } from "./zstd.ts";
-import { loadZstdPayloads } from "./zstd-payloads.ts";
+import { loadZstdCompressor, loadZstdDecoders, loadZstdPayloads, ZstdDecompressor } from "./zstd.ts";
 
 /** Loads a codec's compressor. Rejects with a `config` error when its package cannot be loaded. */
 export async function openCompressor(codec: CodecName): Promise<Compressor> {

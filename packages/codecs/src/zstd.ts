@@ -4,13 +4,15 @@ import { type Compressor, memberChunks, type SyncDecompressor } from "./codec.ts
 import { codecErrors } from "./errors.ts";
 import { InputQueue } from "./input-queue.ts";
 import { loadXxhash, loadZstd, type Zstd } from "./libraries.ts";
+import { allowedBytes, decompressBounded, limitError } from "./limits.ts";
+import { compressEach, PAYLOAD, type PayloadCodec } from "./payload-codec.ts";
 import { readZstdBlock, readZstdHeader, ZSTD_HEADER_MAX, ZSTD_MAGIC, type ZstdHeader } from "./zstd-frame.ts";
 
 export const ZSTD_LEVEL = 3;
 /** Frames larger than this are decoded as a stream. */
-const WHOLE_MAX = 2 * 1024 * 1024;
+const MAX_BUFFERED_FRAME = 2 * 1024 * 1024;
 /** The default limit of the zstd tool. */
-export const ZSTD_WINDOW_MAX = 128 * 1024 * 1024;
+const ZSTD_WINDOW_MAX = 128 * 1024 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 
 export async function loadZstdCompressor(): Promise<Compressor> {
@@ -123,7 +125,7 @@ export class ZstdDecompressor implements SyncDecompressor {
     const header = readZstdHeader(this.input.peek(Math.min(this.input.length, ZSTD_HEADER_MAX))!);
     if (header === undefined) return false;
     if (header.dictionary) throw this.corrupt("it needs a dictionary");
-    if (header.windowSize > this.windowMax && (header.contentSize ?? Number.MAX_VALUE) > WHOLE_MAX) {
+    if (header.windowSize > this.windowMax && (header.contentSize ?? Number.MAX_VALUE) > MAX_BUFFERED_FRAME) {
       throw codecErrors.WINDOW_TOO_LARGE({
         source: this.source,
         offset: this.input.offset,
@@ -150,17 +152,18 @@ export class ZstdDecompressor implements SyncDecompressor {
     const block = readZstdBlock(head);
     if (!block.valid) throw this.corrupt("a block has an impossible header");
     if (frame.stream) {
-      const whole = this.input.peek(block.size);
-      if (whole === undefined) return false;
-      this.feed(frame.stream, whole, block.last && !frame.header.hasChecksum);
+      const data = this.input.peek(block.size);
+      if (data === undefined) return false;
+      this.feed(frame.stream, data, block.last && !frame.header.hasChecksum);
       this.input.drop(block.size);
     } else {
       if (this.input.length < frame.scanned + block.size) return false;
       frame.scanned += block.size;
       frame.maxOutput += block.maxOutput;
-      if (frame.scanned > WHOLE_MAX || frame.maxOutput > WHOLE_MAX) {
-        const known = frame.header.contentSize;
-        if (frame.scanned > WHOLE_MAX || known === undefined || known > WHOLE_MAX) this.beginStream(frame, block.last);
+      if (frame.scanned > MAX_BUFFERED_FRAME || frame.maxOutput > MAX_BUFFERED_FRAME) {
+        const contentBytes = frame.header.contentSize;
+        if (frame.scanned > MAX_BUFFERED_FRAME || contentBytes === undefined || contentBytes > MAX_BUFFERED_FRAME)
+          this.beginStream(frame, block.last);
       }
     }
     frame.complete = block.last;
@@ -180,16 +183,16 @@ export class ZstdDecompressor implements SyncDecompressor {
       }
       this.input.drop(tail);
     } else {
-      const whole = this.input.peek(frame.scanned + tail);
-      if (whole === undefined) return false;
-      this.emit(this.decodeWhole(whole, header.contentSize ?? frame.maxOutput));
-      this.input.drop(whole.length);
+      const data = this.input.peek(frame.scanned + tail);
+      if (data === undefined) return false;
+      this.emit(this.decodeFrame(data, header.contentSize ?? frame.maxOutput));
+      this.input.drop(data.length);
     }
     this.frame = undefined;
     return true;
   }
 
-  private decodeWhole(frame: Buffer, size: number): Buffer {
+  private decodeFrame(frame: Buffer, size: number): Buffer {
     if (size === 0) return Buffer.alloc(0);
     try {
       return this.decoders.zstd.decompress(frame, size);
@@ -206,8 +209,8 @@ export class ZstdDecompressor implements SyncDecompressor {
       frame.checksum?.update(bytes);
       this.emit(bytes);
     });
-    const whole = this.input.peek(frame.scanned)!;
-    this.feed(frame.stream, whole, last && !frame.header.hasChecksum);
+    const data = this.input.peek(frame.scanned)!;
+    this.feed(frame.stream, data, last && !frame.header.hasChecksum);
     this.input.drop(frame.scanned);
   }
 
@@ -232,4 +235,25 @@ export class ZstdDecompressor implements SyncDecompressor {
 
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** RFC 8878 recommends that decoders support windows of at least this size. */
+const WINDOW_MIN = 8 * 1024 * 1024;
+
+/** Loads a codec that stores each payload as one zstd frame. */
+export async function loadZstdPayloads(): Promise<PayloadCodec> {
+  const decoders = await loadZstdDecoders();
+  return {
+    compress: async (payloads) => compressEach(payloads, (payload) => decoders.zstd.compress(payload, ZSTD_LEVEL)),
+    decompress(bytes, start, end, limits, out) {
+      const payload = bytes.subarray(start, end);
+      if (payload.length === 0) throw codecErrors.TRUNCATED({ source: PAYLOAD, codec: "zstd", missing: "a frame" });
+      const allowed = allowedBytes(payload.length, limits);
+      const isFrame = payload.length >= 5 && payload.readUInt32LE(0) === ZSTD_MAGIC;
+      const declared = isFrame ? readZstdHeader(payload)?.contentSize : undefined;
+      if (declared !== undefined && declared > allowed) throw limitError("zstd", payload.length, limits);
+      const windowMax = Math.min(ZSTD_WINDOW_MAX, Math.max(WINDOW_MIN, allowed));
+      decompressBounded(new ZstdDecompressor(PAYLOAD, decoders, windowMax), "zstd", payload, limits, out);
+    },
+  };
 }

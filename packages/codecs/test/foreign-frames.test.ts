@@ -26,9 +26,9 @@ describe("frames written by other tools", () => {
   it.each(["linked.lz4", "block-checksums.lz4"])("lz4: the checksum of %s detects corruption", async (name) => {
     const file = await data(name);
     for (const at of [20, Math.floor(file.length / 2), file.length - 1]) {
-      const damaged = Buffer.from(file);
-      damaged[at]! ^= 1;
-      const { failure } = await decompress("lz4", damaged);
+      const corrupt = Buffer.from(file);
+      corrupt[at]! ^= 1;
+      const { failure } = await decompress("lz4", corrupt);
       if (name === "linked.lz4" || at !== file.length - 1)
         expect(["MQB_CODECS_CORRUPT", "MQB_CODECS_TRUNCATED"], `${at}`).toContain(codeOf(failure));
     }
@@ -36,11 +36,11 @@ describe("frames written by other tools", () => {
 
   it.each(["checksum.zst", "large.zst"])("zstd: the checksum of %s detects corruption at any offset", async (name) => {
     const file = await data(name);
-    const places = [file.length - 1, Math.floor(file.length / 3), Math.floor(file.length / 2)];
-    for (const at of places) {
-      const damaged = Buffer.from(file);
-      damaged[at]! ^= 1;
-      expect(codeOf((await decompress("zstd", damaged)).failure), `${at}`).toMatch(/CORRUPT|TRUNCATED/);
+    const offsets = [file.length - 1, Math.floor(file.length / 3), Math.floor(file.length / 2)];
+    for (const at of offsets) {
+      const corrupt = Buffer.from(file);
+      corrupt[at]! ^= 1;
+      expect(codeOf((await decompress("zstd", corrupt)).failure), `${at}`).toMatch(/CORRUPT|TRUNCATED/);
     }
   });
 

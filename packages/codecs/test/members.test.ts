@@ -41,8 +41,8 @@ describe.each(codecs)("%s", (codec) => {
   });
 
   it("treats zero bytes between members as padding", async () => {
-    const [one, two] = await members(codec, Buffer.from("one\n"), Buffer.from("two\n"));
-    const padded = Buffer.concat([one!, Buffer.alloc(300), two!, Buffer.alloc(9), one!]);
+    const [item, two] = await members(codec, Buffer.from("one\n"), Buffer.from("two\n"));
+    const padded = Buffer.concat([item!, Buffer.alloc(300), two!, Buffer.alloc(9), item!]);
     for (const size of [1, 7, 100, 1 << 20]) {
       const { decoded, failure } = await decompress(codec, padded, size);
       expect([decoded.toString(), failure], `${size}`).toEqual(["one\ntwo\none\n", undefined]);
@@ -62,19 +62,19 @@ describe.each(codecs)("%s", (codec) => {
 
   it("reports the offset of a truncation after returning the preceding data", async () => {
     const [first, second] = await members(codec, Buffer.from("whole\n"), sample(5000));
-    const cut = Buffer.concat([first!, second!.subarray(0, second!.length - 9)]);
-    const { decoded, failure } = await decompress(codec, cut, 7);
+    const truncated = Buffer.concat([first!, second!.subarray(0, second!.length - 9)]);
+    const { decoded, failure } = await decompress(codec, truncated, 7);
     expect(decoded.toString().startsWith("whole\n")).toBe(true);
     expect(failure).toMatchObject({ code: "MQB_CODECS_TRUNCATED", kind: "permanent" });
-    expect((failure as Error).message).toContain(`byte ${cut.length}`);
+    expect((failure as Error).message).toContain(`byte ${truncated.length}`);
   });
 
   it("detects corruption after returning the preceding members", async () => {
     const [whole, member] = await members(codec, Buffer.from("whole\n"), sample(5000));
     // Only gzip output has a checksum, but every codec detects structural corruption.
-    const damaged = Buffer.from(member!);
-    damaged.fill(0xff, codec === "gzip" ? member!.length - 8 : 6, codec === "gzip" ? member!.length - 4 : 12);
-    const { decoded, failure } = await decompress(codec, Buffer.concat([whole!, damaged]));
+    const corrupt = Buffer.from(member!);
+    corrupt.fill(0xff, codec === "gzip" ? member!.length - 8 : 6, codec === "gzip" ? member!.length - 4 : 12);
+    const { decoded, failure } = await decompress(codec, Buffer.concat([whole!, corrupt]));
     expect(decoded.subarray(0, 6).toString()).toBe("whole\n");
     expect(codeOf(failure)).toBe("MQB_CODECS_CORRUPT");
   });

@@ -15,10 +15,10 @@ const CODECS: readonly CodecName[] = ["gzip", "lz4", "zstd"];
 const LIMITS: DecompressionLimits = { maxBytes: 100 * 1024 * 1024, maxRatio: 1000 };
 const MIB = 1024 * 1024;
 /** For tests that move many megabytes. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const opened = new Map(await Promise.all(CODECS.map(async (codec) => [codec, await openPayloadCodec(codec)] as const)));
 
-/** Compresses payloads that lie in one buffer with bytes between them. */
+/** Compresses payloads that are stored in one buffer with gaps. */
 async function compressed(codec: CodecName, payloads: readonly Uint8Array[]): Promise<Buffer[]> {
   const starts = new Uint32Array(payloads.length);
   const ends = new Uint32Array(payloads.length);
@@ -33,15 +33,15 @@ async function compressed(codec: CodecName, payloads: readonly Uint8Array[]): Pr
   return payloads.map((_, i) => Buffer.from(out.bytes.subarray(out.starts[i], out.ends[i])));
 }
 
-async function unfolded(codec: CodecName, payload: Buffer, limits = LIMITS): Promise<Buffer> {
-  const around = Buffer.concat([Buffer.from("<"), payload, Buffer.from(">")]);
+async function decompressed(codec: CodecName, payload: Buffer, limits = LIMITS): Promise<Buffer> {
+  const padded = Buffer.concat([Buffer.from("<"), payload, Buffer.from(">")]);
   const out = new GrowingBuffer(0);
-  opened.get(codec)!.decompress(around, 1, 1 + payload.length, limits, out);
+  opened.get(codec)!.decompress(padded, 1, 1 + payload.length, limits, out);
   return out.written();
 }
 
 const failure = (codec: CodecName, payload: Buffer, limits?: DecompressionLimits): Promise<unknown> =>
-  unfolded(codec, payload, limits).then(
+  decompressed(codec, payload, limits).then(
     () => "no failure",
     (error: unknown) => error,
   );
@@ -55,7 +55,8 @@ describe.each(CODECS)("payloads in %s", (codec) => {
       ...sizes.map((n) => Buffer.alloc(n)),
     ];
     const frames = await compressed(codec, payloads);
-    for (const [i, frame] of frames.entries()) expect((await unfolded(codec, frame)).equals(payloads[i]!)).toBe(true);
+    for (const [i, frame] of frames.entries())
+      expect((await decompressed(codec, frame)).equals(payloads[i]!)).toBe(true);
   });
 
   it("can be read by the stream decompressor", async () => {
@@ -70,24 +71,24 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     async () => {
       const large = Buffer.concat([randomBytes(5 * MIB), sample(4 * MIB)]);
       const [frame, small] = await compressed(codec, [large, sample(100)]);
-      expect((await unfolded(codec, frame!)).equals(large)).toBe(true);
-      expect((await unfolded(codec, small!)).equals(sample(100))).toBe(true);
+      expect((await decompressed(codec, frame!)).equals(large)).toBe(true);
+      expect((await decompressed(codec, small!)).equals(sample(100))).toBe(true);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   it("are read in several members, as files are written", async () => {
     const members = await (await openCompressor(codec)).compress(sample(3 * MIB));
-    expect((await unfolded(codec, Buffer.concat([...members]))).equals(sample(3 * MIB))).toBe(true);
+    expect((await decompressed(codec, Buffer.concat([...members]))).equals(sample(3 * MIB))).toBe(true);
     const two = Buffer.concat(await compressed(codec, [sample(50), sample(90)]));
-    expect((await unfolded(codec, two)).toString()).toBe(sample(50).toString() + sample(90).toString());
+    expect((await decompressed(codec, two)).toString()).toBe(sample(50).toString() + sample(90).toString());
   });
 
   it("are rejected if truncated at any offset", async () => {
     const [frame] = await compressed(codec, [sample(300)]);
     for (let length = 0; length < frame!.length; length++) {
       const error = await failure(codec, frame!.subarray(0, length));
-      expect(codeOf(error), `cut to ${length}`).toMatch(/^MQB_CODECS_(TRUNCATED|CORRUPT|WRONG_CODEC)$/);
+      expect(codeOf(error), `truncated to ${length}`).toMatch(/^MQB_CODECS_(TRUNCATED|CORRUPT|WRONG_CODEC)$/);
       expect(kindOf(error, "connection")).toBe("permanent");
     }
   });
@@ -98,7 +99,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     expect(codeOf(await failure(codec, Buffer.concat([frame!, Buffer.alloc(8), Buffer.from("more")])))).toBe(
       "MQB_CODECS_CORRUPT",
     );
-    for (const other of CODECS.filter((one) => one !== codec)) {
+    for (const other of CODECS.filter((item) => item !== codec)) {
       const [foreign] = await compressed(other, [sample(300)]);
       expect(codeOf(await failure(codec, foreign!))).toBe("MQB_CODECS_WRONG_CODEC");
     }
@@ -113,7 +114,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
       for (const flip of [1, 0x80, 0xff]) {
         const changed = Buffer.from(frame!);
         changed[at]! ^= flip;
-        const result = await unfolded(codec, changed, limits).catch((error: unknown) => error);
+        const result = await decompressed(codec, changed, limits).catch((error: unknown) => error);
         if (Buffer.isBuffer(result)) expect(result.length).toBeLessThanOrEqual(4096);
         else expect(codeOf(result), `byte ${at}`).toMatch(/^MQB_CODECS_/);
       }
@@ -123,7 +124,7 @@ describe.each(CODECS)("payloads in %s", (codec) => {
   it("may decompress to exactly the limit", async () => {
     const [frame] = await compressed(codec, [sample(5000)]);
     const size = sample(5000).length;
-    expect(await unfolded(codec, frame!, { maxBytes: size, maxRatio: 1 })).toHaveLength(size);
+    expect(await decompressed(codec, frame!, { maxBytes: size, maxRatio: 1 })).toHaveLength(size);
     const error = await failure(codec, frame!, { maxBytes: size - 1, maxRatio: 1 });
     expect(codeOf(error)).toBe("MQB_CODECS_OUTPUT_TOO_LARGE");
     expect(describeError(error)).toContain(`more than ${size - 1} bytes`);
@@ -133,11 +134,11 @@ describe.each(CODECS)("payloads in %s", (codec) => {
     "have a ratio limit only above 16 MiB",
     async () => {
       const [small, large] = await compressed(codec, [Buffer.alloc(16 * MIB), Buffer.alloc(17 * MIB)]);
-      expect(await unfolded(codec, small!, { ...LIMITS, maxRatio: 10 })).toHaveLength(16 * MIB);
+      expect(await decompressed(codec, small!, { ...LIMITS, maxRatio: 10 })).toHaveLength(16 * MIB);
       expect(codeOf(await failure(codec, large!, { ...LIMITS, maxRatio: 10 }))).toBe("MQB_CODECS_RATIO_TOO_HIGH");
-      expect(await unfolded(codec, large!, { ...LIMITS, maxRatio: 1e6 })).toHaveLength(17 * MIB);
+      expect(await decompressed(codec, large!, { ...LIMITS, maxRatio: 1e6 })).toHaveLength(17 * MIB);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 
@@ -146,18 +147,18 @@ describe("a wrong declared size", () => {
     const [frame] = await compressed("zstd", [sample(300)]);
     // Magic, descriptor, then the size less 256 in two bytes.
     expect(frame![4]).toBe(0x60);
-    for (const said of [0, 40, 60_000]) {
+    for (const declared of [0, 40, 60_000]) {
       const changed = Buffer.from(frame!);
-      changed.writeUInt16LE(said, 5);
+      changed.writeUInt16LE(declared, 5);
       expect(codeOf(await failure("zstd", changed))).toBe("MQB_CODECS_CORRUPT");
     }
   });
 
   it("in a gzip trailer is detected", async () => {
     const [frame] = await compressed("gzip", [sample(300)]);
-    for (const said of [0, 1, 0xffffffff]) {
+    for (const declared of [0, 1, 0xffffffff]) {
       const changed = Buffer.from(frame!);
-      changed.writeUInt32LE(said, changed.length - 4);
+      changed.writeUInt32LE(declared, changed.length - 4);
       expect(codeOf(await failure("gzip", changed))).toBe("MQB_CODECS_CORRUPT");
     }
   });

@@ -18,15 +18,15 @@ export interface RouteCheck {
 export function checkWithDefaults(
   registry: Registry,
   name: string,
-  written: unknown,
-  { batch_size: usual, ...defaults }: RouteDefaults,
+  raw: unknown,
+  { batch_size: defaultBatchSize, ...defaults }: RouteDefaults,
   references?: References,
 ): RouteCheck {
-  const config = withDefaults(written, defaults);
+  const config = withDefaults(raw, defaults);
   const checked = checkRoute(registry, name, config, references);
   if (!isMap(config) || (config["batch_size"] ?? undefined) !== undefined) return { config, checked };
   // The sink's preferred batch size is known only after validation and does not affect it.
-  const size = checked.plan?.output.hints.defaultBatchSize ?? usual;
+  const size = checked.plan?.output.hints.defaultBatchSize ?? defaultBatchSize;
   const sized = { ...config, batch_size: size };
   if (!checked.plan) return { config: sized, checked };
   const plan = { ...checked.plan, options: { ...checked.plan.options, batchSize: size } };
@@ -35,6 +35,6 @@ export function checkWithDefaults(
 
 function withDefaults(config: unknown, defaults: Readonly<Record<string, unknown>>): unknown {
   if (!isMap(config)) return config;
-  const written = Object.entries(config).filter(([key, value]) => value !== null || !Object.hasOwn(defaults, key));
-  return { ...defaults, ...Object.fromEntries(written) };
+  const raw = Object.entries(config).filter(([key, value]) => value !== null || !Object.hasOwn(defaults, key));
+  return { ...defaults, ...Object.fromEntries(raw) };
 }

@@ -3,22 +3,28 @@ import { checkWithDefaults, type RouteDefaults } from "./check-route.ts";
 import { createExcerpts, type Range, textLeaves } from "./document/excerpt.ts";
 import type { Configuration } from "./document/load.ts";
 import { type DocumentProblem, inDocumentOrder } from "./document/problem.ts";
-import { documentPath, type WrittenRoute } from "./document/routes.ts";
+import { documentPath, type RawRoute } from "./document/routes.ts";
 import { isText, locate, nearestNode, type Path, pathAsWritten, type SourceNode } from "./document/source-map.ts";
 import { type CoercedRoute, coerceRoute, keyOfPath } from "./fields/coerce.ts";
-import { explainInvalidValue, writtenAs } from "./fields/explain.ts";
+import { explainInvalidValue, formatValue } from "./fields/explain.ts";
 import { misplacedHint } from "./fields/misplaced.ts";
-import { reworded, withoutConsequences } from "./fields/reworded.ts";
-import { createSchemas, type Schemas, withSchemasOnce } from "./fields/schemas.ts";
-import { type Visited, walkRoute } from "./fields/walk.ts";
-import { lintConfiguration, lintSubject, type Subject, subjectOf, type Written } from "./lint/index.ts";
+import { rewordProblem, withoutFollowUps } from "./fields/reword.ts";
+import { createSchemas, type Schemas, withCachedSchemas } from "./fields/schemas.ts";
+import { type VisitedValue, walkRoute } from "./fields/walk.ts";
+import {
+  createLintContext,
+  type LintContext,
+  lintConfiguration,
+  runRouteLints,
+  type ValueOrigins,
+} from "./lint/index.ts";
 import { type Install, isNotInstalled, onePerPackage, withInstall } from "./missing-packages.ts";
-import { asWritten } from "./redact/as-written.ts";
 import { secretText } from "./redact/secret-text.ts";
+import { maskSubstitutions } from "./redact/substitutions.ts";
 import { redactUri } from "./redact/uri.ts";
 
 /** Shorter secrets would match ordinary words. */
-const SHORTEST_SECRET = 4;
+const MIN_SECRET_LENGTH = 4;
 
 /** An enabled route after validation. */
 export interface ConfiguredRoute {
@@ -54,16 +60,16 @@ export function checkConfiguration(
   defaults: RouteDefaults,
   options: CheckOptions = {},
 ): CheckedConfiguration {
-  const check = new Check(configuration, registry, defaults, options);
+  const check = new ConfigurationChecker(configuration, registry, defaults, options);
   const enabled = configuration.routes.filter((route) => route.enabled);
   const checked = check.withExcerpts(
-    check.together(
+    check.addConflicts(
       enabled,
       enabled.map((route) => check.route(route)),
     ),
   );
-  const ofRoutes = checked.flatMap((route) => route.problems);
-  const found = withoutRepeats([...configuration.problems, ...nothingToRun(configuration), ...ofRoutes]);
+  const routeProblems = checked.flatMap((route) => route.problems);
+  const found = deduplicate([...configuration.problems, ...emptyWarning(configuration), ...routeProblems]);
   const problems = onePerPackage(inDocumentOrder(found, configuration.sources));
   return { routes: checked, endpoints: check.endpoints, problems, registry: check.registry };
 }
@@ -82,15 +88,15 @@ function withoutUris(registry: Registry): Registry {
 }
 
 /** A configuration without routes is valid but probably unintended. */
-function nothingToRun({ routes, problems, place: { source } }: Configuration): DocumentProblem[] {
+function emptyWarning({ routes, problems, sourceMap: { source } }: Configuration): DocumentProblem[] {
   if (routes.length > 0 || problems.some((problem) => problem.level === "error")) return [];
-  const explain = { message: "nothing to run: the configuration has no routes", hint: "write them under `routes:`" };
+  const details = { message: "nothing to run: the configuration has no routes", hint: "write them under `routes:`" };
   const at = { source, offset: 0, line: 0, column: 0 };
-  return [{ level: "warning", code: "MQB_CONFIG_EMPTY", path: [], ...explain, at }];
+  return [{ level: "warning", code: "MQB_CONFIG_EMPTY", path: [], ...details, at }];
 }
 
 /** Reports the problems of a publisher once, even if several consumers use it. */
-function withoutRepeats(problems: readonly DocumentProblem[]): DocumentProblem[] {
+function deduplicate(problems: readonly DocumentProblem[]): DocumentProblem[] {
   const seen = new Set<string>();
   return problems.filter(({ code, path, message }) => {
     const key = JSON.stringify([code, path, message]);
@@ -98,7 +104,7 @@ function withoutRepeats(problems: readonly DocumentProblem[]): DocumentProblem[]
   });
 }
 
-class Check {
+class ConfigurationChecker {
   readonly endpoints: Readonly<Record<string, unknown>>;
   readonly registry: Registry;
   private readonly configuration: Configuration;
@@ -106,14 +112,14 @@ class Check {
   private readonly options: CheckOptions;
   private readonly schemas: Schemas = createSchemas();
   private readonly references: References;
-  private readonly subjects = new Map<string, Subject>();
-  private readonly known = new Set<string>();
-  private filled: ReadonlySet<string> | undefined;
-  private readonly secret = new Set<string>();
+  private readonly lintContexts = new Map<string, LintContext>();
+  private readonly publicValues = new Set<string>();
+  private cachedKeys: ReadonlySet<string> | undefined;
+  private readonly secretValues = new Set<string>();
 
   constructor(configuration: Configuration, registry: Registry, defaults: RouteDefaults, options: CheckOptions) {
     this.configuration = configuration;
-    this.registry = withSchemasOnce(options.isolated ? withoutUris(registry) : registry);
+    this.registry = withCachedSchemas(options.isolated ? withoutUris(registry) : registry);
     this.defaults = defaults;
     this.options = options;
     const endpoints: Record<string, unknown> = Object.create(null);
@@ -124,21 +130,21 @@ class Check {
         enabled: true,
         config: { output: publisher.endpoint },
       };
-      const { config } = this.coerced({ ...route, sides: { output: publisher.path } });
+      const { config } = this.coerce({ ...route, sides: { output: publisher.path } });
       endpoints[publisher.name] = (config as { readonly output: unknown }).output;
     }
     this.endpoints = endpoints;
     this.references = { get: (name) => endpoints[name], names: () => Object.keys(endpoints) };
   }
 
-  route(route: WrittenRoute): ConfiguredRoute {
-    const { config: written, left } = this.coerced(route);
+  route(route: RawRoute): ConfiguredRoute {
+    const { config: written, omitted } = this.coerce(route);
     const { config, checked } = checkWithDefaults(this.registry, route.name, written, this.defaults, this.references);
     const { name } = route;
     const { plan } = checked;
-    const subject = plan && subjectOf({ name, config, plan }, this.schemas);
-    if (subject) this.subjects.set(name, subject);
-    const linted = subject ? lintSubject(subject, this.where(route)) : [];
+    const lintContext = plan && createLintContext({ name, config, plan }, this.schemas);
+    if (lintContext) this.lintContexts.set(name, lintContext);
+    const linted = lintContext ? runRouteLints(lintContext, this.originsOf(route)) : [];
     // Skip lints for fields that already have a problem.
     const reportedPaths = new Set(checked.problems.map((problem) => problem.path.join("\n")));
     const found = [
@@ -146,135 +152,140 @@ class Check {
       ...linted.filter(({ level, path }) => level !== "note" || !reportedPaths.has(path.join("\n"))),
     ];
     const startable = plan && !found.some((problem) => problem.level === "error") ? { plan } : {};
-    return { name, config, problems: this.shown(found, route, written, left), ...startable };
+    return { name, config, problems: this.toDocumentProblems(found, route, written, omitted), ...startable };
   }
 
   /** Adds conflicts between routes to the later route. */
-  together(written: readonly WrittenRoute[], checked: readonly ConfiguredRoute[]): readonly ConfiguredRoute[] {
-    const startable = checked.flatMap(({ name, plan }) => (plan ? [this.subjects.get(name)!] : []));
+  addConflicts(written: readonly RawRoute[], checked: readonly ConfiguredRoute[]): readonly ConfiguredRoute[] {
+    const startable = checked.flatMap(({ name, plan }) => (plan ? [this.lintContexts.get(name)!] : []));
     const { services } = this.configuration.settings;
     const found = startable.length === 0 ? [] : lintConfiguration(startable, services);
     if (found.length === 0) return checked;
-    return checked.map((one, index) => {
-      const own = found.filter(({ route }) => route === one.name).map(({ problem }) => problem);
-      if (own.length === 0) return one;
-      const { plan, ...rest } = one;
-      const problems = [...one.problems, ...this.shown(own, written[index]!, one.config, new Map(), true)];
-      const isWrong = own.some((problem) => problem.level === "error");
-      return { ...rest, problems, ...(plan && !isWrong ? { plan } : {}) };
+    return checked.map((current, index) => {
+      const own = found.filter(({ route }) => route === current.name).map(({ problem }) => problem);
+      if (own.length === 0) return current;
+      const { plan, ...rest } = current;
+      const problems = [
+        ...current.problems,
+        ...this.toDocumentProblems(own, written[index]!, current.config, new Map(), true),
+      ];
+      const hasError = own.some((problem) => problem.level === "error");
+      return { ...rest, problems, ...(plan && !hasError ? { plan } : {}) };
     });
   }
 
-  private shown(
+  private toDocumentProblems(
     found: readonly Problem[],
-    route: WrittenRoute,
+    route: RawRoute,
     config: unknown,
-    left: CoercedRoute["left"],
-    isTogether = false,
+    omitted: CoercedRoute["omitted"],
+    spansRoutes = false,
   ): readonly DocumentProblem[] {
     if (found.length === 0) return [];
-    const visited = new Map<string, Visited>();
-    walkRoute(config, this.registry, this.schemas, (one) => visited.set(keyOfPath(one.path), one));
-    this.learn(route, visited);
-    const around = this.configuration.hasFilled ? this.around(route, isTogether) : [];
-    return withoutConsequences(found.map((problem) => this.located(problem, route, config, visited, left, around)));
+    const visited = new Map<string, VisitedValue>();
+    walkRoute(config, this.registry, this.schemas, (entry) => visited.set(keyOfPath(entry.path), entry));
+    this.classifyValues(route, visited);
+    const related = this.configuration.hasSubstitutions ? this.relatedNodes(route, spansRoutes) : [];
+    return withoutFollowUps(
+      found.map((problem) => this.locateProblem(problem, route, config, visited, omitted, related)),
+    );
   }
 
   /** Adds source excerpts to the problems of each route. */
   withExcerpts(routes: readonly ConfiguredRoute[]): readonly ConfiguredRoute[] {
-    const excerptOf = createExcerpts(() => this.hidden());
+    const excerptOf = createExcerpts(() => this.maskedRanges());
     return routes.map((route) => {
       return route.problems.length === 0 ? route : { ...route, problems: route.problems.map(excerptOf) };
     });
   }
 
-  private where(route: WrittenRoute): Written {
-    const { place: root } = this.configuration;
+  private originsOf(route: RawRoute): ValueOrigins {
+    const { sourceMap: root } = this.configuration;
     return {
       isolated: this.options.isolated ?? false,
-      isInClear: (path) => {
-        const { place, found } = nearestNode(root, documentPath(route, path));
-        return found && isText(place.source) && !place.filled;
+      isLiteral: (path) => {
+        const { sourceNode, found } = nearestNode(root, documentPath(route, path));
+        return found && isText(sourceNode.source) && !sourceNode.substitution;
       },
     };
   }
 
-  private coerced(route: WrittenRoute): CoercedRoute {
-    const { place, hasFilled: hasAny } = this.configuration;
-    if (!hasAny) return { config: route.config, left: new Map() };
-    const sides = [route.path, ...Object.values(route.sides ?? {})].map((path) => nearestNode(place, path).place);
-    if (!sides.some(hasFilled)) return { config: route.config, left: new Map() };
+  private coerce(route: RawRoute): CoercedRoute {
+    const { sourceMap: root, hasSubstitutions } = this.configuration;
+    if (!hasSubstitutions) return { config: route.config, omitted: new Map() };
+    const sides = [route.path, ...Object.values(route.sides ?? {})].map((path) => nearestNode(root, path).sourceNode);
+    if (!sides.some(containsSubstitution)) return { config: route.config, omitted: new Map() };
     const nodeAt = (path: Path): SourceNode | undefined => {
-      const { place: found, found: isWritten } = nearestNode(place, documentPath(route, path));
+      const { sourceNode: found, found: isWritten } = nearestNode(root, documentPath(route, path));
       return isWritten ? found : undefined;
     };
     return coerceRoute(route.config, nodeAt, this.registry, this.schemas);
   }
 
   /** A reference cycle is reported at the route's own `ref`. The message lists the rest of the cycle. */
-  private shownPath({ code }: Problem, path: Path, visited: ReadonlyMap<string, Visited>): Path {
-    const { place: root, hasFilled: hasAny } = this.configuration;
+  private displayPath({ code }: Problem, path: Path, visited: ReadonlyMap<string, VisitedValue>): Path {
+    const { sourceMap: root, hasSubstitutions } = this.configuration;
     if (code !== "MQB_CONFIG_CYCLE") {
-      return hasAny ? pathAsWritten(root, path, (key) => this.names(visited).has(key)) : path;
+      return hasSubstitutions ? pathAsWritten(root, path, (key) => this.names(visited).has(key)) : path;
     }
-    const shown = [...path];
-    while (shown.length > 0 && !nearestNode(root, shown).found) shown.pop();
-    return shown;
+    const existing = [...path];
+    while (existing.length > 0 && !nearestNode(root, existing).found) existing.pop();
+    return existing;
   }
 
   /** The source nodes of the values that a route's problem may quote. */
-  private around(route: WrittenRoute, isTogether: boolean): readonly SourceNode[] {
-    const { place: root, publishers } = this.configuration;
-    if (isTogether) return [root];
+  private relatedNodes(route: RawRoute, spansRoutes: boolean): readonly SourceNode[] {
+    const { sourceMap: root, publishers } = this.configuration;
+    if (spansRoutes) return [root];
     const paths = [route.path, ...Object.values(route.sides ?? {}), ...publishers.map(({ path }) => path)];
-    return paths.map((path) => nearestNode(root, path).place);
+    return paths.map((path) => nearestNode(root, path).sourceNode);
   }
 
-  private located(
+  private locateProblem(
     problem: Problem,
-    route: WrittenRoute,
+    route: RawRoute,
     config: unknown,
-    visited: ReadonlyMap<string, Visited>,
-    left: CoercedRoute["left"],
-    around: readonly SourceNode[],
+    visited: ReadonlyMap<string, VisitedValue>,
+    omitted: CoercedRoute["omitted"],
+    related: readonly SourceNode[],
   ): DocumentProblem {
-    const { place: root } = this.configuration;
+    const { sourceMap: root } = this.configuration;
     const path = documentPath(route, problem.path);
     const at = locate(root, path, problem.code === "MQB_CONFIG_VALUE" ? "value" : "key");
-    const reportedPaths = this.asWritten(withoutSecrets(problem, visited), path, around, visited);
-    const explain = {
-      ...reportedPaths,
-      ...this.explain(reportedPaths, path, visited, left),
-      path: this.shownPath(problem, path, visited),
+    const masked = this.maskVariables(withoutSecrets(problem, visited), path, related, visited);
+    const explained = {
+      ...masked,
+      ...this.explain(masked, route, path, visited, omitted),
+      path: this.displayPath(problem, path, visited),
       at,
     };
-    return withInstall(explain, config, problem.path, this.registry, this.options.install);
+    return withInstall(explained, config, problem.path, this.registry, this.options.install);
   }
 
   /** Replaces substituted values that a plugin's message quotes with their variable references. */
-  private asWritten(
+  private maskVariables(
     problem: Problem,
     path: Path,
-    around: readonly SourceNode[],
-    visited: ReadonlyMap<string, Visited>,
+    related: readonly SourceNode[],
+    visited: ReadonlyMap<string, VisitedValue>,
   ): Problem {
-    if (!this.configuration.hasFilled) return problem;
-    const own = nearestNode(this.configuration.place, path).place;
+    if (!this.configuration.hasSubstitutions) return problem;
+    const own = nearestNode(this.configuration.sourceMap, path).sourceNode;
     const isPublic = (text: string): boolean => this.names(visited).has(text);
     const words = problem.code.startsWith("MQB_EXPRESSION_");
-    const shown = (text: string): string => asWritten(text, { own, around, words }, isPublic);
+    const mask = (text: string): string => maskSubstitutions(text, { own, related, words }, isPublic);
     const { hint } = problem;
-    const message = shown(problem.message);
+    const message = mask(problem.message);
     // The caret under an expression would no longer line up.
-    const kept = message === problem.message ? message : message.split("\n")[0]!;
-    return { ...problem, message: kept, ...(hint === undefined ? {} : { hint: shown(hint) }) };
+    const shortened = message === problem.message ? message : message.split("\n")[0]!;
+    return { ...problem, message: shortened, ...(hint === undefined ? {} : { hint: mask(hint) }) };
   }
 
   /** Built-in names and names from this configuration, which are never masked. */
-  private names(visited: ReadonlyMap<string, Visited>): ReadonlySet<string> {
+  private names(visited: ReadonlyMap<string, VisitedValue>): ReadonlySet<string> {
     const names = new Set([...this.registry.names("endpoint"), ...this.registry.names("middleware")]);
     for (const { name } of this.configuration.routes) names.add(name);
-    const keys = this.filledKeys();
+    const keys = this.substitutedKeys();
     for (const { path, field } of visited.values()) {
       for (const name of path) if (!keys.has(String(name))) names.add(String(name));
       for (const name of field?.choices ?? []) names.add(name);
@@ -283,25 +294,26 @@ class Check {
   }
 
   /** Keys that contain substituted variables and may therefore be secret. */
-  private filledKeys(): ReadonlySet<string> {
-    if (this.filled) return this.filled;
+  private substitutedKeys(): ReadonlySet<string> {
+    if (this.cachedKeys) return this.cachedKeys;
     const keys = new Set<string>();
-    const open = [this.configuration.place];
-    for (let one = open.pop(); one; one = open.pop()) {
-      if (one.filledKey) keys.add(one.filledKey.whole);
-      open.push(...one.children.values());
+    const stack = [this.configuration.sourceMap];
+    for (let node = stack.pop(); node; node = stack.pop()) {
+      if (node.keySubstitution) keys.add(node.keySubstitution.expanded);
+      stack.push(...node.children.values());
     }
-    return (this.filled = keys);
+    return (this.cachedKeys = keys);
   }
 
   /** Improves a schema problem with the configured value and its origin. */
   private explain(
     problem: Problem,
+    route: RawRoute,
     path: Path,
-    visited: ReadonlyMap<string, Visited>,
-    left: CoercedRoute["left"],
+    visited: ReadonlyMap<string, VisitedValue>,
+    omitted: CoercedRoute["omitted"],
   ): Partial<Problem> {
-    const empty = left.get(keyOfPath(problem.path));
+    const empty = omitted.get(keyOfPath(problem.path));
     if (empty && problem.code === "MQB_CONFIG_MISSING") {
       const names = empty.variables.join(", ");
       return {
@@ -313,55 +325,58 @@ class Check {
       const hint = misplacedHint(problem, visited);
       return hint === undefined ? {} : { hint };
     }
-    const one = visited.get(keyOfPath(problem.path));
-    const { place, found } = nearestNode(this.configuration.place, path);
+    const entry = visited.get(keyOfPath(problem.path));
+    const { sourceNode, found } = nearestNode(this.configuration.sourceMap, path);
     const { publishers } = this.configuration;
-    const known = {
+    const context = {
+      route: route.name,
       isWritten: found,
-      value: one?.value,
-      shown: "",
-      ...(isText(place.source) ? { publishers: publishers.map(({ name }) => name) } : {}),
+      value: entry?.value,
+      displayValue: "",
+      ...(isText(sourceNode.source) ? { publishers: publishers.map(({ name }) => name) } : {}),
     };
-    if (problem.code !== "MQB_CONFIG_VALUE" || !one) return reworded(problem, known) ?? {};
-    const came = found ? { source: place.source, variables: place.filled?.variables ?? [] } : { variables: [] };
-    const explained = explainInvalidValue(one, came);
-    return explained ?? reworded(problem, { ...known, shown: writtenAs(one, came) }) ?? {};
+    if (problem.code !== "MQB_CONFIG_VALUE" || !entry) return rewordProblem(problem, context) ?? {};
+    const origin = found
+      ? { source: sourceNode.source, variables: sourceNode.substitution?.variables ?? [] }
+      : { variables: [] };
+    const explained = explainInvalidValue(entry, origin);
+    return explained ?? rewordProblem(problem, { ...context, displayValue: formatValue(entry, origin) }) ?? {};
   }
 
   /** Records which values may appear in an excerpt and which are secret. */
-  private learn(route: WrittenRoute, visited: ReadonlyMap<string, Visited>): void {
+  private classifyValues(route: RawRoute, visited: ReadonlyMap<string, VisitedValue>): void {
     for (const { path, value, field, isSecret } of visited.values()) {
       if (typeof value === "object" && value !== null) continue;
-      const { place, found } = nearestNode(this.configuration.place, documentPath(route, path));
-      if (!found || !isText(place.source)) continue;
-      const key = `${place.source.name}:${place.value}`;
-      const holdsSecret = isSecret || (typeof value === "string" && redactUri(value) !== value);
-      if (holdsSecret) this.secret.add(key);
-      else if (field || isOption(path)) this.known.add(key);
+      const { sourceNode, found } = nearestNode(this.configuration.sourceMap, documentPath(route, path));
+      if (!found || !isText(sourceNode.source)) continue;
+      const key = `${sourceNode.source.name}:${sourceNode.value}`;
+      const containsSecret = isSecret || (typeof value === "string" && redactUri(value) !== value);
+      if (containsSecret) this.secretValues.add(key);
+      else if (field || isOption(path)) this.publicValues.add(key);
     }
   }
 
   /** The ranges of all values except those that a schema describes as not secret. */
-  private hidden(): readonly Range[] {
-    const { texts } = this.configuration;
-    const values = texts.flatMap(textLeaves).filter(({ source, start }) => {
+  private maskedRanges(): readonly Range[] {
+    const { sourceMaps } = this.configuration;
+    const values = sourceMaps.flatMap(textLeaves).filter(({ source, start }) => {
       const key = `${source.name}:${start}`;
-      return this.secret.has(key) || !this.known.has(key);
+      return this.secretValues.has(key) || !this.publicValues.has(key);
     });
     // A source without ranges is treated as unparsable and masked entirely.
-    const nothing = texts.flatMap(({ source }) => (isText(source) ? [{ source, start: 0, end: 0 }] : []));
-    return [...nothing, ...values];
+    const emptyRanges = sourceMaps.flatMap(({ source }) => (isText(source) ? [{ source, start: 0, end: 0 }] : []));
+    return [...emptyRanges, ...values];
   }
 }
 
 /** A plugin's message may quote a secret value. */
-function withoutSecrets(problem: Problem, visited: ReadonlyMap<string, Visited>): Problem {
+function withoutSecrets(problem: Problem, visited: ReadonlyMap<string, VisitedValue>): Problem {
   const secrets = [...visited.values()].flatMap(({ path, value, isSecret }) => {
     const text = isSecret ? secretText(value, String(path.at(-1))) : undefined;
-    return text !== undefined && text.length >= SHORTEST_SECRET ? [text] : [];
+    return text !== undefined && text.length >= MIN_SECRET_LENGTH ? [text] : [];
   });
   const clean = (text: string): string =>
-    redactUri(secrets.reduce((shown, secret) => shown.replaceAll(secret, "***"), text));
+    redactUri(secrets.reduce((masked, secret) => masked.replaceAll(secret, "***"), text));
   const { message, hint } = problem;
   return { ...problem, message: clean(message), ...(hint === undefined ? {} : { hint: clean(hint) }) };
 }
@@ -370,8 +385,8 @@ function isOption(path: Path): boolean {
   return path.length === 1 && (ROUTE_FIELDS as readonly unknown[]).includes(path[0]);
 }
 
-function hasFilled(place: SourceNode): boolean {
-  if (place.filled) return true;
-  for (const child of place.children.values()) if (hasFilled(child)) return true;
+function containsSubstitution(sourceNode: SourceNode): boolean {
+  if (sourceNode.substitution) return true;
+  for (const child of sourceNode.children.values()) if (containsSubstitution(child)) return true;
   return false;
 }

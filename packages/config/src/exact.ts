@@ -1,7 +1,7 @@
 /** Private use characters delimit integers that JSON.parse would round and JSON.stringify would reject. */
 const MARKED = /^\uE000(-?\d+)\uE001$/;
-const MARKS = /"\uE000(-?\d+)\uE001"/g;
-const TEXT_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+const MARKED_IN_JSON = /"\uE000(-?\d+)\uE001"/g;
+const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 /** Numbers with fewer digits are exact. */
 const MANY_DIGITS = /\d{16}/;
 
@@ -18,9 +18,9 @@ export function parseInteger(text: string): number | bigint {
 export function parseExactJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (!MANY_DIGITS.test(text)) return value;
-  const marked = text.replace(TEXT_OR_NUMBER, (token) => {
-    const isLong = /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
-    return isLong ? `"\uE000${token}\uE001"` : token;
+  const marked = text.replace(STRING_OR_NUMBER, (token) => {
+    const isUnsafe = /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
+    return isUnsafe ? `"\uE000${token}\uE001"` : token;
   });
   return JSON.parse(marked, (_, member: unknown) => {
     const digits = typeof member === "string" ? MARKED.exec(member)?.[1] : undefined;
@@ -30,12 +30,12 @@ export function parseExactJson(text: string): unknown {
 
 /** Like JSON.stringify, but writes bigints as numbers and unsupported values as `null`. */
 export function exactJson(value: unknown, indent?: number): string {
-  let hasLong = false;
+  let hasBigInt = false;
   const mark = (_: string, member: unknown): unknown => {
     if (typeof member !== "bigint") return member;
-    hasLong = true;
+    hasBigInt = true;
     return `\uE000${member}\uE001`;
   };
   const text = JSON.stringify(value, mark, indent) ?? "null";
-  return hasLong ? text.replace(MARKS, "$1") : text;
+  return hasBigInt ? text.replace(MARKED_IN_JSON, "$1") : text;
 }

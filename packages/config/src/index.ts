@@ -11,7 +11,7 @@ export { type Configuration, loadConfiguration, readSource } from "./document/lo
 export { originOf } from "./document/origin.ts";
 export { type DocumentProblem, type Excerpt, inDocumentOrder } from "./document/problem.ts";
 export type { NamedEndpoint } from "./document/publishers.ts";
-export { documentPath, type WrittenRoute } from "./document/routes.ts";
+export { documentPath, type RawRoute } from "./document/routes.ts";
 export type { AppSettings } from "./document/settings.ts";
 export {
   type Location,
@@ -23,9 +23,9 @@ export {
   type SourceVariable,
   type SubstitutedValue,
 } from "./document/source-map.ts";
-export { withSchemasOnce } from "./fields/schemas.ts";
+export { withCachedSchemas } from "./fields/schemas.ts";
 export type { Install } from "./missing-packages.ts";
-export { namesInRoutes } from "./named.ts";
+export { namesInRoutes } from "./names.ts";
 export { isSecretName } from "./redact/secret-names.ts";
 export { type RenderOptions, renderProblem } from "./render.ts";
 export { configurationSchema } from "./schema/configuration.ts";

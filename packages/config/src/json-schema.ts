@@ -25,7 +25,7 @@ function resolveReference(reference: string, root: JsonSchema): JsonSchema {
 }
 
 /** Whether the schema itself is annotated as secret. */
-export function isMarked(schema: JsonSchema): boolean {
+export function isMarkedSecret(schema: JsonSchema): boolean {
   return schema["secret"] === true || schema["x-mqb-secret"] === true;
 }
 
@@ -35,5 +35,5 @@ export function typesOf(schema: JsonSchema): readonly string[] {
   if (Array.isArray(schema.type)) return schema.type as string[];
   if (schema.properties) return ["object"];
   const listed = schema.enum ?? ("const" in schema ? [schema["const"]] : []);
-  return [...new Set(listed.map((one) => (one === null ? "null" : typeof one)))];
+  return [...new Set(listed.map((item) => (item === null ? "null" : typeof item)))];
 }

@@ -109,8 +109,8 @@ const TABLE = { endpoint: "endpoints", middleware: "middlewares", store: "stores
 
 /** The package that provides a name, such as `@mqb/kafka`, or undefined. */
 export function packageFor(what: keyof typeof TABLE, name: string): string | undefined {
-  const bringing = Object.entries(PACKAGES).filter(([, provider]) => provider[TABLE[what]]?.includes(name));
-  return bringing.length === 0 ? undefined : bringing.map(([packageName]) => packageName).join(" or ");
+  const providers = Object.entries(PACKAGES).filter(([, provider]) => provider[TABLE[what]]?.includes(name));
+  return providers.length === 0 ? undefined : providers.map(([packageName]) => packageName).join(" or ");
 }
 
 /** All names of one kind that official packages provide, installed or not. */

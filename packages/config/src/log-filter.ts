@@ -18,7 +18,7 @@ const NAMES: Readonly<Record<string, Level>> = {
   off: "off",
 };
 /** Module names that mean the whole application, including those of mq-bridge. */
-const WHOLE = ["mqb", "mq_bridge", "mq_bridge_app"];
+const APP_MODULES = ["mqb", "mq_bridge", "mq_bridge_app"];
 
 /**
  * Parses a level or a list such as `info,kafka=debug`. Only the last segment of a module path
@@ -31,24 +31,24 @@ export function parseFilter(text: string): LogFilter | undefined {
     .map((part) => part.trim())
     .filter((part) => part !== "");
   let level: Level | undefined;
-  let whole: Level | undefined;
+  let appLevel: Level | undefined;
   const modules = new Map<string, Level>();
   for (const part of parts) {
     const equals = part.lastIndexOf("=");
-    const wanted =
+    const parsed =
       NAMES[
         part
           .slice(equals + 1)
           .trim()
           .toLowerCase()
       ];
-    if (wanted === undefined) return undefined;
+    if (parsed === undefined) return undefined;
     const module = equals < 0 ? "" : moduleName(part.slice(0, equals));
-    if (equals < 0) level = wanted;
-    else if (WHOLE.includes(module)) whole = wanted;
-    else modules.set(module, wanted);
+    if (equals < 0) level = parsed;
+    else if (APP_MODULES.includes(module)) appLevel = parsed;
+    else modules.set(module, parsed);
   }
-  return parts.length === 0 ? undefined : { level: whole ?? level ?? "info", modules };
+  return parts.length === 0 ? undefined : { level: appLevel ?? level ?? "info", modules };
 }
 
 /** The level for a module, or the default level. */

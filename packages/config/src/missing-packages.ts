@@ -6,17 +6,17 @@ import type { Path } from "./document/source-map.ts";
 /** Formats the host's install command, such as `npm i @mqb/kafka`. */
 export type Install = (packageName: string) => string;
 
-const WHAT = { MQB_CONFIG_UNKNOWN_ENDPOINT: "endpoint", MQB_CONFIG_UNKNOWN_MIDDLEWARE: "middleware" } as const;
+const KIND_BY_CODE = { MQB_CONFIG_UNKNOWN_ENDPOINT: "endpoint", MQB_CONFIG_UNKNOWN_MIDDLEWARE: "middleware" } as const;
 /** Core's error code for a missing expression compiler. */
 const NO_EXPRESSIONS = "MQB_CORE_NO_EXPRESSIONS";
 const EXPRESSIONS = "@mqb/expression";
 /** Maximum number of locations in one message. */
 const MAX_LOCATIONS = 20;
 
-type NotInstalled = keyof typeof WHAT;
+type NotInstalled = keyof typeof KIND_BY_CODE;
 
 export function isNotInstalled(problem: { readonly code: string }): boolean {
-  return problem.code === NO_EXPRESSIONS || Object.hasOwn(WHAT, problem.code);
+  return problem.code === NO_EXPRESSIONS || Object.hasOwn(KIND_BY_CODE, problem.code);
 }
 
 /** Adds the install command to a problem caused by a missing package. `path` is relative to the route. */
@@ -29,7 +29,7 @@ export function withInstall(
 ): DocumentProblem & { readonly package?: string } {
   if (!isNotInstalled(problem)) return problem;
   const provider =
-    problem.code === NO_EXPRESSIONS ? EXPRESSIONS : bringing(problem.code as NotInstalled, config, path, registry);
+    problem.code === NO_EXPRESSIONS ? EXPRESSIONS : findProvider(problem.code as NotInstalled, config, path, registry);
   if (provider === undefined) return problem;
   const packages = provider.split(" or ");
   const hint = install ? packages.map(install).join(", or ") : `install ${provider}`;
@@ -42,32 +42,32 @@ export function onePerPackage(
 ): DocumentProblem[] {
   const first = new Map<string, number>();
   const others = new Map<string, DocumentProblem[]>();
-  const kept: DocumentProblem[] = [];
+  const merged: DocumentProblem[] = [];
   for (const { package: provider, ...problem } of problems) {
-    if (provider === undefined) kept.push(problem);
+    if (provider === undefined) merged.push(problem);
     else if (!first.has(provider)) {
-      first.set(provider, kept.length);
-      kept.push(problem);
+      first.set(provider, merged.length);
+      merged.push(problem);
     } else others.set(provider, [...(others.get(provider) ?? []), problem]);
   }
   for (const [provider, also] of others) {
     const at = first.get(provider)!;
-    const places = also.slice(0, MAX_LOCATIONS).map(placeText);
+    const locations = also.slice(0, MAX_LOCATIONS).map(formatLocation);
     const more = also.length > MAX_LOCATIONS ? ` and ${also.length - MAX_LOCATIONS} more places` : "";
-    const message = `${kept[at]!.message}; it is also needed at ${places.join(", ")}${more}`;
-    kept[at] = { ...kept[at]!, message, also: also.map(({ path, at: where }) => ({ path, at: where })) };
+    const message = `${merged[at]!.message}; it is also needed at ${locations.join(", ")}${more}`;
+    merged[at] = { ...merged[at]!, message, also: also.map(({ path, at: where }) => ({ path, at: where })) };
   }
-  return kept;
+  return merged;
 }
 
-function bringing(code: NotInstalled, config: unknown, path: Path, registry: Registry): string | undefined {
+function findProvider(code: NotInstalled, config: unknown, path: Path, registry: Registry): string | undefined {
   const name = nameAt(config, path);
-  return name === undefined ? undefined : packageOf(WHAT[code], name, valueAt(config, path), registry);
+  return name === undefined ? undefined : packageOf(KIND_BY_CODE[code], name, valueAt(config, path), registry);
 }
 
 /** `sqlx` has one package per database, selected by the URL. */
 function packageOf(
-  what: (typeof WHAT)[NotInstalled],
+  what: (typeof KIND_BY_CODE)[NotInstalled],
   name: string,
   config: unknown,
   registry: Registry,
@@ -97,7 +97,7 @@ function valueAt(config: unknown, path: Path): unknown {
   }, config);
 }
 
-function placeText({ path, at }: DocumentProblem): string {
+function formatLocation({ path, at }: DocumentProblem): string {
   const { source, line, column } = at;
   return `${source.name}${line > 0 ? `:${line}:${column}` : ""} ${formatPath(path)}`;
 }

@@ -21,9 +21,9 @@ export function renderProblem(problem: DocumentProblem, options: RenderOptions =
   const { color = false } = options;
   const path = formatPath(problem.path);
   const hint = problem.hint === undefined ? "" : `; ${problem.hint}`;
-  const place = `${source.name}${line > 0 ? `:${line}:${column}` : ""}${path ? ` ${path}` : ""}`;
+  const location = `${source.name}${line > 0 ? `:${line}:${column}` : ""}${path ? ` ${path}` : ""}`;
   const code = COLORS[problem.level];
-  const text = `${paint(place, 1, color)}: ${paint(problem.message, code, color)}${hint}`;
+  const text = `${paint(location, 1, color)}: ${paint(problem.message, code, color)}${hint}`;
   if (!options.frame || !problem.excerpt || line === 0) return text;
   return `${text}\n${frameOf(problem.excerpt, line, (part) => paint(part, code, color))}`;
 }
@@ -36,14 +36,14 @@ export function renderProblem(problem: DocumentProblem, options: RenderOptions =
  */
 function frameOf({ line, column, length }: Excerpt, number: number, mark: (text: string) => string): string {
   const start = line.length <= WIDTH ? 0 : Math.max(0, Math.min(column - WIDTH / 3, line.length - WIDTH));
-  const shown = line.slice(start, start + WIDTH);
+  const visible = line.slice(start, start + WIDTH);
   const before = start > 0 ? "… " : "";
   const after = start + WIDTH < line.length ? " …" : "";
   // Preserve tabs so that the caret lines up at any tab width.
-  const indent = (before.replace(/./g, " ") + shown.slice(0, column - start)).replace(/[^\t]/g, " ");
-  const carets = "^".repeat(Math.max(1, Math.min(length, shown.length - (column - start))));
+  const indent = (before.replace(/./g, " ") + visible.slice(0, column - start)).replace(/[^\t]/g, " ");
+  const carets = "^".repeat(Math.max(1, Math.min(length, visible.length - (column - start))));
   const gutter = String(number).padStart(5);
-  return `${gutter} | ${before}${shown}${after}\n${" ".repeat(5)} | ${indent}${mark(carets)}`;
+  return `${gutter} | ${before}${visible}${after}\n${" ".repeat(5)} | ${indent}${mark(carets)}`;
 }
 
 function paint(text: string, code: number, color: boolean): string {

@@ -2,13 +2,13 @@ import type { RoutePlan } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import type { CheckedConfiguration } from "./check.ts";
 import type { Configuration } from "./document/load.ts";
-import { describePlace } from "./document/origin.ts";
-import { documentPath, type WrittenRoute } from "./document/routes.ts";
+import { describeOrigin } from "./document/origin.ts";
+import { documentPath, type RawRoute } from "./document/routes.ts";
 import { nearestNode, type Path, pathAsWritten } from "./document/source-map.ts";
 import { keyOfPath } from "./fields/coerce.ts";
 import { type Field, memberOf, membersOf } from "./fields/field.ts";
 import { createSchemas } from "./fields/schemas.ts";
-import { type Visited, walkRoute } from "./fields/walk.ts";
+import { type VisitedValue, walkRoute } from "./fields/walk.ts";
 import { isSecretName, mayBeSecretName } from "./redact/secret-names.ts";
 import { secretText } from "./redact/secret-text.ts";
 import { redactUri } from "./redact/uri.ts";
@@ -24,7 +24,7 @@ export interface ShownValue {
   readonly secret: boolean;
 }
 
-const HIDDEN = "***";
+const MASK = "***";
 const SETTINGS: readonly (readonly [string, unknown])[] = [
   ["log_level", "info"],
   ["logger", "plain"],
@@ -35,20 +35,20 @@ const SETTINGS: readonly (readonly [string, unknown])[] = [
  * map. Secrets are masked.
  */
 export function listValues(configuration: Configuration, checked: CheckedConfiguration): readonly ShownValue[] {
-  return new Listing(configuration, checked).list();
+  return new ValueLister(configuration, checked).list();
 }
 
-interface Known {
+interface ValueInfo {
   readonly value: unknown;
   readonly field?: Field;
   readonly isSecret: boolean;
 }
 
-class Listing {
+class ValueLister {
   private readonly configuration: Configuration;
   private readonly values: ShownValue[] = [];
   /** Schema information for route values, keyed by document path. */
-  private readonly known = new Map<string, Known>();
+  private readonly info = new Map<string, ValueInfo>();
   /** Defaulted route options, keyed by route path. */
   private readonly options = new Map<string, readonly (readonly [string, unknown])[]>();
   /** Strings that are secret in any field are masked in all fields. */
@@ -65,16 +65,16 @@ class Listing {
     const own = [...registry.names("endpoint"), ...registry.names("middleware")];
     this.names = new Set([...own, ...configuration.routes.map(({ name }) => name)]);
     const schemas = createSchemas();
-    const learn = (route: WrittenRoute, config: unknown): void =>
-      walkRoute(config, checked.registry, schemas, (one) => this.learn(route, one));
+    const classify = (route: RawRoute, config: unknown): void =>
+      walkRoute(config, checked.registry, schemas, (item) => this.classify(route, item));
     for (const route of configuration.routes) {
-      const ready = checked.routes.find((one) => one.name === route.name);
-      learn(route, ready?.config ?? route.config);
-      if (ready) this.options.set(keyOfPath(route.path), optionsOf(route, ready.plan));
+      const checkedRoute = checked.routes.find((item) => item.name === route.name);
+      classify(route, checkedRoute?.config ?? route.config);
+      if (checkedRoute) this.options.set(keyOfPath(route.path), optionsOf(route, checkedRoute.plan));
     }
     for (const { name, path, endpoint } of configuration.publishers) {
       const route = { name, path, enabled: true, config: undefined, sides: { output: path } };
-      learn(route, { output: checked.endpoints[name] ?? endpoint });
+      classify(route, { output: checked.endpoints[name] ?? endpoint });
     }
   }
 
@@ -87,37 +87,37 @@ class Listing {
     return this.values;
   }
 
-  private learn(route: WrittenRoute, { path, value, field, owner, isSecret: isMarked }: Visited): void {
+  private classify(route: RawRoute, { path, value, field, owner, isSecret: isMarkedSecret }: VisitedValue): void {
     // An unknown field may be a misspelled password field.
-    const isSecret = isMarked || (owner !== undefined && !field);
-    const text = isMarked ? secretText(value, String(path.at(-1))) : undefined;
+    const isSecret = isMarkedSecret || (owner !== undefined && !field);
+    const text = isMarkedSecret ? secretText(value, String(path.at(-1))) : undefined;
     if (text !== undefined && text.length > 3) this.secrets.add(text);
     const key = keyOfPath(documentPath(route, path));
-    const before = this.known.get(key);
+    const before = this.info.get(key);
     const secret = isSecret || (before?.isSecret ?? false);
-    this.known.set(key, { value, ...(field ? { field } : {}), isSecret: secret });
+    this.info.set(key, { value, ...(field ? { field } : {}), isSecret: secret });
   }
 
   private walk(written: unknown, path: Path, inherited: boolean): void {
-    const known = this.known.get(keyOfPath(path));
+    const info = this.info.get(keyOfPath(path));
     const name = path.at(-1);
     // A route name does not make its contents secret.
     const isNamed =
       typeof name === "string" &&
       !this.routes.has(keyOfPath(path)) &&
-      (isSecretName(name) || (!known?.field && mayBeSecretName(name)));
-    const isSecret = inherited || isNamed || (known?.isSecret ?? false);
+      (isSecretName(name) || (!info?.field && mayBeSecretName(name)));
+    const isSecret = inherited || isNamed || (info?.isSecret ?? false);
     if (isMap(written) || Array.isArray(written)) {
       const entries: [string | number, unknown][] = Array.isArray(written)
-        ? written.map((one, index) => [index, one])
+        ? written.map((item, index) => [index, item])
         : Object.entries(written);
       for (const [key, value] of entries) this.walk(value, [...path, key], isSecret);
       if (entries.length === 0) this.add(path, written, this.originOf(path), false);
-      if (isMap(written)) this.defaults(written, path, known?.field, isSecret);
+      if (isMap(written)) this.defaults(written, path, info?.field, isSecret);
       return;
     }
     // Show the coerced value of a substituted string.
-    const value = known && typeof known.value !== "object" ? known.value : written;
+    const value = info && typeof info.value !== "object" ? info.value : written;
     this.add(path, value ?? null, this.originOf(path), isSecret);
   }
 
@@ -135,25 +135,25 @@ class Listing {
 
   private add(path: Path, value: unknown, origin: string, isSecret: boolean): void {
     const secret = isSecret && value !== null && value !== "";
-    const shown = pathAsWritten(this.configuration.place, path, (key) => this.names.has(key));
-    this.values.push({ path: shown, value: secret ? HIDDEN : this.shown(value), origin, secret });
+    const displayPath = pathAsWritten(this.configuration.sourceMap, path, (key) => this.names.has(key));
+    this.values.push({ path: displayPath, value: secret ? MASK : this.redact(value), origin, secret });
   }
 
-  private shown(value: unknown): unknown {
+  private redact(value: unknown): unknown {
     if (typeof value !== "string") return value;
     let text = redactUri(value);
-    for (const secret of this.secrets) text = text.replaceAll(secret, HIDDEN);
+    for (const secret of this.secrets) text = text.replaceAll(secret, MASK);
     return text;
   }
 
   private originOf(path: Path): string {
-    const { place, found } = nearestNode(this.configuration.place, path);
-    return found ? describePlace(place) : "default";
+    const { sourceNode, found } = nearestNode(this.configuration.sourceMap, path);
+    return found ? describeOrigin(sourceNode) : "default";
   }
 }
 
 /** The route options defaulted by the host and core. */
-function optionsOf(route: WrittenRoute, plan: RoutePlan | undefined): readonly (readonly [string, unknown])[] {
+function optionsOf(route: RawRoute, plan: RoutePlan | undefined): readonly (readonly [string, unknown])[] {
   if (!plan || !isMap(route.config)) return [];
   const written = route.config;
   const { options } = plan;

@@ -18,13 +18,13 @@ export function withCachedSchemas(plugin: Plugin): Plugin {
 
 function cachedSchema(schema: ConfigSchema): ConfigSchema {
   const standard = schema["~standard"];
-  let made: Record<string, unknown> | undefined;
+  let generated: Record<string, unknown> | undefined;
   return {
     "~standard": {
       version: 1,
       vendor: standard.vendor,
       validate: (value) => standard.validate(value),
-      jsonSchema: { input: (options) => (made ??= standard.jsonSchema!.input(options)) },
+      jsonSchema: { input: (options) => (generated ??= standard.jsonSchema!.input(options)) },
     },
   };
 }

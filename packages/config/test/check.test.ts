@@ -115,7 +115,7 @@ describe("the names in routes", () => {
   });
 
   it.each(["/var/lib/cp.json", "cp", String.raw`C:\cp.json`])(
-    "hold the scheme of files where the place of a state store is a path: %s",
+    "include the file scheme if a state store is a path: %s",
     (path) => {
       expect(namesInRoutes([{ input: { postgres_cdc: { checkpoint_store: path } } }]).stores).toContain("file");
       const aggregate = { input: { memory: {}, middlewares: [{ aggregate: { store: path } }] } };

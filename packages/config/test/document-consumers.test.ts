@@ -3,7 +3,7 @@ import { defineEndpoint, definePlugin } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration } from "../src/index.ts";
 import { fakeRegistry } from "./fake-plugin.ts";
-import { checkText, DEFAULTS } from "./support-load.ts";
+import { checkText, DEFAULTS } from "./support.ts";
 
 const routes = (text: string) =>
   checkText(text).configuration.routes.map(({ name, enabled, config }) => ({ name, enabled, config }));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { originOf } from "../src/index.ts";
-import { checkText } from "./support-load.ts";
+import { checkText } from "./support.ts";
 
 const TEXT = `routes:
   orders:
@@ -48,7 +48,7 @@ describe("a variable MQB__A__B__C", () => {
     });
   });
 
-  it("is left out when it is empty", () => {
+  it("is ignored if it is empty", () => {
     expect(input({ MQB__ORDERS__INPUT__FILE__PATH: "" })).toMatchObject({ path: "in" });
   });
 

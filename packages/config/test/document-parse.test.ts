@@ -139,6 +139,6 @@ describe("variables in a configuration", () => {
   });
 
   it("are substituted in keys", () => {
-    expect(load("routes:\n  ${NAME:-a}-b: {input: {x: {}}}", {}).routes.map((one) => one.name)).toEqual(["a-b"]);
+    expect(load("routes:\n  ${NAME:-a}-b: {input: {x: {}}}", {}).routes.map((item) => item.name)).toEqual(["a-b"]);
   });
 });

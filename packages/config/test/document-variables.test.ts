@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { checkText } from "./support-load.ts";
+import { checkText } from "./support.ts";
 
 const route = (fields: string): string =>
   `r:\n  input:\n    file:\n      path: p\n${fields.replace(/^/gm, "      ")}\n`;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, toCommand } from "../src/index.ts";
-import { linesOf } from "./lint/linted.ts";
-import { DEFAULTS } from "./support-load.ts";
+import { linesOf } from "./lint/support.ts";
+import { DEFAULTS } from "./support.ts";
 import { workspaceRegistry } from "./workspace.ts";
 
 const KEYS = ["order.new", "a[0]", "x.y[1].z", "[0]", ".", "a..b", "order", "1", "é ü"];
@@ -11,24 +11,24 @@ const withCase = (key: string, below: string): string =>
   `r:\n  input: {static: x}\n  output:\n    switch:\n      metadata_key: kind\n      cases:\n        order: null\n        ${JSON.stringify(key)}:\n          ${below}\n`;
 
 describe.each(KEYS.filter((key) => key !== "order"))("below the case %j", (key) => {
-  const place = (below: string, word: string): string =>
+  const location = (below: string, word: string): string =>
     `c:9:${11 + below.indexOf(word)} r.output.switch.cases.${key}.`;
 
   it.each([
     ["an unknown field", "file: {path: a, pth: b}", "pth"],
     ["a wrong value", "file: {path: a, fsync: 3}", "3"],
     ["an unknown endpoint", "fiel: {path: a}", "fiel"],
-    ["a fault in a middleware", "{file: {path: a}, middlewares: [{retry: {max_attemps: 1}}]}", "max_attemps"],
+    ["an error in a middleware", "{file: {path: a}, middlewares: [{retry: {max_attemps: 1}}]}", "max_attemps"],
     [
-      "a fault in a dead letter file",
+      "an error in a dead letter file",
       "{file: {path: a}, middlewares: [{dlq: {endpoint: {file: {path: b, pth: a}}}}]}",
       "pth",
     ],
-    ["a fault further inside", `switch: {metadata_key: k, cases: {"b.c": {file: {path: a, pth: b}}}}`, "pth"],
+    ["an error in a nested switch", `switch: {metadata_key: k, cases: {"b.c": {file: {path: a, pth: b}}}}`, "pth"],
     ["a lint", "file: {path: a.gz}", "path"],
   ])("%s is reported at its location", (_, below, word) => {
     const lines = linesOf(withCase(key, below));
-    expect(lines[0]).toContain(` ${place(below, word)}`);
+    expect(lines[0]).toContain(` ${location(below, word)}`);
   });
 });
 

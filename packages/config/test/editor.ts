@@ -5,7 +5,7 @@ import * as languageServer from "yaml-language-server";
 /** Queries the YAML language server about a configuration. */
 export interface Editor {
   /** Diagnostics with one-based line numbers. */
-  faults(text: string): Promise<{ readonly line: number; readonly message: string }[]>;
+  diagnostics(text: string): Promise<{ readonly line: number; readonly message: string }[]>;
   /** The completions at the end of a line. */
   completions(text: string, line: number): Promise<string[]>;
   hover(text: string, line: number, column: number): Promise<string>;
@@ -28,7 +28,7 @@ export function openEditor(schema: JsonSchema): Editor {
   let version = 0;
   const open = (text: string) => TextDocument.create(FILE, "yaml", ++version, text);
   return {
-    async faults(text) {
+    async diagnostics(text) {
       const found = await service.doValidation(open(text), false);
       return found.map(({ range, message }) => ({
         line: range.start.line + 1,

@@ -10,7 +10,7 @@ import {
   renderProblem,
   toCommand,
 } from "../src/index.ts";
-import { DEFAULTS } from "./support-load.ts";
+import { DEFAULTS } from "./support.ts";
 import { workspaceRegistry } from "./workspace.ts";
 
 const registry = await workspaceRegistry();

@@ -61,7 +61,7 @@ export const structural = definePlugin({
       children: (legs) => legs.map((leg, index) => ({ path: `[${index}]`, side: "output", endpoint: leg })),
     }),
     request: defineEndpoint<{ to?: unknown; forward_to?: unknown }>({
-      description: "Asks, and passes the answer on",
+      description: "Sends a request and forwards the response",
       schema: request as never,
       output: OUTPUT,
       children: ({ to, forward_to: next }) => [
@@ -83,7 +83,7 @@ export const structural = definePlugin({
         ...(other === undefined ? [] : [{ path: "default", side: "output" as const, endpoint: other }]),
       ],
     }),
-    response: defineEndpoint({ description: "Answers", schema: z.strictObject({}), output: OUTPUT }),
+    response: defineEndpoint({ description: "Replies", schema: z.strictObject({}), output: OUTPUT }),
     reader: defineEndpoint<{ input?: unknown }>({
       description: "A source inside a sink",
       schema: z.strictObject({ input: z.unknown().meta({ "x-mqb-endpoint": "input" }) }) as never,
@@ -112,8 +112,8 @@ export const structural = definePlugin({
       endpoint: "request",
       ownParams: true,
       config({ params }) {
-        const strange = params.find(([name]) => name !== "to" && name !== "forward_to");
-        if (strange) throw errors.FORM({ reason: `no such parameter: ${strange[0]}` });
+        const unexpected = params.find(([name]) => name !== "to" && name !== "forward_to");
+        if (unexpected) throw errors.FORM({ reason: `no such parameter: ${unexpected[0]}` });
         return { forward_to: null, ...Object.fromEntries(params) };
       },
       uri(config) {
@@ -153,7 +153,7 @@ function switchUri(config: unknown): EndpointUri {
   const params: [string, string][] = [];
   if (key !== undefined) params.push(["metadata_key", key]);
   for (const [name, to] of Object.entries(cases)) params.push([`case.${name}`, asText(to)]);
-  for (const one of when) params.push(["when", one.when], ["to", asText(one.to)]);
+  for (const item of when) params.push(["when", item.when], ["to", asText(item.to)]);
   if (other !== undefined) params.push(["default", asText(other)]);
   return { scheme: "switch", body: "", params };
 }

@@ -6,7 +6,7 @@ import { workspaceRegistry } from "./workspace.ts";
 it("no mutated document crashes, leaks a stack trace, pollutes a prototype or loses its location", async () => {
   const registry = await workspaceRegistry();
   const documents = readExamples().flatMap(documentsOf);
-  const { failures, refused, count } = fuzzDocuments({
+  const { failures, rejected, count } = fuzzDocuments({
     registry,
     documents,
     count: process.env["MQB_TEST_NIGHTLY"] ? 1500 : 300,
@@ -14,6 +14,6 @@ it("no mutated document crashes, leaks a stack trace, pollutes a prototype or lo
   });
   expect(failures).toEqual([]);
   // The mutations must produce both valid and invalid input.
-  expect(refused).toBeGreaterThan(count / 5);
-  expect(refused).toBeLessThan(count);
+  expect(rejected).toBeGreaterThan(count / 5);
+  expect(rejected).toBeLessThan(count);
 });

@@ -8,13 +8,13 @@ import { structural } from "./fake-structural.ts";
 import { fuzzUris } from "./fuzz/uris.ts";
 
 it.each([
-  ["what comes with mqb", [standard, file]],
+  ["bundled plugins", [standard, file]],
   ["fakes", [fakePlugin, structural]],
 ])("no mutated URI crashes, hangs, shows a stack or changes a prototype: %s", (_, plugins) => {
   const registry = createRegistry(plugins.map(withCachedSchemas));
-  const { failures, refused } = fuzzUris({ registry, count: 600, seed: 40_000 });
+  const { failures, rejected } = fuzzUris({ registry, count: 600, seed: 40_000 });
   expect(failures).toEqual([]);
   // The mutations must produce both valid and invalid input.
-  expect(refused).toBeGreaterThan(150);
-  expect(refused).toBeLessThan(600);
+  expect(rejected).toBeGreaterThan(150);
+  expect(rejected).toBeLessThan(600);
 });

@@ -3,7 +3,7 @@ import { type ConfigSchema, type JsonSchema, jsonSchemaOf, type Side } from "@mq
 import { pick, type Random } from "@mqb/testkit";
 import { alternatives } from "../src/json-schema.ts";
 
-const TEXTS = [
+const STRINGS = [
   "a",
   "orders",
   "a b",
@@ -87,8 +87,8 @@ export class ConfigGenerator {
         return Array.from({ length: 1 + Math.floor(this.random() * 2) }, () => again(option.items ?? {}));
       case "string": {
         const examples = (schema["examples"] ?? option["examples"]) as unknown[] | undefined;
-        const texts = (examples ?? []).filter((one) => typeof one === "string");
-        return pick(this.random, texts.length > 0 && this.random() < 0.5 ? texts : TEXTS);
+        const texts = (examples ?? []).filter((item) => typeof item === "string");
+        return pick(this.random, texts.length > 0 && this.random() < 0.5 ? texts : STRINGS);
       }
       case "integer":
         return Math.max(Number(option["minimum"] ?? 0), 0) + Math.floor(this.random() * 20);
@@ -101,7 +101,7 @@ export class ConfigGenerator {
       default:
         return pick(
           this.random,
-          TEXTS.filter((text) => !/^[{[]/.test(text)),
+          STRINGS.filter((text) => !/^[{[]/.test(text)),
         );
     }
   }
@@ -115,7 +115,7 @@ export class ConfigGenerator {
     const others = schema["additionalProperties"];
     if (typeof others === "object" && others !== null) {
       for (let left = Math.floor(this.random() * 3); left > 0; left--)
-        object[pick(this.random, TEXTS)] = again(others as JsonSchema);
+        object[pick(this.random, STRINGS)] = again(others as JsonSchema);
     }
     return object;
   }

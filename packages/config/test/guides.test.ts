@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it, vi } from "vitest";
-import { linesOf } from "./lint/linted.ts";
+import { linesOf } from "./lint/support.ts";
 
 const root = new URL("../../../", import.meta.url);
 const inFolders = (group: string): string[] =>
@@ -54,8 +54,8 @@ describe("an example of the documentation", () => {
     const key = Buffer.alloc(32, 1).toString("base64");
     const environment = Object.fromEntries([...yaml.matchAll(VARIABLE)].map(([, name]) => [name!, key]));
     for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
-    const faults = linesOf(yaml, environment).filter((line) => line.startsWith("error"));
+    const errors = linesOf(yaml, environment).filter((line) => line.startsWith("error"));
     vi.unstubAllEnvs();
-    expect(faults).toEqual([]);
+    expect(errors).toEqual([]);
   });
 });

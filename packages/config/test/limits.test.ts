@@ -34,8 +34,8 @@ describe("a pathological document", () => {
     ["a million lines", "a:\n".repeat(1_000_000)],
     ["an alias of itself", "a: &a [*a]"],
     ["a merge of itself", "a: &a {<<: *a}"],
-    ["a merge of what is no map", "a: {<<: [1, 2]}"],
-    ["an anchor that is not there", "r: {input: *nosuch}"],
+    ["a merge of a non-map", "a: {<<: [1, 2]}"],
+    ["an undefined anchor", "r: {input: *nosuch}"],
     ["an anchor that comes later", "r: {input: *later}\nx: &later {}"],
   ])("%s is rejected quickly", (_, text) => {
     const problems = load(text);
@@ -56,7 +56,7 @@ describe("a pathological document", () => {
   });
 
   it.each(['{"a": '.repeat(50_000), `[${'"a",'.repeat(100_000)}`, "9".repeat(500_000)])(
-    "JSON is refused soon, too",
+    "JSON is rejected quickly too",
     (text) => {
       expect(load(text, "json").some((problem) => problem.level === "error")).toBe(true);
     },

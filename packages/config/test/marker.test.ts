@@ -9,7 +9,7 @@ import {
 } from "../src/index.ts";
 import { documentsOf, readExamples } from "./examples/example.ts";
 import { withSecrets } from "./marked.ts";
-import { DEFAULTS } from "./support-load.ts";
+import { DEFAULTS } from "./support.ts";
 import { workspaceRegistry } from "./workspace.ts";
 
 const MARKER = "Mark3rOfASecret";
@@ -33,7 +33,7 @@ describe("a secret of a configuration", () => {
   it("appears in no output for any valid or broken example", async () => {
     const registry = await workspaceRegistry();
     let secrets = 0;
-    let turn = 0;
+    let combination = 0;
     for (const document of readExamples().flatMap(documentsOf)) {
       const { routes, count } = withSecrets(document, registry, (number) => `${MARKER}${number}`);
       const text = JSON.stringify({ routes }, null, 1);
@@ -49,11 +49,11 @@ describe("a secret of a configuration", () => {
         text.replaceAll("\n", ""),
         `${text}}`,
       ];
-      for (const one of broken)
+      for (const item of broken)
         for (const format of ["yaml", "json"] as const) {
           // A third of the combinations, rotating from one document to the next; all of them in the nightly tier.
-          if (!process.env["MQB_TEST_NIGHTLY"] && turn++ % 3 !== 0) continue;
-          const lines = printed([{ name: "c", text: one, format }], registry);
+          if (!process.env["MQB_TEST_NIGHTLY"] && combination++ % 3 !== 0) continue;
+          const lines = printed([{ name: "c", text: item, format }], registry);
           expect(lines.filter((line) => line.includes(MARKER))).toEqual([]);
         }
     }

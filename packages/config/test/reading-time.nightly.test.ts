@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { loadConfiguration, parseUri } from "../src/index.ts";
-import { growth, MOST, PATIENCE_MS } from "./growth.ts";
+import { growth, MAX_GROWTH, TIMEOUT_MS } from "./growth.ts";
 
 describe("a URI is read in time proportional to its length", () => {
   it.each([
@@ -27,10 +27,10 @@ describe("a URI is read in time proportional to its length", () => {
           // Only the time matters here.
         }
       };
-      expect(growth(read("http://"), unit, tail)).toBeLessThan(MOST);
-      expect(growth(read('file:x?csv={"'), unit, tail)).toBeLessThan(MOST);
+      expect(growth(read("http://"), unit, tail)).toBeLessThan(MAX_GROWTH);
+      expect(growth(read('file:x?csv={"'), unit, tail)).toBeLessThan(MAX_GROWTH);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 
@@ -48,9 +48,9 @@ describe("a configuration is read in time proportional to its length", () => {
         const source = { name: "c.yml", text: `routes:\n  r:\n    description: '${text}'\n`, format: "yaml" as const };
         loadConfiguration([source], {});
       };
-      expect(growth(read, unit, tail)).toBeLessThan(MOST);
+      expect(growth(read, unit, tail)).toBeLessThan(MAX_GROWTH);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 
@@ -59,5 +59,5 @@ it("a configuration is read in time proportional to how many references it holds
     const text = `x-a: { z: [${references}] }\n`;
     loadConfiguration([{ name: "c.yml", text, format: "yaml" }], {});
   };
-  expect(growth(read, "${A:-1}, ", "1")).toBeLessThan(MOST);
+  expect(growth(read, "${A:-1}, ", "1")).toBeLessThan(MAX_GROWTH);
 }, 120_000);

@@ -48,7 +48,7 @@ describe("a secret that is written as a number", () => {
   });
 
   it.each(["max_cookies", "maxCookies", "token_ttl_seconds", "tokenTtlMs", "password_length"])(
-    "is not what measures one: %s",
+    "is not masked if it only describes a secret: %s",
     (name) => {
       const redactor = createRedactor();
       redactor.learn({ [name]: 4096 });
@@ -69,7 +69,7 @@ describe("a number in a field that a schema marks", () => {
         level: "error",
         code: "VAULT_NO",
         path: [],
-        message: `the vault refuses ${config.pin}`,
+        message: `the vault rejects ${config.pin}`,
         hint: `not ${config.pin}`,
       },
     ],
@@ -77,10 +77,12 @@ describe("a number in a field that a schema marks", () => {
   const registry = createRegistry([definePlugin({ name: "vault", apiVersion: 1, endpoints: { vault } })]);
 
   it("is one of the secrets of its route", () => {
-    const quiet = { ...vault, check: () => [] };
-    const calm = createRegistry([definePlugin({ name: "vault", apiVersion: 1, endpoints: { vault: quiet } })]);
+    const unchecked = { ...vault, check: () => [] };
+    const lenientRegistry = createRegistry([
+      definePlugin({ name: "vault", apiVersion: 1, endpoints: { vault: unchecked } }),
+    ]);
     const end = { vault: { pin: 12345678, more: [23456789n, "text"] } };
-    const { plan, problems } = checkRoute(calm, "r", { input: end, output: end });
+    const { plan, problems } = checkRoute(lenientRegistry, "r", { input: end, output: end });
     expect(problems).toEqual([]);
     expect(secretsOfPlan(plan!).sort()).toEqual(["12345678", "23456789", "text"]);
   });
@@ -89,8 +91,8 @@ describe("a number in a field that a schema marks", () => {
     const text = `r: {input: {vault: {pin: x}}, output: {vault: {pin: ${written}}}}`;
     const loaded = loadConfiguration([{ name: "c.yml", text, format: "yaml" }], {});
     const { problems } = checkConfiguration(loaded, registry, { concurrency: 1, batch_size: 1 });
-    const lines = problems.map((one) => renderProblem(one, { frame: true })).join("\n");
-    expect(lines).toContain("the vault refuses ***; not ***");
+    const lines = problems.map((item) => renderProblem(item, { frame: true })).join("\n");
+    expect(lines).toContain("the vault rejects ***; not ***");
     expect(lines).not.toContain(written.replaceAll('"', ""));
   });
 });

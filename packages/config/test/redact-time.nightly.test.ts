@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { createRedactor, redactUri } from "../src/index.ts";
-import { growth, MOST, PATIENCE_MS } from "./growth.ts";
+import { growth, MAX_GROWTH, TIMEOUT_MS } from "./growth.ts";
 
 describe("redaction takes linear time", () => {
   it.each([
@@ -18,11 +18,11 @@ describe("redaction takes linear time", () => {
     ["at signs", "@", ""],
     ["middlewares", "|encryption?key=", ""],
     ["open lists", "?a=[", ""],
-    ["open lists with an open text", '?a=["', ""],
-    ["open lists that a quote breaks off", '?a=[x"', ""],
-    ["open lists that a line breaks off", "?a=[\n", ""],
+    ["unclosed lists with an unclosed string", '?a=["', ""],
+    ["open lists interrupted by a quote", '?a=[x"', ""],
+    ["open lists interrupted by a line break", "?a=[\n", ""],
     ["open lists on lines of their own", "?a=[\n[", ""],
-    ["literals that an escaped quote breaks off", '?a=[\\"x"', ""],
+    ["literals interrupted by an escaped quote", '?a=[\\"x"', ""],
     ["backslashes in a literal", "\\", ""],
     ["encoded marks", "%25", ""],
     ["encoded URIs", "?a=b%3A%2F%2Fu%3Ap%40h", ""],
@@ -35,16 +35,16 @@ describe("redaction takes linear time", () => {
     (_, unit, tail) => {
       const redactor = createRedactor();
       redactor.add("hunter22");
-      expect(growth(redactUri, unit, tail)).toBeLessThan(MOST);
-      expect(growth(redactor.text, `a://h:1/${unit}`, tail)).toBeLessThan(MOST);
+      expect(growth(redactUri, unit, tail)).toBeLessThan(MAX_GROWTH);
+      expect(growth(redactor.text, `a://h:1/${unit}`, tail)).toBeLessThan(MAX_GROWTH);
       const learn = (text: string): void => {
         redactor.learn({ text });
         // Secrets are collected lazily, here.
         redactor.text("");
       };
-      expect(growth(learn, unit, tail)).toBeLessThan(MOST);
+      expect(growth(learn, unit, tail)).toBeLessThan(MAX_GROWTH);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 

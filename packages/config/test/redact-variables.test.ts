@@ -8,7 +8,7 @@ function linesOf(text: string, environment: Readonly<Record<string, string>>): s
   const source = { name: "c.yml", text, format: "yaml" } as const;
   const loaded = loadConfiguration([source], environment);
   const { problems } = checkConfiguration(loaded, registry, { concurrency: 1, batch_size: 1024 });
-  return problems.map((one) => renderProblem(one, { frame: true })).join("\n");
+  return problems.map((item) => renderProblem(item, { frame: true })).join("\n");
 }
 
 const route = (input: string, output = "{memory: {topic: out}}", more = ""): string =>
@@ -25,8 +25,8 @@ describe("a message shows the variable instead of its value", () => {
   it.each([
     ["a transport of memory", route(`{memory: {url: "http://host/\${PASSWORD}"}}`), "http://"],
     ["a filter that tests nothing", filtered("x = ${PASSWORD}"), '"x = ${PASSWORD}"'],
-    ["a filter with a fault", filtered("x > 1 andd ${PASSWORD}"), "andd"],
-    ["a filter with a fault in the variable", filtered("x > 1 and ${PASSWORD}"), '"${PASSWORD}"'],
+    ["a filter with a syntax error", filtered("x > 1 andd ${PASSWORD}"), "andd"],
+    ["a filter with a syntax error in the variable", filtered("x > 1 and ${PASSWORD}"), '"${PASSWORD}"'],
     ["an unknown reference", route("{memory: {topic: in}}", '{ref: "${PASSWORD}"}'), '"${PASSWORD}"'],
     ["a file that is read", route('{file: {path: "${PASSWORD}"}}', '{file: {path: "./${PASSWORD}"}}'), "./${PASSWORD}"],
     ["a topic in two modes", inTwoModes, '"${PASSWORD}"'],

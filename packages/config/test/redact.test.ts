@@ -76,13 +76,13 @@ describe("a redactor", () => {
 
   it("evaluates lazy secrets only when it redacts", () => {
     const redactor = createRedactor();
-    let asked = 0;
+    let calls = 0;
     redactor.addLater(() => {
-      asked += 1;
+      calls += 1;
       return ["hunter22"];
     });
-    expect(asked).toBe(0);
-    expect([redactor.text("a hunter22"), redactor.text("b hunter22"), asked]).toEqual(["a ***", "b ***", 1]);
+    expect(calls).toBe(0);
+    expect([redactor.text("a hunter22"), redactor.text("b hunter22"), calls]).toEqual(["a ***", "b ***", 1]);
   });
 
   it("masks short passwords inside a URL", () => {

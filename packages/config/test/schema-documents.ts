@@ -43,7 +43,7 @@ config:
   "an output that is the word null": 'routes: { r: { input: { static: a }, output: "null" } }\n',
   "an output that is an empty map": "routes: { r: { input: { static: a }, output: {} } }\n",
   "an output of middlewares alone": "routes: { r: { input: { static: a }, output: { middlewares: [metrics] } } }\n",
-  "an output that is left out": "routes:\n  r:\n    input: { file: { path: a } }\n",
+  "an omitted output": "routes:\n  r:\n    input: { file: { path: a } }\n",
   "middlewares in every spelling": `
 routes:
   r:
@@ -83,7 +83,7 @@ routes:
     input: { ref: common_queue }
     output: { custom: { name: mine, config: { anything: 1 } }, middlewares: [{ custom: { name: other, config: {} } }] }
 `,
-  "variables where numbers, flags and choices stand": `
+  "variables in number, boolean and enum fields": `
 routes:
   r:
     concurrency: \${WORKERS:-4}
@@ -146,7 +146,7 @@ extract_secrets: false
 history: {}
 routes: {}
 `,
-  "what a web UI has saved": `
+  "a document saved by the web UI": `
 consumers:
   - id: b75064a7
     name: r
@@ -168,14 +168,14 @@ publishers:
     sort_order: 1
 `,
   "publishers by name": "publishers: { one: { file: { path: a } }, two: { endpoint: { null: {} } } }\n",
-  "a route that is switched off": "routes: { r: { enabled: false, input: { static: a } } }\n",
+  "a disabled route": "routes: { r: { enabled: false, input: { static: a } } }\n",
 };
 
 /**
  * Configurations with one error, its one-based line and the expected diagnostic. The key `null` is quoted, because the
  * language server skips maps with an unquoted one.
  */
-export const FAULTY: readonly (readonly [what: string, text: string, line: number, message: RegExp])[] = [
+export const INVALID: readonly (readonly [what: string, text: string, line: number, message: RegExp])[] = [
   ["an unknown field", "routes:\n  r:\n    input:\n      file:\n        pth: a\n        path: b\n", 5, /pth/],
   ["an unknown route option", "routes:\n  r:\n    input: { static: a }\n    concurency: 4\n", 4, /concurency/],
   ["an unknown option of a bare route", "input: { static: a }\nconcurency: 4\n", 2, /concurency/],
@@ -193,12 +193,12 @@ export const FAULTY: readonly (readonly [what: string, text: string, line: numbe
   ["a number out of range", "routes:\n  r:\n    concurrency: 0\n    input: { static: a }\n", 3, /minimum|below/i],
   ["a wrong choice", "routes:\n  r:\n    input:\n      file: { path: a, format: cvs }\n", 4, /accepted|csv/],
   [
-    "a flag that is a text",
+    "a string instead of a boolean",
     "routes:\n  r:\n    input: { file: { path: a, delete: yes please } }\n",
     3,
     /boolean|pattern/i,
   ],
-  ["a map instead of a text", "routes:\n  r:\n    input: { file: { path: { a: b } } }\n", 3, /string/],
+  ["a map instead of a string", "routes:\n  r:\n    input: { file: { path: { a: b } } }\n", 3, /string/],
   ["a sink as a source", 'routes:\n  r:\n    input: { "null": {} }\n', 3, /null/],
   [
     "a middleware of the other side",
@@ -225,7 +225,7 @@ export const FAULTY: readonly (readonly [what: string, text: string, line: numbe
     /middlewares/,
   ],
   [
-    "a fault deep inside a dead-letter endpoint",
+    "an error deep inside a dead-letter endpoint",
     "routes:\n  r:\n    input: { static: a }\n    output:\n      file: { path: o }\n      middlewares:\n        - dlq:\n            endpoint:\n              file:\n                path: a\n                frmat: raw\n",
     11,
     /frmat/,
@@ -238,7 +238,7 @@ export const FAULTY: readonly (readonly [what: string, text: string, line: numbe
   ],
   ["a top-level key that is neither setting nor route", "log_levl: info\n", 1, /object|Incorrect/],
   ["a wrong logger", "logger: fancy\n", 1, /accepted|plain/],
-  ["plugins that are no list", "plugins: '@mqb/kafka'\n", 1, /array/],
+  ["plugins that are not a list", "plugins: '@mqb/kafka'\n", 1, /array/],
   ["a consumer without an endpoint", "consumers:\n  - name: a\n", 2, /endpoint/],
   [
     "a consumer with an unknown mode",

@@ -4,18 +4,18 @@ import standard from "@mqb/standard";
 import { describe, expect, it } from "vitest";
 import { configurationSchema } from "../src/index.ts";
 import { openEditor } from "./editor.ts";
-import { FAULTY, VALID } from "./schema-documents.ts";
+import { INVALID, VALID } from "./schema-documents.ts";
 
 const editor = openEditor(configurationSchema(createRegistry([standard, file])));
 
 describe("an editor with the schema", () => {
   it.each(Object.keys(VALID))("finds no error in %s", async (name) => {
-    expect(await editor.faults(VALID[name]!)).toEqual([]);
+    expect(await editor.diagnostics(VALID[name]!)).toEqual([]);
   });
 
-  it.each(FAULTY)("finds %s", async (_, text, line, message) => {
-    const faults = await editor.faults(text);
-    expect(faults).toContainEqual({ line, message: expect.stringMatching(message) });
+  it.each(INVALID)("finds %s", async (_, text, line, message) => {
+    const diagnostics = await editor.diagnostics(text);
+    expect(diagnostics).toContainEqual({ line, message: expect.stringMatching(message) });
   });
 
   it("offers completions", async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, listValues, loadConfiguration, originOf } from "../src/index.ts";
 import { fakeRegistry } from "./fake-plugin.ts";
-import { DEFAULTS } from "./support-load.ts";
+import { DEFAULTS } from "./support.ts";
 
 function show(texts: readonly string[], environment: Record<string, string> = {}) {
   const sources = texts.map((text, index) => ({
@@ -12,7 +12,7 @@ function show(texts: readonly string[], environment: Record<string, string> = {}
   const configuration = loadConfiguration(sources, environment);
   const checked = checkConfiguration(configuration, fakeRegistry(), DEFAULTS);
   const values = listValues(configuration, checked);
-  const at = (path: string) => values.find((one) => one.path.join(".") === path);
+  const at = (path: string) => values.find((item) => item.path.join(".") === path);
   return { configuration, values, at };
 }
 

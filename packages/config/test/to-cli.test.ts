@@ -61,8 +61,8 @@ describe("the command for a configuration", () => {
     const environment = Object.fromEntries(
       requiredEnv.map((name) => [name, values.find((value) => name.includes(FIELD[value]!))!]),
     );
-    const again = load(JSON.stringify(written(command)), environment);
-    expect(again.checked.routes.map((route) => route.config)).toEqual(checked.routes.map((route) => route.config));
+    const reloaded = load(JSON.stringify(written(command)), environment);
+    expect(reloaded.checked.routes.map((route) => route.config)).toEqual(checked.routes.map((route) => route.config));
   });
 
   it("does not substitute a variable's value twice", () => {
@@ -106,7 +106,7 @@ describe("the copy command for a configuration", () => {
     });
   });
 
-  it("has variables for secrets, and says which have to be encoded", () => {
+  it("has variables for secrets, and lists those that must be encoded", () => {
     expect(
       copy(
         'r: { input: { db: { url: "db://u:s3cret@h/d" } }, output: { file: { path: o, sealing: { key: "a&b", name: n } } } }',
@@ -130,7 +130,7 @@ describe("the copy command for a configuration", () => {
     ["r: { input: { file: { path: a } }, startup_timeout_ms: 1 }", /"startup_timeout_ms"/],
     ["r: { input: { file: { path: a } }, required_delivery: at_least_once }", /"required_delivery"/],
   ])("is rejected with the reason: %s", (text, reason) => {
-    expect(copy(text)).toEqual({ refused: expect.stringMatching(reason) });
+    expect(copy(text)).toEqual({ unsupported: expect.stringMatching(reason) });
   });
 });
 

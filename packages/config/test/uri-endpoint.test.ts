@@ -8,13 +8,13 @@ const registry = fakeRegistry();
 const output = (uri: string) => endpointFromUri(uri, "output", registry);
 const input = (uri: string) => endpointFromUri(uri, "input", registry);
 
-function failure(make: () => unknown): { code: string; message: string; hint?: string } {
+function failure(run: () => unknown): { code: string; message: string; hint?: string } {
   try {
-    make();
+    run();
   } catch (error) {
     return error as never;
   }
-  throw new Error("nothing was refused");
+  throw new Error("expected an error");
 }
 
 describe("parameters become fields by the type in the schema", () => {

@@ -26,7 +26,7 @@ function roundTrips(registry: Registry, count: number) {
     const side = pick<Side>(random, ["input", "output"]);
     const type = pick(
       random,
-      types.filter((one) => registry.endpoint(one)!.definition[side]),
+      types.filter((item) => registry.endpoint(item)!.definition[side]),
     );
     const endpoint = generator.endpoint(type, side);
     return { side, type, endpoint, uri: toUri(endpoint, side, registry) };
@@ -35,10 +35,10 @@ function roundTrips(registry: Registry, count: number) {
 
 describe.each(Object.keys(registries))("a configuration of the %s", (name) => {
   const registry = registries[name]!;
-  const tried = roundTrips(registry, 1500);
+  const results = roundTrips(registry, 1500);
 
   it("round-trips through its URI", () => {
-    for (const { side, endpoint, uri } of tried) {
+    for (const { side, endpoint, uri } of results) {
       if (uri === undefined) continue;
       // Substitution is enabled, so nothing in the URI may look like a variable.
       const back = endpointFromUri(uri, side, registry, { HOME: "wrong", x: "wrong" });
@@ -47,12 +47,12 @@ describe.each(Object.keys(registries))("a configuration of the %s", (name) => {
   });
 
   it("has a URI, unless its endpoint cannot be written as one", () => {
-    const without = tried.filter(({ uri }) => uri === undefined);
+    const without = results.filter(({ uri }) => uri === undefined);
     const unexpected = without.filter(
       ({ endpoint }) => !JSON.stringify(endpoint).match(/"(?:memory|static|ref|filter|reader)":/),
     );
     expect(unexpected.map(({ endpoint }) => JSON.stringify(endpoint))).toEqual([]);
-    expect(tried.length - without.length).toBeGreaterThan(tried.length * 0.7);
+    expect(results.length - without.length).toBeGreaterThan(results.length * 0.7);
   });
 });
 

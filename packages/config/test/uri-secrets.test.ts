@@ -40,7 +40,7 @@ const PASSWORDS = [
   "|retry",
   "/x?y=z&",
   ",",
-].flatMap((odd) => [`${odd}${MARKER}`, `${MARKER}${odd}`, `ab${odd}${MARKER}${odd}cd`]);
+].flatMap((delimiter) => [`${delimiter}${MARKER}`, `${MARKER}${delimiter}`, `ab${delimiter}${MARKER}${delimiter}cd`]);
 
 /** URIs of known and unknown schemes, with the secret in every position. */
 const SCHEMES = [...knownNames("scheme"), "db", "legs", "nosuch"];
@@ -80,9 +80,9 @@ URIS.push(
 const ENVIRONMENT = { SECRET_URL: `nosuch://u:p|${MARKER}&x@h/y` };
 
 /** All messages that parsing a URI can produce. */
-function said(uri: string, sides: readonly Side[] = ["input", "output"]): string[] {
+function messages(uri: string, sides: readonly Side[] = ["input", "output"]): string[] {
   const texts: string[] = [];
-  const listen = (run: () => unknown): void => {
+  const collect = (run: () => unknown): void => {
     try {
       run();
     } catch (error) {
@@ -91,10 +91,10 @@ function said(uri: string, sides: readonly Side[] = ["input", "output"]): string
     }
   };
   for (const side of sides) {
-    listen(() => texts.push(parseUri(uri, side, ENVIRONMENT).shown));
-    listen(() => namesInUri(parseUri(uri, side, ENVIRONMENT), side));
+    collect(() => texts.push(parseUri(uri, side, ENVIRONMENT).shown));
+    collect(() => namesInUri(parseUri(uri, side, ENVIRONMENT), side));
     for (const registry of registries) {
-      listen(() => {
+      collect(() => {
         const other = side === "input" ? { output: null } : { input: { static: "x" } };
         const route = { ...other, [side]: endpointFromUri(uri, side, registry, ENVIRONMENT) };
         const { checked } = checkWithDefaults(registry, "r", route, { concurrency: 1, batch_size: 1 });
@@ -110,7 +110,7 @@ describe("messages about a URI", () => {
     const leaks: string[] = [];
     let count = 0;
     for (const [index, uri] of URIS.entries()) {
-      for (const text of said(uri, [index % 2 === 0 ? "input" : "output"])) {
+      for (const text of messages(uri, [index % 2 === 0 ? "input" : "output"])) {
         count += 1;
         if (text.toLowerCase().includes(MARKER.toLowerCase())) leaks.push(`${uri}\n   ${text}`);
       }
@@ -121,7 +121,7 @@ describe("messages about a URI", () => {
   });
 
   it("still quote the parts that are not secret", () => {
-    const message = (uri: string): string => said(uri).join("\n");
+    const message = (uri: string): string => messages(uri).join("\n");
     expect(message("amqp://u:secret@h/v|fliter?mail=='a@b'")).toContain('"amqp:"');
     expect(message("db://host:5432/d|fliter?mail=='a@b'")).toContain('unknown middleware "fliter"');
     expect(message("db://u:secret@h/d?tabel=x")).toContain('"tabel"');

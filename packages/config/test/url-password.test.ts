@@ -1,7 +1,7 @@
 import { isMqbError } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { parseUri } from "../src/index.ts";
-import { routeLines } from "./lint/linted.ts";
+import { routeLines } from "./lint/support.ts";
 
 const RAW = "p@ss#1:%$^/x";
 const message = (uri: string): string => {

@@ -38,7 +38,7 @@ export function checkEncryption(
   context: Pick<CheckContext, "service">,
 ): readonly Diagnostic[] {
   const service = context.service("atRest");
-  if (service) return service.check(settings).map((one) => ({ ...one, path: ["encryption", ...one.path] }));
+  if (service) return service.check(settings).map((item) => ({ ...item, path: ["encryption", ...item.path] }));
   const { code, message, hint } = formatErrors.NO_ENCRYPTION({});
   return [{ level: "error", path: ["encryption"], code, message, ...(hint === undefined ? {} : { hint }) }];
 }

@@ -74,9 +74,9 @@ export function kernelDialect(settings: CsvSettings, delimiter: Uint8Array): Csv
 
 /** Validates a `csv` block for one side. Paths are relative to the endpoint's configuration. */
 export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | undefined, side: Side): Diagnostic[] {
-  const findings: Diagnostic[] = [];
+  const diagnostics: Diagnostic[] = [];
   const report = (field: keyof CsvConfig, message: string, hint?: string): void => {
-    findings.push({
+    diagnostics.push({
       level: "error",
       path: ["csv", field],
       code: "MQB_FORMATS_CSV",
@@ -108,7 +108,7 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
     ["escape", escaping],
   ] as const) {
     if (value === undefined || !bytes?.includes(value)) continue;
-    findings.push({
+    diagnostics.push({
       level: "error",
       path: ["delimiter"],
       code: "MQB_FORMATS_CSV",
@@ -118,15 +118,15 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
   }
 
   const reserved = [quote, ...(bytes ?? []), ...(csv?.separator === "auto" ? Buffer.from(",;|") : [separator])];
-  if (Buffer.from(csv?.null ?? "").some((one) => reserved.includes(one)))
+  if (Buffer.from(csv?.null ?? "").some((item) => reserved.includes(item)))
     report("null", "csv.null contains the separator, the quote or a byte of the delimiter");
 
   const columns = csv?.columns ?? [];
   const seen = new Set<string>();
-  const twice = columns.find((name) => seen.size === seen.add(name).size);
-  if (twice !== undefined) report("columns", `csv.columns names "${twice}" twice`);
+  const duplicate = columns.find((name) => seen.size === seen.add(name).size);
+  if (duplicate !== undefined) report("columns", `csv.columns names "${duplicate}" twice`);
   const unused = (field: keyof CsvConfig, other: string): void => {
-    findings.push({
+    diagnostics.push({
       level: "warning",
       path: ["csv", field],
       code: "MQB_FORMATS_CSV",
@@ -157,7 +157,7 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
     if (csv?.on_ragged === "fail")
       report("on_ragged", "csv.on_ragged is for sources only", "a sink has csv.on_mismatch: fail");
   }
-  return findings;
+  return diagnostics;
 }
 
 function byteOf(field: string, text: string): number {

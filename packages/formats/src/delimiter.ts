@@ -19,9 +19,9 @@ export function parseDelimiter(text: string | null | undefined): Buffer | undefi
 export function splitsEarly(record: Uint8Array, delimiter: Buffer): boolean {
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
   if (bytes.indexOf(delimiter) >= 0) return true;
-  for (let held = 1; held < delimiter.length && held <= bytes.length; held++) {
-    const overlaps = delimiter.compare(delimiter, held, delimiter.length, 0, delimiter.length - held) === 0;
-    if (overlaps && bytes.compare(delimiter, 0, held, bytes.length - held) === 0) return true;
+  for (let overlap = 1; overlap < delimiter.length && overlap <= bytes.length; overlap++) {
+    const overlaps = delimiter.compare(delimiter, overlap, delimiter.length, 0, delimiter.length - overlap) === 0;
+    if (overlaps && bytes.compare(delimiter, 0, overlap, bytes.length - overlap) === 0) return true;
   }
   return false;
 }

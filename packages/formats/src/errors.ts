@@ -17,13 +17,13 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   UNTERMINATED_QUOTE: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",
-    message: (p) => `${at(p)}${inLine(p.line)}: a quoted field begins here and is never closed`,
+    message: (p) => `${at(p)}${lineSuffix(p.line)}: a quoted field begins here and is never closed`,
     hint: "check csv.quote, and the file's end",
   }),
   FIELD_TOO_LONG: errorRow<FileLocation & { line: number | undefined; limit: number; quoted: boolean }>({
     kind: "permanent",
     message: (p) =>
-      `${at(p)}${inLine(p.line)}: the ${p.quoted ? "quoted field that opens here" : "field that begins here"} is longer than ${p.limit} bytes`,
+      `${at(p)}${lineSuffix(p.line)}: the ${p.quoted ? "quoted field that opens here" : "field that begins here"} is longer than ${p.limit} bytes`,
     hint: (p) =>
       p.quoted
         ? "is its closing quote missing? Otherwise raise csv.max_field_bytes"
@@ -46,12 +46,12 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   RAGGED_ROW: errorRow<FileLocation & { line: number | undefined; fields: number; columns: number }>({
     kind: "permanent",
-    message: (p) => `${at(p)}${inLine(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,
+    message: (p) => `${at(p)}${lineSuffix(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,
     hint: "correct the row, check csv.separator, or read such rows with csv.on_ragged: warn",
   }),
   INVALID_UTF8: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",
-    message: (p) => `${at(p)}${inLine(p.line)}: the line is not valid UTF-8`,
+    message: (p) => `${at(p)}${lineSuffix(p.line)}: the line is not valid UTF-8`,
     hint: "set csv.encoding to the encoding of the file, for example windows-1252",
   }),
   BARE_CR: errorRow<FileLocation>({
@@ -97,7 +97,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   CSV_NO_COLUMN: errorRow<{ keys: readonly string[]; columns: readonly string[] }>({
     kind: "permanent",
     message: (p) =>
-      `none of the payload's keys (${some(p.keys)}) is a column (${some(p.columns)}): its row would be empty`,
+      `none of the payload's keys (${listNames(p.keys)}) is a column (${listNames(p.columns)}): its row would be empty`,
     hint: "check the path, and that csv.separator matches the file's header",
   }),
   CSV_MISSING_KEYS: errorRow<{ supplied: number; columns: number }>({
@@ -110,7 +110,8 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   CSV_NEW_COLUMN: errorRow<{ key: string; columns: readonly string[] }>({
     kind: "connection",
-    message: (p) => `the CSV output has no column for the field ${some([p.key])} (columns: ${some(p.columns)})`,
+    message: (p) =>
+      `the CSV output has no column for the field ${listNames([p.key])} (columns: ${listNames(p.columns)})`,
     hint: "write a new file with csv.nested: json or csv.columns, or set csv.on_mismatch to warn (omit the field) or fail (reject the record)",
   }),
   CSV_COLUMN_NAME: errorRow<Record<string, never>>({
@@ -145,11 +146,11 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
 });
 
 /** The first few names. */
-function some(names: readonly string[]): string {
+function listNames(names: readonly string[]): string {
   const shown = names.slice(0, 3).map((name) => JSON.stringify(name.length > 60 ? `${name.slice(0, 60)}…` : name));
   return names.length > 3 ? `${shown.join(", ")}, …` : shown.join(", ");
 }
 
-function inLine(line: number | undefined): string {
+function lineSuffix(line: number | undefined): string {
   return line === undefined ? "" : ` (line ${line})`;
 }

@@ -33,7 +33,7 @@ export type { EncodedBatch, OnLoss, RecordEncoder, Refused } from "./encode/enco
 export { createEncoder } from "./encode/index.ts";
 export { JSON_ARRAY } from "./encode/json-array.ts";
 export { payloadsOf } from "./encode/payloads.ts";
-export type { Foreign } from "./envelope/parse.ts";
+export type { NonEnvelopeReason } from "./envelope/parse.ts";
 export { formatErrors } from "./errors.ts";
 export * from "./extensions.ts";
 export { type FormatName, formatOf, isEnvelope, type RecordFormat, SOURCE_PREFIX } from "./format.ts";

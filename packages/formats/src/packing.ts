@@ -11,7 +11,7 @@ export interface Packing {
 /** Loads the codec and returns a packer, or undefined if the data is stored unchanged. */
 export async function openPacker({ compression, cipher }: Packing): Promise<Compressor | undefined> {
   const compressor = compression && (await openCompressor(compression));
-  return cipher ? new SealingCompressor(compressor, cipher) : compressor;
+  return cipher ? new EncryptingCompressor(compressor, cipher) : compressor;
 }
 
 /** The inverse of `openPacker`. `source` names the data in errors. */
@@ -21,12 +21,12 @@ export async function openUnpacker(
 ): Promise<Decompressor | undefined> {
   const decompressor = compression && (await openDecompressor(compression, source));
   if (!cipher) return decompressor;
-  const unsealer = cipher.unseal(source);
-  return decompressor ? new Chain(unsealer, decompressor) : unsealer;
+  const decryptor = cipher.unseal(source);
+  return decompressor ? new Chain(decryptor, decompressor) : decryptor;
 }
 
 /** Encrypts all compressed members of one write as one frame. */
-class SealingCompressor implements Compressor {
+class EncryptingCompressor implements Compressor {
   private readonly inner: Compressor | undefined;
   private readonly cipher: AtRestCipher;
 
@@ -58,11 +58,11 @@ class Chain implements Decompressor {
 
   async pull(): Promise<Buffer | undefined> {
     for (;;) {
-      const piece = await this.second.pull();
-      if (piece) return piece;
-      const between = await this.first.pull();
-      if (!between) return undefined;
-      this.second.push(between);
+      const chunk = await this.second.pull();
+      if (chunk) return chunk;
+      const intermediate = await this.first.pull();
+      if (!intermediate) return undefined;
+      this.second.push(intermediate);
     }
   }
 

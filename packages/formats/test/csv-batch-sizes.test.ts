@@ -7,11 +7,11 @@ const RECORDS = ['{"id":1,"a":"x"}', '{"id":2,"b":"y"}', '{"id":3,"a":"z","b":"w
 
 /** The file, loss reports and rejected records for one batch size. */
 function write(size: number, onMismatch: "warn" | "fail") {
-  let told = 0;
+  let reported = 0;
   const encoder = new CsvEncoder({
     csv: csvSettings({ on_mismatch: onMismatch }),
     delimiter: Buffer.from("\n"),
-    onLoss: (kind, count) => void (told += kind === "dropped_fields" ? count : 0),
+    onLoss: (kind, count) => void (reported += kind === "dropped_fields" ? count : 0),
   });
   let target: CsvTarget = { columns: undefined, empty: true };
   let text = "";
@@ -23,15 +23,15 @@ function write(size: number, onMismatch: "warn" | "fail") {
     rejected.push(...encoded.rejected.map(({ index }) => from + index));
     target = { columns: encoded.columns ?? target.columns, empty: false };
   }
-  return { text, rejected, told };
+  return { text, rejected, reported };
 }
 
 describe.each([1, 2, 100])("CSV of records with other fields, in batches of %i", (size) => {
   it("produces the same file and reports the mismatch", () => {
-    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", rejected: [], told: 2 });
+    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", rejected: [], reported: 2 });
   });
 
   it("rejects the same records with on_mismatch: fail", () => {
-    expect(write(size, "fail")).toEqual({ text: "id,a\n1,x\n", rejected: [1, 2], told: 0 });
+    expect(write(size, "fail")).toEqual({ text: "id,a\n1,x\n", rejected: [1, 2], reported: 0 });
   });
 });

@@ -21,7 +21,7 @@ describe("CSV rows", () => {
     }
   });
 
-  it("keep their blanks", () => {
+  it("preserve whitespace", () => {
     expect(csv("a,b\n x , y\n")).toEqual(['{"a":" x ","b":" y"}']);
   });
 
@@ -42,10 +42,10 @@ describe("CSV rows", () => {
   });
 
   it("with too few or too many fields are reported", () => {
-    const told: string[] = [];
-    const rows = csv("a;b\n1\n2\n3;4;5\n", { csv: { separator: ";" }, onRagged: ({ kind }) => told.push(kind) });
+    const reported: string[] = [];
+    const rows = csv("a;b\n1\n2\n3;4;5\n", { csv: { separator: ";" }, onRagged: ({ kind }) => reported.push(kind) });
     expect(rows).toEqual(['{"a":"1","b":""}', '{"a":"2","b":""}', '{"a":"3","b":"4"}']);
-    expect(told).toEqual(["short", "long"]);
+    expect(reported).toEqual(["short", "long"]);
   });
 
   it("with too many fields fail after the preceding rows with on_ragged: fail", () => {

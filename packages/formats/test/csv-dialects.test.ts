@@ -17,9 +17,9 @@ describe("the csv block", () => {
   });
 
   it("defaults to the standard dialect, also for null", () => {
-    const usual = { separator: 44, quote: 34, escape: undefined, header: true, columns: [] };
-    expect(csvSettings(undefined)).toMatchObject(usual);
-    expect(csvSettings({ separator: null, quote: null, header: null, columns: null })).toMatchObject(usual);
+    const defaults = { separator: 44, quote: 34, escape: undefined, header: true, columns: [] };
+    expect(csvSettings(undefined)).toMatchObject(defaults);
+    expect(csvSettings({ separator: null, quote: null, header: null, columns: null })).toMatchObject(defaults);
   });
 
   it.each<[string, CsvConfig, "input" | "output", string, string]>([
@@ -37,10 +37,10 @@ describe("the csv block", () => {
     ["an escape on a sink", { escape: "\\" }, "output", "escape", "sources only"],
     ["separator: auto on a sink", { separator: "auto" }, "output", "separator", "sources only"],
   ])("rejects %s", (_, csv, side, field, text) => {
-    const [finding, ...others] = checkCsv(csv, undefined, side);
+    const [diagnostic, ...others] = checkCsv(csv, undefined, side);
     expect(others).toEqual([]);
-    expect(finding).toMatchObject({ level: "error", path: ["csv", field] });
-    expect(finding!.message).toContain(text);
+    expect(diagnostic).toMatchObject({ level: "error", path: ["csv", field] });
+    expect(diagnostic!.message).toContain(text);
   });
 
   it.each<[CsvConfig, "input" | "output", string]>([

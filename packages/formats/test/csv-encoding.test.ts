@@ -6,14 +6,14 @@ import { decodeAll, written } from "./support.ts";
 const LF = Buffer.from("\n");
 const NEW: CsvTarget = { columns: undefined, empty: true };
 
-function encode(objects: readonly unknown[], csv: CsvConfig = {}, target: CsvTarget = NEW, told: unknown[] = []) {
+function encode(objects: readonly unknown[], csv: CsvConfig = {}, target: CsvTarget = NEW, reported: unknown[] = []) {
   const encoder = new CsvEncoder({
     csv: csvSettings(csv),
     delimiter: LF,
-    onLoss: (kind, count) => told.push([kind, count]),
+    onLoss: (kind, count) => reported.push([kind, count]),
   });
   const result = encoder.encode(
-    batchOf(objects.map((one) => new Message(typeof one === "string" ? one : JSON.stringify(one)))),
+    batchOf(objects.map((item) => new Message(typeof item === "string" ? item : JSON.stringify(item)))),
     target,
   );
   return {
@@ -86,11 +86,11 @@ describe("CSV rows", () => {
   });
 
   it("of records with other keys omit the extra fields and are reported with on_mismatch: warn", () => {
-    const told: unknown[] = [];
-    expect(encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, c: 5 }], { on_mismatch: "warn" }, NEW, told).text).toBe(
+    const reported: unknown[] = [];
+    expect(encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, c: 5 }], { on_mismatch: "warn" }, NEW, reported).text).toBe(
       "a,b\n1,2\n3,\n,4\n",
     );
-    expect(told).toEqual([
+    expect(reported).toEqual([
       ["missing_fields", 2],
       ["dropped_fields", 1],
     ]);
@@ -117,9 +117,9 @@ describe("CSV rows", () => {
         [2, "MQB_FORMATS_CSV_NOT_OBJECT"],
       ],
     });
-    const told: unknown[] = [];
-    encode([{ a: 1, b: 2, c: 3 }], { columns: ["c", "a"] }, NEW, told);
-    expect(told).toEqual([]);
+    const reported: unknown[] = [];
+    encode([{ a: 1, b: 2, c: 3 }], { columns: ["c", "a"] }, NEW, reported);
+    expect(reported).toEqual([]);
   });
 
   it("report non-objects alike, whether or not they are JSON", () => {

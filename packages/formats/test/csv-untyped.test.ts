@@ -7,7 +7,9 @@ const read = (text: string) => payloads(decodeAll(text, { format: "csv" }));
 
 function write(...records: string[]): string {
   const encoder = new CsvEncoder({ csv: csvSettings(undefined), delimiter: Buffer.from("\n") });
-  return written(encoder.encode(batchOf(records.map((one) => new Message(one))), { columns: undefined, empty: true }));
+  return written(
+    encoder.encode(batchOf(records.map((item) => new Message(item))), { columns: undefined, empty: true }),
+  );
 }
 
 describe("CSV has no types", () => {
@@ -18,7 +20,7 @@ describe("CSV has no types", () => {
 });
 
 describe("column names", () => {
-  it("that differ by blanks only are different columns", () => {
+  it("that differ only in whitespace are different columns", () => {
     expect(read("id, id,id \n1,2,3\n")).toEqual(['{"id":"1"," id":"2","id ":"3"}']);
   });
 

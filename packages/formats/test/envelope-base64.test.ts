@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decodeAll } from "./support.ts";
 
 const ID = "00000000-0000-4000-8000-000000000001";
-const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+const allBytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 const line = (value: string, rest = "") => `{"message_id":"${ID}","payload_base64":${value}${rest}}\n`;
 /** A non-canonical form, which takes the slow path. */
 const parsed = (value: string, rest = "") => ` ${line(value, rest)}`;
@@ -21,19 +21,19 @@ const VALUES = {
   ...Object.fromEntries(
     Array.from({ length: 40 }, (_, n) => [
       `${n} bytes`,
-      JSON.stringify(every.subarray(200 - n, 200).toString("base64")),
+      JSON.stringify(allBytes.subarray(200 - n, 200).toString("base64")),
     ]),
   ),
-  "all byte values": JSON.stringify(every.toString("base64")),
+  "all byte values": JSON.stringify(allBytes.toString("base64")),
   "no padding": '"AP8"',
   "too much padding": '"AP8=="',
   "padding within": '"AP8=AP8="',
   "padding alone": '"===="',
-  "three of padding": '"A==="',
-  "bits left over behind one byte": '"AB=="',
-  "bits left over behind two bytes": '"AAF="',
-  "letters of URLs": '"-_-_"',
-  "a blank": '"AP 8"',
+  "three padding characters": '"A==="',
+  "leftover bits after one byte": '"AB=="',
+  "leftover bits after two bytes": '"AAF="',
+  "the URL-safe alphabet": '"-_-_"',
+  "a space": '"AP 8"',
   "an escaped slash": '"AP8\\/"',
   "an escape for a letter": '"\\u0041P8="',
   "a quote within": '"AP8=","payload_base64":"AP8="',
@@ -46,10 +46,10 @@ describe("base64 payloads in canonical envelopes", () => {
   it.each(Object.entries(VALUES))("decode as in non-canonical ones: %s", (_, value) => {
     for (const rest of ["", ',"metadata":{"k":"v"}']) {
       const [expected] = read(parsed(value, rest));
-      const [got] = read(line(value, rest));
+      const [actual] = read(line(value, rest));
       // An invalid envelope becomes the payload, including the leading space.
       const blank = expected!.id === "fresh" ? "20" : "";
-      expect({ ...got, payload: blank + got!.payload }).toEqual(expected);
+      expect({ ...actual, payload: blank + actual!.payload }).toEqual(expected);
     }
   });
 

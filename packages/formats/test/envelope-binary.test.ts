@@ -5,8 +5,8 @@ import { createEncoder } from "../src/index.ts";
 import { decodeAll } from "./support.ts";
 
 const LF = Buffer.from("\n");
-const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
-const BINARY = { "all byte values": every, empty: Buffer.alloc(0), "1 MiB": Buffer.alloc(1 << 20, every) };
+const allBytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+const BINARY = { "all byte values": allBytes, empty: Buffer.alloc(0), "1 MiB": Buffer.alloc(1 << 20, allBytes) };
 
 describe.each(["normal", "json", "text"] as const)("bytes in envelopes of %s", (format) => {
   const roundTrip = (payload: Uint8Array | string): Buffer => {
@@ -20,7 +20,7 @@ describe.each(["normal", "json", "text"] as const)("bytes in envelopes of %s", (
   });
 
   it("that look like base64 are text and are left alone", () => {
-    const text = every.toString("base64");
+    const text = allBytes.toString("base64");
     expect(roundTrip(text).toString()).toBe(text);
   });
 });
@@ -41,18 +41,24 @@ function slabOf(messages: readonly Message[]): MessageBatch {
 describe("a batch of binary payloads", () => {
   const lines = (batch: MessageBatch): string[] =>
     Buffer.concat(createEncoder("normal", LF).encode(batch).chunks).toString().trimEnd().split("\n");
-  const payloads = Array.from({ length: 80 }, (_, length) => Buffer.from([0x28, 0xb5, ...every.subarray(0, length)]));
-  payloads.push(Buffer.of(0xff), Buffer.from([0xc3, 0x28, 0x41]), Buffer.concat([Buffer.from("text, then "), every]));
+  const payloads = Array.from({ length: 80 }, (_, length) =>
+    Buffer.from([0x28, 0xb5, ...allBytes.subarray(0, length)]),
+  );
+  payloads.push(
+    Buffer.of(0xff),
+    Buffer.from([0xc3, 0x28, 0x41]),
+    Buffer.concat([Buffer.from("text, then "), allBytes]),
+  );
 
   it.each([
     ["messages", batchOf],
     ["a slab", slabOf],
-  ])("is encoded as in a mixed batch: %s", (_, make) => {
+  ])("is encoded as in a mixed batch: %s", (_, createBatch) => {
     const messages = payloads.map(
       (payload, n) => new Message(payload, n % 3 === 0 ? undefined : new Map([["n", `ä${n}`]])),
     );
-    const beside = lines(make([...messages, new Message("text")]));
-    expect(lines(make(messages))).toEqual(beside.slice(0, -1));
+    const mixed = lines(createBatch([...messages, new Message("text")]));
+    expect(lines(createBatch(messages))).toEqual(mixed.slice(0, -1));
   });
 
   it("supports binary IDs", () => {

@@ -4,7 +4,7 @@ import { decodeAll, type Options, payloads } from "./support.ts";
 
 const ID = "00000000-0000-4000-8000-000000000001";
 
-function one(line: string, options: Options = {}) {
+function decodeOne(line: string, options: Options = {}) {
   const [decoded] = decodeAll(`${line}\n`, { format: "normal", ...options });
   const { batch } = decoded!;
   return {
@@ -17,11 +17,11 @@ function one(line: string, options: Options = {}) {
 describe("canonical envelopes", () => {
   it("yield the ID, payload and metadata", () => {
     const line = `{"message_id":"${ID}","payload":"{\\"n\\":1}\\u0007\\n","metadata":{"kind":"order","b":"x y"}}`;
-    expect(one(line)).toEqual({ id: ID, payload: '{"n":1}\u0007\n', metadata: { kind: "order", b: "x y" } });
+    expect(decodeOne(line)).toEqual({ id: ID, payload: '{"n":1}\u0007\n', metadata: { kind: "order", b: "x y" } });
   });
 
   it("need no metadata", () => {
-    expect(one(`{"message_id":"${ID}","payload":""}`)).toEqual({ id: ID, payload: "", metadata: {} });
+    expect(decodeOne(`{"message_id":"${ID}","payload":""}`)).toEqual({ id: ID, payload: "", metadata: {} });
   });
 
   it("share equal metadata between adjacent records", () => {
@@ -34,31 +34,31 @@ describe("canonical envelopes", () => {
   it("are not mistaken where a payload looks like metadata", () => {
     const payload = '","metadata":{"k":"v"}}';
     const line = `{"message_id":"${ID}","payload":${JSON.stringify(payload)}}`;
-    expect(one(line)).toEqual({ id: ID, payload, metadata: {} });
+    expect(decodeOne(line)).toEqual({ id: ID, payload, metadata: {} });
     const both = `{"message_id":"${ID}","payload":${JSON.stringify(payload)},"metadata":{"a":"b"}}`;
-    expect(one(both)).toEqual({ id: ID, payload, metadata: { a: "b" } });
+    expect(decodeOne(both)).toEqual({ id: ID, payload, metadata: { a: "b" } });
   });
 
   it("are read with the escapes and characters that metadata may hold", () => {
     const line = `{"message_id":"${ID}","payload":"x","metadata":{"a\\"b":"\\u00fc\\\\","ö":"}"}}`;
-    expect(one(line).metadata).toEqual({ 'a"b': "ü\\", ö: "}" });
+    expect(decodeOne(line).metadata).toEqual({ 'a"b': "ü\\", ö: "}" });
   });
 
   it("keep a JSON payload byte for byte in `json`", () => {
     const line = `{"message_id":"${ID}","payload":{"a": 1.0, "b":12345678901234567890},"metadata":{}}`;
-    expect(one(line, { format: "json" }).payload).toBe('{"a": 1.0, "b":12345678901234567890}');
+    expect(decodeOne(line, { format: "json" }).payload).toBe('{"a": 1.0, "b":12345678901234567890}');
   });
 
   it("drop source positions", () => {
     const line = `{"message_id":"${ID}","payload":"x","metadata":{"mqb.src.file_path":"y","k":"v"}}`;
-    expect(one(line).metadata).toEqual({ k: "v" });
+    expect(decodeOne(line).metadata).toEqual({ k: "v" });
   });
 });
 
 describe("non-canonical envelopes", () => {
   it("may have spaces, further members and another order", () => {
     const line = `  {"metadata": {"k": "v"}, "extra": [1], "payload" : "x" , "message_id" : "${ID}"} `;
-    expect(one(line)).toEqual({ id: ID, payload: "x", metadata: { k: "v" } });
+    expect(decodeOne(line)).toEqual({ id: ID, payload: "x", metadata: { k: "v" } });
   });
 
   it.each([
@@ -71,7 +71,7 @@ describe("non-canonical envelopes", () => {
     [`"-1"`, hashId("-1")],
     [`"------------------------------------"`, hashId("------------------------------------")],
   ])("may write the id as %s", (json, id) => {
-    expect(one(`{"message_id":${json},"payload":"x"}`).id).toBe(id);
+    expect(decodeOne(`{"message_id":${json},"payload":"x"}`).id).toBe(id);
   });
 
   it.each([
@@ -83,13 +83,13 @@ describe("non-canonical envelopes", () => {
     ["normal", "12.50", {}, "12.5"],
     ["text", '{"a" : [1.0, "\\u00e9"]}', {}, Buffer.from('{"a":[1.0,"é"]}').toString("latin1")],
     ["json", '"text"', {}, '"text"'],
-  ] as const)("in %s give for %s with %j the payload %s", (format, json, metadata, payload) => {
+  ] as const)("in %s, %s with metadata %j yields the payload %s", (format, json, metadata, payload) => {
     const line = `{"message_id":"${ID}","payload":${json},"metadata":${JSON.stringify(metadata)}}`;
-    expect(one(line, { format })).toEqual({ id: ID, payload, metadata: {} });
+    expect(decodeOne(line, { format })).toEqual({ id: ID, payload, metadata: {} });
   });
 
   it("may hold the payload in base64", () => {
-    expect(one(`{"message_id":"${ID}","payload_base64":"/wA="}`).payload).toBe("\xff\0");
+    expect(decodeOne(`{"message_id":"${ID}","payload_base64":"/wA="}`).payload).toBe("\xff\0");
   });
 });
 
@@ -112,27 +112,27 @@ describe("records that are not envelopes", () => {
     [`{"message_id":null,"payload":"x"}`, "not_envelope"],
     [`{"message_id":"${ID}","payload":"a"b"}`, "not_json"],
   ])("such as %s become the payload as a whole", (line, kind) => {
-    const told: string[] = [];
-    const { payload, metadata } = one(line, { onForeign: (what) => told.push(what) });
+    const reported: string[] = [];
+    const { payload, metadata } = decodeOne(line, { onForeign: (what) => reported.push(what) });
     expect(payload).toBe(line);
     expect(metadata).toEqual({ "mq_bridge.original_format": "raw" });
-    expect(told).toEqual([kind]);
+    expect(reported).toEqual([kind]);
   });
 
   it("are reported once per kind and keep their position", () => {
-    const told: [string, number][] = [];
+    const reported: [string, number][] = [];
     const good = `{"message_id":"${ID}","payload":"good"}`;
     const batches = decodeAll(
       `x\n${good}\ny\n{}\n${good}\n`,
       {
         format: "normal",
-        onForeign: (kind, offset) => told.push([kind, offset]),
+        onForeign: (kind, offset) => reported.push([kind, offset]),
       },
       1 << 20,
       10,
     );
     expect(payloads(batches)).toEqual(["x", "good", "y", "{}", "good"]);
-    expect(told).toEqual([
+    expect(reported).toEqual([
       ["not_json", 2],
       ["not_envelope", expect.any(Number)],
     ]);

@@ -10,8 +10,8 @@ function message(payload: string | Uint8Array, metadata: Record<string, string> 
   return new Message(payload, new Map(Object.entries(metadata)), ID);
 }
 
-function line(format: "normal" | "json" | "text", one: Message, delimiter: Uint8Array = LF): string {
-  return written(createEncoder(format, delimiter).encode(batchOf([one])));
+function line(format: "normal" | "json" | "text", item: Message, delimiter: Uint8Array = LF): string {
+  return written(createEncoder(format, delimiter).encode(batchOf([item])));
 }
 
 describe("envelopes", () => {
@@ -86,12 +86,12 @@ describe("envelopes", () => {
     const bytes = Buffer.concat(createEncoder(format, LF).encode(batchOf([...sent, binary])).chunks);
     for (const size of [1, 7, 1 << 20]) {
       const batches = decodeAll(bytes, { format }, size);
-      expect(payloads(batches)).toEqual([...sent, binary].map((one) => one.text()));
+      expect(payloads(batches)).toEqual([...sent, binary].map((item) => item.text()));
       expect(batches.flatMap(({ batch }) => Array.from({ length: batch.length }, (_, i) => batch.id(i)))).toEqual(
         Array(sent.length + 1).fill(ID),
       );
-      expect(batches.flatMap(({ batch }) => [...batch].map((one) => one.metadata.get("k")))).toEqual(
-        [...sent, binary].map((one) => one.metadata.get("k")),
+      expect(batches.flatMap(({ batch }) => [...batch].map((item) => item.metadata.get("k")))).toEqual(
+        [...sent, binary].map((item) => item.metadata.get("k")),
       );
     }
   });

@@ -133,7 +133,7 @@ describe("covered ranges", () => {
     cover(11n, 20n);
     cover(30n, 30n);
     const has = Array.from({ length: 40 }, (_, n) => covered.has({ topic: "t", partition: 0, value: BigInt(n) }));
-    expect(has.map((one, n) => (one ? n : -1)).filter((n) => n >= 0)).toEqual([
+    expect(has.map((item, n) => (item ? n : -1)).filter((n) => n >= 0)).toEqual([
       0, 1, 2, 3, 4, 5, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 30,
     ]);
     expect(covered.has({ topic: "t", partition: 1, value: 0n })).toBe(false);

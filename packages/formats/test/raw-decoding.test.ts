@@ -22,7 +22,7 @@ describe("raw records", () => {
     expect(payloads(decodeAll(input, { delimiter: Buffer.from(delimiter) }, 2))).toEqual(["a\nb", "c"]);
   });
 
-  it("are the same however the stream is cut into chunks", () => {
+  it("do not depend on chunk boundaries", () => {
     const input = "first\nsecond ünï\r\n\nlast one";
     const whole = payloads(decodeAll(input, {}));
     for (let size = 1; size < input.length; size++)
@@ -54,7 +54,7 @@ describe("raw records", () => {
   it("that are too long are reported and skipped on request", () => {
     const batches = decodeAll("ab\ntoo long\ncd\n", { maxMessageBytes: 4, onOversize: "skip" });
     expect(payloads(batches)).toEqual(["ab", "cd"]);
-    expect(batches.find((one) => one.oversize)?.oversize).toMatchObject({ offset: 3, size: 8 });
+    expect(batches.find((item) => item.oversize)?.oversize).toMatchObject({ offset: 3, size: 8 });
   });
 
   it("get source metadata lazily", () => {

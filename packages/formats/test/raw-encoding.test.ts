@@ -21,14 +21,14 @@ describe("raw records", () => {
   ])("with the delimiter %j round-trip or are rejected", (text, payloads, written) => {
     const delimiter = Buffer.from(text);
     const { chunks, rejected } = createEncoder("raw", delimiter).encode(
-      batchOf(payloads.map((one) => new Message(one))),
+      batchOf(payloads.map((item) => new Message(item))),
     );
     expect(payloadsOf(decodeAll(Buffer.concat(chunks).toString(), { format: "raw", delimiter }))).toEqual(written);
-    expect(rejected.map(({ index }) => payloads[index])).toEqual(payloads.filter((one) => !written.includes(one)));
+    expect(rejected.map(({ index }) => payloads[index])).toEqual(payloads.filter((item) => !written.includes(item)));
     for (const { error } of rejected) expect(codeOf(error)).toBe("MQB_FORMATS_DELIMITER_IN_PAYLOAD");
   });
 
-  it("that lie in a chunk with the same delimiter are written as one view of it", () => {
+  it("from a chunk with the same delimiter are written without copying", () => {
     const [decoded] = decodeAll("a\nb\nc\n", { format: "raw" });
     const { chunks } = createEncoder("raw", LF).encode(decoded!.batch);
     expect(chunks).toHaveLength(1);

@@ -20,13 +20,13 @@ export function decoder(options: Options) {
   });
 }
 
-/** Decodes input that comes in pieces of `size` bytes, to its end. */
+/** Decodes the whole input in chunks of `size` bytes. */
 export function decodeAll(input: string | Uint8Array, options: Options, size = 1 << 20, max = 3): DecodedBatch[] {
   const bytes = Buffer.from(input);
   const reader = decoder(options);
   const batches: DecodedBatch[] = [];
   const takeAll = (): void => {
-    for (let taken = reader.take(max); taken; taken = reader.take(max)) batches.push(taken);
+    for (let decoded = reader.take(max); decoded; decoded = reader.take(max)) batches.push(decoded);
   };
   for (let at = 0; at < bytes.length; at += size) {
     reader.feed(Buffer.from(bytes.subarray(at, at + size)));

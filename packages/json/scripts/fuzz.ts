@@ -1,4 +1,4 @@
-// pnpm --filter @mqb/json fuzz [ROUNDS] [SEED]: a long run of what the tests do in short.
+// pnpm --filter @mqb/json fuzz [ROUNDS] [SEED]: a longer run of the fuzz tests.
 import { fuzzBatches } from "../test/fuzz/batch-fuzz.ts";
 import { fuzzJson } from "../test/fuzz/json-fuzz.ts";
 

@@ -1,15 +1,15 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { type Engine, FIELD_FLAGS, FieldTable, ODD_DOCUMENT } from "@mqb/kernel";
+import { type Engine, FIELD_FLAGS, FieldTable, UNSUPPORTED_DOCUMENT } from "@mqb/kernel";
 import { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
 import type { JsonPath } from "./path.ts";
 import { plainNumber } from "./plain-number.ts";
 
 /** For smaller batches, scanning in JavaScript is cheaper than a kernel call. */
-const FEW = 4;
-const KIND = 7;
-const LOOSE = FIELD_FLAGS.blanks | FIELD_FLAGS.repeated;
-const UNKNOWN = LOOSE | FIELD_FLAGS.escapes;
+const MIN_KERNEL_BATCH = 4;
+const KIND_MASK = 7;
+const NOT_COMPACT = FIELD_FLAGS.whitespace | FIELD_FLAGS.repeated;
+const ALL_FLAGS = NOT_COMPACT | FIELD_FLAGS.escapes;
 const NO_BYTES = new Uint8Array(0);
 
 export interface BatchFieldsOptions {
@@ -52,14 +52,14 @@ export class BatchFields {
   private readonly finder: FieldFinder;
   private readonly paths: readonly JsonPath[];
   private readonly engine: Engine;
-  private readonly numbered: readonly number[];
-  private table: FieldTable | undefined | "not made" = "not made";
+  private readonly numberPaths: readonly number[];
+  private table: FieldTable | undefined | "uninitialized" = "uninitialized";
   private batch: MessageBatch | undefined;
 
   constructor(paths: readonly JsonPath[], { engine = "auto", numbers = [] }: BatchFieldsOptions) {
     this.paths = paths;
     this.engine = engine;
-    this.numbered = numbers;
+    this.numberPaths = numbers;
     this.width = paths.length;
     this.numberWidth = numbers.length;
     this.finder = compileFields(paths);
@@ -76,23 +76,24 @@ export class BatchFields {
       this.bytes = NO_BYTES;
       for (let index = 0; index < length; index++) {
         const payload = batch.payload(index);
-        this.one(index, payload, 0, payload.length);
+        this.findInMessage(index, payload, 0, payload.length);
       }
     } else {
       this.bytes = slab.bytes;
-      const table = length < FEW ? undefined : this.tableOnce();
+      const table = length < MIN_KERNEL_BATCH ? undefined : this.lazyTable();
       const ranges = { ...slab, count: length };
-      let others = 0;
+      let nonObjects = 0;
       for (let index = 0; index < length; ) {
         const done = table ? table.find(ranges, index, this) : 0;
-        const rest = done > 0 ? table!.others : 1;
+        const rest = done > 0 ? table!.nonObjects : 1;
         for (let at = index; rest > 0 && at < index + Math.max(done, 1); at++) {
-          if (done === 0 || this.roots[at] === ODD_DOCUMENT) this.one(at, slab.bytes, slab.starts[at]!, slab.ends[at]!);
+          if (done === 0 || this.roots[at] === UNSUPPORTED_DOCUMENT)
+            this.findInMessage(at, slab.bytes, slab.starts[at]!, slab.ends[at]!);
         }
-        others += rest;
+        nonObjects += rest;
         index += Math.max(done, 1);
       }
-      this.areObjects = others === 0;
+      this.areObjects = nonObjects === 0;
     }
     this.batch = batch;
   }
@@ -105,13 +106,13 @@ export class BatchFields {
 
   /** The kind of a message's root value; `absent` for invalid JSON. */
   root(index: number): number {
-    return this.roots[index]! & KIND;
+    return this.roots[index]! & KIND_MASK;
   }
 
   /** Whether the objects on the paths have no whitespace between tokens and no duplicate of a requested field. */
   isTight(index: number): boolean {
     const root = this.roots[index]!;
-    return (root & LOOSE) === 0 && (root & KIND) !== FieldKind.absent;
+    return (root & NOT_COMPACT) === 0 && (root & KIND_MASK) !== FieldKind.absent;
   }
 
   /** Whether none of the found strings contains an escape sequence. */
@@ -119,7 +120,7 @@ export class BatchFields {
     return (this.roots[index]! & FIELD_FLAGS.escapes) === 0;
   }
 
-  private one(index: number, bytes: Uint8Array, start: number, end: number): void {
+  private findInMessage(index: number, bytes: Uint8Array, start: number, end: number): void {
     const { finder, width } = this;
     finder.find(bytes, start, end);
     const base = index * width;
@@ -129,28 +130,28 @@ export class BatchFields {
       this.ends[base + path] = finder.ends[path]!;
     }
     for (let n = 0; n < this.numberWidth; n++) {
-      const path = this.numbered[n]!;
+      const path = this.numberPaths[n]!;
       const kind = finder.kinds[path]!;
       const quote = kind === FieldKind.string ? 1 : 0;
-      const isText = quote === 1 || kind === FieldKind.number;
+      const isNumeric = quote === 1 || kind === FieldKind.number;
       const [from, to] = [finder.starts[path]! + quote, finder.ends[path]! - quote];
-      this.numbers[index * this.numberWidth + n] = isText ? plainNumber(bytes, from, to) : Number.NaN;
+      this.numbers[index * this.numberWidth + n] = isNumeric ? plainNumber(bytes, from, to) : Number.NaN;
     }
-    this.roots[index] = finder.root === FieldKind.absent ? FieldKind.absent : finder.root | UNKNOWN;
+    this.roots[index] = finder.root === FieldKind.absent ? FieldKind.absent : finder.root | ALL_FLAGS;
   }
 
   private reserve(count: number): void {
     if (this.roots.length >= count && this.kinds.length >= count * this.width) return;
-    const room = Math.max(64, count);
-    this.roots = new Uint8Array(room);
-    this.kinds = new Uint8Array(room * this.width);
-    this.starts = new Uint32Array(room * this.width);
-    this.ends = new Uint32Array(room * this.width);
-    this.numbers = new Float64Array(room * this.numberWidth);
+    const capacity = Math.max(64, count);
+    this.roots = new Uint8Array(capacity);
+    this.kinds = new Uint8Array(capacity * this.width);
+    this.starts = new Uint32Array(capacity * this.width);
+    this.ends = new Uint32Array(capacity * this.width);
+    this.numbers = new Float64Array(capacity * this.numberWidth);
   }
 
-  private tableOnce(): FieldTable | undefined {
-    if (this.table === "not made") this.table = FieldTable.of(this.paths, this.engine, this.numbered);
+  private lazyTable(): FieldTable | undefined {
+    if (this.table === "uninitialized") this.table = FieldTable.of(this.paths, this.engine, this.numberPaths);
     return this.table;
   }
 }

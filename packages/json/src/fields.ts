@@ -27,14 +27,14 @@ export function compileFields(paths: readonly JsonPath[]): FieldFinder {
 }
 
 /** A node of the path trie: its child keys and indices, and the paths that end here. */
-interface Step {
-  readonly texts: string[];
-  readonly keys: Buffer[];
-  readonly inside: Step[];
-  readonly positions: Map<number, Step>;
-  readonly ending: number[];
+interface TrieNode {
+  readonly names: string[];
+  readonly encodedNames: Buffer[];
+  readonly children: TrieNode[];
+  readonly positions: Map<number, TrieNode>;
+  readonly endingPaths: number[];
   /** The paths that end at this node or a descendant. */
-  readonly below: number[];
+  readonly descendantPaths: number[];
 }
 
 const QUOTE = 0x22;
@@ -51,7 +51,7 @@ class Finder implements FieldFinder {
   readonly kinds: Uint8Array;
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
-  readonly #first: Step;
+  readonly #trie: TrieNode;
   readonly #stack = new Uint8Array(MAX_JSON_DEPTH);
   #bytes: Uint8Array = new Uint8Array(0);
   #end = 0;
@@ -60,7 +60,7 @@ class Finder implements FieldFinder {
     this.kinds = new Uint8Array(paths.length);
     this.starts = new Uint32Array(paths.length);
     this.ends = new Uint32Array(paths.length);
-    this.#first = stepsOf(paths);
+    this.#trie = buildTrie(paths);
   }
 
   find(bytes: Uint8Array, start: number, end: number): boolean {
@@ -69,8 +69,8 @@ class Finder implements FieldFinder {
     this.#bytes = bytes;
     this.#end = end;
     const at = skipJsonBlank(bytes, start, end);
-    const behind = this.#value(at, this.#first);
-    if (behind < 0 || skipJsonBlank(bytes, behind, end) !== end) {
+    const valueEnd = this.#value(at, this.#trie);
+    if (valueEnd < 0 || skipJsonBlank(bytes, valueEnd, end) !== end) {
       this.kinds.fill(FieldKind.absent);
       return false;
     }
@@ -79,16 +79,16 @@ class Finder implements FieldFinder {
   }
 
   /** These methods return the offset after the value at `at`, or a negative number on error. */
-  #value(at: number, step: Step): number {
+  #value(at: number, node: TrieNode): number {
     const bytes = this.#bytes;
     const first = at < this.#end ? bytes[at]! : 0;
     let end: number;
-    if (first === OPEN_OBJECT && step.keys.length > 0) end = this.#members(at + 1, step);
-    else if (first === OPEN_ARRAY && step.positions.size > 0) end = this.#items(at + 1, step);
+    if (first === OPEN_OBJECT && node.encodedNames.length > 0) end = this.#members(at + 1, node);
+    else if (first === OPEN_ARRAY && node.positions.size > 0) end = this.#items(at + 1, node);
     else end = scanJsonValue(bytes, at, this.#end, this.#stack);
-    const { ending } = step;
-    for (let i = 0; i < ending.length; i++) {
-      const path = ending[i]!;
+    const { endingPaths } = node;
+    for (let i = 0; i < endingPaths.length; i++) {
+      const path = endingPaths[i]!;
       this.kinds[path] = kindOf(first);
       this.starts[path] = at;
       this.ends[path] = end;
@@ -96,10 +96,10 @@ class Finder implements FieldFinder {
     return end;
   }
 
-  #members(inside: number, step: Step): number {
+  #members(start: number, node: TrieNode): number {
     const bytes = this.#bytes;
     const end = this.#end;
-    let at = skipJsonBlank(bytes, inside, end);
+    let at = skipJsonBlank(bytes, start, end);
     if (at < end && bytes[at] === CLOSE_OBJECT) return at + 1;
     for (;;) {
       if (at >= end || bytes[at] !== QUOTE) return -1;
@@ -109,12 +109,12 @@ class Finder implements FieldFinder {
       const plain = bytes[close] === QUOTE;
       if (!plain) close = scanJsonString(bytes, close, end);
       if (close < 0) return -1;
-      const wanted = plain
-        ? wantedKey(step, bytes, at + 1, close)
-        : step.texts.indexOf(readString(bytes, at, close + 1));
+      const keyIndex = plain
+        ? indexOfKey(node, bytes, at + 1, close)
+        : node.names.indexOf(readString(bytes, at, close + 1));
       at = skipJsonBlank(bytes, close + 1, end);
       if (at >= end || bytes[at] !== COLON) return -1;
-      at = this.#inside(skipJsonBlank(bytes, at + 1, end), wanted < 0 ? undefined : step.inside[wanted]);
+      at = this.#child(skipJsonBlank(bytes, at + 1, end), keyIndex < 0 ? undefined : node.children[keyIndex]);
       if (at < 0) return -1;
       at = skipJsonBlank(bytes, at, end);
       if (at >= end) return -1;
@@ -124,13 +124,13 @@ class Finder implements FieldFinder {
     }
   }
 
-  #items(inside: number, step: Step): number {
+  #items(start: number, node: TrieNode): number {
     const bytes = this.#bytes;
     const end = this.#end;
-    let at = skipJsonBlank(bytes, inside, end);
+    let at = skipJsonBlank(bytes, start, end);
     if (at < end && bytes[at] === CLOSE_ARRAY) return at + 1;
     for (let position = 0; ; position++) {
-      at = this.#inside(at, step.positions.get(position));
+      at = this.#child(at, node.positions.get(position));
       if (at < 0) return -1;
       at = skipJsonBlank(bytes, at, end);
       if (at >= end) return -1;
@@ -140,19 +140,19 @@ class Finder implements FieldFinder {
     }
   }
 
-  #inside(at: number, step: Step | undefined): number {
-    if (step === undefined) return scanJsonValue(this.#bytes, at, this.#end, this.#stack);
+  #child(at: number, node: TrieNode | undefined): number {
+    if (node === undefined) return scanJsonValue(this.#bytes, at, this.#end, this.#stack);
     // Discard the results of an earlier duplicate key, even if this value lacks the rest of the path.
-    for (let i = 0; i < step.below.length; i++) this.kinds[step.below[i]!] = FieldKind.absent;
-    return this.#value(at, step);
+    for (let i = 0; i < node.descendantPaths.length; i++) this.kinds[node.descendantPaths[i]!] = FieldKind.absent;
+    return this.#value(at, node);
   }
 }
 
-function wantedKey(step: Step, bytes: Uint8Array, start: number, end: number): number {
+function indexOfKey(node: TrieNode, bytes: Uint8Array, start: number, end: number): number {
   const length = end - start;
-  const { keys } = step;
-  next: for (let i = 0; i < keys.length; i++) {
-    const key = keys[i]!;
+  const { encodedNames } = node;
+  next: for (let i = 0; i < encodedNames.length; i++) {
+    const key = encodedNames[i]!;
     if (key.length !== length) continue;
     for (let at = 0; at < length; at++) if (key[at] !== bytes[start + at]) continue next;
     return i;
@@ -169,36 +169,36 @@ function kindOf(first: number): number {
   return first === 0x6e ? FieldKind.null : FieldKind.number;
 }
 
-function stepsOf(paths: readonly JsonPath[]): Step {
-  const first = noStep();
+function buildTrie(paths: readonly JsonPath[]): TrieNode {
+  const first = createNode();
   for (const [index, path] of paths.entries()) {
-    let step = first;
+    let node = first;
     for (const part of path) {
-      step.below.push(index);
-      step = typeof part === "number" ? stepAt(step, part) : stepFor(step, part);
+      node.descendantPaths.push(index);
+      node = typeof part === "number" ? childForIndex(node, part) : childForKey(node, part);
     }
-    step.below.push(index);
-    step.ending.push(index);
+    node.descendantPaths.push(index);
+    node.endingPaths.push(index);
   }
   return first;
 }
 
-function stepFor(step: Step, key: string): Step {
-  const at = step.texts.indexOf(key);
-  if (at >= 0) return step.inside[at]!;
-  const inside = noStep();
-  step.texts.push(key);
-  step.keys.push(Buffer.from(key));
-  step.inside.push(inside);
-  return inside;
+function childForKey(node: TrieNode, key: string): TrieNode {
+  const at = node.names.indexOf(key);
+  if (at >= 0) return node.children[at]!;
+  const child = createNode();
+  node.names.push(key);
+  node.encodedNames.push(Buffer.from(key));
+  node.children.push(child);
+  return child;
 }
 
-function stepAt(step: Step, position: number): Step {
-  const inside = step.positions.get(position) ?? noStep();
-  step.positions.set(position, inside);
-  return inside;
+function childForIndex(node: TrieNode, position: number): TrieNode {
+  const child = node.positions.get(position) ?? createNode();
+  node.positions.set(position, child);
+  return child;
 }
 
-function noStep(): Step {
-  return { texts: [], keys: [], inside: [], positions: new Map(), ending: [], below: [] };
+function createNode(): TrieNode {
+  return { names: [], encodedNames: [], children: [], positions: new Map(), endingPaths: [], descendantPaths: [] };
 }

@@ -98,8 +98,8 @@ export class JsonNumber {
 }
 
 function decimalOf(text: string): Normalized {
-  const [, sign, whole = "", fraction = "", exponent = "0"] = PARTS.exec(text)!;
-  const all = whole + fraction;
+  const [, sign, integer = "", fraction = "", exponent = "0"] = PARTS.exec(text)!;
+  const all = integer + fraction;
   const last = endOfDigits(all);
   const digits = all.slice(0, last).replace(/^0+/, "");
   const scale = BigInt(exponent) - BigInt(fraction.length) + BigInt(all.length - last);

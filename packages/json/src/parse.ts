@@ -89,9 +89,9 @@ class Parser {
       this.skipWhitespace();
       if (!this.consume(COLON)) throw this.expected("a colon");
       const value = this.value(depth);
-      const known = members.has(key);
-      if (known && this.duplicates === "refuse") throw jsonErrors.DUPLICATE_KEY({ offset });
-      if (!known || this.duplicates === "last") members.set(key, value);
+      const isDuplicate = members.has(key);
+      if (isDuplicate && this.duplicates === "refuse") throw jsonErrors.DUPLICATE_KEY({ offset });
+      if (!isDuplicate || this.duplicates === "last") members.set(key, value);
       this.skipWhitespace();
       if (this.bytes[this.at] === CLOSE_OBJECT) break;
       if (!this.consume(COMMA)) throw this.expected("a comma or }");
@@ -122,7 +122,7 @@ class Parser {
 
   private text(): string {
     const close = scanJsonString(this.bytes, this.at + 1, this.end);
-    if (close < 0) throw this.expected("a well-made string");
+    if (close < 0) throw this.expected("a valid string");
     const text = readString(this.bytes, this.at, close + 1);
     this.at = close + 1;
     return text;

@@ -1,7 +1,7 @@
 const MINUS = 45;
 const POINT = 46;
-const SHORT = 15;
-const POWERS = Float64Array.from({ length: SHORT }, (_, exponent) => 10 ** exponent);
+const MAX_LENGTH = 15;
+const POWERS = Float64Array.from({ length: MAX_LENGTH }, (_, exponent) => 10 ** exponent);
 
 /**
  * Parses up to 15 characters of digits with an optional sign and decimal point; returns NaN for anything else. The
@@ -9,7 +9,7 @@ const POWERS = Float64Array.from({ length: SHORT }, (_, exponent) => 10 ** expon
  */
 export function plainNumber(bytes: Uint8Array, start: number, end: number): number {
   const first = bytes[start] === MINUS ? start + 1 : start;
-  if (end - start > SHORT || first >= end) return Number.NaN;
+  if (end - start > MAX_LENGTH || first >= end) return Number.NaN;
   let digits = 0;
   let point = -1;
   for (let at = first; at < end; at++) {

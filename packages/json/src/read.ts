@@ -3,7 +3,7 @@ import { asBuffer } from "@mqb/core/plugin";
 const BACKSLASH = 0x5c;
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/;
 /** Initial window for reading a number; it is extended only for longer numbers. */
-const USUAL = 64;
+const INITIAL_WINDOW = 64;
 
 /** Decodes a string value. The range includes both quotes. An escaped lone surrogate is preserved. */
 export function readString(bytes: Uint8Array, start: number, end: number): string {
@@ -40,10 +40,10 @@ export function numberText(bytes: Uint8Array, start: number, end: number): strin
 /** Returns the source text of the number at `at`, or undefined if there is none. */
 export function readNumberText(bytes: Uint8Array, at: number, end: number): string | undefined {
   const buffer = asBuffer(bytes);
-  const near = Math.min(at + USUAL, end);
-  const text = NUMBER.exec(buffer.toString("latin1", at, near))?.[0];
-  if (text === undefined || at + text.length < near - 2 || near === end) return text;
-  let stop = near;
+  const windowEnd = Math.min(at + INITIAL_WINDOW, end);
+  const text = NUMBER.exec(buffer.toString("latin1", at, windowEnd))?.[0];
+  if (text === undefined || at + text.length < windowEnd - 2 || windowEnd === end) return text;
+  let stop = windowEnd;
   while (stop < end && isNumberByte(bytes[stop]!)) stop++;
   return NUMBER.exec(buffer.toString("latin1", at, stop))?.[0];
 }

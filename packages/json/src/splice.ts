@@ -24,7 +24,7 @@ const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
-const NONE = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /**
  * Returns a copy of `bytes[start, end)` with fields set or removed and all other bytes unchanged.
@@ -37,9 +37,9 @@ const NONE = Buffer.alloc(0);
 export function spliceFields(bytes: Uint8Array, start: number, end: number, edits: readonly FieldEdit[]): Buffer {
   const splicer = new Splicer(asBuffer(bytes), start, end);
   const at = skipJsonBlank(bytes, start, end);
-  const behind = splicer.value(at, buildEditTree(edits));
-  if (skipJsonBlank(bytes, behind, end) !== end)
-    throw jsonErrors.MALFORMED({ offset: behind - start, expected: "the end" });
+  const valueEnd = splicer.value(at, buildEditTree(edits));
+  if (skipJsonBlank(bytes, valueEnd, end) !== end)
+    throw jsonErrors.MALFORMED({ offset: valueEnd - start, expected: "the end" });
   splicer.copyTo(end);
   return splicer.result();
 }
@@ -74,55 +74,55 @@ class Splicer {
   value(at: number, node: EditNode): number {
     const first = this.bytes[at];
     if (node.edit) {
-      const behind = this.skip(at);
-      this.replace(at, behind, node.edit.value ?? NONE);
-      return behind;
+      const valueEnd = this.skip(at);
+      this.replace(at, valueEnd, node.edit.value ?? EMPTY);
+      return valueEnd;
     }
     if (first === OPEN_OBJECT && node.members.size > 0) return this.object(at, node);
     if (first === OPEN_ARRAY && node.items.size > 0) return this.array(at, node);
-    const behind = this.skip(at);
+    const valueEnd = this.skip(at);
     if (node.members.size > 0) {
-      const made = createValue(node);
-      if (made) this.replace(at, behind, made);
+      const created = createValue(node);
+      if (created) this.replace(at, valueEnd, created);
     }
-    return behind;
+    return valueEnd;
   }
 
   private object(open: number, node: EditNode): number {
     const members = this.membersOf(open);
     const last = new Map(members.list.map((member, index) => [member.key, index]));
-    let kept = 0;
+    let memberCount = 0;
     let from = open + 1;
     for (const [index, member] of members.list.entries()) {
-      const inside = node.members.get(member.key);
-      if (inside?.edit && inside.edit.value === undefined) {
+      const child = node.members.get(member.key);
+      if (child?.edit && child.edit.value === undefined) {
         this.copyTo(from);
-        this.copied = member.behind;
-        from = member.behind;
+        this.copied = member.valueEnd;
+        from = member.valueEnd;
         continue;
       }
-      if (kept++ === 0 && index > 0) {
+      if (memberCount++ === 0 && index > 0) {
         // The preceding member was removed, including its comma.
         this.copyTo(from);
         this.copied = member.start;
       }
-      if (inside && last.get(member.key) === index) this.value(member.value, inside);
-      from = member.behind;
+      if (child && last.get(member.key) === index) this.value(member.value, child);
+      from = member.valueEnd;
     }
     this.copyTo(from);
-    for (const [key, inside] of node.members) {
+    for (const [key, child] of node.members) {
       if (last.has(key)) continue;
-      const value = inside.edit ? inside.edit.value : createValue(inside);
+      const value = child.edit ? child.edit.value : createValue(child);
       if (value === undefined) continue;
-      this.parts.push(Buffer.from(`${kept++ > 0 ? "," : ""}${JSON.stringify(key)}:`), value);
+      this.parts.push(Buffer.from(`${memberCount++ > 0 ? "," : ""}${JSON.stringify(key)}:`), value);
     }
-    return members.behind;
+    return members.objectEnd;
   }
 
-  private membersOf(open: number): { list: Member[]; behind: number } {
+  private membersOf(open: number): { list: Member[]; objectEnd: number } {
     const list: Member[] = [];
     let at = this.skipWhitespace(open + 1);
-    if (this.bytes[at] === CLOSE_OBJECT && at < this.end) return { list, behind: at + 1 };
+    if (this.bytes[at] === CLOSE_OBJECT && at < this.end) return { list, objectEnd: at + 1 };
     for (;;) {
       const start = at;
       const close = this.bytes[at] === QUOTE && at < this.end ? scanJsonString(this.bytes, at + 1, this.end) : -1;
@@ -130,11 +130,11 @@ class Splicer {
       at = this.skipWhitespace(close + 1);
       if (this.bytes[at] !== COLON || at >= this.end) throw this.malformed(at, "a colon");
       const value = this.skipWhitespace(at + 1);
-      const behind = this.skip(value);
-      list.push({ key: readString(this.bytes, start, close + 1), start, value, behind });
-      at = this.skipWhitespace(behind);
+      const valueEnd = this.skip(value);
+      list.push({ key: readString(this.bytes, start, close + 1), start, value, valueEnd });
+      at = this.skipWhitespace(valueEnd);
       if (at >= this.end) throw this.malformed(at, "a comma or }");
-      if (this.bytes[at] === CLOSE_OBJECT) return { list, behind: at + 1 };
+      if (this.bytes[at] === CLOSE_OBJECT) return { list, objectEnd: at + 1 };
       if (this.bytes[at] !== COMMA) throw this.malformed(at, "a comma or }");
       at = this.skipWhitespace(at + 1);
     }
@@ -144,13 +144,13 @@ class Splicer {
     let at = this.skipWhitespace(open + 1);
     if (this.bytes[at] === CLOSE_ARRAY && at < this.end) return at + 1;
     for (let position = 0; ; position++) {
-      const inside = node.items.get(position);
+      const child = node.items.get(position);
       // A removed item becomes null, which preserves the other indices.
-      if (inside?.edit && inside.edit.value === undefined) {
-        const behind = this.skip(at);
-        this.replace(at, behind, Buffer.from("null"));
-        at = behind;
-      } else at = inside ? this.value(at, inside) : this.skip(at);
+      if (child?.edit && child.edit.value === undefined) {
+        const valueEnd = this.skip(at);
+        this.replace(at, valueEnd, Buffer.from("null"));
+        at = valueEnd;
+      } else at = child ? this.value(at, child) : this.skip(at);
       at = this.skipWhitespace(at);
       if (at >= this.end) throw this.malformed(at, "a comma or ]");
       if (this.bytes[at] === CLOSE_ARRAY) return at + 1;
@@ -166,9 +166,9 @@ class Splicer {
   }
 
   private skip(at: number): number {
-    const behind = scanJsonValue(this.bytes, at, this.end, this.stack);
-    if (behind < 0) throw this.malformed(at, "a value");
-    return behind;
+    const valueEnd = scanJsonValue(this.bytes, at, this.end, this.stack);
+    if (valueEnd < 0) throw this.malformed(at, "a value");
+    return valueEnd;
   }
 
   private skipWhitespace(at: number): number {
@@ -184,14 +184,14 @@ interface Member {
   readonly key: string;
   readonly start: number;
   readonly value: number;
-  readonly behind: number;
+  readonly valueEnd: number;
 }
 
 /** Builds a new value from the edits; undefined if they only remove fields. */
 function createValue(node: EditNode): Buffer | undefined {
   const parts: Uint8Array[] = [];
-  for (const [key, inside] of node.members) {
-    const value = inside.edit ? inside.edit.value : createValue(inside);
+  for (const [key, child] of node.members) {
+    const value = child.edit ? child.edit.value : createValue(child);
     if (value === undefined) continue;
     parts.push(Buffer.from(`${parts.length > 0 ? "," : "{"}${JSON.stringify(key)}:`), value);
   }
@@ -203,15 +203,15 @@ function buildEditTree(edits: readonly FieldEdit[]): EditNode {
   for (const edit of edits) {
     let node = root;
     for (const step of edit.path)
-      node = typeof step === "number" ? inside(node.items, step) : inside(node.members, step);
+      node = typeof step === "number" ? childOf(node.items, step) : childOf(node.members, step);
     node.edit = edit;
   }
   return root;
 }
 
-function inside<K>(places: Map<K, EditNode>, step: K): EditNode {
-  const node = places.get(step) ?? createNode();
-  places.set(step, node);
+function childOf<K>(children: Map<K, EditNode>, step: K): EditNode {
+  const node = children.get(step) ?? createNode();
+  children.set(step, node);
   return node;
 }
 

@@ -4,7 +4,7 @@ import { isJsonArray, isJsonObject, type JsonValue } from "./value.ts";
 /** Serializes a value without whitespace, preserving the text of numbers. */
 export function writeJson(value: JsonValue): Buffer {
   return Buffer.from(
-    textOf(
+    serialize(
       value,
       (number) => number.text,
       (members) => [...members],
@@ -15,7 +15,7 @@ export function writeJson(value: JsonValue): Buffer {
 /** Serializes equal values identically: keys are sorted by UTF-16 code units, and numbers are canonical. */
 export function canonicalJson(value: JsonValue): Buffer {
   return Buffer.from(
-    textOf(
+    serialize(
       value,
       (number) => number.canonical(),
       (members) => [...members].sort(([a], [b]) => (a < b ? -1 : 1)),
@@ -34,14 +34,14 @@ export function jsonEquals(a: JsonValue, b: JsonValue): boolean {
   return [...a].every(([key, item]) => b.has(key) && jsonEquals(item, b.get(key)!));
 }
 
-function textOf(
+function serialize(
   value: JsonValue,
   number: (value: JsonNumber) => string,
   members: (value: ReadonlyMap<string, JsonValue>) => [string, JsonValue][],
 ): string {
   if (value instanceof JsonNumber) return number(value);
-  if (isJsonArray(value)) return `[${value.map((item) => textOf(item, number, members)).join(",")}]`;
+  if (isJsonArray(value)) return `[${value.map((item) => serialize(item, number, members)).join(",")}]`;
   if (!isJsonObject(value)) return JSON.stringify(value);
-  const written = members(value).map(([key, item]) => `${JSON.stringify(key)}:${textOf(item, number, members)}`);
+  const written = members(value).map(([key, item]) => `${JSON.stringify(key)}:${serialize(item, number, members)}`);
   return `{${written.join(",")}}`;
 }

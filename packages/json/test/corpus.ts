@@ -1,5 +1,5 @@
 /** Valid JSON edge cases. */
-export const GOOD: readonly string[] = [
+export const VALID: readonly string[] = [
   "null",
   " true ",
   "false\n",
@@ -35,7 +35,7 @@ export const GOOD: readonly string[] = [
 ];
 
 /** Invalid JSON. */
-export const BAD: readonly string[] = [
+export const INVALID: readonly string[] = [
   "",
   " ",
   "\ufeff{}",

@@ -1,6 +1,6 @@
 import { compileFields, FieldKind, formatPath, numberText, parsePath, readNumber, readString } from "@mqb/json";
 import { describe, expect, test } from "vitest";
-import { BAD, GOOD } from "./corpus.ts";
+import { INVALID, VALID } from "./corpus.ts";
 
 describe("a path", () => {
   test.each([
@@ -21,7 +21,7 @@ describe("a path", () => {
   });
 
   test.each(["", ".", "a.", ".a", "a..b", "a[", "a[]", "a[x]", "a[-1]", "a]b", "$.", "a[0]b", "a[99999999999]"])(
-    "%j is none",
+    "rejects %j",
     (text) => expect(() => parsePath(text)).toThrow(expect.objectContaining({ code: "MQB_JSON_PATH", kind: "config" })),
   );
 });
@@ -58,13 +58,13 @@ describe("a finder", () => {
     expect(find('{"a":1}', "__proto__", "constructor", "toString.name")).toEqual([undefined, undefined, undefined]);
   });
 
-  test.each(BAD)("rejects %j, wherever the error is", (text) => {
+  test.each(INVALID)("rejects %j, wherever the error is", (text) => {
     expect(find(text, "a")).toEqual(["malformed"]);
     expect(find(`{"a":1,"b":${text}}`, "a")).toEqual(["malformed"]);
     expect(find(`{"b":${text},"a":1}`, "a")).toEqual(["malformed"]);
   });
 
-  test.each(GOOD.map((text) => [text.slice(0, 40), text]))("skips %s", (_, text) => {
+  test.each(VALID.map((text) => [text.slice(0, 40), text]))("skips %s", (_, text) => {
     expect(find(`{"b":${text},"a":7}`, "a")).toEqual(["7"]);
     expect(find(text, "$")).toEqual([text.trim()]);
   });

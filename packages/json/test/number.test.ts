@@ -9,9 +9,8 @@ describe("a JSON number", () => {
     (text) => expect(number(text).text).toBe(text),
   );
 
-  test.each(["", "01", "+1", "1.", ".5", "1e", "NaN", "Infinity", "0x1", "1 ", "--1", "1_000"])(
-    "is not made of %j",
-    (text) => expect(() => number(text)).toThrow(TypeError),
+  test.each(["", "01", "+1", "1.", ".5", "1e", "NaN", "Infinity", "0x1", "1 ", "--1", "1_000"])("rejects %j", (text) =>
+    expect(() => number(text)).toThrow(TypeError),
   );
 
   test.each([

@@ -1,15 +1,15 @@
 import { canonicalJson, isJsonObject, JsonNumber, type JsonValue, jsonEquals, parseJson, writeJson } from "@mqb/json";
 import { describe, expect, test } from "vitest";
-import { BAD, GOOD, ILL_FORMED } from "./corpus.ts";
+import { ILL_FORMED, INVALID, VALID } from "./corpus.ts";
 
 const parse = (text: string): JsonValue => parseJson(Buffer.from(text));
 
 describe("parsing", () => {
-  test.each(GOOD.map((text) => [text.slice(0, 40), text]))("parses %s like JSON.parse", (_, text) => {
+  test.each(VALID.map((text) => [text.slice(0, 40), text]))("parses %s like JSON.parse", (_, text) => {
     expect(plain(parse(text))).toEqual(JSON.parse(text));
   });
 
-  test.each(BAD)("rejects %j", (text) => {
+  test.each(INVALID)("rejects %j", (text) => {
     expect(() => JSON.parse(text)).toThrow();
     expect(() => parse(text)).toThrow(expect.objectContaining({ code: "MQB_JSON_MALFORMED" }));
   });
@@ -95,12 +95,12 @@ describe("writing", () => {
   });
 });
 
-/** As JSON.parse gives it, doubles and all. */
+/** Converts a value to the representation that JSON.parse returns. */
 function plain(value: JsonValue): unknown {
   if (value instanceof JsonNumber) return value.toNumber();
   if (Array.isArray(value)) return value.map(plain);
   if (!isJsonObject(value)) return value;
   const members = [...value].map(([key, item]) => [JSON.stringify(key), JSON.stringify(plain(item)) ?? "null"]);
-  // By text, since an assignment to __proto__ would not make a member.
+  // Use JSON.parse, because assigning to __proto__ would not create a property.
   return JSON.parse(`{${members.map((pair) => pair.join(":")).join(",")}}`);
 }

@@ -1,7 +1,7 @@
 import { FieldKind, type JsonPath } from "@mqb/json";
 
 /** Reference implementation of a finder, using JSON.parse. Numbers must be exact as doubles. */
-export function findSlowly(text: string, paths: readonly JsonPath[]): { kind: number; text?: string }[] | undefined {
+export function referenceFind(text: string, paths: readonly JsonPath[]): { kind: number; text?: string }[] | undefined {
   let document: unknown;
   try {
     document = JSON.parse(text);
@@ -20,7 +20,7 @@ export function findSlowly(text: string, paths: readonly JsonPath[]): { kind: nu
 }
 
 /** Reference implementation of splicing, for non-overlapping paths. */
-export function spliceSlowly(
+export function referenceSplice(
   text: string,
   edits: readonly { readonly path: JsonPath; readonly value: string | undefined }[],
 ): unknown {
@@ -41,7 +41,7 @@ function edited(node: unknown, [step, ...rest]: JsonPath, value: string | undefi
   if (rest.length === 0 && value === undefined) return fromEntries(members.filter(([key]) => key !== step));
   if (rest.length > 0 && before === undefined && (value === undefined || typeof rest[0] === "number")) return node;
   const inside = edited(before?.[1], rest, value);
-  if (before) return fromEntries(members.map(([key, one]) => [key, key === step ? inside : one]));
+  if (before) return fromEntries(members.map(([key, entry]) => [key, key === step ? inside : entry]));
   return fromEntries([...members, [step, inside]]);
 }
 

@@ -1,12 +1,12 @@
 import { BACKSLASH, CR, LF, QUOTE } from "./layout";
 
-// Bit i is set where byte i of v is `"`, `\` or below 0x20: what JSON escapes.
+// Marks the bytes of v that JSON must escape: `"`, `\` and those below 0x20.
 // @ts-ignore: decorator
 @inline
 export function jsonSpecial(v: v128): v128 {
   // Flipping one bit maps `"` to 0x20, so one comparison covers it and the control bytes.
-  const turned = v128.xor(v, i8x16.splat(2));
-  return v128.or(i8x16.eq(v, i8x16.splat(92)), i8x16.eq(i8x16.min_u(turned, i8x16.splat(32)), turned));
+  const flipped = v128.xor(v, i8x16.splat(2));
+  return v128.or(i8x16.eq(v, i8x16.splat(92)), i8x16.eq(i8x16.min_u(flipped, i8x16.splat(32)), flipped));
 }
 
 // @ts-ignore: decorator
@@ -54,14 +54,14 @@ export function hex4(p: usize): i32 {
   return value;
 }
 
-export const BROKEN: i32 = -1;
-export const LONE: i32 = -2;
+export const INVALID_ESCAPE: i32 = -1;
+export const UNPAIRED_SURROGATE: i32 = -2;
 // The end address of the last `readEscape`.
 export let escapeEnd: usize = 0;
 
-// The code point of the escape whose backslash is at p, or BROKEN or LONE. It must end at `end` or before.
+// The code point of the escape whose backslash is at p, or INVALID_ESCAPE or UNPAIRED_SURROGATE. It must end at `end` or before.
 export function readEscape(p: usize, end: usize): i32 {
-  if (p + 1 >= end) return BROKEN;
+  if (p + 1 >= end) return INVALID_ESCAPE;
   const c: u32 = load<u8>(p, 1);
   escapeEnd = p + 2;
   if (c == QUOTE || c == BACKSLASH || c == 47) return <i32>c;
@@ -70,14 +70,14 @@ export function readEscape(p: usize, end: usize): i32 {
   if (c == 114) return 13;
   if (c == 98) return 8;
   if (c == 102) return 12;
-  if (c != 117 || p + 6 > end) return BROKEN;
+  if (c != 117 || p + 6 > end) return INVALID_ESCAPE;
   const unit = hex4(p + 2);
   escapeEnd = p + 6;
   if (unit < 0xd800 || unit > 0xdfff) return unit;
   escapeEnd = p + 12;
-  if (unit >= 0xdc00 || p + 12 > end || load<u16>(p, 6) != 0x755c) return LONE;
+  if (unit >= 0xdc00 || p + 12 > end || load<u16>(p, 6) != 0x755c) return UNPAIRED_SURROGATE;
   const low = hex4(p + 8);
-  if (low < 0xdc00 || low > 0xdfff) return LONE;
+  if (low < 0xdc00 || low > 0xdfff) return UNPAIRED_SURROGATE;
   return 0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00);
 }
 
@@ -108,7 +108,7 @@ export function writeUtf8(o: usize, code: u32): usize {
 // Whether `size` bytes at a and b are equal. May read 15 bytes past both.
 // @ts-ignore: decorator
 @inline
-export function same(a: usize, b: usize, size: usize): bool {
+export function bytesEqual(a: usize, b: usize, size: usize): bool {
   let i: usize = 0;
   while (i + 16 <= size) {
     if (mask(i8x16.eq(v128.load(a + i), v128.load(b + i))) != 0xffff) return false;
@@ -121,7 +121,7 @@ export function same(a: usize, b: usize, size: usize): bool {
 // The address of the first non-whitespace byte from p, or `end`.
 // @ts-ignore: decorator
 @inline
-export function skipBlank(p: usize, end: usize): usize {
+export function skipWhitespace(p: usize, end: usize): usize {
   while (p < end) {
     const c: u32 = load<u8>(p);
     if (c != 32 && c != 10 && c != 13 && c != 9) break;

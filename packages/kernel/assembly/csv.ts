@@ -24,7 +24,7 @@ import {
   NULL_MARKER,
   QUOTE,
   RES_CONSUMED,
-  RES_FAULT,
+  RES_ERROR_AT,
   RES_LINES,
   RES_LONG,
   RES_RAGGED,
@@ -132,7 +132,7 @@ function convert(
   let recordStart = p;
   let recordOut = o;
   let recordLines: u32 = 0;
-  let fault: usize = 0;
+  let errorAt: usize = 0;
 
   while (true) {
     recordStart = p;
@@ -285,7 +285,7 @@ function convert(
     }
     if (stop != RECORD_ENDS || (p >= inEnd && !final)) {
       // Incomplete: wait for more input, unless the field already exceeds the limit without a partial delimiter.
-      fault = fieldStart - inp;
+      errorAt = fieldStart - inp;
       if (stop == FIELD_LONG || p - fieldStart > maxField + length) status = STATUS_FIELD_TOO_LONG;
       else if (p - recordStart > maxRecord + length) status = STATUS_RECORD_TOO_LONG;
       else if (final) status = STATUS_UNTERMINATED_QUOTE;
@@ -333,7 +333,7 @@ function convert(
   store<u32>(RES_LONG, long);
   store<u32>(RES_LINES, recordLines);
   store<u32>(RES_RAGGED, <u32>((ragged - ragged0) / 20));
-  store<u32>(RES_FAULT, <u32>fault);
+  store<u32>(RES_ERROR_AT, <u32>errorAt);
   return n;
 }
 

@@ -1,29 +1,29 @@
 // Finds fields in many documents and validates them, 16 bytes at a time. The result equals that of the @mqb/json
-// finder, or is ODD. src/field-rows.ts builds the table of steps.
-import { jsonSpecial, mask, same, skipBlank } from "./bytes";
+// finder, or is UNSUPPORTED. src/field-rows.ts builds the path trie.
+import { jsonSpecial, mask, bytesEqual, skipWhitespace } from "./bytes";
 import { MALFORMED, MAX_DEPTH, scanString, scanValue, TOO_DEEP } from "./json";
 import { BACKSLASH, QUOTE, STRIDE } from "./layout";
 import { plainNumber } from "./plain-number";
 
-// Byte offsets in a step: the counts of keys, of paths that end here and of paths below; the last document that had it.
+// Byte offsets in a trie node: the counts of keys, ending paths and descendant paths, and the last document visited.
 const KEY_COUNT: usize = 0;
 const ENDING_COUNT: usize = 4;
-const BELOW_COUNT: usize = 8;
-const SEEN: usize = 12;
-// Documents from one source usually have the same key order. For this many members, a step caches the bytes from the
-// comma or brace to the value (address, length, step, flags) and tries them on the next document.
-const LEARNED: usize = 16;
-const LEARNED_SIZE: usize = 16;
-const LEARNED_END: usize = LEARNED + 32 * LEARNED_SIZE;
+const DESCENDANT_COUNT: usize = 8;
+const LAST_DOCUMENT: usize = 12;
+// Documents from one source usually have the same key order. For this many members, a node caches the bytes from the
+// comma or brace to the value (address, length, node, flags) and tries them on the next document.
+const CACHE: usize = 16;
+const CACHE_ENTRY_SIZE: usize = 16;
+const CACHE_END: usize = CACHE + 32 * CACHE_ENTRY_SIZE;
 // An empty sentinel entry follows.
-const HEAD: usize = LEARNED_END + LEARNED_SIZE;
-// Each key has an address, a length and a step. The path indices follow the keys.
+const HEADER_SIZE: usize = CACHE_END + CACHE_ENTRY_SIZE;
+// Each key has an address, a length and a child node. The path indices follow the keys.
 const KEY_SIZE: usize = 12;
 
-const BLANKS: u32 = 8;
+const WHITESPACE: u32 = 8;
 const REPEATED: u32 = 16;
 const ESCAPES: u32 = 32;
-const ODD: u32 = 255;
+const UNSUPPORTED: u32 = 255;
 const OBJECT: u32 = 6;
 
 // State of the current document.
@@ -37,8 +37,8 @@ let serial: u32 = 0;
 let escapes: u32 = 0;
 let stack: usize = 0;
 // Shared by all documents of a call.
-let marks: usize = 0;
-let marked: usize = 0;
+let bitmap: usize = 0;
+let bitmapBase: usize = 0;
 
 // @ts-ignore: decorator
 @inline
@@ -54,17 +54,17 @@ function kindOf(first: u32): u32 {
 // Skips whitespace and records that there was some.
 // @ts-ignore: decorator
 @inline
-function blank(p: usize, end: usize): usize {
+function consumeWhitespace(p: usize, end: usize): usize {
   if (p < end && <u32>load<u8>(p) > 32) return p;
-  const behind = skipBlank(p, end);
-  if (behind > p) flags |= BLANKS;
-  return behind;
+  const valueEnd = skipWhitespace(p, end);
+  if (valueEnd > p) flags |= WHITESPACE;
+  return valueEnd;
 }
 
 // Builds a bitmap of the `"`, `\` and control bytes of all documents in one branch-free pass.
-function mark(from: usize, to: usize): void {
-  marked = from;
-  let at = marks;
+function buildBitmap(from: usize, to: usize): void {
+  bitmapBase = from;
+  let at = bitmap;
   for (; from < to; from += 64, at += 8) {
     store<u16>(at, <u16>mask(jsonSpecial(v128.load(from))));
     store<u16>(at, <u16>mask(jsonSpecial(v128.load(from, 16))), 2);
@@ -78,8 +78,8 @@ function mark(from: usize, to: usize): void {
 // p: first byte inside a string. Its closing quote, or MALFORMED.
 function stringEnd(p: usize, end: usize): usize {
   while (p < end) {
-    const offset = p - marked;
-    const bits = load<u64>(marks + (offset >> 3)) >> <u64>(offset & 7);
+    const offset = p - bitmapBase;
+    const bits = load<u64>(bitmap + (offset >> 3)) >> <u64>(offset & 7);
     if (bits == 0) {
       p += 56;
       continue;
@@ -110,81 +110,81 @@ function skip(p: usize, end: usize): usize {
   return p == TOO_DEEP ? MALFORMED : p;
 }
 
-// Records the value [p, behind) for the paths that end at this step.
+// Records the value [p, valueEnd) for the paths that end at this node.
 // @ts-ignore: decorator
 @inline
-function found(p: usize, behind: usize, step: usize): void {
-  let path = step + HEAD + load<u32>(step, KEY_COUNT) * KEY_SIZE;
-  for (let left = load<u32>(step, ENDING_COUNT); left > 0; left--, path += 4) {
+function recordValue(p: usize, valueEnd: usize, node: usize): void {
+  let path = node + HEADER_SIZE + load<u32>(node, KEY_COUNT) * KEY_SIZE;
+  for (let remaining = load<u32>(node, ENDING_COUNT); remaining > 0; remaining--, path += 4) {
     const at: usize = load<u32>(path);
     store<u8>(kinds + at, <u8>kindOf(load<u8>(p)));
     store<u32>(starts + 4 * at, <u32>p - shift);
-    store<u32>(ends + 4 * at, <u32>behind - shift);
+    store<u32>(ends + 4 * at, <u32>valueEnd - shift);
   }
 }
 
-function value(p: usize, end: usize, step: usize): usize {
+function value(p: usize, end: usize, node: usize): usize {
   const first: u32 = p < end ? load<u8>(p) : 0;
   escapes = 0;
-  const behind =
-    first == 123 && load<u32>(step, KEY_COUNT) > 0 ? members(p, end, step) : skip(p, end);
-  if (behind == MALFORMED) return behind;
-  found(p, behind, step);
+  const valueEnd =
+    first == 123 && load<u32>(node, KEY_COUNT) > 0 ? members(p, end, node) : skip(p, end);
+  if (valueEnd == MALFORMED) return valueEnd;
+  recordValue(p, valueEnd, node);
   if (first == QUOTE) flags |= escapes;
-  return behind;
+  return valueEnd;
 }
 
 // An intermediate field of a path. If its key is repeated, the last one wins.
 // @ts-ignore: decorator
 @inline
-function enter(step: usize): void {
-  if (load<u32>(step, SEEN) == serial) forget(step);
-  store<u32>(step, serial, SEEN);
+function enter(node: usize): void {
+  if (load<u32>(node, LAST_DOCUMENT) == serial) clearResults(node);
+  store<u32>(node, serial, LAST_DOCUMENT);
 }
 
-function forget(step: usize): void {
+function clearResults(node: usize): void {
   flags |= REPEATED;
-  let path = step + HEAD + load<u32>(step, KEY_COUNT) * KEY_SIZE + 4 * load<u32>(step, ENDING_COUNT);
-  for (let left = load<u32>(step, BELOW_COUNT); left > 0; left--, path += 4) store<u8>(kinds + load<u32>(path), 0);
+  let path = node + HEADER_SIZE + load<u32>(node, KEY_COUNT) * KEY_SIZE + 4 * load<u32>(node, ENDING_COUNT);
+  for (let remaining = load<u32>(node, DESCENDANT_COUNT); remaining > 0; remaining--, path += 4) store<u8>(kinds + load<u32>(path), 0);
 }
 
 // p: the opening brace.
-function members(p: usize, end: usize, step: usize): usize {
-  let learned = step + LEARNED;
-  const learnedEnd = step + LEARNED_END;
+function members(p: usize, end: usize, node: usize): usize {
+  let cacheEntry = node + CACHE;
+  const cacheEnd = node + CACHE_END;
   while (true) {
-    let inside: usize;
-    const known: usize = load<u32>(learned, 4);
-    if (known != 0 && same(p, load<u32>(learned), known)) {
-      p += known;
-      inside = load<u32>(learned, 8);
+    let child: usize;
+    const cachedLength: usize = load<u32>(cacheEntry, 4);
+    if (cachedLength != 0 && bytesEqual(p, load<u32>(cacheEntry), cachedLength)) {
+      p += cachedLength;
+      child = load<u32>(cacheEntry, 8);
       // Fast path for a short string directly followed by a comma or brace. It cannot extend past the document.
       if (<u32>load<u8>(p) == QUOTE) {
-        const offset = p + 1 - marked;
-        const bits = load<u64>(marks + (offset >> 3)) >> <u64>(offset & 7);
+        const offset = p + 1 - bitmapBase;
+        const bits = load<u64>(bitmap + (offset >> 3)) >> <u64>(offset & 7);
         const close = p + 1 + <usize>ctz(bits);
         const next: u32 = load<u8>(close, 1);
         if (bits != 0 && close + 1 < end && <u32>load<u8>(close) == QUOTE && (next == 44 || next == 125)) {
-          flags |= load<u32>(learned, 12);
-          if (inside != 0) {
-            enter(inside);
-            found(p, close + 1, inside);
+          flags |= load<u32>(cacheEntry, 12);
+          if (child != 0) {
+            enter(child);
+            recordValue(p, close + 1, child);
           }
           p = close + 1;
           if (next == 125) return p + 1;
-          learned += LEARNED_SIZE;
+          cacheEntry += CACHE_ENTRY_SIZE;
           continue;
         }
       }
       if (p >= end) return MALFORMED;
       // Unlike in the previous document, whitespace may follow.
-      p = blank(p, end);
-      flags |= load<u32>(learned, 12);
+      p = consumeWhitespace(p, end);
+      flags |= load<u32>(cacheEntry, 12);
     } else {
       const from = p;
       const before = flags;
       flags = 0;
-      p = blank(p + 1, end);
+      p = consumeWhitespace(p + 1, end);
       if (p < end && <u32>load<u8>(p) == 125 && <u32>load<u8>(from) == 123) {
         flags |= before;
         return p + 1;
@@ -194,30 +194,30 @@ function members(p: usize, end: usize, step: usize): usize {
       p = stringEnd(key, end);
       // The key may contain escapes.
       if (p == MALFORMED || hasEscape(key, p)) return MALFORMED;
-      inside = stepOf(key, <u32>(p - key), step);
-      p = blank(p + 1, end);
+      child = childNode(key, <u32>(p - key), node);
+      p = consumeWhitespace(p + 1, end);
       if (p >= end || <u32>load<u8>(p) != 58) return MALFORMED;
-      p = blank(p + 1, end);
-      if (learned < learnedEnd) {
-        store<u32>(learned, <u32>from);
-        store<u32>(learned, <u32>(p - from), 4);
-        store<u32>(learned, <u32>inside, 8);
-        store<u32>(learned, flags, 12);
+      p = consumeWhitespace(p + 1, end);
+      if (cacheEntry < cacheEnd) {
+        store<u32>(cacheEntry, <u32>from);
+        store<u32>(cacheEntry, <u32>(p - from), 4);
+        store<u32>(cacheEntry, <u32>child, 8);
+        store<u32>(cacheEntry, flags, 12);
       }
       flags |= before;
     }
-    if (inside == 0) p = skip(p, end);
+    if (child == 0) p = skip(p, end);
     else {
-      enter(inside);
-      p = value(p, end, inside);
+      enter(child);
+      p = value(p, end, child);
     }
     if (p == MALFORMED) return MALFORMED;
-    p = blank(p, end);
+    p = consumeWhitespace(p, end);
     if (p >= end) return MALFORMED;
     const c: u32 = load<u8>(p);
     if (c == 125) return p + 1;
     if (c != 44) return MALFORMED;
-    if (learned < learnedEnd) learned += LEARNED_SIZE;
+    if (cacheEntry < cacheEnd) cacheEntry += CACHE_ENTRY_SIZE;
   }
 }
 
@@ -226,23 +226,23 @@ function hasEscape(p: usize, end: usize): bool {
   return p < end;
 }
 
-// The step that a key leads to, or 0.
+// The child node for a key, or 0.
 // @ts-ignore: decorator
 @inline
-function stepOf(key: usize, length: u32, step: usize): usize {
-  let at = step + HEAD;
-  for (let left = load<u32>(step, KEY_COUNT); left > 0; left--, at += KEY_SIZE) {
-    if (load<u32>(at, 4) == length && same(key, load<u32>(at), length)) return load<u32>(at, 8);
+function childNode(key: usize, length: u32, node: usize): usize {
+  let at = node + HEADER_SIZE;
+  for (let remaining = load<u32>(node, KEY_COUNT); remaining > 0; remaining--, at += KEY_SIZE) {
+    if (load<u32>(at, 4) == length && bytesEqual(key, load<u32>(at), length)) return load<u32>(at, 8);
   }
   return 0;
 }
 
-// Parses the fields of `left` paths in `slots` as doubles, or NaN. A separate pass, because branch mispredictions would
+// Parses the fields of `remaining` paths in `slots` as doubles, or NaN. A separate pass, because branch mispredictions would
 // stall it inside the document walk.
 // @ts-ignore: decorator
 @inline
-function readNumbers(row: usize, slots: usize, left: u32): void {
-  for (; left > 0; left--, slots += 4, row += 8) {
+function readNumbers(row: usize, slots: usize, remaining: u32): void {
+  for (; remaining > 0; remaining--, slots += 4, row += 8) {
     const at: usize = load<u32>(slots);
     const kind: u32 = load<u8>(kinds + at);
     const quote: usize = kind == 5 ? 1 : 0;
@@ -266,7 +266,7 @@ export function fields(
   numbers: usize,
   numberCount: u32,
   out: usize,
-  back: u32,
+  addressShift: u32,
   scratch: usize,
 ): u32 {
   const row: usize = 4 * width;
@@ -274,33 +274,33 @@ export function fields(
   ends = starts + count * row;
   kinds = ends + count * row;
   let root = kinds + count * width;
-  shift = back;
+  shift = addressShift;
   stack = scratch;
-  marks = scratch + <usize>MAX_DEPTH;
+  bitmap = scratch + <usize>MAX_DEPTH;
   let last: usize = 0;
   for (let i: usize = 0; i < count; i++) last = max(last, <usize>load<u32>(slots + 4 * i + STRIDE));
-  mark(load<u32>(slots), last);
+  buildBitmap(load<u32>(slots), last);
   memory.fill(kinds, 0, count * width);
-  let others: u32 = 0;
+  let nonObjects: u32 = 0;
   for (serial = 1; serial <= count; serial++, slots += 4) {
     const end: usize = load<u32>(slots + STRIDE);
     flags = 0;
-    const at = blank(load<u32>(slots), end);
-    let behind = value(at, end, first);
-    if (behind != MALFORMED) behind = blank(behind, end);
-    const kind = behind == end ? kindOf(load<u8>(at)) : ODD;
-    if (kind != OBJECT) others++;
+    const at = consumeWhitespace(load<u32>(slots), end);
+    let valueEnd = value(at, end, first);
+    if (valueEnd != MALFORMED) valueEnd = consumeWhitespace(valueEnd, end);
+    const kind = valueEnd == end ? kindOf(load<u8>(at)) : UNSUPPORTED;
+    if (kind != OBJECT) nonObjects++;
     store<u8>(root++, <u8>(kind | flags));
     starts += row;
     ends += row;
     kinds += width;
   }
-  if (numberCount == 0) return others;
+  if (numberCount == 0) return nonObjects;
   for (let i: u32 = count; i > 0; i--) {
     starts -= row;
     ends -= row;
     kinds -= width;
     readNumbers(out + <usize>(i - 1) * 8 * numberCount, numbers, numberCount);
   }
-  return others;
+  return nonObjects;
 }

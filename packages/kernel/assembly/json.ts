@@ -1,5 +1,5 @@
 // JSON validation. Mirrors src/loops/json-walk.ts.
-import { hex4, jsonSpecial, mask, skipBlank } from "./bytes";
+import { hex4, jsonSpecial, mask, skipWhitespace } from "./bytes";
 import { BACKSLASH, QUOTE } from "./layout";
 
 export const MAX_DEPTH: u32 = 1024;
@@ -45,9 +45,9 @@ function scanKey(p: usize, end: usize): usize {
   if (p >= end || <u32>load<u8>(p) != QUOTE) return MALFORMED;
   p = scanString(p + 1, end);
   if (p == MALFORMED) return MALFORMED;
-  p = skipBlank(p + 1, end);
+  p = skipWhitespace(p + 1, end);
   if (p >= end || <u32>load<u8>(p) != 58) return MALFORMED;
-  return skipBlank(p + 1, end);
+  return skipWhitespace(p + 1, end);
 }
 
 function skipDigits(p: usize, end: usize): usize {
@@ -83,7 +83,7 @@ function scanNumber(p: usize, end: usize): usize {
 }
 
 // Returns the address after the number, `true`, `false` or `null` at p, or MALFORMED.
-function scanPlain(p: usize, end: usize): usize {
+function scanScalar(p: usize, end: usize): usize {
   if (p >= end) return MALFORMED;
   const c: u32 = load<u8>(p);
   if (c != 116 && c != 110 && c != 102) return scanNumber(p, end);
@@ -101,12 +101,12 @@ export function scanValue(p: usize, end: usize, stack: usize): usize {
     const c: u32 = p < end ? load<u8>(p) : 0;
     if (c == 123 || c == 91) {
       if (depth == MAX_DEPTH) return TOO_DEEP;
-      const inside = skipBlank(p + 1, end);
-      if (inside < end && <u32>load<u8>(inside) == c + 2) p = inside + 1;
+      const inner = skipWhitespace(p + 1, end);
+      if (inner < end && <u32>load<u8>(inner) == c + 2) p = inner + 1;
       else {
         store<u8>(stack + depth, <u8>c);
         depth++;
-        p = c == 123 ? scanKey(inside, end) : inside;
+        p = c == 123 ? scanKey(inner, end) : inner;
         if (p == MALFORMED) return MALFORMED;
         continue;
       }
@@ -116,19 +116,19 @@ export function scanValue(p: usize, end: usize, stack: usize): usize {
         if (p == MALFORMED) return MALFORMED;
         p++;
       } else {
-        p = scanPlain(p, end);
+        p = scanScalar(p, end);
         if (p == MALFORMED) return MALFORMED;
       }
     }
     // A value ends before p. Consume any closing brackets.
     while (true) {
       if (depth == 0) return p;
-      p = skipBlank(p, end);
+      p = skipWhitespace(p, end);
       if (p >= end) return MALFORMED;
       const open: u32 = load<u8>(stack + depth - 1);
       const d: u32 = load<u8>(p);
       if (d == 44) {
-        p = skipBlank(p + 1, end);
+        p = skipWhitespace(p + 1, end);
         if (open == 123) p = scanKey(p, end);
         if (p == MALFORMED) return MALFORMED;
         break;

@@ -6,7 +6,7 @@ export const RES_SHORT: usize = 76;
 export const RES_LONG: usize = 80;
 export const RES_LINES: usize = 84;
 export const RES_RAGGED: usize = 88;
-export const RES_FAULT: usize = 92;
+export const RES_ERROR_AT: usize = 92;
 export const RES_REJECTED: usize = 96;
 
 export const CFG_KEYS: usize = 128;
@@ -52,7 +52,7 @@ export const FLAG_FLATTEN: u32 = 16;
 export const FLAG_EXACT: u32 = 32;
 export const FLAG_PLAIN_NAMES: u32 = 64;
 
-export const PIECE_OF_TEXT: u32 = 0x80000000;
+export const TEXT_PIECE_FLAG: u32 = 0x80000000;
 
 export const STRIDE: usize = 65536 * 4 + 128;
 

@@ -18,7 +18,7 @@ export const LONE_SURROGATE: u32 = 4;
 export const UNQUOTABLE: u32 = 7;
 export const NO_BYTE: u32 = 256;
 // Sentinels that are never valid addresses.
-export const REFUSE: usize = 0;
+export const REJECT: usize = 0;
 export const FULL: usize = 1;
 
 // Settings of the current call.
@@ -44,11 +44,11 @@ export function setDialect(limit: usize): void {
   outLimit = limit;
 }
 
-// Inserts a quote before [start, o). Returns the end address, or REFUSE if quoting is disabled.
+// Inserts a quote before [start, o). Returns the end address, or REJECT if quoting is disabled.
 function openQuote(start: usize, o: usize): usize {
   if (quote == NO_BYTE) {
     valueReason = UNQUOTABLE;
-    return REFUSE;
+    return REJECT;
   }
   memory.copy(start + 1, start, o - start);
   store<u8>(start, <u8>quote);
@@ -56,7 +56,7 @@ function openQuote(start: usize, o: usize): usize {
 }
 
 // Whether the delimiter occurs in [start, o), or overlaps with its end when appended.
-function meetsDelimiter(start: usize, o: usize): bool {
+function overlapsDelimiter(start: usize, o: usize): bool {
   for (let p = start; p < o; p++) {
     let i: usize = 0;
     while (i < delimiterLength && p + i < o && load<u8>(p + i) == load<u8>(DELIMITER + i)) i++;
@@ -73,19 +73,19 @@ export function writeNull(o: usize): usize {
 }
 
 // Whether the unquoted field in [start, o) would be read as null. Without quotes, an empty string has no other form.
-function looksNull(start: usize, o: usize): bool {
+function matchesNullMarker(start: usize, o: usize): bool {
   if (o - start != nullLength || (nullLength == 0 && quote == NO_BYTE)) return false;
   for (let i: usize = 0; i < nullLength; i++) if (load<u8>(start + i) != load<u8>(NULL_MARKER + i)) return false;
   return true;
 }
 
-// Writes one value, quoted if necessary. Returns the end address, REFUSE or FULL.
+// Writes one value, quoted if necessary. Returns the end address, REJECT or FULL.
 export function writeValue(p: usize, end: usize, o: usize): usize {
   if (<u32>load<u8>(p) == 110 && nullLength != NO_MARKER) return writeNull(o);
   const start = o;
-  const isText = <u32>load<u8>(p) == QUOTE;
+  const isString = <u32>load<u8>(p) == QUOTE;
   let quoted = false;
-  if (isText) {
+  if (isString) {
     p++;
     end--;
   }
@@ -111,12 +111,12 @@ export function writeValue(p: usize, end: usize, o: usize): usize {
     if (p >= end) break;
     if (skip == 16) continue;
     let c: u32 = load<u8>(p);
-    if (isText && c == BACKSLASH) {
+    if (isString && c == BACKSLASH) {
       const code = readEscape(p, end);
       p = escapeEnd;
       if (code < 0) {
         valueReason = LONE_SURROGATE;
-        return REFUSE;
+        return REJECT;
       }
       c = <u32>code;
       if (c >= 0x80) {
@@ -128,7 +128,7 @@ export function writeValue(p: usize, end: usize, o: usize): usize {
     if (c == separator || c == quote || c == LF || c == CR) {
       if (!quoted) {
         o = openQuote(start, o);
-        if (o == REFUSE) return REFUSE;
+        if (o == REJECT) return REJECT;
         quoted = true;
       }
       if (c == quote) store<u8>(o++, <u8>c);
@@ -136,9 +136,9 @@ export function writeValue(p: usize, end: usize, o: usize): usize {
     store<u8>(o++, <u8>c);
     if (o > outLimit) return FULL;
   }
-  if (!quoted && (looksNull(start, o) || (!plainLines && meetsDelimiter(start, o)))) {
+  if (!quoted && (matchesNullMarker(start, o) || (!plainLines && overlapsDelimiter(start, o)))) {
     o = openQuote(start, o);
-    if (o == REFUSE) return REFUSE;
+    if (o == REJECT) return REJECT;
     quoted = true;
   }
   if (quoted) store<u8>(o++, <u8>quote);

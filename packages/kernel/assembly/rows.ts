@@ -1,5 +1,5 @@
 // Converts JSON objects to CSV rows. See src/loops/rows.ts for the contract.
-import { escapeEnd, jsonSpecial, LONE, mask, readEscape, same, skipBlank, writeUtf8 } from "./bytes";
+import { escapeEnd, jsonSpecial, UNPAIRED_SURROGATE, mask, readEscape, bytesEqual, skipWhitespace, writeUtf8 } from "./bytes";
 import { MALFORMED, MAX_DEPTH, scanString, scanValue, TOO_DEEP } from "./json";
 import {
   BACKSLASH,
@@ -14,7 +14,7 @@ import {
   FLAG_FLATTEN,
   FLAG_PLAIN_NAMES,
   QUOTE,
-  RES_FAULT,
+  RES_ERROR_AT,
   RES_LONG,
   RES_REJECTED,
   RES_SHORT,
@@ -33,7 +33,7 @@ import {
   outLimit,
   plainLines,
   quote,
-  REFUSE,
+  REJECT,
   separator,
   setDialect,
   valueReason,
@@ -66,7 +66,7 @@ let lengths: usize = 0;
 let brackets: usize = 0;
 let flatten = false;
 let expected: u32 = 0;
-let stamp: u32 = 0;
+let generation: u32 = 0;
 let present: u32 = 0;
 let unknown: u32 = 0;
 let pathLength: usize = 0;
@@ -76,7 +76,7 @@ let reason: u32 = 0;
 @inline
 function isColumn(column: u32, length: usize): bool {
   const at = columns + (<usize>column << 3);
-  return load<u32>(at, 4) == <u32>length && same(load<u32>(at), path, length);
+  return load<u32>(at, 4) == <u32>length && bytesEqual(load<u32>(at), path, length);
 }
 
 // The column named by `path`, or -1. Keys usually arrive in column order.
@@ -96,7 +96,7 @@ function columnOf(length: usize): i32 {
   }
 }
 
-// Appends the key whose content starts at p to the path. Returns the address of its closing quote, or REFUSE.
+// Appends the key whose content starts at p to the path. Returns the address of its closing quote, or REJECT.
 function readKey(p: usize, end: usize, prefix: usize): usize {
   let o = path + prefix;
   const full = path + MAX_PATH;
@@ -119,31 +119,31 @@ function readKey(p: usize, end: usize, prefix: usize): usize {
     }
     if (o >= full) {
       reason = DEEP;
-      return REFUSE;
+      return REJECT;
     }
     if (skip == 16) continue;
-    if (c != BACKSLASH) return REFUSE;
+    if (c != BACKSLASH) return REJECT;
     const code = readEscape(p, end);
-    if (code == LONE) reason = LONE_SURROGATE;
-    if (code < 0) return REFUSE;
+    if (code == UNPAIRED_SURROGATE) reason = LONE_SURROGATE;
+    if (code < 0) return REJECT;
     o = writeUtf8(o, <u32>code);
     p = escapeEnd;
   }
-  return REFUSE;
+  return REJECT;
 }
 
 // If a column has two values, the less nested one wins, then the later one.
 // @ts-ignore: decorator
 @inline
-function note(column: u32, start: usize, end: usize, depth: u32): void {
+function recordValue(column: u32, start: usize, end: usize, depth: u32): void {
   const at = scratch + <usize>column * COLUMN_SCRATCH;
-  if (load<u32>(at, 12) == stamp) {
+  if (load<u32>(at, 12) == generation) {
     if (load<u32>(at, 8) < depth) return;
   } else present++;
   store<u32>(at, <u32>start);
   store<u32>(at, <u32>end, 4);
   store<u32>(at, depth, 8);
-  store<u32>(at, stamp, 12);
+  store<u32>(at, generation, 12);
 }
 
 // Records the position of each column's value. Returns false and sets `reason` if the object is rejected.
@@ -153,25 +153,25 @@ function walk(p: usize, end: usize): bool {
   present = 0;
   unknown = 0;
   expected = 0;
-  stamp++;
+  generation++;
   reason = NOT_OBJECT;
-  p = skipBlank(p, end);
+  p = skipWhitespace(p, end);
   if (p >= end || <u32>load<u8>(p) != 123) return false;
-  p = skipBlank(p + 1, end);
+  p = skipWhitespace(p + 1, end);
   const empty = p < end && <u32>load<u8>(p) == 125;
   while (!empty) {
     reason = NOT_JSON;
     if (p >= end || <u32>load<u8>(p) != QUOTE) return false;
     p = readKey(p + 1, end, prefix);
-    if (p == REFUSE) return false;
+    if (p == REJECT) return false;
     reason = NOT_JSON;
-    p = skipBlank(p + 1, end);
+    p = skipWhitespace(p + 1, end);
     if (p >= end || <u32>load<u8>(p) != 58) return false;
-    p = skipBlank(p + 1, end);
+    p = skipWhitespace(p + 1, end);
     const column = columnOf(pathLength);
     if (column < 0 && flatten && p < end && <u32>load<u8>(p) == 123) {
-      const inside = skipBlank(p + 1, end);
-      if (inside < end && <u32>load<u8>(inside) != 125) {
+      const inner = skipWhitespace(p + 1, end);
+      if (inner < end && <u32>load<u8>(inner) != 125) {
         if (depth == MAX_DEPTH) {
           reason = DEEP;
           return false;
@@ -180,39 +180,39 @@ function walk(p: usize, end: usize): bool {
         depth++;
         store<u8>(path + pathLength, 46);
         prefix = pathLength + 1;
-        p = inside;
+        p = inner;
         continue;
       }
     }
-    const behind = scanValue(p, end, brackets);
-    if (behind == TOO_DEEP) reason = DEEP;
-    if (behind == MALFORMED || behind == TOO_DEEP) return false;
+    const valueEnd = scanValue(p, end, brackets);
+    if (valueEnd == TOO_DEEP) reason = DEEP;
+    if (valueEnd == MALFORMED || valueEnd == TOO_DEEP) return false;
     if (column < 0) unknown++;
-    else note(<u32>column, p, behind, depth);
-    p = skipBlank(behind, end);
+    else recordValue(<u32>column, p, valueEnd, depth);
+    p = skipWhitespace(valueEnd, end);
     while (p < end && <u32>load<u8>(p) == 125 && depth > 0) {
       depth--;
       prefix = load<u32>(lengths + (<usize>depth << 2));
-      p = skipBlank(p + 1, end);
+      p = skipWhitespace(p + 1, end);
     }
-    if (p < end && <u32>load<u8>(p) == 44) p = skipBlank(p + 1, end);
+    if (p < end && <u32>load<u8>(p) == 44) p = skipWhitespace(p + 1, end);
     else break;
   }
   reason = NOT_JSON;
-  if (p >= end || <u32>load<u8>(p) != 125 || skipBlank(p + 1, end) < end) return false;
+  if (p >= end || <u32>load<u8>(p) != 125 || skipWhitespace(p + 1, end) < end) return false;
   reason = EMPTY_OBJECT;
   return !empty;
 }
 
-// Writes the row at o. Returns the end address, REFUSE or FULL.
+// Writes the row at o. Returns the end address, REJECT or FULL.
 function write(o: usize): usize {
   const rowOut = o;
   for (let column: u32 = 0; column < columnCount; column++) {
     if (column > 0) store<u8>(o++, <u8>separator);
     const at = scratch + <usize>column * COLUMN_SCRATCH;
-    o = load<u32>(at, 12) == stamp ? writeValue(load<u32>(at), load<u32>(at, 4), o) : writeNull(o);
-    if (o == REFUSE) reason = valueReason;
-    if (o == REFUSE || o == FULL) return o;
+    o = load<u32>(at, 12) == generation ? writeValue(load<u32>(at), load<u32>(at, 4), o) : writeNull(o);
+    if (o == REJECT) reason = valueReason;
+    if (o == REJECT || o == FULL) return o;
   }
   return endRow(rowOut, o);
 }
@@ -235,16 +235,16 @@ function writeOrdered(p: usize, end: usize, o: usize): usize {
   const separators = i8x16.splat(<i8>separator);
   const quotes = i8x16.splat(quote < 256 ? <i8>quote : 10);
   const last = columns + (<usize>(columnCount - 1) << 3);
-  p = skipBlank(p, end);
+  p = skipWhitespace(p, end);
   if (p >= end || <u32>load<u8>(p) != 123) return MISS;
   for (let column = columns; ; column += 8) {
-    p = skipBlank(p + 1, end);
+    p = skipWhitespace(p + 1, end);
     const length: usize = load<u32>(column, 4);
     // At least one more byte follows the colon.
     if (p + length + 3 >= end) return MISS;
     if (<u32>load<u8>(p) != QUOTE || <u32>load<u16>(p + length, 1) != 0x3a22) return MISS;
-    if (!same(p + 1, load<u32>(column), length)) return MISS;
-    p = skipBlank(p + length + 3, end);
+    if (!bytesEqual(p + 1, load<u32>(column), length)) return MISS;
+    p = skipWhitespace(p + length + 3, end);
     if (<u32>load<u8>(p) == QUOTE) {
       const value = p;
       const valueOut = o;
@@ -280,14 +280,14 @@ function writeOrdered(p: usize, end: usize, o: usize): usize {
       o = writeValue(value, p, o);
     }
     if (o == FULL) return FULL;
-    if (o == REFUSE) return MISS;
-    p = skipBlank(p, end);
+    if (o == REJECT) return MISS;
+    p = skipWhitespace(p, end);
     if (p >= end) return MISS;
     if (column == last) break;
     if (<u32>load<u8>(p) != 44) return MISS;
     store<u8>(o++, <u8>separator);
   }
-  if (<u32>load<u8>(p) != 125 || skipBlank(p + 1, end) < end) return MISS;
+  if (<u32>load<u8>(p) != 125 || skipWhitespace(p + 1, end) < end) return MISS;
   return endRow(rowOut, o);
 }
 
@@ -313,7 +313,7 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
   lengths = path + MAX_PATH + 64;
   brackets = lengths + <usize>MAX_DEPTH * 4;
   memory.fill(scratch, 0, path - scratch);
-  stamp = 0;
+  generation = 0;
 
   let status = STATUS_INPUT_USED;
   let short: u32 = 0;
@@ -323,12 +323,12 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
   let o = out;
   let i: u32 = 0;
   for (; i < count; i++, slots += 4) {
-    let next = REFUSE;
+    let next = REJECT;
     let differs: u32 = 0;
     const from: usize = load<u32>(slots);
     const to: usize = load<u32>(slots + STRIDE);
-    const quick = !ordered ? MISS : o > limit ? FULL : writeOrdered(from, to, o);
-    if (quick != MISS) next = quick;
+    const fastResult = !ordered ? MISS : o > limit ? FULL : writeOrdered(from, to, o);
+    if (fastResult != MISS) next = fastResult;
     else if (walk(from, to)) {
       differs = mismatch();
       if (differs != 0 && exact) reason = differs;
@@ -338,7 +338,7 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
       status = STATUS_OUTPUT_FULL;
       break;
     }
-    if (next == REFUSE) {
+    if (next == REJECT) {
       store<u32>(slots + 2 * STRIDE, REJECTED);
       store<u32>(slots + 3 * STRIDE, reason);
       rejected++;
@@ -356,7 +356,7 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
   store<u32>(RES_STATUS, status);
   store<u32>(RES_SHORT, short);
   store<u32>(RES_LONG, long);
-  store<u32>(RES_FAULT, first);
+  store<u32>(RES_ERROR_AT, first);
   store<u32>(RES_REJECTED, rejected);
   return i;
 }

@@ -10,7 +10,7 @@ import {
   FLAG_DROP_CR,
   FLAG_SKIP_EMPTY,
   RES_CONSUMED,
-  RES_FAULT,
+  RES_ERROR_AT,
   RES_SHORT,
   RES_STATUS,
   STATUS_INPUT_USED,
@@ -45,7 +45,7 @@ export function split(inp: usize, inEnd: usize, slot: usize, max: u32): u32 {
   let start = inp;
   let uneven: u32 = 0;
   let status = STATUS_INPUT_USED;
-  let fault: usize = 0;
+  let errorAt: usize = 0;
   // Matches before this address are inside a consumed delimiter.
   let from = inp;
   let block = inp;
@@ -67,7 +67,7 @@ export function split(inp: usize, inEnd: usize, slot: usize, max: u32): u32 {
       }
       if (p - start > maxRecord) {
         status = STATUS_RECORD_TOO_LONG;
-        fault = p - inp;
+        errorAt = p - inp;
         break;
       }
       let end = p;
@@ -91,6 +91,6 @@ export function split(inp: usize, inEnd: usize, slot: usize, max: u32): u32 {
   store<u32>(RES_CONSUMED, <u32>(start - inp));
   store<u32>(RES_STATUS, status);
   store<u32>(RES_SHORT, uneven);
-  store<u32>(RES_FAULT, <u32>fault);
+  store<u32>(RES_ERROR_AT, <u32>errorAt);
   return n;
 }

@@ -20,10 +20,10 @@ import {
 
 export const REJECTED: u32 = 0xffffffff;
 // Sentinels that are never valid addresses.
-const REFUSE: usize = 0;
+const REJECT: usize = 0;
 const FULL: usize = 1;
 
-// Bytes 0 to 7 of v with a backslash before each that is in the set. v holds no NUL there.
+// Inserts a backslash before each of bytes 0 to 7 of v whose bit is in `set`. These bytes must not be NUL.
 // @ts-ignore: decorator
 @inline
 function spread(v: v128, set: u32): v128 {
@@ -31,7 +31,7 @@ function spread(v: v128, set: u32): v128 {
   return v128.or(bytes, v128.and(i8x16.eq(bytes, i8x16.splat(0)), i8x16.splat(92)));
 }
 
-// Both return the end address of the output, REFUSE or FULL.
+// Both return the end address of the output, REJECT or FULL.
 function escape(p: usize, end: usize, o: usize, outLimit: usize): usize {
   while (p < end) {
     const v = v128.load(p);
@@ -79,9 +79,9 @@ function unescape(p: usize, end: usize, o: usize, outLimit: usize): usize {
     o += skip;
     if (o > outLimit) return FULL;
     if (p < end && skip < 16) {
-      if (<u32>load<u8>(p) != BACKSLASH) return REFUSE;
+      if (<u32>load<u8>(p) != BACKSLASH) return REJECT;
       const code = readEscape(p, end);
-      if (code < 0) return REFUSE;
+      if (code < 0) return REJECT;
       o = writeUtf8(o, <u32>code);
       p = escapeEnd;
       if (o > outLimit) return FULL;
@@ -93,22 +93,22 @@ function unescape(p: usize, end: usize, o: usize, outLimit: usize): usize {
 // Copies in steps of 16 bytes, so that up to 15 more are written.
 // @ts-ignore: decorator
 @inline
-function put(p: usize, length: usize, o: usize): usize {
+function copyShort(p: usize, length: usize, o: usize): usize {
   for (let done: usize = 0; done < length; done += 16) v128.store(o + done, v128.load(p + done));
   return o + length;
 }
 
 // Copies in steps of 64 bytes, so that up to 63 more are written.
 function copy(p: usize, end: usize, o: usize, outLimit: usize): usize {
-  const behind = o + (end - p);
-  if (behind > outLimit) return FULL;
+  const outEnd = o + (end - p);
+  if (outEnd > outLimit) return FULL;
   for (; p < end; p += 64, o += 64) {
     v128.store(o, v128.load(p));
     v128.store(o, v128.load(p, 16), 16);
     v128.store(o, v128.load(p, 32), 32);
     v128.store(o, v128.load(p, 48), 48);
   }
-  return behind;
+  return outEnd;
 }
 
 // The base64 characters of 12 bytes.
@@ -143,11 +143,11 @@ function toBase64(p: usize, end: usize, o: usize, outLimit: usize): usize {
     v128.store(o, base64(v128.load(p)));
     o += 16;
   }
-  const left = end - p;
-  if (left == 0) return o;
-  const there = i8x16.lt_u(i8x16(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15), i8x16.splat(<i8>left));
-  v128.store(o, base64(v128.and(v128.load(p), there)));
-  o += ((left + 2) / 3) * 4;
+  const remaining = end - p;
+  if (remaining == 0) return o;
+  const present = i8x16.lt_u(i8x16(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15), i8x16.splat(<i8>remaining));
+  v128.store(o, base64(v128.and(v128.load(p), present)));
+  o += ((remaining + 2) / 3) * 4;
   const pair = size % 3;
   if (pair != 0) store<u8>(o - 1, 61);
   if (pair == 1) store<u8>(o - 2, 61);
@@ -163,7 +163,7 @@ function upperHalf(v: v128): v128 {
 // Nibble lookups whose bits intersect for characters that are not base64.
 // @ts-ignore: decorator
 @inline
-function foreign(v: v128, upper: v128): v128 {
+function invalidBits(v: v128, upper: v128): v128 {
   const byLower = i8x16(21, 17, 17, 17, 17, 17, 17, 17, 17, 17, 19, 26, 27, 27, 27, 26);
   const byUpper = i8x16(16, 16, 1, 2, 4, 8, 4, 8, 16, 16, 16, 16, 16, 16, 16, 16);
   return v128.and(i8x16.swizzle(byLower, v128.and(v, i8x16.splat(15))), i8x16.swizzle(byUpper, upper));
@@ -189,30 +189,30 @@ function unbase64(v: v128, upper: v128): v128 {
 function fromBase64(p: usize, end: usize, o: usize, outLimit: usize): usize {
   const size = end - p;
   if (size == 0) return o;
-  if ((size & 3) != 0) return REFUSE;
+  if ((size & 3) != 0) return REJECT;
   if (o + (size / 4) * 3 > outLimit) return FULL;
   const padding: usize = load<u8>(end - 1) != 61 ? 0 : load<u8>(end - 2) != 61 ? 1 : 2;
-  let wrong = i64x2.splat(0);
+  let invalid = i64x2.splat(0);
   for (; end - p > 16; p += 16) {
     const v = v128.load(p);
     const upper = upperHalf(v);
-    wrong = v128.or(wrong, foreign(v, upper));
+    invalid = v128.or(invalid, invalidBits(v, upper));
     v128.store(o, unbase64(v, upper));
     o += 12;
   }
-  const left = end - p;
-  const there = i8x16.lt_u(
+  const remaining = end - p;
+  const present = i8x16.lt_u(
     i8x16(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15),
-    i8x16.splat(<i8>(left - padding)),
+    i8x16.splat(<i8>(remaining - padding)),
   );
   // Pad with "A", which decodes to zero.
-  const v = v128.bitselect(v128.load(p), i8x16.splat(65), there);
+  const v = v128.bitselect(v128.load(p), i8x16.splat(65), present);
   const upper = upperHalf(v);
-  if (v128.any_true(v128.or(wrong, foreign(v, upper)))) return REFUSE;
+  if (v128.any_true(v128.or(invalid, invalidBits(v, upper)))) return REJECT;
   v128.store(o, unbase64(v, upper));
-  o += (left / 4) * 3 - padding;
+  o += (remaining / 4) * 3 - padding;
   // Leftover bits must be zero.
-  return padding != 0 && load<u8>(o) != 0 ? REFUSE : o;
+  return padding != 0 && load<u8>(o) != 0 ? REJECT : o;
 }
 
 // Formats 16 bytes as a 36-character UUID.
@@ -256,7 +256,7 @@ export function text(mode: u32, count: u32, slots: usize, out: usize, outLimit: 
     let next = FULL;
     const start = o + beforeLength;
     if (start + afterLength <= outLimit) {
-      put(before, beforeLength, o);
+      copyShort(before, beforeLength, o);
       if (id != 0) {
         writeId(id, o + idAt);
         id += 16;
@@ -276,10 +276,10 @@ export function text(mode: u32, count: u32, slots: usize, out: usize, outLimit: 
       status = STATUS_OUTPUT_FULL;
       break;
     }
-    store<u32>(slots + 2 * STRIDE, next == REFUSE ? REJECTED : <u32>(start - outBase));
-    store<u32>(slots + 3 * STRIDE, next == REFUSE ? REJECTED : <u32>(next - outBase));
-    if (next == REFUSE) rejected++;
-    else o = put(after, afterLength, next);
+    store<u32>(slots + 2 * STRIDE, next == REJECT ? REJECTED : <u32>(start - outBase));
+    store<u32>(slots + 3 * STRIDE, next == REJECT ? REJECTED : <u32>(next - outBase));
+    if (next == REJECT) rejected++;
+    else o = copyShort(after, afterLength, next);
   }
   store<u32>(RES_WRITTEN, <u32>(o - out));
   store<u32>(RES_REJECTED, rejected);

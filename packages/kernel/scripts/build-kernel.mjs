@@ -1,4 +1,4 @@
-// Compiles assembly/ into src/generated/kernel.gen.ts. With --check: compiles, compares byte for byte, writes nothing.
+// Compiles assembly/ into src/generated/kernel.gen.ts. With --check: only verifies that it is up to date.
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -30,7 +30,7 @@ if (!process.argv.includes("--check")) {
   writeFileSync(target, text);
   console.log(`${target}: ${wasm.length} bytes of WebAssembly`);
 } else if (readFileSync(target, "utf8") !== text) {
-  console.error(`${target} is not what assembly/ compiles to; run pnpm --filter @mqb/kernel build:kernel`);
+  console.error(`${target} is out of date; run pnpm --filter @mqb/kernel build:kernel`);
   process.exitCode = 1;
 }
 

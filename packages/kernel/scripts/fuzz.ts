@@ -1,4 +1,4 @@
-// tsx --conditions=@mqb/source scripts/fuzz.ts [N [SEED]]: N random inputs against the slow references, both twins.
+// tsx --conditions=@mqb/source scripts/fuzz.ts [N [SEED]]: compares both engines with the references on N inputs.
 import { Arenas } from "../test/fuzz/arenas.ts";
 import { runFuzz } from "../test/fuzz/run.ts";
 

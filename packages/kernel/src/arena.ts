@@ -38,9 +38,9 @@ let simdUnavailable = false;
 export function sharedArena(engine: "auto" | "simd" | "js"): Arena {
   if (engine !== "js" && simdArena === undefined && !simdUnavailable) {
     const layout = new Layout({ chunks: CHUNKS });
-    const made = createSimdLoops(layout);
-    if (made === undefined) simdUnavailable = true;
-    else simdArena = arenaOver(made.buffer, layout, true, () => made.loops);
+    const instance = createSimdLoops(layout);
+    if (instance === undefined) simdUnavailable = true;
+    else simdArena = arenaOver(instance.buffer, layout, true, () => instance.loops);
   }
   if (engine !== "js" && simdArena !== undefined) return simdArena;
   jsArena ??= privateArena(new Layout());

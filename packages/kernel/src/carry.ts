@@ -19,7 +19,7 @@ export class Carry {
   append(source: Buffer, from: number, to: number, limit = Number.MAX_SAFE_INTEGER): void {
     const size = to - from;
     if (size === 0) return;
-    if (this.#end + size > this.#buffer.length) this.#makeRoom(size, limit);
+    if (this.#end + size > this.#buffer.length) this.#reserve(size, limit);
     source.copy(this.#buffer, this.#end, from, to);
     this.#end += size;
   }
@@ -46,12 +46,12 @@ export class Carry {
     return bytes;
   }
 
-  #makeRoom(size: number, limit: number): void {
-    const need = this.length + size;
-    if (need <= this.#buffer.length / 2) {
+  #reserve(size: number, limit: number): void {
+    const required = this.length + size;
+    if (required <= this.#buffer.length / 2) {
       this.#buffer.copy(this.#buffer, 0, this.#start, this.#end);
     } else {
-      const next = Buffer.allocUnsafeSlow(Math.max(need, Math.min(2 * need, limit), 1024));
+      const next = Buffer.allocUnsafeSlow(Math.max(required, Math.min(2 * required, limit), 1024));
       this.#buffer.copy(next, 0, this.#start, this.#end);
       this.#buffer = next;
     }

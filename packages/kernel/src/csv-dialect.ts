@@ -44,9 +44,9 @@ const MAX_DELIMITER = 16;
  * @throws RangeError if the dialect is invalid.
  */
 export function resolveDialect(dialect: CsvDialect): ResolvedDialect {
-  const separator = plainByte("separator", dialect.separator ?? 44);
-  const quote = dialect.quote === null ? NO_BYTE : plainByte("quote", dialect.quote ?? 34);
-  const escapeByte = dialect.escape === undefined ? NO_BYTE : plainByte("escape", dialect.escape);
+  const separator = asciiByte("separator", dialect.separator ?? 44);
+  const quote = dialect.quote === null ? NO_BYTE : asciiByte("quote", dialect.quote ?? 34);
+  const escapeByte = dialect.escape === undefined ? NO_BYTE : asciiByte("escape", dialect.escape);
   const delimiter = Buffer.from(dialect.delimiter ?? [LF]);
   if (separator === quote) throw new RangeError("separator and quote are the same byte");
   if (separator === escapeByte) throw new RangeError("separator and escape are the same byte");
@@ -58,11 +58,11 @@ export function resolveDialect(dialect: CsvDialect): ResolvedDialect {
       throw new RangeError("delimiter contains the separator, the quote or the escape byte");
   }
   // An escape equal to the quote is the ordinary doubling.
-  const ownEscape = escapeByte === quote ? NO_BYTE : escapeByte;
+  const distinctEscape = escapeByte === quote ? NO_BYTE : escapeByte;
   const nullMarker = dialect.nullMarker === undefined ? undefined : Buffer.from(dialect.nullMarker);
   if (nullMarker && nullMarker.length > MAX_DELIMITER) throw new RangeError("nullMarker must have at most 16 bytes");
   const lines = delimiter.length === 1 && delimiter[0] === LF;
-  return { separator, quote, escape: ownEscape, delimiter, lines, nullMarker };
+  return { separator, quote, escape: distinctEscape, delimiter, lines, nullMarker };
 }
 
 /** Writes a dialect's null marker into an arena. */
@@ -71,7 +71,7 @@ export function configureNullMarker({ memory, words }: Arena, { nullMarker }: Re
   nullMarker?.copy(memory, NULL_MARKER);
 }
 
-function plainByte(name: string, value: number): number {
+function asciiByte(name: string, value: number): number {
   if (!Number.isInteger(value) || value < 0 || value > 127 || value === LF || value === CR)
     throw new RangeError(`${name} must be an ASCII byte other than LF and CR, not ${value}`);
   return value;

@@ -1,7 +1,7 @@
 import { detectBom } from "./bom.ts";
 import { type CsvDialect, NO_BYTE, type ResolvedDialect, resolveDialect } from "./csv-dialect.ts";
 import { CsvScanner, matches, type ScanLimits, withoutDelimiter } from "./csv-scan.ts";
-import { isRecordFault } from "./records.ts";
+import { isRecordError } from "./records.ts";
 
 export interface CsvHeader {
   /** Unique column names in order, with invalid UTF-8 replaced. A name may be any string, including `__proto__`. */
@@ -15,7 +15,7 @@ export interface CsvHeader {
 /**
  * Reads the first non-blank record as column names, skipping a UTF-8 byte-order mark. Returns `undefined` if there is
  * none, or if it is incomplete and `final` is false.
- * @throws RecordFault for an unclosed quote if `final` is true.
+ * @throws RecordError for an unclosed quote if `final` is true.
  */
 export function parseCsvHeader(bytes: Buffer, dialect: CsvDialect, final: boolean): CsvHeader | undefined {
   const resolved = resolveDialect(dialect);
@@ -28,7 +28,7 @@ export function parseCsvHeader(bytes: Buffer, dialect: CsvDialect, final: boolea
 
 /** Appends the first unused suffix `_2`, `_3`, … to each repeated name: `a,a,a_2` becomes `a,a_3,a_2`. */
 export function uniqueNames(names: readonly string[]): string[] {
-  const taken = new Set(names);
+  const usedNames = new Set(names);
   // The next suffix to try. Restarting at 2 each time would take quadratic time.
   const next = new Map<string, number>();
   return names.map((name) => {
@@ -37,10 +37,10 @@ export function uniqueNames(names: readonly string[]): string[] {
       next.set(name, 2);
       return name;
     }
-    while (taken.has(`${name}_${number}`)) number++;
+    while (usedNames.has(`${name}_${number}`)) number++;
     next.set(name, number + 1);
     const unique = `${name}_${number}`;
-    taken.add(unique);
+    usedNames.add(unique);
     return unique;
   });
 }
@@ -74,8 +74,8 @@ export class SeparatorScan {
     const { quote, escape: escapeByte, delimiter } = this.#dialect;
     const counts = this.#counts;
     if (this.#at < 0) {
-      const start = skipBlank(bytes, this.#dialect, final);
-      if (!isSettled(start, bytes, this.#dialect, final)) return undefined;
+      const start = skipBlankRecords(bytes, this.#dialect, final);
+      if (!isKnownNonBlank(start, bytes, this.#dialect, final)) return undefined;
       this.#at = start;
     }
     for (; this.#at < bytes.length; this.#at++) {
@@ -113,12 +113,12 @@ export class FirstRecord {
 
   /**
    * Returns the record's range, or `undefined` if it is incomplete. `bytes` must start at the same offset in every
-   * call; the offset of a `RecordFault` is relative to it.
+   * call; the offset of a `RecordError` is relative to it.
    */
   find(bytes: Buffer, final: boolean): { start: number; end: number } | undefined {
     if (this.#start < 0) {
-      const start = skipBlank(bytes, this.#dialect, final);
-      if (start >= bytes.length || !isSettled(start, bytes, this.#dialect, final)) return undefined;
+      const start = skipBlankRecords(bytes, this.#dialect, final);
+      if (start >= bytes.length || !isKnownNonBlank(start, bytes, this.#dialect, final)) return undefined;
       this.#start = start;
     }
     const start = this.#start;
@@ -126,18 +126,18 @@ export class FirstRecord {
       const length = this.#scanner.scan(bytes.subarray(start), final);
       return length < 0 ? undefined : { start, end: start + length };
     } catch (error) {
-      throw isRecordFault(error) ? error.moved(start) : error;
+      throw isRecordError(error) ? error.moved(start) : error;
     }
   }
 }
 
 /** Whether the record at `start` is non-blank regardless of further input. */
-function isSettled(start: number, bytes: Uint8Array, { delimiter }: ResolvedDialect, final: boolean): boolean {
+function isKnownNonBlank(start: number, bytes: Uint8Array, { delimiter }: ResolvedDialect, final: boolean): boolean {
   return final || bytes.length - start > delimiter.length;
 }
 
 /** The offset after any leading blank records. */
-export function skipBlank(bytes: Uint8Array, dialect: ResolvedDialect, final: boolean): number {
+export function skipBlankRecords(bytes: Uint8Array, dialect: ResolvedDialect, final: boolean): number {
   const { delimiter, lines } = dialect;
   let at = 0;
   for (;;) {

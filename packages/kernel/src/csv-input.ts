@@ -14,7 +14,7 @@ export class CsvInput {
   #at = 0;
   #end = 0;
   ended = false;
-  /** Absolute offset of the first byte that is not consumed. */
+  /** Absolute offset of the first unconsumed byte. */
   offset: number;
   /** Its line number, from 1, when known. */
   line: number | undefined;
@@ -78,19 +78,19 @@ export class CsvInput {
       this.from = layout.input;
       this.to = layout.input + loaded;
     }
-    let behind = loaded;
-    let left = size;
-    if (behind < this.#carry.length) {
-      const part = Math.min(left, this.#carry.length - behind);
-      this.#carry.bytes.copy(memory, this.to, behind, behind + part);
+    let position = loaded;
+    let remaining = size;
+    if (position < this.#carry.length) {
+      const part = Math.min(remaining, this.#carry.length - position);
+      this.#carry.bytes.copy(memory, this.to, position, position + part);
       this.to += part;
-      behind += part;
-      left -= part;
+      position += part;
+      remaining -= part;
     }
-    if (left > 0) {
-      const at = this.#at + behind - this.#carry.length;
-      this.#chunk!.copy(memory, this.to, at, at + left);
-      this.to += left;
+    if (remaining > 0) {
+      const at = this.#at + position - this.#carry.length;
+      this.#chunk!.copy(memory, this.to, at, at + remaining);
+      this.to += remaining;
     }
     return size > 0;
   }

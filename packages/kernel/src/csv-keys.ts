@@ -3,7 +3,7 @@ import { CFG } from "./layout.ts";
 
 /** Column names as the JSON fragments that precede each value: `{"a":"`, then `","b":"`. */
 export class CsvKeys {
-  readonly #pieces: readonly Buffer[];
+  readonly #fragments: readonly Buffer[];
   readonly count: number;
   /** The size of the table and fragments in bytes. */
   readonly size: number;
@@ -11,13 +11,13 @@ export class CsvKeys {
   readonly slack: number;
 
   constructor(columns: readonly string[]) {
-    this.#pieces = columns.map((name, index) => Buffer.from(`${index === 0 ? "{" : '",'}${JSON.stringify(name)}:"`));
+    this.#fragments = columns.map((name, index) => Buffer.from(`${index === 0 ? "{" : '",'}${JSON.stringify(name)}:"`));
     this.count = columns.length;
     let size = columns.length * 8;
     let longest = 0;
-    for (const piece of this.#pieces) {
-      size = align(size) + piece.length;
-      longest = Math.max(longest, piece.length);
+    for (const fragment of this.#fragments) {
+      size = align(size) + fragment.length;
+      longest = Math.max(longest, fragment.length);
     }
     this.size = align(size);
     this.slack = 64 + 2 * align(longest);
@@ -27,13 +27,13 @@ export class CsvKeys {
   load(arena: Arena): void {
     const { memory, words, layout } = arena;
     words[CFG.keys] = layout.keys;
-    words[CFG.keyCount] = this.#pieces.length;
-    let address = align(layout.keys + this.#pieces.length * 8);
-    this.#pieces.forEach((piece, index) => {
+    words[CFG.keyCount] = this.#fragments.length;
+    let address = align(layout.keys + this.#fragments.length * 8);
+    this.#fragments.forEach((fragment, index) => {
       words[layout.keys / 4 + index * 2] = address;
-      words[layout.keys / 4 + index * 2 + 1] = piece.length;
-      piece.copy(memory, address);
-      address = align(address + piece.length);
+      words[layout.keys / 4 + index * 2 + 1] = fragment.length;
+      fragment.copy(memory, address);
+      address = align(address + fragment.length);
     });
   }
 }

@@ -1,5 +1,5 @@
 import { NO_BYTE, type ResolvedDialect } from "./csv-dialect.ts";
-import { RecordFault } from "./records.ts";
+import { RecordError } from "./records.ts";
 
 export interface ScanLimits {
   readonly maxFieldBytes: number;
@@ -34,7 +34,7 @@ export class CsvScanner {
   /**
    * Continues scanning `bytes`, which hold all input since `reset`. Returns the offset after the delimiter (or the end,
    * if `final`), or -1 if more input is needed.
-   * @throws RecordFault with an offset relative to the record.
+   * @throws RecordError with an offset relative to the record.
    */
   scan(bytes: Buffer, final: boolean): number {
     const end = this.#walk(bytes, final);
@@ -45,10 +45,10 @@ export class CsvScanner {
         : withoutDelimiter(bytes, 0, end < 0 ? bytes.length : end, this.#dialect);
     this.#checkField(bytes, reached);
     if (reached > this.#limits.maxRecordBytes) {
-      throw new RecordFault("record_too_long", { offset: 0, limit: this.#limits.maxRecordBytes });
+      throw new RecordError("record_too_long", { offset: 0, limit: this.#limits.maxRecordBytes });
     }
     if (end >= 0 || !final) return end;
-    if (this.#inQuotes) throw new RecordFault("unterminated_quote", { offset: this.#fieldStart });
+    if (this.#inQuotes) throw new RecordError("unterminated_quote", { offset: this.#fieldStart });
     return bytes.length;
   }
 
@@ -106,7 +106,7 @@ export class CsvScanner {
     const offset = this.#fieldStart;
     if (end - offset <= this.#limits.maxFieldBytes) return;
     const quoted = bytes[offset] === this.#dialect.quote;
-    throw new RecordFault("field_too_long", { offset, limit: this.#limits.maxFieldBytes, quoted });
+    throw new RecordError("field_too_long", { offset, limit: this.#limits.maxFieldBytes, quoted });
   }
 }
 

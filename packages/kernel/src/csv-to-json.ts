@@ -10,7 +10,7 @@ import { CsvScanner, countLines, withoutDelimiter } from "./csv-scan.ts";
 import { type CsvSlab, type InvalidRow, SlabBuilder } from "./csv-slab.ts";
 import { arenaOf, type Engine } from "./engine.ts";
 import { CFG, FLAG, Layout, MAX_SLOTS, RES, SLOT_STRIDE, STATUS } from "./layout.ts";
-import { isRecordFault, RecordFault, type RecordReader } from "./records.ts";
+import { isRecordError, RecordError, type RecordReader } from "./records.ts";
 
 export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
   /** As in `CsvDialect`, or `auto` to detect it from the first record (see `detectSeparator`). */
@@ -26,9 +26,9 @@ export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
   readonly shortRows?: "empty" | "omit";
   /** List rows with too few or too many fields in `CsvSlab.ragged`; default false: they are only counted. */
   readonly listRagged?: boolean;
-  /** Maximum field size in input bytes, including quotes; default 16 MiB. Exceeding it is a `RecordFault`. */
+  /** Maximum field size in input bytes, including quotes; default 16 MiB. Exceeding it is a `RecordError`. */
   readonly maxFieldBytes?: number;
-  /** Maximum record size in bytes; default 64 MiB. Exceeding it is a `RecordFault`. */
+  /** Maximum record size in bytes; default 64 MiB. Exceeding it is a `RecordError`. */
   readonly maxRecordBytes?: number;
   /** Absolute offset of the first input byte; default 0. A byte-order mark is recognized only at 0. */
   readonly offset?: number;
@@ -64,7 +64,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   #loop: CsvLoopConfig | undefined;
   /** Set while a record too large for the arena is being assembled. */
   #scanner: CsvScanner | undefined;
-  #fault: RecordFault | undefined;
+  #failure: RecordError | undefined;
   /** Reported with the first slab. */
   #invalidHeader: InvalidRow | undefined;
 
@@ -114,12 +114,12 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   }
 
   take(max: number): CsvSlab | undefined {
-    if (this.#fault !== undefined) throw this.#fault;
+    if (this.#failure !== undefined) throw this.#failure;
     if (!this.#ready && !this.#prepare()) return undefined;
     if (this.#scanner === undefined) {
       const slab = this.#convert(Math.max(1, Math.min(max, MAX_SLOTS)));
       if (slab !== undefined) return slab;
-      if (this.#fault !== undefined) throw this.#fault;
+      if (this.#failure !== undefined) throw this.#failure;
     }
     if (this.#scanner !== undefined) return this.#convertLarge(this.#scanner);
     this.#input.gather();
@@ -135,7 +135,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
       if (bytes.length < 3 && !input.ended && (bytes[0] === 0xef || bytes[0]! >= 0xfe)) return false;
       const bom = detectBom(bytes);
       if (bom === "utf-8") input.consume(3, 0);
-      else if (bom !== undefined) throw this.#fail(new RecordFault("utf16", { offset: 0 }));
+      else if (bom !== undefined) throw this.#fail(new RecordError("utf16", { offset: 0 }));
       bytes = input.gather();
     }
     if (!this.#separatorKnown) {
@@ -185,7 +185,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     }
   }
 
-  /** Converts the records that fit the arena. Sets `#fault` or `#scanner` if it stops early. */
+  /** Converts the records that fit the arena. Sets `#failure` or `#scanner` if it stops early. */
   #convert(max: number): CsvSlab | undefined {
     const arena = this.#arena;
     const { layout, loops, words } = arena;
@@ -200,27 +200,27 @@ export class CsvToJson implements RecordReader<CsvSlab> {
       const out = layout.output + slab.bytes;
       const slot = layout.slots + slab.count * 4;
       const final = input.ended && input.loadedAll() ? 1 : 0;
-      let got = loops.csv(input.from, input.to, out, outLimit, slot, max - slab.count, final);
+      let converted = loops.csv(input.from, input.to, out, outLimit, slot, max - slab.count, final);
       let status = words[RES.status]!;
       let consumed = words[RES.consumed]!;
-      const fault = words[RES.fault]!;
+      const errorAt = words[RES.errorAt]!;
       this.#listRagged(slab);
-      if (!this.#isReady(arena.memory.subarray(input.from, input.from + consumed))) {
-        const repaired = this.#convertRepaired(slab, got, consumed, outLimit);
-        if (repaired < got) {
+      if (!this.#isUsableAsUtf8(arena.memory.subarray(input.from, input.from + consumed))) {
+        const repaired = this.#convertRepaired(slab, converted, consumed, outLimit);
+        if (repaired < converted) {
           status = STATUS.outputFull;
           const after = repaired === 0 ? 0 : words[(slot + 2 * SLOT_STRIDE) / 4 + repaired - 1]!;
           consumed = repaired === 0 ? 0 : after - (input.offset - slab.base);
-          got = repaired;
+          converted = repaired;
         }
       }
-      slab.add(got, words[RES.written]!, words[RES.short]!, words[RES.long]!);
+      slab.add(converted, words[RES.written]!, words[RES.short]!, words[RES.long]!);
       input.consume(consumed, words[RES.lines]!);
       input.from += consumed;
       if (status !== STATUS.inputUsed) {
         if (slab.count > 0 || status === STATUS.maxReached) break;
         if (status === STATUS.outputFull) this.#beginLarge();
-        else this.#failAt(status, input.from - consumed + fault);
+        else this.#failAt(status, input.from - consumed + errorAt);
         break;
       }
       if (arena.owner !== this) this.#claim();
@@ -243,7 +243,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   }
 
   /** Whether the loop can convert these bytes without transcoding. */
-  #isReady(bytes: Buffer): boolean {
+  #isUsableAsUtf8(bytes: Buffer): boolean {
     return this.#options.decode ? isAscii(bytes) : isUtf8(bytes);
   }
 
@@ -252,7 +252,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   }
 
   #toUtf8(bytes: Buffer): Buffer {
-    return this.#isReady(bytes) ? bytes : Buffer.from(this.#options.decode?.(bytes) ?? bytes.toString("utf8"));
+    return this.#isUsableAsUtf8(bytes) ? bytes : Buffer.from(this.#options.decode?.(bytes) ?? bytes.toString("utf8"));
   }
 
   /** Finds the first invalid line of `bytes`, which begin at the input's offset and contain one. */
@@ -301,19 +301,19 @@ export class CsvToJson implements RecordReader<CsvSlab> {
    * Converts the records of the last run again after replacing invalid UTF-8, keeping their input offsets. Returns the
    * number that fit. The arena must be claimed again afterwards.
    */
-  #convertRepaired(slab: SlabBuilder, got: number, consumed: number, outLimit: number): number {
+  #convertRepaired(slab: SlabBuilder, converted: number, consumed: number, outLimit: number): number {
     const arena = this.#arena;
     const { memory, words, layout } = arena;
     const input = this.#input;
     const out = layout.output + slab.bytes;
     const slot = layout.slots + slab.count * 4;
     const afterAt = (slot + 2 * SLOT_STRIDE) / 4;
-    const after = words.slice(afterAt, afterAt + got);
+    const after = words.slice(afterAt, afterAt + converted);
     const before = input.offset - slab.base;
     // One invalid byte becomes three.
-    let some = got;
-    while (some > 0 && (after[some - 1]! - before) * 3 > layout.inputSize) some--;
-    const size = some === got ? consumed : some === 0 ? 0 : after[some - 1]! - before;
+    let repairable = converted;
+    while (repairable > 0 && (after[repairable - 1]! - before) * 3 > layout.inputSize) repairable--;
+    const size = repairable === converted ? consumed : repairable === 0 ? 0 : after[repairable - 1]! - before;
     const original = Buffer.from(memory.subarray(input.from, input.from + size));
     const text = this.#toUtf8(original);
     text.copy(memory, layout.input);
@@ -321,8 +321,8 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     words[CFG.flags]! &= ~FLAG.listRagged;
     words[CFG.maxField] = NO_LIMIT;
     words[CFG.maxRecord] = NO_LIMIT;
-    const fitted = arena.loops.csv(layout.input, layout.input + text.length, out, outLimit, slot, got + 1, 1);
-    if (fitted < got) {
+    const fitted = arena.loops.csv(layout.input, layout.input + text.length, out, outLimit, slot, converted + 1, 1);
+    if (fitted < converted) {
       // Blank records after the last converted one are not consumed, so their lines are not counted.
       const end = fitted === 0 ? layout.input : (words[afterAt + fitted - 1]! + words[CFG.inBase]!) >>> 0;
       words[RES.lines] = countLines(memory, layout.input, end);
@@ -387,27 +387,27 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     const { memory } = this.#arena;
     const input = this.#input;
     const at = status === STATUS.recordTooLong ? input.from : address;
-    const place = {
+    const location = {
       offset: input.offset + at - input.from,
       line: input.line === undefined ? undefined : input.line + countLines(memory, input.from, at),
       quoted: memory[at] === this.#dialect.quote,
     };
-    if (status === STATUS.unterminatedQuote) this.#fail(new RecordFault("unterminated_quote", place));
+    if (status === STATUS.unterminatedQuote) this.#fail(new RecordError("unterminated_quote", location));
     else if (status === STATUS.fieldTooLong) {
-      this.#fail(new RecordFault("field_too_long", { ...place, limit: this.#limits.maxFieldBytes }));
-    } else this.#fail(new RecordFault("record_too_long", { ...place, limit: this.#limits.maxRecordBytes }));
+      this.#fail(new RecordError("field_too_long", { ...location, limit: this.#limits.maxFieldBytes }));
+    } else this.#fail(new RecordError("record_too_long", { ...location, limit: this.#limits.maxRecordBytes }));
   }
 
   /** Records an error within `bytes`, which start at the input's offset. */
   #failWithin(error: unknown, bytes: Buffer): unknown {
-    if (!isRecordFault(error)) return error;
+    if (!isRecordError(error)) return error;
     const { offset, line } = this.#input;
     return this.#fail(error.moved(offset, line === undefined ? undefined : line + countLines(bytes, 0, error.offset)));
   }
 
-  #fail(fault: RecordFault): RecordFault {
-    this.#fault = fault;
-    return fault;
+  #fail(failure: RecordError): RecordError {
+    this.#failure = failure;
+    return failure;
   }
 }
 

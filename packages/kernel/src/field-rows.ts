@@ -12,26 +12,26 @@ export interface FieldRows {
   readonly ends: Uint32Array;
   /** The requested doubles, indexed by `document * count + n`; see `FieldTable.of`. */
   readonly numbers: Float64Array;
-  /** Per document: its kind combined with `FIELD_FLAGS`, or `ODD_DOCUMENT`. */
+  /** Per document: its kind combined with `FIELD_FLAGS`, or `UNSUPPORTED_DOCUMENT`. */
   readonly roots: Uint8Array;
 }
 
 /**
  * Flags for the visited parts of a document: whitespace between tokens, a duplicate field, an escape in a found string.
  */
-export const FIELD_FLAGS = { blanks: 8, repeated: 16, escapes: 32 } as const;
+export const FIELD_FLAGS = { whitespace: 8, repeated: 16, escapes: 32 } as const;
 /** The document is invalid or unsupported by the kernel. The caller must use the @mqb/json finder. */
-export const ODD_DOCUMENT = 255;
+export const UNSUPPORTED_DOCUMENT = 255;
 
-const HEAD = 4 + 33 * 4;
-const KEY = 3;
+const HEADER_WORDS = 4 + 33 * 4;
+const KEY_WORDS = 3;
 /** Bounds the recursion, which is one call per path segment. */
-const MAX_STEPS = 64;
+const MAX_PATH_SEGMENTS = 64;
 
-interface Step {
-  readonly inside: Map<string, Step>;
-  readonly ending: number[];
-  readonly below: number[];
+interface TrieNode {
+  readonly children: Map<string, TrieNode>;
+  readonly endingPaths: number[];
+  readonly descendantPaths: number[];
   at: number;
 }
 
@@ -46,7 +46,7 @@ export class FieldTable {
   private readonly numberCount: number;
   private readonly doubles: Float64Array;
   /** The number of non-objects in the last call. */
-  others = 0;
+  nonObjects = 0;
 
   private constructor(arena: Arena, table: Buffer, width: number, numberCount: number) {
     this.arena = arena;
@@ -68,7 +68,7 @@ export class FieldTable {
   ): FieldTable | undefined {
     if (
       engine === "js" ||
-      paths.some((path) => path.length > MAX_STEPS || path.some((step) => typeof step === "number"))
+      paths.some((path) => path.length > MAX_PATH_SEGMENTS || path.some((node) => typeof node === "number"))
     )
       return undefined;
     const arena = arenaOf(engine);
@@ -86,14 +86,24 @@ export class FieldTable {
   find(ranges: Ranges, index: number, rows: FieldRows): number {
     const { arena, width, table, numberCount } = this;
     const { layout, memory, words, loops } = arena;
-    const room = Math.floor(layout.outputSize / (9 * width + 8 * numberCount + 1));
-    const count = loadRanges(arena, ranges, index, undefined, room, RUN_BYTES);
+    const capacity = Math.floor(layout.outputSize / (9 * width + 8 * numberCount + 1));
+    const count = loadRanges(arena, ranges, index, undefined, capacity, RUN_BYTES);
     if (count === 0) return 0;
     table.copy(memory, layout.keys);
-    const back = shiftOf(arena, ranges, index);
+    const shift = shiftOf(arena, ranges, index);
     const { keys, output } = layout;
     const first = keys + 4 * numberCount;
-    this.others = loops.fields!(count, layout.slots, first, width, keys, numberCount, output, back, layout.scratch);
+    this.nonObjects = loops.fields!(
+      count,
+      layout.slots,
+      first,
+      width,
+      keys,
+      numberCount,
+      output,
+      shift,
+      layout.scratch,
+    );
     const all = count * width;
     const doubles = count * numberCount;
     const starts = output / 4 + 2 * doubles;
@@ -107,43 +117,48 @@ export class FieldTable {
   }
 }
 
-/** Builds the table that assembly/fields.ts reads at `base`: `numbers`, the steps, then the key bytes. */
+/** Builds the table that assembly/fields.ts reads at `base`: `numbers`, the trie nodes, then the key bytes. */
 function tableOf(paths: readonly (readonly string[])[], numbers: readonly number[], base: number): Buffer {
-  const steps: Step[] = [];
-  const first = newStep(steps);
+  const nodes: TrieNode[] = [];
+  const first = createNode(nodes);
   for (const [index, path] of paths.entries()) {
-    let step = first;
+    let node = first;
     for (const key of path) {
-      step.below.push(index);
-      let inside = step.inside.get(key);
-      if (!inside) step.inside.set(key, (inside = newStep(steps)));
-      step = inside;
+      node.descendantPaths.push(index);
+      let child = node.children.get(key);
+      if (!child) node.children.set(key, (child = createNode(nodes)));
+      node = child;
     }
-    step.below.push(index);
-    step.ending.push(index);
+    node.descendantPaths.push(index);
+    node.endingPaths.push(index);
   }
   let size = base;
-  for (const step of steps) {
-    step.at = size;
-    size += 4 * (HEAD + KEY * step.inside.size + step.ending.length + step.below.length);
+  for (const node of nodes) {
+    node.at = size;
+    size += 4 * (HEADER_WORDS + KEY_WORDS * node.children.size + node.endingPaths.length + node.descendantPaths.length);
   }
   const keys: Buffer[] = [];
   const words: number[] = [...numbers];
-  for (const { inside, ending, below } of steps) {
-    words.push(inside.size, ending.length, below.length, ...new Array<number>(HEAD - 3).fill(0));
-    for (const [key, { at }] of inside) {
+  for (const { children, endingPaths, descendantPaths } of nodes) {
+    words.push(
+      children.size,
+      endingPaths.length,
+      descendantPaths.length,
+      ...new Array<number>(HEADER_WORDS - 3).fill(0),
+    );
+    for (const [key, { at }] of children) {
       const bytes = Buffer.from(key);
       words.push(size, bytes.length, at);
       keys.push(bytes);
       size += bytes.length;
     }
-    words.push(...ending, ...below);
+    words.push(...endingPaths, ...descendantPaths);
   }
   return Buffer.concat([Buffer.from(Uint32Array.from(words).buffer), ...keys]);
 }
 
-function newStep(steps: Step[]): Step {
-  const step: Step = { inside: new Map(), ending: [], below: [], at: 0 };
-  steps.push(step);
-  return step;
+function createNode(nodes: TrieNode[]): TrieNode {
+  const node: TrieNode = { children: new Map(), endingPaths: [], descendantPaths: [], at: 0 };
+  nodes.push(node);
+  return node;
 }

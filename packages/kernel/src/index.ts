@@ -8,7 +8,7 @@ export { type CsvHeader, detectSeparator, parseCsvHeader, uniqueNames } from "./
 export type { CsvSlab, RaggedRow } from "./csv-slab.ts";
 export { CsvToJson, type CsvToJsonOptions } from "./csv-to-json.ts";
 export { type Engine, simdAvailable } from "./engine.ts";
-export { FIELD_FLAGS, type FieldRows, FieldTable, ODD_DOCUMENT } from "./field-rows.ts";
+export { FIELD_FLAGS, type FieldRows, FieldTable, UNSUPPORTED_DOCUMENT } from "./field-rows.ts";
 export { jsonColumns } from "./json-columns.ts";
 export {
   type AffixOptions,
@@ -21,8 +21,8 @@ export {
   unescapeJsonStrings,
 } from "./json-strings.ts";
 export {
-  type CsvRefusal,
-  type CsvRefusalReason,
+  type CsvRejection,
+  type CsvRejectionReason,
   type CsvRows,
   csvHeaderRow,
   JsonToCsv,
@@ -34,15 +34,15 @@ export {
   MAX_DEPTH as MAX_JSON_DEPTH,
   scanString as scanJsonString,
   scanValue as scanJsonValue,
-  skipBlank as skipJsonBlank,
+  skipWhitespace as skipJsonBlank,
 } from "./loops/json-walk.ts";
 export { Pieces } from "./pieces.ts";
 export type { Ranges } from "./ranges.ts";
 export {
   CHUNK_HEADROOM,
-  isRecordFault,
-  RecordFault,
-  type RecordFaultKind,
+  isRecordError,
+  RecordError,
+  type RecordErrorKind,
   type RecordReader,
   type RecordSlab,
 } from "./records.ts";

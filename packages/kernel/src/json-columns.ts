@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { MAX_DEPTH, scanString, scanValue, skipBlank } from "./loops/json-walk.ts";
+import { MAX_DEPTH, scanString, scanValue, skipWhitespace } from "./loops/json-walk.ts";
 
 const NONE: ReadonlySet<string> = new Set();
 
@@ -16,36 +16,37 @@ export function jsonColumns(
 ): string[] | undefined {
   const stack = new Uint8Array(MAX_DEPTH);
   const end = record.length;
-  const start = skipBlank(record, 0, end);
-  const behind = scanValue(record, start, end, stack);
-  if (record[start] !== 123 || behind < 0 || skipBlank(record, behind, end) < end || !isUtf8(record)) return undefined;
+  const start = skipWhitespace(record, 0, end);
+  const valueEnd = scanValue(record, start, end, stack);
+  if (record[start] !== 123 || valueEnd < 0 || skipWhitespace(record, valueEnd, end) < end || !isUtf8(record))
+    return undefined;
   const names = new Set<string>();
   const flatten = nested === "flatten";
   const prefixes: string[] = [];
   let prefix = "";
-  let p = skipBlank(record, start + 1, end);
+  let p = skipWhitespace(record, start + 1, end);
   if (record[p] === 125) return undefined;
   // The JSON is known to be valid from here on.
   for (;;) {
     const close = scanString(record, p + 1, end);
     const name: string = prefix + JSON.parse(record.toString("utf8", p, close + 1));
     if (/\p{Surrogate}/u.test(name)) return undefined;
-    p = skipBlank(record, skipBlank(record, close + 1, end) + 1, end);
-    const inside = skipBlank(record, p + 1, end);
-    if (flatten && record[p] === 123 && record[inside] !== 125 && !known.has(name)) {
+    p = skipWhitespace(record, skipWhitespace(record, close + 1, end) + 1, end);
+    const inner = skipWhitespace(record, p + 1, end);
+    if (flatten && record[p] === 123 && record[inner] !== 125 && !known.has(name)) {
       prefixes.push(prefix);
       prefix = `${name}.`;
-      p = inside;
+      p = inner;
       continue;
     }
     if (nulls === "list" || record[p] !== 110) names.add(name);
-    p = skipBlank(record, scanValue(record, p, end, stack), end);
+    p = skipWhitespace(record, scanValue(record, p, end, stack), end);
     while (record[p] === 125) {
       const outer = prefixes.pop();
       if (outer === undefined) return [...names];
       prefix = outer;
-      p = skipBlank(record, p + 1, end);
+      p = skipWhitespace(record, p + 1, end);
     }
-    p = skipBlank(record, p + 1, end);
+    p = skipWhitespace(record, p + 1, end);
   }
 }

@@ -1,10 +1,10 @@
 import { type Arena, privateArena } from "./arena.ts";
 import { arenaOf, type Engine } from "./engine.ts";
-import { type Allocate, Gathered } from "./gathered.ts";
-import { illFormed } from "./ill-formed.ts";
 import { CFG, Layout, MAX_SLOTS, RES, SLOT_STRIDE } from "./layout.ts";
 import { REJECTED } from "./loops/text.ts";
+import { type Allocate, OutputCollector } from "./output-collector.ts";
 import { loadRanges, type Ranges, rangeAt } from "./ranges.ts";
+import { findInvalidUtf8 } from "./utf8.ts";
 
 export interface TextOptions {
   readonly engine?: Engine;
@@ -76,25 +76,25 @@ function run(mode: number, ranges: Ranges, options: AffixOptions): TextBatch {
   const { count } = ranges;
   const arena = arenaOf(options.engine);
   const affixes = validateAffixes(options, count);
-  const bad = mode >= COPY ? NONE : illFormed(ranges);
-  const result = new TextResult(count, bad, options);
+  const invalid = mode >= COPY ? NONE : findInvalidUtf8(ranges);
+  const result = new TextResult(count, invalid, options);
   const capacity = affixes.ids === undefined ? MAX_SLOTS : Math.floor(idCapacity(arena) / ID_BYTES);
   for (let index = 0; index < count; ) {
-    const loaded = loadRanges(arena, ranges, index, bad, capacity);
+    const loaded = loadRanges(arena, ranges, index, invalid, capacity);
     const done = loaded === 0 ? 0 : runLoop(arena, mode, index, loaded, affixes);
     if (done > 0) {
       result.take(arena, index, done);
       index += done;
     } else {
-      const text = bad.has(index) ? EMPTY : rangeAt(ranges, index);
+      const text = invalid.has(index) ? EMPTY : rangeAt(ranges, index);
       // Escaping expands one byte to at most six; unescaping never expands.
       const output = affixes.before.length + text.length * 6 + affixes.after.length + SLACK;
       const scratch = 2 * MAX_AFFIX_BYTES + ID_BYTES;
-      const wide = privateArena(new Layout({ input: text.length, output, keys: 0, scratch }));
-      const one = { bytes: text, starts: Uint32Array.of(0), ends: Uint32Array.of(text.length), count: 1 };
-      loadRanges(wide, one, 0);
-      runLoop(wide, mode, index, 1, affixes);
-      result.take(wide, index, 1);
+      const largeArena = privateArena(new Layout({ input: text.length, output, keys: 0, scratch }));
+      const single = { bytes: text, starts: Uint32Array.of(0), ends: Uint32Array.of(text.length), count: 1 };
+      loadRanges(largeArena, single, 0);
+      runLoop(largeArena, mode, index, 1, affixes);
+      result.take(largeArena, index, 1);
       index++;
     }
   }
@@ -143,17 +143,17 @@ function runLoop(arena: Arena, mode: number, index: number, count: number, affix
 /** Gathers the output of several runs. */
 class TextResult {
   readonly #count: number;
-  readonly #illFormed: ReadonlySet<number>;
+  readonly #invalidUtf8: ReadonlySet<number>;
   readonly #rejected: number[] = [];
-  readonly #output: Gathered;
+  readonly #output: OutputCollector;
   readonly #positions: boolean;
   readonly #starts: Uint32Array;
   readonly #ends: Uint32Array;
 
-  constructor(count: number, illFormed: ReadonlySet<number>, { positions = true, allocate }: TextOptions) {
+  constructor(count: number, invalidUtf8: ReadonlySet<number>, { positions = true, allocate }: TextOptions) {
     this.#count = count;
-    this.#illFormed = illFormed;
-    this.#output = new Gathered(allocate ?? Buffer.allocUnsafeSlow);
+    this.#invalidUtf8 = invalidUtf8;
+    this.#output = new OutputCollector(allocate ?? Buffer.allocUnsafeSlow);
     this.#positions = positions;
     this.#starts = new Uint32Array(positions ? count : 0);
     this.#ends = new Uint32Array(positions ? count : 0);
@@ -162,9 +162,9 @@ class TextResult {
   take(arena: Arena, index: number, count: number): void {
     const { words, layout } = arena;
     const starts = layout.slots / 4 + 2 * STRIDE - index;
-    if (words[RES.rejected] !== 0 || this.#illFormed.size > 0) {
+    if (words[RES.rejected] !== 0 || this.#invalidUtf8.size > 0) {
       for (let i = index; i < index + count; i++)
-        if (words[starts + i] === REJECTED || this.#illFormed.has(i)) this.#rejected.push(i);
+        if (words[starts + i] === REJECTED || this.#invalidUtf8.has(i)) this.#rejected.push(i);
     }
     if (this.#positions) this.#locate(words, starts, index, count);
     this.#output.add(arena, words[RES.written]!);
@@ -173,7 +173,7 @@ class TextResult {
   #locate(words: Uint32Array, starts: number, index: number, count: number): void {
     const shift = this.#output.size;
     for (let i = index; i < index + count; i++) {
-      if (words[starts + i] === REJECTED || this.#illFormed.has(i)) {
+      if (words[starts + i] === REJECTED || this.#invalidUtf8.has(i)) {
         this.#starts[i] = this.#ends[i] = i === 0 ? 0 : this.#ends[i - 1]!;
       } else {
         this.#starts[i] = words[starts + i]! + shift;

@@ -1,13 +1,13 @@
 import { type Arena, privateArena } from "./arena.ts";
 import { type CsvDialect, configureNullMarker, type ResolvedDialect, resolveDialect } from "./csv-dialect.ts";
 import { arenaOf, type Engine } from "./engine.ts";
-import { type Allocate, Gathered } from "./gathered.ts";
-import { illFormed } from "./ill-formed.ts";
 import { jsonColumns } from "./json-columns.ts";
 import { CFG, DELIMITER, FLAG, Layout, RES, SLOT_STRIDE } from "./layout.ts";
 import { COLUMN_SCRATCH, hashName, MAX_PATH, REASON, WALK_SCRATCH } from "./loops/rows.ts";
 import { REJECTED } from "./loops/text.ts";
+import { type Allocate, OutputCollector } from "./output-collector.ts";
 import { loadRanges, type Ranges, rangeAt } from "./ranges.ts";
+import { findInvalidUtf8 } from "./utf8.ts";
 
 export interface JsonToCsvOptions extends Omit<CsvDialect, "escape"> {
   /** Distinct column names in order; at least one. */
@@ -17,8 +17,8 @@ export interface JsonToCsvOptions extends Omit<CsvDialect, "escape"> {
    * writes every nested object as JSON text.
    */
   readonly nested?: "flatten" | "json";
-  /** For an object whose keys differ from the columns: `write` (default) the matching values, or `refuse` it. */
-  readonly mismatch?: "write" | "refuse";
+  /** For an object whose keys differ from the columns: `write` (default) the matching values, or `reject` it. */
+  readonly mismatch?: "write" | "reject";
   readonly engine?: Engine;
   /** Whether to report each row's range and source object; default true. */
   readonly positions?: boolean;
@@ -26,7 +26,7 @@ export interface JsonToCsvOptions extends Omit<CsvDialect, "escape"> {
   readonly allocate?: Allocate;
 }
 
-export type CsvRefusalReason =
+export type CsvRejectionReason =
   | "not_json"
   | "not_object"
   | "empty_object"
@@ -39,10 +39,10 @@ export type CsvRefusalReason =
   | "too_deep";
 
 /** An object that did not become a row. */
-export interface CsvRefusal {
+export interface CsvRejection {
   /** The index of the object. */
   readonly index: number;
-  readonly reason: CsvRefusalReason;
+  readonly reason: CsvRejectionReason;
   /** For `unknown_key`: the first key without a column. */
   readonly key?: string;
   /** For `missing_column`: how many of the columns the object has. */
@@ -54,7 +54,7 @@ export interface CsvRows extends Ranges {
   readonly terminator: Uint8Array;
   /** The object index of each row; `undefined` if every object became a row, or with `positions: false`. */
   readonly records: Uint32Array | undefined;
-  readonly rejected: readonly CsvRefusal[];
+  readonly rejected: readonly CsvRejection[];
   /** With `mismatch: "write"`: rows that lack columns, rows with keys that were dropped, and the first of either. */
   readonly missing: number;
   readonly unknown: number;
@@ -84,7 +84,7 @@ export class JsonToCsv {
   readonly #positions: boolean;
   readonly #engine: Engine;
   readonly #allocate: Allocate;
-  #wide: Arena | undefined;
+  #largeArena: Arena | undefined;
 
   constructor(options: JsonToCsvOptions) {
     const { columns } = options;
@@ -94,7 +94,7 @@ export class JsonToCsv {
     this.columns = columns;
     this.#dialect = resolveDialect(options);
     this.#flatten = options.nested !== "json";
-    this.#exact = options.mismatch === "refuse";
+    this.#exact = options.mismatch === "reject";
     this.#names = columns.map((name) => Buffer.from(name));
     let tableSize = 4;
     while (tableSize < columns.length * 2) tableSize *= 2;
@@ -108,14 +108,14 @@ export class JsonToCsv {
 
   /** Encodes one batch. Objects that cannot be written are listed in `rejected`. */
   encode(objects: Ranges): CsvRows {
-    const bad = illFormed(objects);
+    const invalid = findInvalidUtf8(objects);
     const result = new RowsResult(this.#positions ? objects.count : 0, this.#allocate);
     const arena = this.#claim();
     for (let index = 0; index < objects.count; ) {
-      const loaded = loadRanges(arena, objects, index, bad);
+      const loaded = loadRanges(arena, objects, index, invalid);
       const done = loaded === 0 ? 0 : this.#runLoop(arena, loaded);
       if (done > 0) result.take(arena, index, done);
-      else result.take(this.#runWide(bad.has(index) ? EMPTY : rangeAt(objects, index)), index, 1);
+      else result.take(this.#runOversize(invalid.has(index) ? EMPTY : rangeAt(objects, index)), index, 1);
       index += Math.max(done, 1);
     }
     const { first } = result;
@@ -124,7 +124,9 @@ export class JsonToCsv {
       count: result.count,
       terminator: this.#dialect.delimiter,
       rejected: result.rejected.map(([index, reason]) =>
-        bad.has(index) ? { index, reason: "ill_formed_utf8" } : this.#refusal(rangeAt(objects, index), index, reason),
+        invalid.has(index)
+          ? { index, reason: "ill_formed_utf8" }
+          : this.#rejection(rangeAt(objects, index), index, reason),
       ),
       missing: result.missing,
       unknown: result.unknown,
@@ -137,8 +139,8 @@ export class JsonToCsv {
     const shared = arenaOf(this.#engine);
     const scratch = this.#scratchSize();
     if (this.#keysSize <= shared.layout.keysSize && scratch <= shared.layout.scratchSize) return shared;
-    this.#wide ??= privateArena(new Layout({ keys: this.#keysSize, scratch }));
-    return this.#wide;
+    this.#largeArena ??= privateArena(new Layout({ keys: this.#keysSize, scratch }));
+    return this.#largeArena;
   }
 
   #scratchSize(): number {
@@ -157,7 +159,7 @@ export class JsonToCsv {
   }
 
   /** Encodes one object that is too large for the arena. */
-  #runWide(object: Buffer): Arena {
+  #runOversize(object: Buffer): Arena {
     const sizes = { keys: this.#keysSize, input: object.length, scratch: this.#scratchSize() };
     for (let output = object.length + 2 * this.columns.length + 1024; ; output *= 2) {
       const arena = privateArena(new Layout({ ...sizes, output }));
@@ -195,7 +197,7 @@ export class JsonToCsv {
     });
   }
 
-  #refusal(object: Buffer, index: number, code: number): CsvRefusal {
+  #rejection(object: Buffer, index: number, code: number): CsvRejection {
     const reason = REASONS[code]!;
     if (reason === "unknown_key") return { index, reason, key: this.#unknownKey(object) ?? "" };
     if (reason === "missing_column") return { index, reason, present: this.#keysOf(object).length };
@@ -223,13 +225,13 @@ class RowsResult {
   readonly #starts: Uint32Array;
   readonly #ends: Uint32Array;
   readonly #records: Uint32Array;
-  readonly #output: Gathered;
+  readonly #output: OutputCollector;
 
   constructor(positions: number, allocate: Allocate) {
     this.#starts = new Uint32Array(positions);
     this.#ends = new Uint32Array(positions);
     this.#records = new Uint32Array(positions);
-    this.#output = new Gathered(allocate);
+    this.#output = new OutputCollector(allocate);
   }
 
   take(arena: Arena, index: number, count: number): void {
@@ -243,7 +245,7 @@ class RowsResult {
     this.count += count - words[RES.rejected]!;
     this.missing += words[RES.short]!;
     this.unknown += words[RES.long]!;
-    if (this.first < 0 && words[RES.fault] !== REJECTED) this.first = index + words[RES.fault]!;
+    if (this.first < 0 && words[RES.errorAt] !== REJECTED) this.first = index + words[RES.errorAt]!;
     this.#output.add(arena, words[RES.written]!);
   }
 
@@ -272,7 +274,7 @@ function isPlainName(name: string): boolean {
   return JSON.stringify(name).length === name.length + 2 && Buffer.byteLength(name) <= MAX_PATH;
 }
 
-const REASONS: readonly (CsvRefusalReason | undefined)[] = Object.entries({
+const REASONS: readonly (CsvRejectionReason | undefined)[] = Object.entries({
   notJson: "not_json",
   notObject: "not_object",
   emptyObject: "empty_object",
@@ -281,8 +283,8 @@ const REASONS: readonly (CsvRefusalReason | undefined)[] = Object.entries({
   missingColumn: "missing_column",
   unquotable: "unquotable",
   tooDeep: "too_deep",
-} as const satisfies Record<keyof typeof REASON, CsvRefusalReason>).reduce(
-  (table: CsvRefusalReason[], [name, reason]) => {
+} as const satisfies Record<keyof typeof REASON, CsvRejectionReason>).reduce(
+  (table: CsvRejectionReason[], [name, reason]) => {
     table[REASON[name as keyof typeof REASON]] = reason;
     return table;
   },
@@ -303,7 +305,7 @@ export function csvHeaderRow(columns: readonly string[], dialect: Omit<CsvDialec
     ends: Uint32Array.of(object.length),
     count: 1,
   });
-  const refusal = rows.rejected[0];
-  if (refusal === undefined) return rows.bytes;
-  throw new RangeError(`The column names cannot be written as a CSV row: ${refusal.reason}`);
+  const rejection = rows.rejected[0];
+  if (rejection === undefined) return rows.bytes;
+  throw new RangeError(`The column names cannot be written as a CSV row: ${rejection.reason}`);
 }

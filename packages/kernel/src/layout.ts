@@ -15,7 +15,7 @@ export const RES = {
   long: 20,
   lines: 21,
   ragged: 22,
-  fault: 23,
+  errorAt: 23,
   /** Text and row loops: the number of rejected ranges. */
   rejected: 24,
 } as const;
@@ -94,7 +94,7 @@ export const STATUS = {
 } as const;
 
 /** Flag in the size of a piece: it refers to the text buffer instead of the source. */
-export const PIECE_OF_TEXT = 0x8000_0000;
+export const TEXT_PIECE_FLAG = 0x8000_0000;
 
 /** Maximum number of records or ranges per call. */
 export const MAX_SLOTS = 65_536;
@@ -155,9 +155,12 @@ export class Layout {
     // (see CHUNK_HEADROOM).
     this.output = Math.ceil((this.input + this.inputSize + SLACK) / PAGE) * PAGE + PAGE / 2;
     const end = align(this.output + this.outputSize + SLACK);
-    const [first, room] = [Math.ceil(end / PAGE) * PAGE, Math.ceil((MALLOC_OFFSET + CHUNK_SIZE + SLACK) / PAGE) * PAGE];
-    this.chunks = Array.from({ length: sizes.chunks ?? 0 }, (_, n) => first + n * room + MALLOC_OFFSET);
-    this.size = this.chunks.length > 0 ? first + this.chunks.length * room : end;
+    const [first, chunkStride] = [
+      Math.ceil(end / PAGE) * PAGE,
+      Math.ceil((MALLOC_OFFSET + CHUNK_SIZE + SLACK) / PAGE) * PAGE,
+    ];
+    this.chunks = Array.from({ length: sizes.chunks ?? 0 }, (_, n) => first + n * chunkStride + MALLOC_OFFSET);
+    this.size = this.chunks.length > 0 ? first + this.chunks.length * chunkStride : end;
   }
 }
 

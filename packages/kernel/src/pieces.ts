@@ -1,15 +1,15 @@
 import type { Arena } from "./arena.ts";
 import { arenaOf, type Engine } from "./engine.ts";
-import type { Allocate } from "./gathered.ts";
-import { PIECE_OF_TEXT, SLOT_STRIDE } from "./layout.ts";
+import { SLOT_STRIDE, TEXT_PIECE_FLAG } from "./layout.ts";
+import type { Allocate } from "./output-collector.ts";
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 const INITIAL_CAPACITY = 1024;
 /** Bytes reserved for constants at the start of the text buffer. */
-const CONSTANTS = 4096;
+const CONSTANTS_BYTES = 4096;
 /** Longer pieces use a native copy. */
-const SHORT = 64;
-const SIZE = ~PIECE_OF_TEXT;
+const MAX_LOOP_COPY = 64;
+const SIZE_MASK = ~TEXT_PIECE_FLAG;
 const MAX_CONSTANTS = 256;
 /** The capacity of the contiguous slot arrays. */
 const MAX_PIECES = Math.floor((4 * SLOT_STRIDE) / 8);
@@ -31,10 +31,10 @@ interface Part {
  */
 export class Pieces {
   private readonly engine: Engine;
-  private source: Uint8Array = NOTHING;
-  /** Constants up to `CONSTANTS`, followed by inserted text. */
-  private text = Buffer.allocUnsafeSlow(2 * CONSTANTS);
-  private textLength = CONSTANTS;
+  private source: Uint8Array = EMPTY;
+  /** Constants up to `CONSTANTS_BYTES`, followed by inserted text. */
+  private text = Buffer.allocUnsafeSlow(2 * CONSTANTS_BYTES);
+  private textLength = CONSTANTS_BYTES;
   private readonly constants: Uint8Array[] = [];
   /** The offset of each constant, and of the next one. */
   private readonly constantOffsets = [0];
@@ -55,7 +55,7 @@ export class Pieces {
   /** Starts a new, empty output. */
   begin(source: Uint8Array): void {
     this.source = source;
-    this.textLength = CONSTANTS;
+    this.textLength = CONSTANTS_BYTES;
     this.expected = 0;
     this.used = 0;
     this.size = 0;
@@ -72,24 +72,24 @@ export class Pieces {
     const { list } = this;
     while (this.size > length) {
       const word = list[this.used - 1]!;
-      const size = word & SIZE;
-      const over = Math.min(size, this.size - length);
+      const size = word & SIZE_MASK;
+      const excess = Math.min(size, this.size - length);
       const at = list[this.used - 2]!;
-      if (word !== size && at >= CONSTANTS) this.textLength = at + size - over;
-      if (over < size) list[this.used - 1] = word - over;
+      if (word !== size && at >= CONSTANTS_BYTES) this.textLength = at + size - excess;
+      if (excess < size) list[this.used - 1] = word - excess;
       else this.used -= 2;
-      this.size -= over;
+      this.size -= excess;
     }
   }
 
   byte(byte: number): void {
-    this.room(1);
+    this.reserve(1);
     this.text[this.textLength] = byte;
-    this.written(1);
+    this.appendText(1);
   }
 
   put(bytes: Uint8Array): void {
-    this.foreign(bytes, 0, bytes.length);
+    this.appendCopy(bytes, 0, bytes.length);
   }
 
   /** Appends immutable bytes, which are cached by object identity across outputs. */
@@ -99,13 +99,13 @@ export class Pieces {
     if (at < 0) return void this.put(bytes);
     this.expected = at + 1 < constants.length ? at + 1 : 0;
     const size = constantOffsets[at + 1]! - constantOffsets[at]!;
-    if (size > 0) this.append(constantOffsets[at]!, size + PIECE_OF_TEXT, size);
+    if (size > 0) this.append(constantOffsets[at]!, size + TEXT_PIECE_FLAG, size);
   }
 
   /** Appends `from[start .. end)`, without copying if `from` is the source. */
   copy(from: Uint8Array, start: number, end: number): void {
     const size = end - start;
-    if (from !== this.source) this.foreign(from, start, size);
+    if (from !== this.source) this.appendCopy(from, start, size);
     else if (size > 0) {
       if (start < this.low) this.low = start;
       if (end > this.high) this.high = end;
@@ -116,9 +116,9 @@ export class Pieces {
   /** Appends ASCII text. */
   ascii(text: string): void {
     const size = text.length;
-    this.room(size);
+    this.reserve(size);
     for (let i = 0; i < size; i++) this.text[this.textLength + i] = text.charCodeAt(i);
-    this.written(size);
+    this.appendText(size);
   }
 
   /** Concatenates all pieces into a buffer from `allocate`. */
@@ -137,21 +137,21 @@ export class Pieces {
     const known = constants.indexOf(bytes);
     if (known >= 0) return known;
     const at = constantOffsets[constants.length]!;
-    if (at + bytes.length > CONSTANTS || constants.length >= MAX_CONSTANTS) return -1;
+    if (at + bytes.length > CONSTANTS_BYTES || constants.length >= MAX_CONSTANTS) return -1;
     text.set(bytes, at);
     constantOffsets.push(at + bytes.length);
     return constants.push(bytes) - 1;
   }
 
-  private foreign(from: Uint8Array, start: number, size: number): void {
-    this.room(size);
+  private appendCopy(from: Uint8Array, start: number, size: number): void {
+    this.reserve(size);
     const { text, textLength } = this;
-    if (size > SHORT) text.set(from.subarray(start, start + size), textLength);
+    if (size > MAX_LOOP_COPY) text.set(from.subarray(start, start + size), textLength);
     else for (let i = 0; i < size; i++) text[textLength + i] = from[start + i]!;
-    this.written(size);
+    this.appendText(size);
   }
 
-  private room(size: number): void {
+  private reserve(size: number): void {
     if (this.textLength + size <= this.text.length) return;
     const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.text.length, this.textLength + size));
     this.text.copy(larger, 0, 0, this.textLength);
@@ -159,14 +159,14 @@ export class Pieces {
   }
 
   /** Records inserted text, extending the last piece if it is text too. */
-  private written(size: number): void {
+  private appendText(size: number): void {
     const { list, used, textLength } = this;
     this.textLength = textLength + size;
     const last = used > 0 ? list[used - 1]! : 0;
-    if (last >= PIECE_OF_TEXT && list[used - 2]! + (last & SIZE) === textLength) {
+    if (last >= TEXT_PIECE_FLAG && list[used - 2]! + (last & SIZE_MASK) === textLength) {
       list[used - 1] = last + size;
       this.size += size;
-    } else if (size > 0) this.append(textLength, size + PIECE_OF_TEXT, size);
+    } else if (size > 0) this.append(textLength, size + TEXT_PIECE_FLAG, size);
   }
 
   private append(at: number, word: number, size = word): void {
@@ -194,7 +194,7 @@ export class Pieces {
       if (part.to > from) this.run(arena, part, out, at);
       else {
         part.to += 2;
-        part.size = this.list[from + 1]! & SIZE;
+        part.size = this.list[from + 1]! & SIZE_MASK;
         this.joinInJs(out, at, from, part.to);
       }
       from = part.to;
@@ -210,13 +210,13 @@ export class Pieces {
     while (part.to < used) {
       const start = list[part.to]!;
       const word = list[part.to + 1]!;
-      const end = start + (word & SIZE);
-      const more = { ...part, to: part.to + 2, size: part.size + end - start };
-      if (word >= PIECE_OF_TEXT)
-        Object.assign(more, { textLow: Math.min(part.textLow, start), textHigh: Math.max(part.textHigh, end) });
-      else Object.assign(more, { low: Math.min(part.low, start), high: Math.max(part.high, end) });
-      if (!fits(arena, more)) break;
-      part = more;
+      const end = start + (word & SIZE_MASK);
+      const extended = { ...part, to: part.to + 2, size: part.size + end - start };
+      if (word >= TEXT_PIECE_FLAG)
+        Object.assign(extended, { textLow: Math.min(part.textLow, start), textHigh: Math.max(part.textHigh, end) });
+      else Object.assign(extended, { low: Math.min(part.low, start), high: Math.max(part.high, end) });
+      if (!fits(arena, extended)) break;
+      part = extended;
     }
     return part;
   }
@@ -239,7 +239,7 @@ export class Pieces {
     for (let i = from; i < to; i += 2) {
       const word = list[i + 1]!;
       const start = list[i]!;
-      const size = word & SIZE;
+      const size = word & SIZE_MASK;
       out.set((word === size ? this.source : this.text).subarray(start, start + size), at);
       at += size;
     }

@@ -18,14 +18,14 @@ export interface Ranges {
 
 /**
  * Loads ascending ranges from `index` into the arena's input area, unless they are already in its memory, and writes
- * their addresses to the first two slot arrays. Ranges in `emptied` become empty. Loads at most `maxCount` ranges, and more
+ * their addresses to the first two slot arrays. Ranges in `skipped` become empty. Loads at most `maxCount` ranges, and more
  * than one only within `size` bytes. Returns the count, or 0 if the first range does not fit.
  */
 export function loadRanges(
   arena: Arena,
   ranges: Ranges,
   index: number,
-  emptied: ReadonlySet<number> = NONE,
+  skipped: ReadonlySet<number> = NONE,
   maxCount: number = MAX_SLOTS,
   size: number = arena.layout.inputSize,
 ): number {
@@ -47,9 +47,9 @@ export function loadRanges(
   }
   arena.owner = undefined;
   if (bytes.buffer !== memory.buffer) bytes.copy(memory, layout.input, low, high);
-  if (emptied.size > 0) {
+  if (skipped.size > 0) {
     const first = layout.slots / 4;
-    for (let i = 0; i < to - index; i++) if (emptied.has(index + i)) words[first + STRIDE + i] = words[first + i]!;
+    for (let i = 0; i < to - index; i++) if (skipped.has(index + i)) words[first + STRIDE + i] = words[first + i]!;
   }
   return to - index;
 }
@@ -59,7 +59,7 @@ export function shiftOf({ memory, layout }: Arena, { bytes, starts }: Ranges, in
   return bytes.buffer === memory.buffer ? bytes.byteOffset : layout.input - starts[index]!;
 }
 
-/** A `Ranges` with only one of the ranges. */
+/** The bytes of one range. */
 export function rangeAt(ranges: Ranges, index: number): Buffer {
   return ranges.bytes.subarray(ranges.starts[index]!, ranges.ends[index]!);
 }

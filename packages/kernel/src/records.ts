@@ -39,7 +39,7 @@ export interface RecordReader<S extends RecordSlab = RecordSlab> {
   end(): void;
   /**
    * Returns up to `max` records (at most 65,536), or `undefined` if more input is needed or the input is exhausted.
-   * @throws RecordFault once the records before the error have been returned, and on every later call.
+   * @throws RecordError once the records before the error have been returned, and on every later call.
    */
   take(max: number): S | undefined;
   /** Absolute input offset of the first byte not yet returned in a slab. */
@@ -56,7 +56,7 @@ export interface RecordReader<S extends RecordSlab = RecordSlab> {
 export const CHUNK_HEADROOM = 16 * 1024 + 48;
 
 /** The kinds of unrecoverable input errors. */
-export type RecordFaultKind =
+export type RecordErrorKind =
   /** The input ended inside a quoted field. `offset` is that of the opening quote. */
   | "unterminated_quote"
   /** A field is longer than `maxFieldBytes`. `offset` is that of its first byte (the opening quote if it has one). */
@@ -66,7 +66,7 @@ export type RecordFaultKind =
   /** The first bytes are the byte-order mark of UTF-16. `offset` is 0. */
   | "utf16";
 
-interface FaultLocation {
+interface ErrorLocation {
   readonly offset: number;
   readonly line?: number | undefined;
   readonly limit?: number | undefined;
@@ -75,13 +75,13 @@ interface FaultLocation {
 
 /**
  * An input error after which no further record can be found. Callers convert it to a coded error. Test for it with
- * `isRecordFault`, not `instanceof`.
+ * `isRecordError`, not `instanceof`.
  */
-export class RecordFault extends Error {
-  override readonly name = "RecordFault";
-  readonly "mqb.kernel.fault" = true;
-  readonly kind: RecordFaultKind;
-  /** Absolute input offset; see `RecordFaultKind`. */
+export class RecordError extends Error {
+  override readonly name = "RecordError";
+  readonly "mqb.kernel.error" = true;
+  readonly kind: RecordErrorKind;
+  /** Absolute input offset; see `RecordErrorKind`. */
   readonly offset: number;
   /** The one-based line; `undefined` if the reader does not count lines or started mid-file. */
   readonly line: number | undefined;
@@ -90,8 +90,8 @@ export class RecordFault extends Error {
   /** For `field_too_long`: the field begins with a quote, so a missing closing quote is the likely cause. */
   readonly quoted: boolean;
 
-  constructor(kind: RecordFaultKind, at: FaultLocation) {
-    super(describeFault(kind, at));
+  constructor(kind: RecordErrorKind, at: ErrorLocation) {
+    super(describe(kind, at));
     this.kind = kind;
     this.offset = at.offset;
     this.line = at.line;
@@ -100,16 +100,16 @@ export class RecordFault extends Error {
   }
 
   /** A copy with the offset advanced by `by` bytes and the given line. */
-  moved(by: number, line?: number): RecordFault {
-    return new RecordFault(this.kind, { offset: this.offset + by, line, limit: this.limit, quoted: this.quoted });
+  moved(by: number, line?: number): RecordError {
+    return new RecordError(this.kind, { offset: this.offset + by, line, limit: this.limit, quoted: this.quoted });
   }
 }
 
-export function isRecordFault(error: unknown): error is RecordFault {
-  return typeof error === "object" && error !== null && "mqb.kernel.fault" in error;
+export function isRecordError(error: unknown): error is RecordError {
+  return typeof error === "object" && error !== null && "mqb.kernel.error" in error;
 }
 
-function describeFault(kind: RecordFaultKind, at: FaultLocation): string {
+function describe(kind: RecordErrorKind, at: ErrorLocation): string {
   const where = at.line === undefined ? `byte ${at.offset}` : `line ${at.line} (byte ${at.offset})`;
   switch (kind) {
     case "unterminated_quote":

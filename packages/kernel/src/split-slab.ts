@@ -48,7 +48,7 @@ export class ChunkSlab implements SplitSlab {
     this.oversize = oversize;
     this.#base = base;
     this.#after = after;
-    this.contiguous = !uneven || this.#lineUp();
+    this.contiguous = !uneven || this.#isContiguous();
   }
 
   get offset(): number {
@@ -65,7 +65,7 @@ export class ChunkSlab implements SplitSlab {
   }
 
   /** Whether each record is followed by exactly the terminator and the next record. */
-  #lineUp(): boolean {
+  #isContiguous(): boolean {
     const { bytes, starts, ends, count, terminator } = this;
     for (let i = 1; i < count; i++) if (starts[i] !== ends[i - 1]! + terminator.length) return false;
     return count > 0 && matches(bytes, ends[count - 1]!, bytes.length, terminator);

@@ -3,7 +3,7 @@ import { Carry } from "./carry.ts";
 import { arenaOf, type Engine } from "./engine.ts";
 import { CFG, DELIMITER, FLAG, MAX_SLOTS, RES, SLOT_STRIDE, STATUS } from "./layout.ts";
 import { type SplitResult, splitBytes } from "./loops/split.ts";
-import { RecordFault, type RecordReader } from "./records.ts";
+import { RecordError, type RecordReader } from "./records.ts";
 import { ChunkSlab, type SplitSlab } from "./split-slab.ts";
 
 export interface RecordSplitterOptions {
@@ -18,19 +18,19 @@ export interface RecordSplitterOptions {
   /** Maximum record size in bytes without its delimiter; default 64 MiB. Memory use stays below about twice that. */
   readonly maxRecordBytes?: number;
   /**
-   * How to handle a longer record. `fault` (default): `take` throws a `RecordFault`. `report`: the record is discarded
+   * How to handle a longer record. `throw` (default): `take` throws a `RecordError`. `report`: the record is discarded
    * and reported by an empty slab with `oversize` set.
    */
-  readonly onOversize?: "fault" | "report";
+  readonly onOversize?: "throw" | "report";
   /** Absolute offset of the first byte that will be fed; default 0. */
   readonly offset?: number;
   readonly engine?: Engine;
 }
 
 const CR = 13;
-const HEAD = 1024;
+const HEAD_BYTES = 1024;
 /** From this mean record length, `indexOf` in place is faster than copying to the kernel. */
-const FAR = 300;
+const LONG_RECORD_BYTES = 300;
 /** Input is copied into the arena in windows of this size, which fit the CPU cache. */
 const WINDOW = 128 * 1024;
 const LF = Buffer.from("\n");
@@ -69,10 +69,10 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   #oversizeEnd = -1;
   /** The oversize record that is being discarded. */
   #skipped: { readonly offset: number; readonly head: Buffer } | undefined;
-  #bomOpen: boolean;
+  #bomPending: boolean;
   #ended = false;
   #offset: number;
-  #fault: RecordFault | undefined;
+  #failure: RecordError | undefined;
 
   /** Tests pass a small `arena`. */
   constructor(options: RecordSplitterOptions = {}, arena: Arena = arenaOf(options.engine)) {
@@ -87,7 +87,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     this.#reportOversize = options.onOversize === "report";
     this.#offset = offset;
     this.#fed = offset;
-    this.#bomOpen = options.dropBom === true && offset === 0;
+    this.#bomPending = options.dropBom === true && offset === 0;
     this.#arena = arena;
   }
 
@@ -121,9 +121,9 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
 
   take(max: number): SplitSlab | undefined {
     for (;;) {
-      if (this.#fault !== undefined) throw this.#fault;
+      if (this.#failure !== undefined) throw this.#failure;
       if (this.#next < this.#starts.length) return this.#slice(Math.max(1, max));
-      if (this.#bomOpen && !this.#settleBom()) return undefined;
+      if (this.#bomPending && !this.#resolveBom()) return undefined;
       const chunk = this.#chunk;
       if (chunk === undefined) return this.#ended ? this.#last() : undefined;
       if (this.#oversizeEnd >= 0) {
@@ -139,7 +139,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
         continue;
       }
       this.#index(chunk);
-      if (this.#starts.length === 0 && this.#oversizeEnd < 0) this.#keepRest(chunk);
+      if (this.#starts.length === 0 && this.#oversizeEnd < 0) this.#carryRest(chunk);
     }
   }
 
@@ -148,13 +148,13 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     const starts = this.#starts.subarray(this.#next, to);
     const ends = this.#ends.subarray(this.#next, to);
     this.#next = to;
-    return this.#hand(new ChunkSlab(this.#chunk!, starts, ends, this.#delimiter, this.#base, this.#uneven));
+    return this.#emit(new ChunkSlab(this.#chunk!, starts, ends, this.#delimiter, this.#base, this.#uneven));
   }
 
   /** Indexes complete records from `#at`, up to the slot capacity. */
   #index(chunk: Buffer): void {
     const { layout, words, simd } = this.#arena;
-    const kernel = simd && this.#meanLength < FAR;
+    const kernel = simd && this.#meanLength < LONG_RECORD_BYTES;
     const start = this.#at;
     this.#uneven = false;
     let count = 0;
@@ -179,17 +179,17 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   #runLoop(chunk: Buffer, size: number, count: number): number {
     const { memory, words, layout, loops } = this.#arena;
     const { slots } = layout;
-    const isInside = chunk.buffer === memory.buffer;
-    const input = isInside ? chunk.byteOffset + this.#at : layout.input;
+    const isInArena = chunk.buffer === memory.buffer;
+    const input = isInArena ? chunk.byteOffset + this.#at : layout.input;
     this.#arena.owner = undefined;
     this.#delimiter.copy(memory, DELIMITER);
     words[CFG.delimiterLength] = this.#delimiter.length;
     words[CFG.flags] = this.#flags;
     words[CFG.maxRecord] = Math.min(this.#maxRecord, 0xffff_ffff);
     words[CFG.inBase] = input - this.#at;
-    if (!isInside) chunk.copy(memory, input, this.#at, this.#at + size);
+    if (!isInArena) chunk.copy(memory, input, this.#at, this.#at + size);
     const found = loops.split(input, input + size, slots + count * 4, MAX_SLOTS - count);
-    if (words[RES.status] === STATUS.recordTooLong) this.#oversizeEnd = this.#at + words[RES.fault]!;
+    if (words[RES.status] === STATUS.recordTooLong) this.#oversizeEnd = this.#at + words[RES.errorAt]!;
     this.#at += words[RES.consumed]!;
     if (words[RES.short] !== 0) this.#uneven = true;
     return found;
@@ -221,7 +221,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     const carried = this.#carry.length;
     const found = this.#findDelimiter(chunk);
     if (found === undefined) {
-      this.#keepRest(chunk);
+      this.#carryRest(chunk);
       return undefined;
     }
     const from = this.#at;
@@ -234,8 +234,8 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     }
     if (end - start > this.#maxRecord) {
       const head = Buffer.concat([
-        this.#carry.bytes.subarray(0, HEAD),
-        chunk.subarray(from, Math.min(from + HEAD, found)),
+        this.#carry.bytes.subarray(0, HEAD_BYTES),
+        chunk.subarray(from, Math.min(from + HEAD_BYTES, found)),
       ]);
       this.#carry.clear();
       return this.#oversize(start, end, head);
@@ -258,7 +258,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   }
 
   /** Carries over the rest of the chunk, or discards it if its record exceeds the limit. */
-  #keepRest(chunk: Buffer): void {
+  #carryRest(chunk: Buffer): void {
     if (this.#skipped === undefined) {
       this.#carry.append(chunk, this.#at, this.#end, this.#maxRecord);
       // A possible partial delimiter does not count toward the limit.
@@ -274,8 +274,8 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
 
   #beginSkip(): void {
     const offset = this.#fed - this.#carry.length;
-    if (this.#reportOversize) this.#skipped = { offset, head: Buffer.from(this.#carry.bytes.subarray(0, HEAD)) };
-    else this.#fault = new RecordFault("record_too_long", { offset, limit: this.#maxRecord });
+    if (this.#reportOversize) this.#skipped = { offset, head: Buffer.from(this.#carry.bytes.subarray(0, HEAD_BYTES)) };
+    else this.#failure = new RecordError("record_too_long", { offset, limit: this.#maxRecord });
   }
 
   /** After the end of the input: the record without a delimiter, if there is one. */
@@ -296,7 +296,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     if ((this.#flags & FLAG.dropCr) !== 0 && end > 0 && bytes[end - 1] === CR) end--;
     if (end === 0 && (this.#flags & FLAG.skipEmpty) !== 0) return undefined;
     const after = offset + bytes.length;
-    return this.#hand(
+    return this.#emit(
       new ChunkSlab(bytes, Uint32Array.of(0), Uint32Array.of(end), this.#delimiter, offset, true, after),
     );
   }
@@ -310,27 +310,27 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
 
   #oversize(offset: number, end: number, bytes: Buffer): SplitSlab {
     if (!this.#reportOversize) {
-      this.#fault = new RecordFault("record_too_long", { offset, limit: this.#maxRecord });
-      throw this.#fault;
+      this.#failure = new RecordError("record_too_long", { offset, limit: this.#maxRecord });
+      throw this.#failure;
     }
     const after = Math.min(end + this.#delimiter.length, this.#fed);
-    return this.#hand(
+    return this.#emit(
       new ChunkSlab(EMPTY, NONE, NONE, this.#delimiter, offset, true, after, {
         offset,
         size: end - offset,
         // The retained bytes may end with a partial delimiter.
-        head: Buffer.from(bytes.subarray(0, Math.min(HEAD, end - offset))),
+        head: Buffer.from(bytes.subarray(0, Math.min(HEAD_BYTES, end - offset))),
       }),
     );
   }
 
-  #hand(slab: SplitSlab): SplitSlab {
+  #emit(slab: SplitSlab): SplitSlab {
     this.#offset = slab.offset;
     return slab;
   }
 
   /** Handles a byte-order mark. Returns false if more input is needed to decide. */
-  #settleBom(): boolean {
+  #resolveBom(): boolean {
     if (this.#carry.length > 0 && (this.#chunk !== undefined || this.#ended)) {
       const rest = this.#chunk?.subarray(this.#at, this.#end) ?? EMPTY;
       const joined = Buffer.concat([this.#carry.bytes, rest]);
@@ -347,7 +347,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
       this.#chunk = undefined;
       return false;
     }
-    this.#bomOpen = false;
+    this.#bomPending = false;
     if (bytes.subarray(0, BOM.length).equals(BOM)) {
       this.#at += BOM.length;
       this.#offset += BOM.length;

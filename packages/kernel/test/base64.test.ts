@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decodeBase64, encodeBase64 } from "../src/json-strings.ts";
-import { ENGINES } from "./drive.ts";
+import { ENGINES } from "./support.ts";
 
 /** Every byte value at each of the three alignments. */
 const bytes = Buffer.from(Array.from({ length: 1024 }, (_, i) => (i * 7 + (i >> 8) * 3) & 255));
@@ -40,8 +40,8 @@ describe.each(ENGINES)("base64 (%s)", (engine) => {
     };
     const before = Buffer.from("<");
     const after = Buffer.from(">");
-    const got = encodeBase64(ranges, { engine, before, after }).bytes.toString();
-    expect(got === `<Ymlu><${large.toString("base64")}></w==>`).toBe(true);
+    const actual = encodeBase64(ranges, { engine, before, after }).bytes.toString();
+    expect(actual === `<Ymlu><${large.toString("base64")}></w==>`).toBe(true);
   });
 });
 
@@ -62,30 +62,30 @@ function decoded(text: string | Buffer, engine: (typeof ENGINES)[number]): Buffe
 describe.each(ENGINES)("base64 decoding (%s)", (engine) => {
   it("matches Buffer at every length and offset", () => {
     for (let length = 0; length < 200; length++) {
-      const one = bytes.subarray(length * 3, length * 4);
-      expect(decoded(one.toString("base64"), engine)?.equals(one), `${length} bytes`).toBe(true);
+      const item = bytes.subarray(length * 3, length * 4);
+      expect(decoded(item.toString("base64"), engine)?.equals(item), `${length} bytes`).toBe(true);
     }
   });
 
   it("rejects an invalid character at any offset", () => {
     for (const size of [3, 9, 12, 15, 24, 25, 26, 48]) {
       const text = bytes.subarray(0, size).toString("base64");
-      for (let place = 0; place < text.length; place++) {
+      for (let position = 0; position < text.length; position++) {
         for (let byte = 0; byte < 256; byte++) {
           const changed = Buffer.from(text);
-          changed[place] = byte;
-          const wanted = Buffer.from(changed.toString("latin1"), "base64");
-          const isOnly = wanted.toString("base64") === changed.toString("latin1");
-          const got = decoded(changed, engine);
-          if (isOnly !== (got !== undefined) || (got && !got.equals(wanted)))
-            expect.fail(`byte ${byte} in place ${place} of ${size}: ${got?.toString("hex")}`);
+          changed[position] = byte;
+          const expected = Buffer.from(changed.toString("latin1"), "base64");
+          const isCanonical = expected.toString("base64") === changed.toString("latin1");
+          const actual = decoded(changed, engine);
+          if (isCanonical !== (actual !== undefined) || (actual && !actual.equals(expected)))
+            expect.fail(`byte ${byte} at offset ${position} of ${size}: ${actual?.toString("hex")}`);
         }
       }
     }
   });
 
   it.each(["A", "AA", "AAA", "=", "==", "====", "A===", "AB==", "AAB=", "AA==AAAA", "AAA=AAAA", "AAAA====", "AA=A"])(
-    "is rejected in another spelling than the one: %s",
+    "rejects a non-canonical encoding: %s",
     (text) => expect(decoded(text, engine)).toBeUndefined(),
   );
 
@@ -97,8 +97,8 @@ describe.each(ENGINES)("base64 decoding (%s)", (engine) => {
     const starts = Uint32Array.from([0, ...ends.subarray(0, -1)]);
     const result = decodeBase64({ bytes: all, starts, ends, count: texts.length }, { engine });
     expect(result.rejected).toEqual([1]);
-    const wanted = Buffer.concat([Buffer.from("a"), Buffer.from(large, "base64"), Buffer.from("b")]);
-    expect(result.bytes.equals(wanted)).toBe(true);
-    expect([result.starts[4], result.ends[4]]).toEqual([wanted.length - 1, wanted.length]);
+    const expected = Buffer.concat([Buffer.from("a"), Buffer.from(large, "base64"), Buffer.from("b")]);
+    expect(result.bytes.equals(expected)).toBe(true);
+    expect([result.starts[4], result.ends[4]]).toEqual([expected.length - 1, expected.length]);
   });
 });

@@ -14,12 +14,12 @@ function guarded(arena: Arena, random: Random, slack: number, run: (out: number,
   const { memory, layout, words } = arena;
   const out = layout.output + 200 + random.below(16);
   const outLimit = out + random.below(300);
-  const behind = outLimit + slack;
+  const areaEnd = outLimit + slack;
   memory.fill(CANARY, layout.output, layout.output + layout.outputSize);
   run(out, outLimit);
-  expect(words[RES.written]).toBeLessThanOrEqual(behind - out);
+  expect(words[RES.written]).toBeLessThanOrEqual(areaEnd - out);
   const outside = (from: number, to: number) => memory.subarray(from, to).findIndex((byte) => byte !== CANARY);
-  expect([outside(layout.output, out), outside(behind, layout.output + layout.outputSize)]).toEqual([-1, -1]);
+  expect([outside(layout.output, out), outside(areaEnd, layout.output + layout.outputSize)]).toEqual([-1, -1]);
   return words[RES.status]!;
 }
 

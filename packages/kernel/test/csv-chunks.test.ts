@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { CsvToJson } from "../src/csv-to-json.ts";
 import { escapeJsonStrings } from "../src/json-strings.ts";
-import { bytes, ENGINES, readAll, recordsOf, texts } from "./drive.ts";
+import { bytes, ENGINES, readAll, recordsOf, texts } from "./support.ts";
 
 const MIB = 1024 * 1024;
 
@@ -86,7 +86,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
 
   it("lets several readers and loops share the kernel", () => {
     const readers = [0, 1, 2].map(() => new CsvToJson({ engine }));
-    const got: string[][] = [[], [], []];
+    const actual: string[][] = [[], [], []];
     const rows = Array.from({ length: 3000 }, (_, i) => `${i},"text, ${i}"`);
     const all = readers.map((_, which) => bytes(`id,r${which}\n${rows.join("\n")}\n`));
     for (let step = 0; step < 10; step++) {
@@ -102,11 +102,11 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
           escapeJsonStrings(texts("something else"), { engine });
           if (slab === undefined) return;
           busy = true;
-          got[which]!.push(...recordsOf(slab));
+          actual[which]!.push(...recordsOf(slab));
         });
       }
     }
-    got.forEach((lines, which) => {
+    actual.forEach((lines, which) => {
       expect(lines).toEqual(rows.map((_, i) => JSON.stringify({ id: `${i}`, [`r${which}`]: `text, ${i}` })));
     });
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { csvLines, ENGINES } from "./drive.ts";
+import { csvLines, ENGINES } from "./support.ts";
 
 describe.each(ENGINES)("CSV fields become JSON strings (%s)", (engine) => {
   it("keeps keys in column order and every value a string", () => {
@@ -46,7 +46,7 @@ describe.each(ENGINES)("CSV fields become JSON strings (%s)", (engine) => {
     expect(csvLines(`v\n"${value.replaceAll('"', '""')}"\n`, { engine })).toEqual([JSON.stringify({ v: value })]);
   });
 
-  it("keeps blanks around values", () => {
+  it("keeps whitespace around values", () => {
     expect(csvLines("a,b\n 1 , 2 \n", { engine })).toEqual(['{"a":" 1 ","b":" 2 "}']);
   });
 
@@ -84,7 +84,7 @@ describe.each(ENGINES)("CSV with a custom record delimiter (%s)", (engine) => {
     ]);
   });
 
-  it("rejects a delimiter that holds the separator or the quote", () => {
+  it("rejects a delimiter that contains the separator or the quote", () => {
     expect(() => csvLines("", { engine, delimiter: Buffer.from(",\n") })).toThrow(RangeError);
     expect(() => csvLines("", { engine, delimiter: Buffer.from('"') })).toThrow(RangeError);
   });

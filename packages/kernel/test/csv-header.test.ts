@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { detectSeparator, parseCsvHeader, uniqueNames } from "../src/csv-header.ts";
 import { CsvToJson } from "../src/csv-to-json.ts";
-import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./drive.ts";
+import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./support.ts";
 
 describe("column names", () => {
   it("get the first unused numeric suffix if repeated", () => {
@@ -105,10 +105,10 @@ describe.each(ENGINES)("the header of a CSV input (%s)", (engine) => {
 
   it("rejects UTF-16 at once", () => {
     for (const mark of ["\xff\xfea\0", "\xfe\xff\0a"]) {
-      const { slabs, fault } = readAll(new CsvToJson({ engine }), [bytes(`${mark}\t\0b\0\n\0`)]);
+      const { slabs, failure } = readAll(new CsvToJson({ engine }), [bytes(`${mark}\t\0b\0\n\0`)]);
       expect(slabs).toEqual([]);
-      expect(fault).toMatchObject({ kind: "utf16", offset: 0 });
-      expect(fault?.message).toMatch(/UTF-8/);
+      expect(failure).toMatchObject({ kind: "utf16", offset: 0 });
+      expect(failure?.message).toMatch(/UTF-8/);
     }
   });
 

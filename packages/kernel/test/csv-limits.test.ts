@@ -1,27 +1,27 @@
 import { describe, expect, it } from "vitest";
 import { CsvToJson, type CsvToJsonOptions } from "../src/csv-to-json.ts";
-import { bytes, ENGINES, readAll, recordsOf } from "./drive.ts";
+import { bytes, ENGINES, readAll, recordsOf } from "./support.ts";
 
 const MIB = 1024 * 1024;
 
 function read(pieces: readonly Buffer[], options: CsvToJsonOptions) {
-  const { slabs, fault } = readAll(new CsvToJson(options), pieces);
-  return { lines: slabs.flatMap(recordsOf), fault };
+  const { slabs, failure } = readAll(new CsvToJson(options), pieces);
+  return { lines: slabs.flatMap(recordsOf), failure };
 }
 
 describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
   it("returns the records before an unclosed quote, then reports its offset", () => {
-    const { lines, fault } = read([bytes('a,b\nx,y\n1,"un\nterminated,v\n1,2\n')], { engine });
+    const { lines, failure } = read([bytes('a,b\nx,y\n1,"un\nterminated,v\n1,2\n')], { engine });
     expect(lines).toEqual(['{"a":"x","b":"y"}']);
-    expect(fault).toMatchObject({ kind: "unterminated_quote", offset: 10, line: 3 });
-    expect(fault?.message).toBe("The quote opened at line 3 (byte 10) is never closed");
+    expect(failure).toMatchObject({ kind: "unterminated_quote", offset: 10, line: 3 });
+    expect(failure?.message).toBe("The quote opened at line 3 (byte 10) is never closed");
   });
 
-  it("throws the same fault again", () => {
+  it("throws the same error again", () => {
     const reader = new CsvToJson({ engine, header: false, columns: ["a"] });
     reader.feed(bytes('"x'));
     reader.end();
-    const fault = (() => {
+    const failure = (() => {
       try {
         reader.take(1);
       } catch (error) {
@@ -29,8 +29,8 @@ describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
       }
       return undefined;
     })();
-    expect(fault).toBeDefined();
-    expect(() => reader.take(1)).toThrow(fault as Error);
+    expect(failure).toBeDefined();
+    expect(() => reader.take(1)).toThrow(failure as Error);
   });
 
   it("finds one unclosed quote in a large file after the field limit, not at its end", () => {
@@ -55,40 +55,40 @@ describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
 
   it.each([
     ["at the end of a field", "a,b\n1,12345678901,3\n"],
-    ["while the field is not whole yet", "a,b\n1,12345678901"],
+    ["while the field is incomplete", "a,b\n1,12345678901"],
   ])("rejects a long field %s", (_, text) => {
-    const { fault } = read([bytes(text)], { engine, maxFieldBytes: 10 });
-    expect(fault).toMatchObject({ kind: "field_too_long", offset: 6, line: 2, limit: 10, quoted: false });
+    const { failure } = read([bytes(text)], { engine, maxFieldBytes: 10 });
+    expect(failure).toMatchObject({ kind: "field_too_long", offset: 6, line: 2, limit: 10, quoted: false });
   });
 
-  it("allows a field and a record of exactly the limit, whatever ends them and wherever the input is cut", () => {
+  it("allows a field and a record of exactly the limit, with any terminator and chunk boundary", () => {
     for (const end of ["\n", "\r\n", ""]) {
       const text = `a,b\n1,1234567890${end}`;
       for (let at = 0; at <= text.length; at++) {
         const pieces = [bytes(text.slice(0, at)), bytes(text.slice(at))];
         expect(read(pieces, { engine, maxFieldBytes: 10, maxRecordBytes: 12 }).lines).toHaveLength(1);
-        expect(read(pieces, { engine, maxFieldBytes: 9 }).fault?.kind).toBe("field_too_long");
-        expect(read(pieces, { engine, maxRecordBytes: 11 }).fault?.kind).toBe("record_too_long");
+        expect(read(pieces, { engine, maxFieldBytes: 9 }).failure?.kind).toBe("field_too_long");
+        expect(read(pieces, { engine, maxRecordBytes: 11 }).failure?.kind).toBe("record_too_long");
       }
     }
   });
 
   it("rejects a long record made of short fields", () => {
-    const { lines, fault } = read([bytes("a,b\n1,2\n1,2,3,4,5,6\n")], { engine, maxRecordBytes: 10 });
+    const { lines, failure } = read([bytes("a,b\n1,2\n1,2,3,4,5,6\n")], { engine, maxRecordBytes: 10 });
     expect(lines).toHaveLength(1);
-    expect(fault).toMatchObject({ kind: "record_too_long", offset: 8, line: 3, limit: 10 });
+    expect(failure).toMatchObject({ kind: "record_too_long", offset: 8, line: 3, limit: 10 });
   });
 
   it("applies the limits to records larger than the kernel's areas", () => {
     const wide = bytes(`a\n${"x,".repeat(MIB)}\n`);
-    expect(read([wide], { engine, maxRecordBytes: 1.5 * MIB }).fault).toMatchObject({
+    expect(read([wide], { engine, maxRecordBytes: 1.5 * MIB }).failure).toMatchObject({
       kind: "record_too_long",
       offset: 2,
       line: 2,
     });
     const open = bytes(`a\n1\n"${"x".repeat(2 * MIB)}`);
-    expect(read([open], { engine }).fault).toMatchObject({ kind: "unterminated_quote", offset: 4, line: 3 });
-    expect(read([open], { engine, maxFieldBytes: 1.5 * MIB }).fault).toMatchObject({
+    expect(read([open], { engine }).failure).toMatchObject({ kind: "unterminated_quote", offset: 4, line: 3 });
+    expect(read([open], { engine, maxFieldBytes: 1.5 * MIB }).failure).toMatchObject({
       kind: "field_too_long",
       offset: 4,
       quoted: true,
@@ -96,16 +96,16 @@ describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
   });
 
   it("applies the limits to the header", () => {
-    expect(read([bytes('a,"b\n1,2\n')], { engine }).fault).toMatchObject({
+    expect(read([bytes('a,"b\n1,2\n')], { engine }).failure).toMatchObject({
       kind: "unterminated_quote",
       offset: 2,
       line: 1,
     });
-    expect(read([bytes("\nabcdefghijk,b\n")], { engine, maxFieldBytes: 10 }).fault).toMatchObject({
+    expect(read([bytes("\nabcdefghijk,b\n")], { engine, maxFieldBytes: 10 }).failure).toMatchObject({
       offset: 1,
       line: 2,
     });
     const auto = { engine, maxFieldBytes: 10, separator: "auto" } as const;
-    expect(read([bytes("abcdefghijk")], auto).fault).toMatchObject({ kind: "field_too_long", offset: 0 });
+    expect(read([bytes("abcdefghijk")], auto).failure).toMatchObject({ kind: "field_too_long", offset: 0 });
   });
 });

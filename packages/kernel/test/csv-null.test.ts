@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { JsonToCsv } from "../src/json-to-csv.ts";
-import { csvLines, ENGINES } from "./drive.ts";
+import { csvLines, ENGINES } from "./support.ts";
 
 const COLUMNS = ["a", "b", "c"];
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { CsvToJson } from "../src/csv-to-json.ts";
-import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./drive.ts";
+import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./support.ts";
 
 describe.each(ENGINES)("rows with too few or too many fields (%s)", (engine) => {
   const text = "a,b,c\n1\n1,2,3\n1,2,3,4,5\n";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { CsvToJson } from "../src/csv-to-json.ts";
-import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./drive.ts";
+import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./support.ts";
 
 describe.each(ENGINES)("invalid UTF-8 in CSV (%s)", (engine) => {
   it("is replaced by one U+FFFD per maximal truncated sequence", () => {

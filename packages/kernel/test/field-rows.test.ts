@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { FIELD_FLAGS, FieldTable, ODD_DOCUMENT } from "../src/field-rows.ts";
-import { texts } from "./drive.ts";
+import { FIELD_FLAGS, FieldTable, UNSUPPORTED_DOCUMENT } from "../src/field-rows.ts";
+import { texts } from "./support.ts";
 
 function find(paths: readonly (readonly string[])[], ...documents: readonly string[]) {
   const input = texts(...documents);
@@ -78,7 +78,7 @@ describe("finding fields in the kernel", () => {
     '{"a":1,}',
     '{"\\u0061":1}',
     '{"a":"\\x"}',
-  ])("leaves %s to the fallback", (text) => expect(find([["a"]], text, '{"a":1}').roots[0]).toBe(ODD_DOCUMENT));
+  ])("leaves %s to the fallback", (text) => expect(find([["a"]], text, '{"a":1}').roots[0]).toBe(UNSUPPORTED_DOCUMENT));
 
   it("reads strings of any length, and what follows an escape in them", () => {
     for (let size = 0; size < 300; size++) {

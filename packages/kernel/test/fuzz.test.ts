@@ -11,6 +11,6 @@ describe("both engines", () => {
     expect(Math.min(split.records, split.oversize)).toBeGreaterThan(60);
     expect(Math.min(text.texts, text.rejected)).toBeGreaterThan(30);
     expect(Math.min(rows.rows, rows.rejected)).toBeGreaterThan(60);
-    expect(Math.min(field.found, field.odd)).toBeGreaterThan(10);
+    expect(Math.min(field.found, field.unsupported)).toBeGreaterThan(10);
   });
 });

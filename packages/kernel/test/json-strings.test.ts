@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { escapeJsonStrings, joinRanges, unescapeJsonStrings } from "../src/json-strings.ts";
-import { bytes, ENGINES, texts } from "./drive.ts";
+import { bytes, ENGINES, texts } from "./support.ts";
 
 const all = (result: ReturnType<typeof escapeJsonStrings>): string[] =>
   Array.from(result.starts, (start, i) => result.bytes.toString("utf8", start, result.ends[i]));
@@ -95,8 +95,8 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
 
   it("get the prefix and suffix if they are large or numerous", () => {
     const contents = [...Array.from({ length: 70_000 }, () => "text"), "\x01".repeat(1_000_000), "last"];
-    const around = { before: Buffer.from("<".repeat(40)), after: Buffer.from(">".repeat(70)) };
-    const { bytes, starts, ends } = escapeJsonStrings(texts(...contents), { engine, ...around });
+    const affixes = { before: Buffer.from("<".repeat(40)), after: Buffer.from(">".repeat(70)) };
+    const { bytes, starts, ends } = escapeJsonStrings(texts(...contents), { engine, ...affixes });
     const gaps = Array.from(starts, (start, i) => start - (i === 0 ? 0 : ends[i - 1]!));
     expect(new Set(gaps)).toEqual(new Set([40, 110]));
     expect(bytes.subarray(ends.at(-2)).toString()).toBe(`${">".repeat(70)}${"<".repeat(40)}last${">".repeat(70)}`);
@@ -110,8 +110,8 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     expect(escaped.rejected).toEqual([]);
     expect(all(unescapeJsonStrings(escaped, { engine })).join("\n") === list.join("\n")).toBe(true);
     const { bytes: buffer, starts, ends } = texts("a\n", "b\n", "c\n");
-    const turned = { bytes: buffer, starts: starts.toReversed(), ends: ends.toReversed(), count: 3 };
-    expect(all(escapeJsonStrings(turned, { engine }))).toEqual(["c\\n", "b\\n", "a\\n"]);
+    const reversed = { bytes: buffer, starts: starts.toReversed(), ends: ends.toReversed(), count: 3 };
+    expect(all(escapeJsonStrings(reversed, { engine }))).toEqual(["c\\n", "b\\n", "a\\n"]);
   });
 
   it("may be an empty list", () => {
@@ -125,13 +125,13 @@ describe.each(ENGINES)("ranges that are joined (%s)", (engine) => {
     const ranges = texts('a "b"', "", "\0\n", "x".repeat(50));
     ranges.bytes[ranges.starts[2]!] = 0xff;
     const order = Uint32Array.of(3, 2, 1, 0);
-    const turned = {
+    const reversed = {
       bytes: ranges.bytes,
       starts: order.map((i) => ranges.starts[i]!),
       ends: order.map((i) => ranges.ends[i]!),
       count: 4,
     };
-    const { bytes, rejected } = joinRanges(turned, { engine, before: Buffer.from("<"), after: Buffer.from(">\n") });
+    const { bytes, rejected } = joinRanges(reversed, { engine, before: Buffer.from("<"), after: Buffer.from(">\n") });
     expect(rejected).toEqual([]);
     expect(bytes.toString("latin1")).toBe(`<${"x".repeat(50)}>\n<\xff\n>\n<>\n<a "b">\n`);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { jsonColumns } from "../src/json-columns.ts";
 import { csvHeaderRow, JsonToCsv, type JsonToCsvOptions } from "../src/json-to-csv.ts";
-import { ENGINES, recordsOf, texts } from "./drive.ts";
+import { ENGINES, recordsOf, texts } from "./support.ts";
 
 const CRLF = Buffer.from("\r\n");
 
@@ -59,7 +59,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     expect(csv({ columns: ["a", "b"] }, '{"a":"","b":""}')).toBe(",\n");
   });
 
-  it("flattens nested objects, and writes arrays and empty objects as the text they have", () => {
+  it("flattens nested objects, and writes arrays and empty objects as JSON text", () => {
     const columns = ["id", "o.x", "o.y.z", "arr", "eo", "ea"];
     expect(
       csv(
@@ -101,8 +101,8 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     expect(rows({ columns: ["a"] }, '{"a":1}', '{"a":1,"n":{"x":2}}').firstMismatch).toEqual({ index: 1, key: "n.x" });
   });
 
-  it("rejects mismatches with a reason with mismatch: refuse", () => {
-    const options = { columns: ["a", "b"], mismatch: "refuse" } as const;
+  it("rejects mismatches with a reason if configured", () => {
+    const options = { columns: ["a", "b"], mismatch: "reject" } as const;
     const result = rows(
       options,
       '{"a":1,"b":2}',

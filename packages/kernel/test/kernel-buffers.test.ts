@@ -5,23 +5,23 @@ import { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "../src/ke
 import { CHUNK_SIZE } from "../src/layout.ts";
 import type { Ranges } from "../src/ranges.ts";
 import { RecordSplitter } from "../src/splitter.ts";
-import { recordsOf } from "./drive.ts";
+import { recordsOf } from "./support.ts";
 
 const HEADROOM = 16 * 1024;
-const taken: Buffer[] = [];
+const borrowed: Buffer[] = [];
 function take(): Buffer | undefined {
   const bytes = takeKernelBuffer(CHUNK_SIZE);
-  if (bytes) taken.push(bytes);
+  if (bytes) borrowed.push(bytes);
   return bytes;
 }
 function takeAll(): Buffer[] {
-  const from = taken.length;
+  const from = borrowed.length;
   while (take());
-  return taken.slice(from);
+  return borrowed.slice(from);
 }
 
 afterEach(() => {
-  for (const bytes of taken.splice(0)) releaseKernelBuffer(bytes);
+  for (const bytes of borrowed.splice(0)) releaseKernelBuffer(bytes);
 });
 
 describe("kernel buffers", () => {
@@ -50,7 +50,7 @@ describe("kernel buffers", () => {
     for (const [n, bytes] of all.entries()) bytes.fill(n + 1);
     const lines = Buffer.from(`{"a":"x","b":12.5}\n`.repeat(20_000));
     const slab = slabIn(lines, Buffer.alloc(CHUNK_SIZE));
-    expect(foundIn(slab).roots).toHaveLength(20_000);
+    expect(findFields(slab).roots).toHaveLength(20_000);
     expect(escapeJsonStrings(slab, { engine: "simd" }).rejected).toEqual([]);
     for (const [n, bytes] of all.entries()) expect(bytes.every((byte) => byte === n + 1)).toBe(true);
   });
@@ -76,17 +76,17 @@ describe("in a kernel buffer", () => {
   const text = Buffer.from(documents.join("\n"));
 
   it("records are split as in other buffers", () => {
-    const elsewhere = split(text, 50_000, () => Buffer.alloc(CHUNK_SIZE));
+    const expected = split(text, 50_000, () => Buffer.alloc(CHUNK_SIZE));
     const buffer = take()!;
-    expect(split(text, 50_000, () => buffer)).toEqual(elsewhere);
-    expect(elsewhere).toHaveLength(documents.length);
+    expect(split(text, 50_000, () => buffer)).toEqual(expected);
+    expect(expected).toHaveLength(documents.length);
   });
 
   it("fields, numbers and strings are processed as in other buffers", () => {
     const [outside, inside] = [slabIn(text, Buffer.alloc(CHUNK_SIZE)), slabIn(text, take()!)];
     expect([isKernelBuffer(outside.bytes), isKernelBuffer(inside.bytes)]).toEqual([false, true]);
-    expect(foundIn(inside)).toEqual(foundIn(outside));
-    expect(foundIn(inside).numbers[8]).toBe(1);
+    expect(findFields(inside)).toEqual(findFields(outside));
+    expect(findFields(inside).numbers[8]).toBe(1);
     const after = Buffer.from("\n");
     expect(joinRanges(inside, { after }).bytes.equals(joinRanges(outside, { after }).bytes)).toBe(true);
     expect(escapeJsonStrings(inside).bytes.equals(escapeJsonStrings(outside).bytes)).toBe(true);
@@ -119,7 +119,7 @@ function slabIn(text: Buffer, bytes: Buffer): Ranges {
   return splitter.take(65_536)!;
 }
 
-function foundIn(slab: Ranges) {
+function findFields(slab: Ranges) {
   const rows = {
     kinds: new Uint8Array(slab.count * 2),
     starts: new Uint32Array(slab.count * 2),

@@ -15,7 +15,7 @@ function joined(engine: "simd" | "js", write: (pieces: Pieces) => void, from: Ui
 }
 
 describe.each(["simd", "js"] as const)("Pieces (%s)", (engine) => {
-  it("are what was appended, in order and at any length", () => {
+  it("are joined in order at any length", () => {
     const expected: Buffer[] = [];
     const bytes = joined(engine, (pieces) => {
       for (let size = 0; size <= 100; size++) {
@@ -70,7 +70,7 @@ describe.each(["simd", "js"] as const)("Pieces (%s)", (engine) => {
     }
   });
 
-  it("may have more constants than are kept", () => {
+  it("may have more constants than the cache holds", () => {
     const constants = Array.from({ length: 600 }, (_, i) => Buffer.from(`${i}`.repeat(20)));
     const bytes = joined(engine, (pieces) => {
       for (let round = 0; round < 2; round++)
@@ -113,12 +113,12 @@ describe.each(["simd", "js"] as const)("Pieces (%s)", (engine) => {
         for (let step = random.below(40); step > 0; step--) {
           const [from, size] = [random.below(4000), random.below(90)];
           const piece = random.pick([FIRST, NEXT, source.subarray(from, from + size)]);
-          const way = random.below(4);
-          if (way === 0) pieces.length = random.below(pieces.length + 1);
+          const operation = random.below(4);
+          if (operation === 0) pieces.length = random.below(pieces.length + 1);
           else if (piece === FIRST || piece === NEXT) pieces.constant(piece);
-          else if (way === 1) pieces.copy(source, from, from + size);
+          else if (operation === 1) pieces.copy(source, from, from + size);
           else pieces.put(piece);
-          expected = way === 0 ? expected.subarray(0, pieces.length) : Buffer.concat([expected, piece]);
+          expected = operation === 0 ? expected.subarray(0, pieces.length) : Buffer.concat([expected, piece]);
         }
       });
       expect(bytes.equals(expected)).toBe(true);

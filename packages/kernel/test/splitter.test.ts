@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { CHUNK_HEADROOM } from "../src/records.ts";
 import { RecordSplitter, type RecordSplitterOptions } from "../src/splitter.ts";
-import { bytes, ENGINES, readAll, recordsOf } from "./drive.ts";
+import { bytes, ENGINES, readAll, recordsOf } from "./support.ts";
 
 function split(pieces: readonly string[], options: RecordSplitterOptions): string[] {
-  const { slabs, fault } = readAll(new RecordSplitter(options), pieces.map(bytes));
-  if (fault !== undefined) throw fault;
+  const { slabs, failure } = readAll(new RecordSplitter(options), pieces.map(bytes));
+  if (failure !== undefined) throw failure;
   return slabs.flatMap((slab) =>
     Array.from(slab.starts, (start, i) => slab.bytes.toString("latin1", start, slab.ends[i])),
   );
@@ -16,7 +16,7 @@ describe.each(ENGINES)("splitting records (%s)", (engine) => {
     expect(split(["a\r\n\nb\n \n"], { engine })).toEqual(["a\r", "", "b", " "]);
   });
 
-  it("needs no delimiter behind the last record", () => {
+  it("needs no delimiter after the last record", () => {
     expect(split(["a\nb"], { engine })).toEqual(["a", "b"]);
     expect(split(["a"], { engine })).toEqual(["a"]);
     expect(split([""], { engine })).toEqual([]);
@@ -39,13 +39,13 @@ describe.each(ENGINES)("splitting records (%s)", (engine) => {
     expect(split(["\xef\xbb\xbfa\n"], { engine, dropBom: true, offset: 5 })).toEqual(["\xef\xbb\xbfa"]);
   });
 
-  it.each(["|", "\0", "\r\n", "##", "#a#"])("splits by %j wherever the input is cut", (delimiter) => {
+  it.each(["|", "\0", "\r\n", "##", "#a#"])("splits by %j at any chunk boundary", (delimiter) => {
     const text = ["one", "two#", "a", "", "a longer record, of more than sixteen bytes", "end"].join(delimiter);
-    const want = text.split(delimiter);
+    const expected = text.split(delimiter);
     for (let at = 0; at <= text.length; at++) {
-      expect(split([text.slice(0, at), text.slice(at)], { engine, delimiter: bytes(delimiter) })).toEqual(want);
+      expect(split([text.slice(0, at), text.slice(at)], { engine, delimiter: bytes(delimiter) })).toEqual(expected);
     }
-    expect(split([...text], { engine, delimiter: bytes(delimiter) })).toEqual(want);
+    expect(split([...text], { engine, delimiter: bytes(delimiter) })).toEqual(expected);
   });
 
   it("takes the first delimiter of several that overlap", () => {
@@ -118,14 +118,14 @@ describe.each(ENGINES)("slabs of a splitter (%s)", (engine) => {
   it("report a resumable offset after each record", () => {
     const text = "one\r\n\r\ntwo\n\nthree\r\r\nfour";
     const options = { engine, dropCr: true, skipEmpty: true };
-    const want = split([text], options);
-    expect(want).toEqual(["one", "two", "three\r", "four"]);
+    const expected = split([text], options);
+    expect(expected).toEqual(["one", "two", "three\r", "four"]);
     const offsets = readAll(new RecordSplitter(options), [bytes(text)]).slabs.flatMap((slab) =>
       Array.from(slab.starts, (_, i) => slab.offsetAfter(i)),
     );
     expect(offsets).toEqual([5, 11, 20, 24]);
     offsets.forEach((offset, i) => {
-      expect(split([text.slice(offset)], { ...options, offset })).toEqual(want.slice(i + 1));
+      expect(split([text.slice(offset)], { ...options, offset })).toEqual(expected.slice(i + 1));
     });
   });
 
@@ -145,11 +145,11 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
   const MIB = 1024 * 1024;
 
   it("stop the reader by default, after the preceding records", () => {
-    const { slabs, fault } = readAll(new RecordSplitter({ engine, maxRecordBytes: 5 }), [
+    const { slabs, failure } = readAll(new RecordSplitter({ engine, maxRecordBytes: 5 }), [
       bytes("a\n12345\n123456\nb\n"),
     ]);
     expect(slabs.flatMap(recordsOf)).toEqual(["a", "12345"]);
-    expect(fault).toMatchObject({ kind: "record_too_long", offset: 8, limit: 5 });
+    expect(failure).toMatchObject({ kind: "record_too_long", offset: 8, limit: 5 });
   });
 
   it.each([
@@ -168,20 +168,21 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
     expect("123456".startsWith(slabs[1]!.oversize!.head.toString())).toBe(true);
   });
 
-  it("do not affect other records or unbound memory", () => {
+  it("do not affect other records, and memory stays bounded", () => {
     const line = (size: number, letter: string) => letter.repeat(size);
     const text = [line(10, "a"), line(3 * MIB, "b"), line(20 * MIB, "c"), line(10, "d"), line(9 * MIB, "e")].join("\n");
     const input = bytes(text);
     const reader = new RecordSplitter({ engine, maxRecordBytes: 8 * MIB, onOversize: "report" });
-    const got: string[] = [];
-    let most = 0;
+    const actual: string[] = [];
+    let maxPending = 0;
     const take = (): void => {
       for (let slab = reader.take(100); slab !== undefined; slab = reader.take(100)) {
         for (let i = 0; i < slab.count; i++)
-          got.push(`${slab.bytes[slab.starts[i]!]} ${slab.ends[i]! - slab.starts[i]!}`);
-        if (slab.oversize) got.push(`${slab.oversize.head.length} of ${slab.oversize.size} at ${slab.oversize.offset}`);
+          actual.push(`${slab.bytes[slab.starts[i]!]} ${slab.ends[i]! - slab.starts[i]!}`);
+        if (slab.oversize)
+          actual.push(`${slab.oversize.head.length} of ${slab.oversize.size} at ${slab.oversize.offset}`);
       }
-      most = Math.max(most, reader.pending);
+      maxPending = Math.max(maxPending, reader.pending);
     };
     for (let at = 0; at < input.length; at += MIB) {
       reader.feed(Buffer.from(input.subarray(at, at + MIB)));
@@ -189,14 +190,14 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
     }
     reader.end();
     take();
-    expect(got).toEqual([
+    expect(actual).toEqual([
       "97 10",
       `98 ${3 * MIB}`,
       `1024 of ${20 * MIB} at ${3 * MIB + 12}`,
       "100 10",
       `1024 of ${9 * MIB} at ${23 * MIB + 24}`,
     ]);
-    expect(most).toBeLessThanOrEqual(9 * MIB);
+    expect(maxPending).toBeLessThanOrEqual(9 * MIB);
     expect(reader.offset).toBe(input.length);
   });
 });

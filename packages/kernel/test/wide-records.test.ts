@@ -4,14 +4,14 @@ import { FirstRecord, SeparatorScan } from "../src/csv-header.ts";
 import { JsonToCsv } from "../src/json-to-csv.ts";
 
 /** Wraps an array to count element reads. */
-function counting<T extends object>(target: T): { readonly seen: T; reads: number } {
-  const counter = { seen: target, reads: 0 };
-  counter.seen = new Proxy(target, {
+function counting<T extends object>(target: T): { readonly proxy: T; reads: number } {
+  const counter = { proxy: target, reads: 0 };
+  counter.proxy = new Proxy(target, {
     get(whole, key) {
       if (typeof key === "string" && /^\d+$/.test(key)) counter.reads++;
       const value: unknown = Reflect.get(whole, key, whole);
-      // The methods that are used give the bytes themselves, where they begin at 0.
-      return key === "subarray" ? () => counter.seen : value;
+      // The code under test only calls subarray(0), so return the proxy itself.
+      return key === "subarray" ? () => counter.proxy : value;
     },
   });
   return counter;
@@ -21,12 +21,12 @@ describe("a first record that arrives in many pieces", () => {
   const text = Buffer.from(`${Array.from({ length: 2000 }, (_, i) => `column ${i}`).join(";")}\n`);
   const dialect = resolveDialect({ separator: 59 });
 
-  /** Reads in all calls when the bytes come in pieces of this size. */
+  /** The total number of reads when the input arrives in chunks of this size. */
   function readsOf(scan: (bytes: Buffer) => unknown, piece: number): number {
     let reads = 0;
     for (let end = piece; ; end += piece) {
       const bytes = counting(text.subarray(0, Math.min(end, text.length)));
-      const found = scan(bytes.seen);
+      const found = scan(bytes.proxy);
       reads += bytes.reads;
       if (found !== undefined) return reads;
     }
@@ -54,11 +54,11 @@ describe("an object for many columns", () => {
 
   it.each([
     ["lacks one", names.slice(1), undefined],
-    ["has another key behind them", [...names, "other"], "other"],
+    ["has an extra key at the end", [...names, "other"], "other"],
   ] as const)("that %s is compared with each of them a few times at most", (_, keys, unknown) => {
-    for (const mismatch of ["write", "refuse"] as const) {
+    for (const mismatch of ["write", "reject"] as const) {
       const columns = counting(names);
-      const writer = new JsonToCsv({ columns: columns.seen, mismatch });
+      const writer = new JsonToCsv({ columns: columns.proxy, mismatch });
       const bytes = object(keys);
       columns.reads = 0;
       const rows = writer.encode({ bytes, starts: Uint32Array.of(0), ends: Uint32Array.of(bytes.length), count: 1 });

@@ -2,13 +2,13 @@ import { formatPath, type Problem } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import { readConsumers } from "./consumers.ts";
 import { type NamedEndpoint, readPublishers } from "./publishers.ts";
-import { readRoutes, reportUnknownKeys, type WrittenRoute } from "./routes.ts";
+import { type RawRoute, readRoutes, reportUnknownKeys } from "./routes.ts";
 import { type AppSettings, readSettings } from "./settings.ts";
 import type { Path, SourceNode } from "./source-map.ts";
 
 export interface AppDocument {
   readonly settings: AppSettings;
-  readonly routes: readonly WrittenRoute[];
+  readonly routes: readonly RawRoute[];
   readonly publishers: readonly NamedEndpoint[];
   readonly problems: readonly Problem[];
 }
@@ -17,7 +17,7 @@ export interface AppDocument {
  * Splits a document into settings and routes. Routes may be under `routes`, top-level maps, the document itself, or
  * `consumers`. Errors are returned as problems.
  */
-export function readApp(document: unknown, place?: SourceNode): AppDocument {
+export function readApp(document: unknown, sourceNode?: SourceNode): AppDocument {
   const problems: Problem[] = [];
   const isEmpty = document === null || document === undefined;
   if (!isEmpty && !isMap(document)) {
@@ -31,9 +31,9 @@ export function readApp(document: unknown, place?: SourceNode): AppDocument {
   const { root, at } = isMap(document) ? unwrap(document, problems) : { root: {}, at: [] };
   const settings = readSettings(root, at, problems);
   const publishers = readPublishers(root["publishers"], [...at, "publishers"], problems);
-  const routes = readRoutes(root, at, problems, place);
-  for (const route of readConsumers(root["consumers"], [...at, "consumers"], publishers, problems, place)) {
-    const other = routes.find((one) => one.name === route.name);
+  const routes = readRoutes(root, at, problems, sourceNode);
+  for (const route of readConsumers(root["consumers"], [...at, "consumers"], publishers, problems, sourceNode)) {
+    const other = routes.find((item) => item.name === route.name);
     if (other) problems.push(duplicateRoute(route, other.path));
     else routes.push(route);
   }
@@ -41,7 +41,7 @@ export function readApp(document: unknown, place?: SourceNode): AppDocument {
   return { settings, routes, publishers, problems };
 }
 
-function duplicateRoute({ name, path }: WrittenRoute, first: Path): Problem {
+function duplicateRoute({ name, path }: RawRoute, first: Path): Problem {
   const message = `there are two routes called "${name}", the first at ${formatPath(first) || "the top level"}`;
   return { level: "error", code: "MQB_CONFIG_DUPLICATE_ROUTE", path, message, hint: "rename one of them" };
 }

@@ -23,7 +23,7 @@ export interface ConvertOptions {
 
 export interface Converted {
   readonly value: unknown;
-  readonly place: SourceNode;
+  readonly sourceNode: SourceNode;
   readonly problems: readonly DocumentProblem[];
   /** Names of all referenced variables. */
   readonly variables: ReadonlySet<string>;
@@ -34,7 +34,7 @@ export interface Converted {
 /** Limits alias expansion ("billion laughs"). */
 const MAX_VALUES = 100_000;
 const MAX_DEPTH = 100;
-const WHOLE = /^(?:[-+]?\d+|0o[0-7]+|0x[\da-fA-F]+)$/;
+const INTEGER = /^(?:[-+]?\d+|0o[0-7]+|0x[\da-fA-F]+)$/;
 
 /**
  * Converts parsed nodes to plain values with a source map and substitutes variables. A substituted value remains a
@@ -42,12 +42,12 @@ const WHOLE = /^(?:[-+]?\d+|0o[0-7]+|0x[\da-fA-F]+)$/;
  */
 export function convert(root: TextNode | undefined, source: IndexedText, options: ConvertOptions): Converted {
   const conversion = new Conversion(source, options);
-  const { value, place: written } = conversion.node(root, 0, [], []);
+  const { value, sourceNode: rootNode } = conversion.node(root, 0, [], []);
   const { discarded } = conversion;
-  const place = discarded.length === 0 ? written : { ...written, discarded };
+  const sourceNode = discarded.length === 0 ? rootNode : { ...rootNode, discarded };
   return {
     value,
-    place,
+    sourceNode,
     problems: conversion.problems,
     variables: conversion.variables,
     limitExceeded: conversion.limitExceeded,
@@ -56,7 +56,7 @@ export function convert(root: TextNode | undefined, source: IndexedText, options
 
 interface LocatedValue {
   readonly value: unknown;
-  readonly place: SourceNode;
+  readonly sourceNode: SourceNode;
 }
 
 class Conversion {
@@ -73,14 +73,14 @@ class Conversion {
     this.options = options;
   }
 
-  /** `around` is the fallback offset for an omitted value; `open` holds the ancestors of the node. */
-  node(node: TextNode | undefined, around: number, path: Path, open: readonly TextNode[]): LocatedValue {
-    const offset = node?.start === undefined ? around : this.origin(node.start);
+  /** `fallbackOffset` is the fallback offset for an omitted value; `ancestors` holds the ancestors of the node. */
+  node(node: TextNode | undefined, fallbackOffset: number, path: Path, ancestors: readonly TextNode[]): LocatedValue {
+    const offset = node?.start === undefined ? fallbackOffset : this.origin(node.start);
     const end = node?.end === undefined ? undefined : this.origin(node.end);
-    const leaf = (value: unknown): LocatedValue => ({ value, place: this.place(offset, end, NO_CHILDREN) });
+    const leaf = (value: unknown): LocatedValue => ({ value, sourceNode: this.locate(offset, end, NO_CHILDREN) });
     this.values += 1;
-    if (this.limitExceeded || this.values > MAX_VALUES || open.length > MAX_DEPTH) {
-      this.exceedLimit(offset, path, open.length > MAX_DEPTH);
+    if (this.limitExceeded || this.values > MAX_VALUES || ancestors.length > MAX_DEPTH) {
+      this.exceedLimit(offset, path, ancestors.length > MAX_DEPTH);
       return leaf(null);
     }
     if (node?.kind === "alias") {
@@ -91,42 +91,42 @@ class Conversion {
         this.report("MQB_CONFIG_SYNTAX", offset, path, "the alias refers to an undefined anchor", hint);
         return leaf(null);
       }
-      if (open.includes(target)) {
-        this.report("MQB_CONFIG_TOO_MUCH", offset, path, "an alias refers to its own ancestor");
+      if (ancestors.includes(target)) {
+        this.report("MQB_CONFIG_LIMIT_EXCEEDED", offset, path, "an alias refers to its own ancestor");
         return leaf(null);
       }
-      return this.node(target, offset, path, open);
+      return this.node(target, offset, path, ancestors);
     }
     if (node?.kind === "map") {
-      const { value, children } = this.map(node, offset, path, [...open, node]);
-      return { value, place: this.place(offset, end, children) };
+      const { value, children } = this.map(node, offset, path, [...ancestors, node]);
+      return { value, sourceNode: this.locate(offset, end, children) };
     }
     if (node?.kind === "list") {
       const items: LocatedValue[] = [];
       for (const item of node.items) {
         if (this.limitExceeded) break;
-        items.push(this.node(item, offset, [...path, items.length], [...open, node]));
+        items.push(this.node(item, offset, [...path, items.length], [...ancestors, node]));
       }
-      const children = new Map<string | number, SourceNode>(items.map((item, index) => [index, item.place]));
-      return { value: items.map((item) => item.value), place: this.place(offset, end, children) };
+      const children = new Map<string | number, SourceNode>(items.map((item, index) => [index, item.sourceNode]));
+      return { value: items.map((item) => item.value), sourceNode: this.locate(offset, end, children) };
     }
     if (!node) return leaf(null);
     if (typeof node.value === "number") return leaf(exactNumber(node.value, node.text));
     if (typeof node.value !== "string") return leaf(isPlainValue(node.value) ? node.value : node.text);
-    const { text, used, written } = this.substituted(node.value, offset, path);
+    const { text, used, written } = this.expand(node.value, offset, path);
     if (used.length === 0) return leaf(text);
     const variables = [...new Set(used.map(({ name }) => name))];
-    const filled = {
+    const substitution = {
       plain: node.isPlain,
       variables,
-      whole: text,
+      expanded: text,
       written: withoutDefaults(written),
       parts: used,
     };
-    return { value: text, place: { ...this.place(offset, end, NO_CHILDREN), filled } };
+    return { value: text, sourceNode: { ...this.locate(offset, end, NO_CHILDREN), substitution } };
   }
 
-  private place(value: number, end: number | undefined, children: SourceNode["children"]): SourceNode {
+  private locate(value: number, end: number | undefined, children: SourceNode["children"]): SourceNode {
     const { source } = this;
     return end === undefined ? { source, value, children } : { source, value, end, children };
   }
@@ -135,14 +135,14 @@ class Conversion {
     if (this.limitExceeded) return;
     this.limitExceeded = true;
     const what = tooDeep ? `values are nested more than ${MAX_DEPTH} deep` : `there are more than ${MAX_VALUES} values`;
-    this.report("MQB_CONFIG_TOO_MUCH", offset, path, what, "anchors and aliases count each time they are used");
+    this.report("MQB_CONFIG_LIMIT_EXCEEDED", offset, path, what, "anchors and aliases count each time they are used");
   }
 
   private map(
     { pairs }: TextMap,
     offset: number,
     path: Path,
-    open: readonly TextNode[],
+    ancestors: readonly TextNode[],
   ): { value: Record<string, unknown>; children: Map<string | number, SourceNode> } {
     const value: Record<string, unknown> = {};
     const children = new Map<string | number, SourceNode>();
@@ -151,55 +151,60 @@ class Conversion {
       if (this.limitExceeded) break;
       const keyOffset = pair.key?.start === undefined ? offset : this.origin(pair.key.start);
       if (isMergeKey(pair)) {
-        merged.push(...this.merged(pair, keyOffset, path, open));
+        merged.push(...this.merged(pair, keyOffset, path, ancestors));
         continue;
       }
       const found = this.key(pair.key, keyOffset, path);
       const key = found?.key;
-      const item = this.node(pair.value, keyOffset, key === undefined ? path : [...path, key], open);
+      const item = this.node(pair.value, keyOffset, key === undefined ? path : [...path, key], ancestors);
       if (found === undefined || key === undefined) {
-        this.discarded.push(item.place);
+        this.discarded.push(item.sourceNode);
         continue;
       }
       if (Object.hasOwn(value, key)) {
         const { line } = locationAt(this.source, children.get(key)!.key!);
         const isRoute = isRouteAt(path, item.value);
-        const shown = found.filled?.written ?? key;
+        const displayKey = found.substitution?.written ?? key;
         const message = isRoute
-          ? `the route "${shown}" is written twice, first on line ${line}`
-          : `the key "${shown}" is written twice in one map, first on line ${line}`;
+          ? `the route "${displayKey}" is written twice, first on line ${line}`
+          : `the key "${displayKey}" is written twice in one map, first on line ${line}`;
         const hint = `${isRoute ? "rename" : "remove"} one of them`;
-        this.discarded.push(item.place);
-        this.report("MQB_CONFIG_DUPLICATE_KEY", keyOffset, [...path, shown], message, hint);
+        this.discarded.push(item.sourceNode);
+        this.report("MQB_CONFIG_DUPLICATE_KEY", keyOffset, [...path, displayKey], message, hint);
         continue;
       }
       value[key] = item.value;
-      const { filled } = found;
-      children.set(key, { ...item.place, key: keyOffset, ...(filled ? { filledKey: filled } : {}) });
+      const { substitution } = found;
+      children.set(key, {
+        ...item.sourceNode,
+        key: keyOffset,
+        ...(substitution ? { keySubstitution: substitution } : {}),
+      });
     }
-    for (const one of merged) {
-      for (const [key, item] of Object.entries(one.value as Record<string, unknown>)) {
+    for (const mergedMap of merged) {
+      for (const [key, item] of Object.entries(mergedMap.value as Record<string, unknown>)) {
         if (Object.hasOwn(value, key)) {
-          this.discarded.push(one.place.children.get(key)!);
+          this.discarded.push(mergedMap.sourceNode.children.get(key)!);
           continue;
         }
         value[key] = item;
-        children.set(key, one.place.children.get(key)!);
+        children.set(key, mergedMap.sourceNode.children.get(key)!);
       }
     }
     return { value, children };
   }
 
   /** The maps merged by `<<`. Earlier maps take precedence over later ones, and the map's own keys over all of them. */
-  private merged({ value }: TextPair, offset: number, path: Path, open: readonly TextNode[]): LocatedValue[] {
+  private merged({ value }: TextPair, offset: number, path: Path, ancestors: readonly TextNode[]): LocatedValue[] {
     const nodes = value?.kind === "list" ? value.items : [value];
     const maps: LocatedValue[] = [];
     for (const node of nodes) {
       if (this.limitExceeded) break;
-      const placed = this.node(node, offset, [...path, "<<"], open);
-      if (typeof placed.value === "object" && placed.value !== null && !Array.isArray(placed.value)) maps.push(placed);
+      const located = this.node(node, offset, [...path, "<<"], ancestors);
+      if (typeof located.value === "object" && located.value !== null && !Array.isArray(located.value))
+        maps.push(located);
       else if (!this.limitExceeded) {
-        this.discarded.push(placed.place);
+        this.discarded.push(located.sourceNode);
         this.report("MQB_CONFIG_TYPE", offset, [...path, "<<"], "<< takes a map, or a list of maps");
       }
     }
@@ -210,23 +215,23 @@ class Conversion {
     node: TextNode | undefined,
     offset: number,
     path: Path,
-  ): { readonly key: string; readonly filled?: SubstitutedText } | undefined {
+  ): { readonly key: string; readonly substitution?: SubstitutedText } | undefined {
     if (!node) return { key: "null" };
     if (node.kind !== "scalar") {
       this.report("MQB_CONFIG_TYPE", offset, path, "a key must be a plain value, not a list or a map");
       return undefined;
     }
-    const { text, used, written } = this.substituted(node.text, offset, path);
+    const { text, used, written } = this.expand(node.text, offset, path);
     const key = text || (node.value === null ? "null" : node.text);
     if (key !== "__proto__")
       return used.length === 0
         ? { key }
-        : { key, filled: { whole: key, written: withoutDefaults(written), parts: used } };
+        : { key, substitution: { expanded: key, written: withoutDefaults(written), parts: used } };
     this.report("MQB_CONFIG_TYPE", offset, path, "a key cannot be called __proto__");
     return undefined;
   }
 
-  private substituted(
+  private expand(
     text: string,
     offset: number,
     path: Path,
@@ -262,8 +267,8 @@ class Conversion {
 
 /** A map with an input or an output at the top level or under `routes`. */
 function isRouteAt(path: Path, value: unknown): boolean {
-  const isThere = path.length === 0 || path.at(-1) === "routes" || (path.length === 1 && path[0] === "config");
-  return isThere && isMap(value) && (Object.hasOwn(value, "input") || Object.hasOwn(value, "output"));
+  const isRoutePosition = path.length === 0 || path.at(-1) === "routes" || (path.length === 1 && path[0] === "config");
+  return isRoutePosition && isMap(value) && (Object.hasOwn(value, "input") || Object.hasOwn(value, "output"));
 }
 
 function isMergeKey({ key }: TextPair): boolean {
@@ -276,6 +281,6 @@ function isPlainValue(value: unknown): boolean {
 
 /** Parses large integers as bigints so that no digit is lost. */
 function exactNumber(value: number, written: string): number | bigint {
-  if (Number.isSafeInteger(value) || !WHOLE.test(written)) return value;
+  if (Number.isSafeInteger(value) || !INTEGER.test(written)) return value;
   return parseInteger(written);
 }

@@ -8,9 +8,9 @@ export interface Range {
   readonly end: number;
 }
 
-const SECRET = "…";
+const ELLIPSIS = "…";
 /** Maximum characters shown on each side of the problem. */
-const AROUND = 500;
+const CONTEXT_CHARS = 500;
 /** Matches a key at the start of a line. */
 const LEADING_KEY = /^\s*(?:-\s+)*(?:"[^"\n]*"|'[^'\n]*'|[\w.-]+)\s*:(?=\s|$)/;
 /** Matches anything except whitespace and YAML punctuation. */
@@ -28,14 +28,16 @@ export function createExcerpts(hidden: () => readonly Range[]): (problem: Docume
     bySource ??= rangesBySource(hidden());
     const { lines } = "lines" in source ? (source as IndexedText) : indexLines(source);
     const start = lines[line - 1]!;
-    const whole = source.text.slice(start, lines[line]).replace(/\r?\n$/, "");
-    const cut = Math.max(0, offset - start - AROUND);
-    const text = whole.slice(cut, offset - start + AROUND);
+    const fullLine = source.text.slice(start, lines[line]).replace(/\r?\n$/, "");
+    const skipped = Math.max(0, offset - start - CONTEXT_CHARS);
+    const text = fullLine.slice(skipped, offset - start + CONTEXT_CHARS);
     const ranges = bySource.get(source.name);
-    const parts = ranges ? within(ranges, start + cut, start + cut + text.length) : valuesOf(text, cut === 0);
-    const { line: shown, column, length } = excerptOf(text, parts, offset - start - cut);
-    const [before, behind] = [cut > 0 ? SECRET : "", cut + text.length < whole.length ? SECRET : ""];
-    return { ...problem, excerpt: { line: before + shown + behind, column: column + before.length, length } };
+    const parts = ranges
+      ? within(ranges, start + skipped, start + skipped + text.length)
+      : valuesOf(text, skipped === 0);
+    const { line: masked, column, length } = excerptOf(text, parts, offset - start - skipped);
+    const [before, after] = [skipped > 0 ? ELLIPSIS : "", skipped + text.length < fullLine.length ? ELLIPSIS : ""];
+    return { ...problem, excerpt: { line: before + masked + after, column: column + before.length, length } };
   };
 }
 
@@ -47,29 +49,29 @@ function rangesBySource(hidden: readonly Range[]): ReadonlyMap<string, readonly 
     else bySource.set(range.source.name, [range]);
   }
   // Aliases produce duplicate ranges.
-  const once = (ranges: Range[]): Range[] =>
+  const deduplicate = (ranges: Range[]): Range[] =>
     ranges
       .sort((a, b) => a.start - b.start || b.end - a.end)
       .filter(({ start }, at) => start !== ranges[at - 1]?.start);
-  return new Map([...bySource].map(([name, ranges]) => [name, once(ranges)]));
+  return new Map([...bySource].map(([name, ranges]) => [name, deduplicate(ranges)]));
 }
 
 /** The ranges of all scalar values in a source map. */
 export function textLeaves(root: SourceNode): Range[] {
   const ranges: Range[] = [];
-  const open = [root, ...(root.discarded ?? [])];
-  for (let place = open.pop(); place; place = open.pop()) {
-    if (place.children.size > 0) open.push(...place.children.values());
-    else if (place.end !== undefined && isText(place.source))
-      ranges.push({ source: place.source, start: place.value, end: place.end });
+  const stack = [root, ...(root.discarded ?? [])];
+  for (let sourceNode = stack.pop(); sourceNode; sourceNode = stack.pop()) {
+    if (sourceNode.children.size > 0) stack.push(...sourceNode.children.values());
+    else if (sourceNode.end !== undefined && isText(sourceNode.source))
+      ranges.push({ source: sourceNode.source, start: sourceNode.value, end: sourceNode.end });
   }
   return ranges;
 }
 
-type Part = readonly [start: number, end: number];
+type Span = readonly [start: number, end: number];
 
 /** The parts of a line covered by the sorted ranges, relative to the start of the line. */
-function within(ranges: readonly Range[], start: number, end: number): Part[] {
+function within(ranges: readonly Range[], start: number, end: number): Span[] {
   let low = 0;
   let high = ranges.length;
   while (low < high) {
@@ -77,7 +79,7 @@ function within(ranges: readonly Range[], start: number, end: number): Part[] {
     if (ranges[middle]!.start < end) low = middle + 1;
     else high = middle;
   }
-  const parts: Part[] = [];
+  const parts: Span[] = [];
   for (let at = low - 1; at >= 0; at--) {
     const range = ranges[at]!;
     if (range.end > start) parts.push([Math.max(0, range.start - start), Math.min(range.end, end) - start]);
@@ -87,27 +89,27 @@ function within(ranges: readonly Range[], start: number, end: number): Part[] {
   return parts.reverse();
 }
 
-function valuesOf(line: string, isWhole: boolean): Part[] {
-  const key = isWhole ? (LEADING_KEY.exec(line)?.[0].length ?? 0) : 0;
+function valuesOf(line: string, isLineStart: boolean): Span[] {
+  const key = isLineStart ? (LEADING_KEY.exec(line)?.[0].length ?? 0) : 0;
   return [...line.slice(key).matchAll(WORD)].map(({ index, 0: word }) => [key + index, key + index + word.length]);
 }
 
-function excerptOf(line: string, hidden: readonly Part[], at: number): Excerpt {
-  let shown = "";
+function excerptOf(line: string, hidden: readonly Span[], at: number): Excerpt {
+  let masked = "";
   let column = at;
   let length = lengthAt(line, at);
   let from = 0;
   for (const [start, end] of hidden) {
     if (start < from || end <= start) continue;
-    shown += line.slice(from, start);
+    masked += line.slice(from, start);
     if (at >= start && at < end) {
-      column = shown.length;
-      length = SECRET.length;
-    } else if (at >= end) column -= end - start - SECRET.length;
-    shown += SECRET;
+      column = masked.length;
+      length = ELLIPSIS.length;
+    } else if (at >= end) column -= end - start - ELLIPSIS.length;
+    masked += ELLIPSIS;
     from = end;
   }
-  return { line: shown + line.slice(from), column: Math.max(0, column), length };
+  return { line: masked + line.slice(from), column: Math.max(0, column), length };
 }
 
 /** The length of the key, value or symbol at an offset. */

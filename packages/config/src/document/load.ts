@@ -10,24 +10,24 @@ import { override } from "./override.ts";
 import { parseText } from "./parse.ts";
 import { type DocumentProblem, inDocumentOrder } from "./problem.ts";
 import type { NamedEndpoint } from "./publishers.ts";
-import type { WrittenRoute } from "./routes.ts";
+import type { RawRoute } from "./routes.ts";
 import type { AppSettings } from "./settings.ts";
 import { locate, NO_CHILDREN, type Source, type SourceNode, type SourceText, type SourceValue } from "./source-map.ts";
 
 /** A parsed configuration with variables substituted. Its routes are not validated yet. */
 export interface Configuration {
   readonly settings: AppSettings;
-  readonly routes: readonly WrittenRoute[];
+  readonly routes: readonly RawRoute[];
   /** Named endpoints for `ref`. */
   readonly publishers: readonly NamedEndpoint[];
   /** The whole document as plain values. Substituted values are still strings. */
   readonly document: unknown;
   /** The source map of the merged document. */
-  readonly place: SourceNode;
+  readonly sourceMap: SourceNode;
   /** Whether any value contains a substituted variable. */
-  readonly hasFilled: boolean;
+  readonly hasSubstitutions: boolean;
   /** The source map of each source, including values that later sources override. */
-  readonly texts: readonly SourceNode[];
+  readonly sourceMaps: readonly SourceNode[];
   /** Syntax and top-level problems. If any is an error, `routes` may be incomplete. */
   readonly problems: readonly DocumentProblem[];
   /** In ascending order of precedence. Override variables come last. */
@@ -69,20 +69,20 @@ export function loadConfiguration(
   const problems: DocumentProblem[] = [];
   const referenced = new Set<string>();
   const trees: SourceNode[] = [];
-  let document: LocatedValue = { value: undefined, place: NOWHERE };
+  let document: LocatedValue = { value: undefined, sourceNode: EMPTY_SOURCE_MAP };
   for (const source of sources) {
     const parsed = "text" in source ? parseText(source, environment) : locateValue(source);
     problems.push(...parsed.problems);
-    trees.push(parsed.place);
+    trees.push(parsed.sourceNode);
     for (const name of parsed.variables) referenced.add(name);
     // An empty source contributes no values but still serves as the location of problems.
-    if (document.place === NOWHERE) document = { ...document, place: parsed.place };
-    document = overlay(document, { value: parsed.value ?? undefined, place: parsed.place });
+    if (document.sourceNode === EMPTY_SOURCE_MAP) document = { ...document, sourceNode: parsed.sourceNode };
+    document = overlay(document, { value: parsed.value ?? undefined, sourceNode: parsed.sourceNode });
   }
   const overridden = override(document, environment, referenced);
-  const { value, place } = overridden;
-  const app = readApp(value, place);
-  const located = app.problems.map((problem) => ({ ...problem, at: locate(place, problem.path) }));
+  const { value, sourceNode } = overridden;
+  const app = readApp(value, sourceNode);
+  const located = app.problems.map((problem) => ({ ...problem, at: locate(sourceNode, problem.path) }));
   const all = [...sources, ...overridden.sources];
   const found = inDocumentOrder([...problems, ...overridden.problems, ...located], all);
   return {
@@ -90,16 +90,16 @@ export function loadConfiguration(
     routes: app.routes,
     publishers: app.publishers,
     document: value,
-    place,
-    hasFilled: referenced.size > 0 || overridden.sources.length > 0,
-    texts: trees,
+    sourceMap: sourceNode,
+    hasSubstitutions: referenced.size > 0 || overridden.sources.length > 0,
+    sourceMaps: trees,
     problems: found.map(createExcerpts(() => trees.flatMap(textLeaves))),
     sources: all,
-    secrets: referenced.size === 0 ? [] : variableSecrets(value, place, environment),
+    secrets: referenced.size === 0 ? [] : variableSecrets(value, sourceNode, environment),
   };
 }
 
-const NOWHERE: SourceNode = {
+const EMPTY_SOURCE_MAP: SourceNode = {
   source: { name: "(no configuration)", text: "", format: "yaml" },
   value: 0,
   children: NO_CHILDREN,

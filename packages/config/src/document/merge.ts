@@ -4,23 +4,23 @@ import type { SourceNode } from "./source-map.ts";
 /** A value with its source map. */
 export interface LocatedValue {
   readonly value: unknown;
-  readonly place: SourceNode;
+  readonly sourceNode: SourceNode;
 }
 
 /** Merges two documents. Maps are merged recursively; other values are replaced. */
-export function overlay(below: LocatedValue, above: LocatedValue): LocatedValue {
-  if (above.value === undefined) return below;
-  if (!isMap(below.value) || !isMap(above.value)) return above;
-  const value: Record<string, unknown> = { ...below.value };
-  const children = new Map(below.place.children);
-  for (const [key, item] of Object.entries(above.value)) {
-    const place = above.place.children.get(key)!;
+export function overlay(base: LocatedValue, overrides: LocatedValue): LocatedValue {
+  if (overrides.value === undefined) return base;
+  if (!isMap(base.value) || !isMap(overrides.value)) return overrides;
+  const value: Record<string, unknown> = { ...base.value };
+  const children = new Map(base.sourceNode.children);
+  for (const [key, item] of Object.entries(overrides.value)) {
+    const sourceNode = overrides.sourceNode.children.get(key)!;
     const before = children.get(key);
     const merged = before
-      ? overlay({ value: value[key], place: before }, { value: item, place })
-      : { value: item, place };
+      ? overlay({ value: value[key], sourceNode: before }, { value: item, sourceNode })
+      : { value: item, sourceNode };
     value[key] = merged.value;
-    children.set(key, merged.place);
+    children.set(key, merged.sourceNode);
   }
-  return { value, place: { ...above.place, children } };
+  return { value, sourceNode: { ...overrides.sourceNode, children } };
 }

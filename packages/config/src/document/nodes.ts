@@ -6,12 +6,12 @@ import { type Document, isAlias, isCollection, isMap, isPair, isScalar, isSeq, t
  */
 export type TextNode = TextScalar | TextMap | TextList | TextAlias;
 
-interface Written {
+interface Span {
   readonly start?: number;
   readonly end?: number;
 }
 
-export interface TextScalar extends Written {
+export interface TextScalar extends Span {
   readonly kind: "scalar";
   /** The YAML 1.2 value: a string, number, boolean, null, or the result of a tag. */
   readonly value: unknown;
@@ -22,7 +22,7 @@ export interface TextScalar extends Written {
   readonly isQuoted: boolean;
 }
 
-export interface TextMap extends Written {
+export interface TextMap extends Span {
   readonly kind: "map";
   readonly pairs: readonly TextPair[];
 }
@@ -32,19 +32,19 @@ export interface TextPair {
   readonly value: TextNode | undefined;
 }
 
-export interface TextList extends Written {
+export interface TextList extends Span {
   readonly kind: "list";
   readonly items: readonly (TextNode | undefined)[];
 }
 
-export interface TextAlias extends Written {
+export interface TextAlias extends Span {
   readonly kind: "alias";
   /** The closest preceding node with that anchor. */
   readonly target: TextNode | undefined;
 }
 
 /** Deeper nodes are not visited, which bounds the call stack. The conversion rejects them. */
-const DEEPER_THAN_ALLOWED = 102;
+const MAX_VISITED_DEPTH = 102;
 
 /** Converts a YAML document to nodes with resolved aliases. */
 export function nodesOf(document: Document.Parsed): TextNode | undefined {
@@ -52,17 +52,17 @@ export function nodesOf(document: Document.Parsed): TextNode | undefined {
 
   const nodeOf = (node: unknown, depth: number): TextNode | undefined => {
     const range = (node as Node | null | undefined)?.range;
-    const place = range ? { start: range[0], end: range[1] } : {};
-    if (isAlias(node)) return { kind: "alias", target: anchors.get(node.source), ...place };
+    const span = range ? { start: range[0], end: range[1] } : {};
+    if (isAlias(node)) return { kind: "alias", target: anchors.get(node.source), ...span };
     // Register the anchor first, so that an alias inside the node resolves to it.
-    const kept = <T extends TextNode>(one: T): T => {
-      if ((isCollection(node) || isScalar(node)) && node.anchor !== undefined) anchors.set(node.anchor, one);
-      return one;
+    const withAnchor = <T extends TextNode>(anchored: T): T => {
+      if ((isCollection(node) || isScalar(node)) && node.anchor !== undefined) anchors.set(node.anchor, anchored);
+      return anchored;
     };
-    const isTooDeep = depth > DEEPER_THAN_ALLOWED;
+    const isTooDeep = depth > MAX_VISITED_DEPTH;
     if (isMap(node)) {
       const pairs: TextPair[] = [];
-      const map = kept({ kind: "map", pairs, ...place });
+      const map = withAnchor({ kind: "map", pairs, ...span });
       for (const pair of isTooDeep ? [] : (node.items as unknown[])) {
         if (isPair(pair)) pairs.push({ key: nodeOf(pair.key, depth + 1), value: nodeOf(pair.value, depth + 1) });
       }
@@ -70,7 +70,7 @@ export function nodesOf(document: Document.Parsed): TextNode | undefined {
     }
     if (isSeq(node)) {
       const items: (TextNode | undefined)[] = [];
-      const list = kept({ kind: "list", items, ...place });
+      const list = withAnchor({ kind: "list", items, ...span });
       for (const item of isTooDeep ? [] : node.items) items.push(nodeOf(item, depth + 1));
       return list;
     }
@@ -78,7 +78,7 @@ export function nodesOf(document: Document.Parsed): TextNode | undefined {
     const { value, source, type } = node;
     const isQuoted = type === Scalar.QUOTE_DOUBLE || type === Scalar.QUOTE_SINGLE;
     const text = typeof value === "string" ? value : (source ?? String(value ?? ""));
-    return kept({ kind: "scalar", value, text, isPlain: type === Scalar.PLAIN, isQuoted, ...place });
+    return withAnchor({ kind: "scalar", value, text, isPlain: type === Scalar.PLAIN, isQuoted, ...span });
   };
   return nodeOf(document.contents, 0);
 }

@@ -38,13 +38,13 @@ export function override(
       sources.push(source);
       result = setAt(result, found.path, leaf(source, environment[name]!), source);
     } else if (!referenced.has(name)) {
-      problems.push({ ...faultOf(found), at: locationAt(source, 0) });
+      problems.push({ ...toProblem(found), at: locationAt(source, 0) });
     }
   }
   return { ...result, problems, sources };
 }
 
-function faultOf(found: OverridePath): Problem {
+function toProblem(found: OverridePath): Problem {
   const base = { code: "MQB_CONFIG_OVERRIDE", path: [] };
   if ("ambiguous" in found) {
     const keys = found.ambiguous.map((key) => `"${key}"`).join(" and ");
@@ -62,24 +62,27 @@ function faultOf(found: OverridePath): Problem {
 
 function leaf(source: SourceVariable, text: string): LocatedValue {
   const written = `\${${source.name}}`;
-  const filled = { plain: true, variables: [], whole: text, written, parts: [{ name: source.name, text }] };
-  return { value: text, place: { source, key: 0, value: 0, children: NO_CHILDREN, filled } };
+  const substitution = { plain: true, variables: [], expanded: text, written, parts: [{ name: source.name, text }] };
+  return { value: text, sourceNode: { source, key: 0, value: 0, children: NO_CHILDREN, substitution } };
 }
 
-function setAt(below: LocatedValue, [part, ...rest]: Path, value: LocatedValue, source: SourceVariable): LocatedValue {
+function setAt(parent: LocatedValue, [part, ...rest]: Path, value: LocatedValue, source: SourceVariable): LocatedValue {
   if (part === undefined) return value;
-  const place: SourceNode = below.place;
-  const child = place.children.get(part) ?? { source, key: 0, value: 0, children: NO_CHILDREN };
+  const sourceNode: SourceNode = parent.sourceNode;
+  const child = sourceNode.children.get(part) ?? { source, key: 0, value: 0, children: NO_CHILDREN };
   if (typeof part === "number") {
-    const items = Array.isArray(below.value) ? [...(below.value as unknown[])] : [];
-    const inner = setAt({ value: items[part], place: child }, rest, value, source);
+    const items = Array.isArray(parent.value) ? [...(parent.value as unknown[])] : [];
+    const inner = setAt({ value: items[part], sourceNode: child }, rest, value, source);
     items[part] = inner.value;
-    return { value: items, place: { ...place, children: new Map(place.children).set(part, inner.place) } };
+    return {
+      value: items,
+      sourceNode: { ...sourceNode, children: new Map(sourceNode.children).set(part, inner.sourceNode) },
+    };
   }
-  const map = isMap(below.value) ? below.value : {};
-  const inner = setAt({ value: map[part], place: child }, rest, value, source);
+  const map = isMap(parent.value) ? parent.value : {};
+  const inner = setAt({ value: map[part], sourceNode: child }, rest, value, source);
   return {
     value: { ...map, [part]: inner.value },
-    place: { ...place, children: new Map(place.children).set(part, inner.place) },
+    sourceNode: { ...sourceNode, children: new Map(sourceNode.children).set(part, inner.sourceNode) },
   };
 }

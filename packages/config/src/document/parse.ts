@@ -18,7 +18,7 @@ import { substitute } from "./substitute.ts";
 export interface ParsedText {
   /** Absent when the text cannot be parsed. */
   readonly value?: unknown;
-  readonly place: SourceNode;
+  readonly sourceNode: SourceNode;
   readonly problems: readonly DocumentProblem[];
   /** Names of all referenced variables. */
   readonly variables: ReadonlySet<string>;
@@ -39,25 +39,25 @@ const MAX_TEXT = 1024 * 1024;
 const MAX_ERRORS = 50;
 
 /** Parses YAML 1.2 or JSON and substitutes variables. Errors are returned as problems. */
-export function parseText(written: SourceText, environment: Environment): ParsedText {
-  if (written.text.length > MAX_TEXT) return tooLong(written);
-  const source = indexLines(written);
+export function parseText(input: SourceText, environment: Environment): ParsedText {
+  if (input.text.length > MAX_TEXT) return tooLong(input);
+  const source = indexLines(input);
   const fromProcess = (name: string): string | undefined => environment[name];
-  const asWritten = parseYaml(source.text, source);
-  if (asWritten.errors.length === 0) {
-    const own = envVars(asWritten.root, fromProcess);
-    return finish(asWritten.root, source, { lookup: (name) => fromProcess(name) ?? own[name] });
+  const initial = parseYaml(source.text, source);
+  if (initial.errors.length === 0) {
+    const documentVars = envVars(initial.root, fromProcess);
+    return finish(initial.root, source, { lookup: (name) => fromProcess(name) ?? documentVars[name] });
   }
-  if (source.format === "json") return failed(source, asWritten.errors);
+  if (source.format === "json") return failed(source, initial.errors);
 
   // `{ path: ${FILE} }` is invalid YAML before substitution. Only the process environment applies here, because
   // `env_vars` is known only after parsing.
   const deferred = deferReferences(source.text, fromProcess);
-  if (deferred.text === source.text) return failed(source, asWritten.errors);
-  const again = parseYaml(deferred.text, source, deferred);
-  if (again.errors.length > 0) return failed(source, again.errors);
-  const own = envVars(again.root, fromProcess, deferred);
-  return finish(again.root, source, { lookup: (name) => fromProcess(name) ?? own[name], deferred });
+  if (deferred.text === source.text) return failed(source, initial.errors);
+  const retried = parseYaml(deferred.text, source, deferred);
+  if (retried.errors.length > 0) return failed(source, retried.errors);
+  const documentVars = envVars(retried.root, fromProcess, deferred);
+  return finish(retried.root, source, { lookup: (name) => fromProcess(name) ?? documentVars[name], deferred });
 }
 
 interface Parsed {
@@ -119,24 +119,26 @@ function describe(
   source: IndexedText,
   at: { readonly line: number },
 ): { code: string; message: string; hint?: string } {
-  const fault = { code: "MQB_CONFIG_SYNTAX" };
+  const base = { code: "MQB_CONFIG_SYNTAX" };
   if (code === "MULTIPLE_DOCS") {
     const hint = "remove the line ---, and put the routes into one map";
-    return { ...fault, message: "a second YAML document starts here, but only one is allowed", hint };
+    return { ...base, message: "a second YAML document starts here, but only one is allowed", hint };
   }
-  if (/call stack/.test(message)) return { code: "MQB_CONFIG_TOO_MUCH", message: "values are nested too deeply" };
+  if (/call stack/.test(message)) return { code: "MQB_CONFIG_LIMIT_EXCEEDED", message: "values are nested too deeply" };
   const line = source.text.slice(source.lines[at.line - 1], source.lines[at.line]);
-  const what = message.startsWith(COLON_IN_VALUE) ? 'the value holds ": ", which begins a map' : withoutQuotes(message);
-  const text = `${notWhat(source)}: ${what}`;
+  const what = message.startsWith(COLON_IN_VALUE)
+    ? 'the value holds ": ", which begins a map'
+    : withoutSourceText(message);
+  const text = `${syntaxPrefix(source)}: ${what}`;
   const reference = /\$\{[A-Za-z_]\w*[^}]*\}/.exec(line.slice(0, line.lastIndexOf("}") + 1))?.[0];
   if (reference !== undefined)
-    return { ...fault, message: text, hint: `put the value with ${nameOf(reference)} in quotes` };
+    return { ...base, message: text, hint: `put the value with ${withoutDefault(reference)} in quotes` };
   const hint = HINTS[code];
-  if (hint !== undefined) return { ...fault, message: text, hint };
-  return { ...fault, message: text };
+  if (hint !== undefined) return { ...base, message: text, hint };
+  return { ...base, message: text };
 }
 
-function notWhat({ format }: SourceText): string {
+function syntaxPrefix({ format }: SourceText): string {
   return `not ${format === "json" ? "JSON" : "YAML"}`;
 }
 
@@ -152,18 +154,18 @@ function unclosedQuote(document: Document.Parsed, source: IndexedText, deferred?
   if (start === undefined) return [];
   const offset = deferred?.origin(start) ?? start;
   const quote = source.text[offset];
-  const message = `${notWhat(source)}: the quote ${quote} that opens here is never closed`;
+  const message = `${syntaxPrefix(source)}: the quote ${quote} that opens here is never closed`;
   const at = locationAt(source, offset);
   return [{ level: "error", code: "MQB_CONFIG_SYNTAX", path: [], message, hint: `add the closing ${quote}`, at }];
 }
 
 /** A default may be a secret. */
-function nameOf(reference: string): string {
+function withoutDefault(reference: string): string {
   return reference.replace(/:-.*$/, ":-…}");
 }
 
 /** The parser quotes the offending text, which can contain a secret unknown to the redactor. */
-function withoutQuotes(message: string): string {
+function withoutSourceText(message: string): string {
   return message
     .replace(/(?<=\w): .*$/s, "")
     .replace(/(escape sequence|Unknown directive) .*$/s, "$1")
@@ -171,15 +173,15 @@ function withoutQuotes(message: string): string {
 }
 
 function finish(root: TextNode | undefined, source: IndexedText, options: ConvertOptions): ParsedText {
-  const { value, place, problems, variables, limitExceeded } = convert(root, source, options);
+  const { value, sourceNode, problems, variables, limitExceeded } = convert(root, source, options);
   // Not all values were inspected for secrets, so none may be shown.
   if (limitExceeded) return failed(source, problems);
-  if (problems.some((problem) => problem.level === "error")) return { place, problems, variables };
-  return { value, place, problems, variables };
+  if (problems.some((problem) => problem.level === "error")) return { sourceNode, problems, variables };
+  return { value, sourceNode, problems, variables };
 }
 
 function failed(source: IndexedText, problems: readonly DocumentProblem[]): ParsedText {
-  return { place: { source, value: 0, children: NO_CHILDREN }, problems, variables: new Set() };
+  return { sourceNode: { source, value: 0, children: NO_CHILDREN }, problems, variables: new Set() };
 }
 
 function tooLong({ name, format, text }: SourceText): ParsedText {
@@ -187,7 +189,7 @@ function tooLong({ name, format, text }: SourceText): ParsedText {
   const megabytes = (text.length / (1024 * 1024)).toFixed(1);
   const message = `the text has ${megabytes} million characters; a configuration has at most ${MAX_TEXT / (1024 * 1024)}`;
   const at = locationAt(source, 0);
-  return failed(source, [{ level: "error", code: "MQB_CONFIG_TOO_MUCH", path: [], message, at }]);
+  return failed(source, [{ level: "error", code: "MQB_CONFIG_LIMIT_EXCEEDED", path: [], message, at }]);
 }
 
 /** The document's `env_vars` as strings. They may reference the process environment. */

@@ -20,23 +20,23 @@ export function readPublishers(value: unknown, at: Path, problems: Problem[]): N
   const report = (code: string, path: Path, message: string, hint?: string): void => {
     problems.push({ level: "error", code, path, message, ...(hint === undefined ? {} : { hint }) });
   };
-  if (isMap(value)) return Object.entries(value).map(([name, one]) => readMapEntry(name, one, [...at, name]));
+  if (isMap(value)) return Object.entries(value).map(([name, item]) => readMapEntry(name, item, [...at, name]));
   if (!Array.isArray(value)) {
     report("MQB_CONFIG_TYPE", at, `"publishers" is a list of { name, endpoint }, or a map of endpoints by name`);
     return [];
   }
   const publishers: NamedEndpoint[] = [];
-  for (const [index, one] of value.entries()) {
+  for (const [index, item] of value.entries()) {
     const path = [...at, index];
-    if (!isMap(one)) {
+    if (!isMap(item)) {
       report("MQB_CONFIG_TYPE", path, `a publisher is a map with "name" and "endpoint"`);
       continue;
     }
-    for (const key of Object.keys(one)) {
+    for (const key of Object.keys(item)) {
       if (FIELDS.includes(key)) continue;
       report("MQB_CONFIG_UNKNOWN_FIELD", [...path, key], `a publisher has no field "${key}"`, suggest(key, FIELDS));
     }
-    const { name, id, endpoint } = one;
+    const { name, id, endpoint } = item;
     const label = toName(name) ?? toName(id);
     if (label === undefined) {
       report("MQB_CONFIG_MISSING", path, `a publisher needs the field "name"`);

@@ -4,7 +4,7 @@ import { APP_KEYS } from "./settings.ts";
 import { nearestNode, type Path, type SourceNode } from "./source-map.ts";
 
 /** A route before validation. */
-export interface WrittenRoute {
+export interface RawRoute {
   readonly name: string;
   /** The document path: `["routes", "orders"]`, or empty for a top-level route. */
   readonly path: Path;
@@ -18,7 +18,7 @@ export interface WrittenRoute {
 const BARE_ROUTE = "route";
 
 /** Converts a route-relative path to a document path. */
-export function documentPath(route: WrittenRoute, path: Path): Path {
+export function documentPath(route: RawRoute, path: Path): Path {
   const [side, ...rest] = path;
   const moved = side === "input" || side === "output" ? route.sides?.[side] : undefined;
   return moved ? [...moved, ...rest] : [...route.path, ...path];
@@ -28,15 +28,15 @@ export function readRoutes(
   root: Record<string, unknown>,
   at: Path,
   problems: Problem[],
-  place: SourceNode | undefined,
-): WrittenRoute[] {
-  const routes: WrittenRoute[] = [];
+  sourceNode: SourceNode | undefined,
+): RawRoute[] {
+  const routes: RawRoute[] = [];
   const add = (name: string, path: Path, value: unknown): void => {
     const other = routes.find((route) => route.name === name);
     if (other) {
       const message = `there are two routes called "${name}", the first at ${formatPath(other.path) || "the top level"}`;
       problems.push(error("MQB_CONFIG_DUPLICATE_ROUTE", path, message, "rename one of them"));
-    } else routes.push(readRoute(name, path, value, problems, place));
+    } else routes.push(readRoute(name, path, value, problems, sourceNode));
   };
 
   const listed = root["routes"];
@@ -61,7 +61,7 @@ export function reportUnknownKeys(
   root: Record<string, unknown>,
   at: Path,
   problems: Problem[],
-  routes: readonly WrittenRoute[],
+  routes: readonly RawRoute[],
 ): void {
   if (isRoute(root)) return;
   const known = [...APP_KEYS, "input", "output"];
@@ -82,7 +82,7 @@ export function reportUnknownKeys(
 /** Whether the key is a misspelling of `routes` and contains routes. */
 function isMisspelled(key: string, value: unknown): boolean {
   if (typeof value !== "object" || value === null || nearest(key, ["routes", "consumers"]) === undefined) return false;
-  return Object.values(value).some((one) => isMap(one) && (isRoute(one) || Object.hasOwn(one, "endpoint")));
+  return Object.values(value).some((item) => isMap(item) && (isRoute(item) || Object.hasOwn(item, "endpoint")));
 }
 
 function readRoute(
@@ -90,18 +90,18 @@ function readRoute(
   path: Path,
   value: unknown,
   problems: Problem[],
-  place: SourceNode | undefined,
-): WrittenRoute {
+  sourceNode: SourceNode | undefined,
+): RawRoute {
   if (!isMap(value)) return { name, path, enabled: true, config: value };
   const { enabled, ...config } = value;
-  return { name, path, enabled: readEnabled(enabled, [...path, "enabled"], problems, place), config };
+  return { name, path, enabled: readEnabled(enabled, [...path, "enabled"], problems, sourceNode), config };
 }
 
 /** Routes are enabled by default. */
-export function readEnabled(value: unknown, path: Path, problems: Problem[], place?: SourceNode): boolean {
+export function readEnabled(value: unknown, path: Path, problems: Problem[], sourceNode?: SourceNode): boolean {
   if (value === undefined || value === null || typeof value === "boolean") return value !== false;
-  const isFilled = place !== undefined && nearestNode(place, path).place.filled !== undefined;
-  if (isFilled && (value === "true" || value === "false" || value === "")) return value !== "false";
+  const isSubstituted = sourceNode !== undefined && nearestNode(sourceNode, path).sourceNode.substitution !== undefined;
+  if (isSubstituted && (value === "true" || value === "false" || value === "")) return value !== "false";
   problems.push(error("MQB_CONFIG_TYPE", path, `"enabled" must be true or false`));
   return true;
 }

@@ -44,7 +44,7 @@ export const SECURITY_MODES: readonly string[] = [
 ];
 
 /** mq-bridge settings that are accepted but have no effect, with the reason. */
-const INERT: Readonly<Record<string, string>> = {
+const IGNORED_SETTINGS: Readonly<Record<string, string>> = {
   history: "it belongs to the web UI",
   default_tab: "it belongs to the web UI",
   extract_secrets: "mqb never writes a configuration back",
@@ -56,20 +56,20 @@ export function readSettings(root: Record<string, unknown>, at: Path, problems: 
     const value = root[key];
     if (value === undefined || value === null) return "";
     if (typeof value === "string") return value;
-    problems.push(wrong("MQB_CONFIG_TYPE", [...at, key], `"${key}" takes a string`, "put it in quotes"));
+    problems.push(error("MQB_CONFIG_TYPE", [...at, key], `"${key}" takes a string`, "put it in quotes"));
     return "";
   };
   const logger = text("logger") || "plain";
   if (logger !== "plain" && logger !== "json") {
     const near = nearest(logger, ["plain", "json"]);
     const hint = near === undefined ? undefined : `did you mean "${near}"?`;
-    problems.push(wrong("MQB_CONFIG_VALUE", [...at, "logger"], `"logger" is plain or json, not "${logger}"`, hint));
+    problems.push(error("MQB_CONFIG_VALUE", [...at, "logger"], `"logger" is plain or json, not "${logger}"`, hint));
   }
   const logLevel = text("log_level") || "info";
   if (!parseFilter(logLevel)) {
     const message = `"log_level" takes ${LEVELS.join(", ")}, or a list such as info,kafka=debug, not "${logLevel}"`;
     const near = nearest(logLevel, LEVELS);
-    problems.push(wrong("MQB_CONFIG_VALUE", [...at, "log_level"], message, near && `did you mean "${near}"?`));
+    problems.push(error("MQB_CONFIG_VALUE", [...at, "log_level"], message, near && `did you mean "${near}"?`));
   }
   const services: Record<string, string> = {};
   for (const key of ["ui_addr", "metrics_addr"]) {
@@ -79,19 +79,19 @@ export function readSettings(root: Record<string, unknown>, at: Path, problems: 
   const { metrics_addr: metrics } = services;
   if (metrics !== undefined && !parseAddress(metrics)) {
     const message = `"metrics_addr" takes host:port, not "${metrics}"`;
-    problems.push(wrong("MQB_CONFIG_VALUE", [...at, "metrics_addr"], message, "e.g. 127.0.0.1:9090"));
+    problems.push(error("MQB_CONFIG_VALUE", [...at, "metrics_addr"], message, "e.g. 127.0.0.1:9090"));
   }
   checkEnvVars(root, at, problems);
   checkSecurity(root, at, problems);
-  for (const [key, why] of Object.entries(INERT)) {
+  for (const [key, reason] of Object.entries(IGNORED_SETTINGS)) {
     const value = root[key];
     const isEmpty = typeof value === "object" && value !== null && Object.keys(value).length === 0;
     if (value === undefined || value === null || value === "" || isEmpty) continue;
     problems.push({
       level: "note",
-      code: "MQB_CONFIG_INERT",
+      code: "MQB_CONFIG_NO_EFFECT",
       path: [...at, key],
-      message: `"${key}" has no effect: ${why}`,
+      message: `"${key}" has no effect: ${reason}`,
     });
   }
   return {
@@ -105,12 +105,12 @@ export function readSettings(root: Record<string, unknown>, at: Path, problems: 
 function readPlugins(value: unknown, at: Path, problems: Problem[]): string[] {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) {
-    problems.push(wrong("MQB_CONFIG_TYPE", at, `"plugins" is a list of packages or paths`, "write each as `- name`"));
+    problems.push(error("MQB_CONFIG_TYPE", at, `"plugins" is a list of packages or paths`, "write each as `- name`"));
     return [];
   }
-  return value.filter((one, index): one is string => {
-    if (typeof one === "string" && one !== "") return true;
-    problems.push(wrong("MQB_CONFIG_TYPE", [...at, index], "a plugin is a package name or a path"));
+  return value.filter((item, index): item is string => {
+    if (typeof item === "string" && item !== "") return true;
+    problems.push(error("MQB_CONFIG_TYPE", [...at, index], "a plugin is a package name or a path"));
     return false;
   });
 }
@@ -120,12 +120,12 @@ function checkEnvVars(root: Record<string, unknown>, at: Path, problems: Problem
     const vars = root[key];
     if (vars === undefined || vars === null) continue;
     if (!isMap(vars)) {
-      problems.push(wrong("MQB_CONFIG_TYPE", [...at, key], `"${key}" is a map of variables by name`));
+      problems.push(error("MQB_CONFIG_TYPE", [...at, key], `"${key}" is a map of variables by name`));
       continue;
     }
     for (const [name, value] of Object.entries(vars)) {
       if (typeof value === "object" && value !== null)
-        problems.push(wrong("MQB_CONFIG_TYPE", [...at, key, name], "the value of a variable must be a string"));
+        problems.push(error("MQB_CONFIG_TYPE", [...at, key, name], "the value of a variable must be a string"));
     }
   }
 }
@@ -133,28 +133,29 @@ function checkEnvVars(root: Record<string, unknown>, at: Path, problems: Problem
 function checkSecurity(root: Record<string, unknown>, at: Path, problems: Problem[]): void {
   const security = root["config_security"];
   const mode = isMap(security) ? (security["mode"] ?? undefined) : undefined;
-  const place = [...at, "config_security"];
+  const securityPath = [...at, "config_security"];
   if (security !== undefined && security !== null && !isMap(security)) {
-    problems.push(wrong("MQB_CONFIG_TYPE", place, `"config_security" is a map with "mode"`));
+    problems.push(error("MQB_CONFIG_TYPE", securityPath, `"config_security" is a map with "mode"`));
   } else if (mode !== undefined && !SECURITY_MODES.includes(mode as string)) {
     const near = typeof mode === "string" ? nearest(mode, SECURITY_MODES) : undefined;
     const message = `"mode" of "config_security" takes ${SECURITY_MODES.join(", ")}`;
     const hint = near === undefined ? undefined : `did you mean "${near}"?`;
-    problems.push(wrong("MQB_CONFIG_VALUE", [...place, "mode"], message, hint));
+    problems.push(error("MQB_CONFIG_VALUE", [...securityPath, "mode"], message, hint));
   }
   const encrypted = root["encrypted_config"];
   if (encrypted === undefined || encrypted === null) return;
-  const shown = typeof mode === "string" && SECURITY_MODES.includes(mode) ? ` (config_security.mode is ${mode})` : "";
+  const modeSuffix =
+    typeof mode === "string" && SECURITY_MODES.includes(mode) ? ` (config_security.mode is ${mode})` : "";
   problems.push(
-    wrong(
+    error(
       "MQB_CONFIG_ENCRYPTED",
       [...at, "encrypted_config"],
-      `this configuration is encrypted${shown}, which mqb does not support`,
+      `this configuration is encrypted${modeSuffix}, which mqb does not support`,
       "open it in mq-bridge-app, set config_security.mode to unencrypted or balanced, save it, and give mqb that file",
     ),
   );
 }
 
-function wrong(code: string, path: Path, message: string, hint?: string): Problem {
+function error(code: string, path: Path, message: string, hint?: string): Problem {
   return { level: "error", code, path, message, ...(hint === undefined ? {} : { hint }) };
 }

@@ -32,15 +32,15 @@ export interface SourceNode {
   /** On the root only: values that are not part of the result, such as those of duplicate keys. */
   readonly discarded?: readonly SourceNode[];
   /** Set if the value contains substituted variables. The field's schema determines its type. */
-  readonly filled?: SubstitutedValue;
+  readonly substitution?: SubstitutedValue;
   /** Set if the member's key contains substituted variables. */
-  readonly filledKey?: SubstitutedText;
+  readonly keySubstitution?: SubstitutedText;
 }
 
 /** A string with substituted variables. */
 export interface SubstitutedText {
   /** The string after substitution. */
-  readonly whole: string;
+  readonly expanded: string;
   /** The string before substitution, without default values. */
   readonly written: string;
   readonly parts: readonly Substitution[];
@@ -86,27 +86,33 @@ export function indexLines(source: SourceText): IndexedText {
 
 /** The location of the key or value at `path`. A missing field is located at its closest existing ancestor. */
 export function locate(root: SourceNode, path: Path, what: "key" | "value" = "key"): Location {
-  const { place, found } = nearestNode(root, path);
-  return locationAt(place.source, what === "value" && found ? place.value : (place.key ?? place.value));
+  const { sourceNode, found } = nearestNode(root, path);
+  return locationAt(
+    sourceNode.source,
+    what === "value" && found ? sourceNode.value : (sourceNode.key ?? sourceNode.value),
+  );
 }
 
 /** The node at `path`, or its closest existing ancestor. */
-export function nearestNode(root: SourceNode, path: Path): { readonly place: SourceNode; readonly found: boolean } {
-  let place = root;
+export function nearestNode(
+  root: SourceNode,
+  path: Path,
+): { readonly sourceNode: SourceNode; readonly found: boolean } {
+  let sourceNode = root;
   for (const part of path) {
-    const child = place.children.get(part) ?? place.children.get(String(part));
-    if (!child) return { place, found: false };
-    place = child;
+    const child = sourceNode.children.get(part) ?? sourceNode.children.get(String(part));
+    if (!child) return { sourceNode, found: false };
+    sourceNode = child;
   }
-  return { place, found: true };
+  return { sourceNode, found: true };
 }
 
 /** A path for display, in which substituted keys appear as their variable references. */
 export function pathAsWritten(root: SourceNode, path: Path, isPublic: (key: string) => boolean): Path {
-  let place: SourceNode | undefined = root;
+  let sourceNode: SourceNode | undefined = root;
   return path.map((part) => {
-    place = place?.children.get(part) ?? place?.children.get(String(part));
-    return place?.filledKey && !isPublic(String(part)) ? place.filledKey.written : part;
+    sourceNode = sourceNode?.children.get(part) ?? sourceNode?.children.get(String(part));
+    return sourceNode?.keySubstitution && !isPublic(String(part)) ? sourceNode.keySubstitution.written : part;
   });
 }
 

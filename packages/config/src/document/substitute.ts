@@ -19,7 +19,7 @@ export interface Substituted {
 export function substitute(text: string, lookup: (name: string) => string | undefined): Substituted {
   const unknown: string[] = [];
   const used: Substitution[] = [];
-  const replaced = (written: string, braced?: string, fallback?: string, bare?: string): string => {
+  const replace = (written: string, braced?: string, fallback?: string, bare?: string): string => {
     if (written === "$$") return written;
     const name = (braced ?? bare)!;
     const value = lookup(name);
@@ -28,16 +28,16 @@ export function substitute(text: string, lookup: (name: string) => string | unde
       if (braced !== undefined) unknown.push(braced);
       return written;
     }
-    const put = isEmpty && fallback !== undefined ? fallback : value!;
-    used.push({ name, text: put });
-    return put;
+    const replacement = isEmpty && fallback !== undefined ? fallback : value!;
+    used.push({ name, text: replacement });
+    return replacement;
   };
   // Stop at the last brace. Unclosed references would otherwise take quadratic time.
   const end = text.lastIndexOf("}") + 1;
-  const head = text.slice(0, end).replace(REFERENCE, replaced);
+  const head = text.slice(0, end).replace(REFERENCE, replace);
   const tail = text
     .slice(end)
-    .replace(BARE_REFERENCE, (written, name?: string) => replaced(written, undefined, undefined, name));
+    .replace(BARE_REFERENCE, (written, name?: string) => replace(written, undefined, undefined, name));
   return { text: head + tail, used, unknown };
 }
 

@@ -1,7 +1,7 @@
 import type { JsonSchema } from "@mqb/core/plugin";
-import { alternatives, isMarked, typesOf } from "../json-schema.ts";
+import { alternatives, isMarkedSecret, typesOf } from "../json-schema.ts";
 
-const MARK = "x-mqb-";
+const ANNOTATION_PREFIX = "x-mqb-";
 const MAX_CACHED_MEMBERS = 1000;
 
 /** The values that a configuration field accepts, derived from its schema. */
@@ -16,52 +16,52 @@ export interface Field {
   readonly choices: readonly string[];
   readonly isSecret: boolean;
   /** The `x-mqb-…` annotations, keyed without the prefix. */
-  readonly marks: Readonly<Record<string, unknown>>;
+  readonly annotations: Readonly<Record<string, unknown>>;
   /** The default value, if any. */
   readonly fallback: unknown;
   /** Cache for `memberOf` and `entryOf`. */
   readonly inner: Map<string, Field | undefined>;
-  /** Cache for `membersMarked`. */
-  readonly marked: Map<string, readonly Marked[]>;
+  /** Cache for `annotatedMembers`. */
+  readonly annotatedCache: Map<string, readonly AnnotatedMember[]>;
 }
 
 /** A member name and the value of its annotation. */
-export type Marked = readonly [member: string, mark: unknown];
+export type AnnotatedMember = readonly [member: string, annotation: unknown];
 
 export function fieldOf(schema: JsonSchema, root: JsonSchema, isSecret = false): Field {
   const options = alternatives(schema, root);
   const types = new Set<string>();
   const choices: string[] = [];
-  let takesAnyText = false;
-  let takesAnything = options.length === 0;
+  let acceptsAnyString = false;
+  let acceptsAnything = options.length === 0;
   for (const option of options) {
     const own = typesOf(option);
-    if (own.length === 0) takesAnything = true;
+    if (own.length === 0) acceptsAnything = true;
     for (const type of own) types.add(type);
     const listed = option.enum ?? ("const" in option ? [option["const"]] : undefined);
-    if (listed) choices.push(...listed.filter((one): one is string => typeof one === "string"));
-    else if (own.includes("string")) takesAnyText = true;
+    if (listed) choices.push(...listed.filter((item): item is string => typeof item === "string"));
+    else if (own.includes("string")) acceptsAnyString = true;
   }
   return {
     options,
     root,
-    types: takesAnything ? new Set() : types,
-    choices: takesAnyText || takesAnything ? [] : choices,
+    types: acceptsAnything ? new Set() : types,
+    choices: acceptsAnyString || acceptsAnything ? [] : choices,
     // The annotation may be a sibling of `$ref`.
-    isSecret: isSecret || isMarked(schema) || options.some(isMarked),
-    marks: marksOf([...options, schema]),
+    isSecret: isSecret || isMarkedSecret(schema) || options.some(isMarkedSecret),
+    annotations: annotationsOf([...options, schema]),
     fallback: schema.default ?? options.find((option) => option.default !== undefined)?.default,
     inner: new Map(),
-    marked: new Map(),
+    annotatedCache: new Map(),
   };
 }
 
 /** The field of a map member, or undefined if no schema describes it. */
 export function memberOf(field: Field, key: string): Field | undefined {
-  return known(field, `.${key}`, () => makeMember(field, key));
+  return cached(field, `.${key}`, () => createMember(field, key));
 }
 
-function makeMember(field: Field, key: string): Field | undefined {
+function createMember(field: Field, key: string): Field | undefined {
   const schemas: JsonSchema[] = [];
   for (const option of field.options) {
     const own = option.properties && Object.hasOwn(option.properties, key) ? option.properties[key] : undefined;
@@ -69,22 +69,22 @@ function makeMember(field: Field, key: string): Field | undefined {
     if (own) schemas.push(own);
     else if (typeof others === "object" && others !== null) schemas.push(others as JsonSchema);
   }
-  return together(schemas, field);
+  return unionOf(schemas, field);
 }
 
 /** The field of the entries of a list. */
 export function entryOf(field: Field, index: number): Field | undefined {
   const hasPositions = field.options.some((option) => option["prefixItems"] !== undefined);
-  return known(field, hasPositions ? String(index) : "", () => makeEntry(field, index));
+  return cached(field, hasPositions ? String(index) : "", () => createEntry(field, index));
 }
 
-function makeEntry(field: Field, index: number): Field | undefined {
+function createEntry(field: Field, index: number): Field | undefined {
   const schemas = field.options.flatMap((option): readonly JsonSchema[] => {
     const prefix = option["prefixItems"] as readonly JsonSchema[] | undefined;
     const entry = prefix?.[index] ?? option.items;
     return entry ? [entry] : [];
   });
-  return together(schemas, field);
+  return unionOf(schemas, field);
 }
 
 /** The names of the declared properties. */
@@ -93,34 +93,34 @@ export function membersOf(field: Field): string[] {
 }
 
 /** The members annotated with `x-mqb-<name>`. */
-export function membersMarked({ options, marked }: Field, name: string): readonly Marked[] {
-  let found = marked.get(name);
+export function annotatedMembers({ options, annotatedCache }: Field, name: string): readonly AnnotatedMember[] {
+  let found = annotatedCache.get(name);
   if (!found) {
     const members = options.flatMap((option) => Object.entries(option.properties ?? {}));
-    found = members.flatMap(([member, schema]): Marked[] => {
-      const mark = schema[MARK + name];
-      return mark === undefined ? [] : [[member, mark]];
+    found = members.flatMap(([member, schema]): AnnotatedMember[] => {
+      const annotation = schema[ANNOTATION_PREFIX + name];
+      return annotation === undefined ? [] : [[member, annotation]];
     });
-    marked.set(name, found);
+    annotatedCache.set(name, found);
   }
   return found;
 }
 
-function known({ inner }: Field, key: string, make: () => Field | undefined): Field | undefined {
+function cached({ inner }: Field, key: string, create: () => Field | undefined): Field | undefined {
   // Bound the cache, because a map may have arbitrary keys.
-  if (inner.has(key) || inner.size > MAX_CACHED_MEMBERS) return inner.has(key) ? inner.get(key) : make();
-  const made = make();
-  inner.set(key, made);
-  return made;
+  if (inner.has(key) || inner.size > MAX_CACHED_MEMBERS) return inner.has(key) ? inner.get(key) : create();
+  const created = create();
+  inner.set(key, created);
+  return created;
 }
 
-function together(schemas: readonly JsonSchema[], { root, isSecret }: Field): Field | undefined {
+function unionOf(schemas: readonly JsonSchema[], { root, isSecret }: Field): Field | undefined {
   const [first, ...others] = schemas;
   if (!first) return undefined;
   return fieldOf(others.length === 0 ? first : { anyOf: schemas }, root, isSecret);
 }
 
-function marksOf(schemas: readonly JsonSchema[]): Readonly<Record<string, unknown>> {
-  const own = schemas.flatMap((schema) => Object.entries(schema).filter(([key]) => key.startsWith(MARK)));
-  return Object.fromEntries(own.map(([key, value]) => [key.slice(MARK.length), value]));
+function annotationsOf(schemas: readonly JsonSchema[]): Readonly<Record<string, unknown>> {
+  const own = schemas.flatMap((schema) => Object.entries(schema).filter(([key]) => key.startsWith(ANNOTATION_PREFIX)));
+  return Object.fromEntries(own.map(([key, value]) => [key.slice(ANNOTATION_PREFIX.length), value]));
 }

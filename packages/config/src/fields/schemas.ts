@@ -10,48 +10,49 @@ export interface Schemas {
 }
 
 export function createSchemas(): Schemas {
-  const made = new Map<ConfigSchema, JsonSchema>();
+  const generated = new Map<ConfigSchema, JsonSchema>();
   const fields = new Map<ConfigSchema, Field>();
-  const of = (schema: ConfigSchema): JsonSchema => once(made, schema, () => jsonSchemaOf(schema) ?? {});
-  return { of, field: (schema) => once(fields, schema, () => fieldOf(of(schema), of(schema))) };
+  const of = (schema: ConfigSchema): JsonSchema => memoize(generated, schema, () => jsonSchemaOf(schema) ?? {});
+  return { of, field: (schema) => memoize(fields, schema, () => fieldOf(of(schema), of(schema))) };
 }
 
 /** Wraps a registry so that each JSON Schema is generated once. Use it in a host that validates repeatedly. */
-export function withSchemasOnce(registry: Registry): Registry {
+export function withCachedSchemas(registry: Registry): Registry {
   const endpoints = new Map<string, ReturnType<Registry["endpoint"]>>();
   const middlewares = new Map<string, ReturnType<Registry["middleware"]>>();
   // Misses are not cached, because documents may contain arbitrary names.
   return {
     ...registry,
-    endpoint: (name) => endpoints.get(name) ?? keep(endpoints, name, withSchemaOnce(registry.endpoint(name))),
-    middleware: (name) => middlewares.get(name) ?? keep(middlewares, name, withSchemaOnce(registry.middleware(name))),
+    endpoint: (name) => endpoints.get(name) ?? cacheIfFound(endpoints, name, withCachedSchema(registry.endpoint(name))),
+    middleware: (name) =>
+      middlewares.get(name) ?? cacheIfFound(middlewares, name, withCachedSchema(registry.middleware(name))),
   };
 }
 
-function withSchemaOnce<D extends { readonly schema: ConfigSchema }>(
+function withCachedSchema<D extends { readonly schema: ConfigSchema }>(
   found: Registered<D> | undefined,
 ): Registered<D> | undefined {
   if (!found) return undefined;
   const standard = found.definition.schema["~standard"];
   const { jsonSchema } = standard;
   if (!jsonSchema) return found;
-  let made: Record<string, unknown> | undefined;
+  let generated: Record<string, unknown> | undefined;
   const input: typeof jsonSchema.input = (options) => {
-    made ??= jsonSchema.input(options);
-    return made;
+    generated ??= jsonSchema.input(options);
+    return generated;
   };
   const schema: ConfigSchema = { "~standard": { ...standard, jsonSchema: { input } } };
   return { ...found, definition: { ...found.definition, schema } };
 }
 
-function keep<V>(map: Map<string, V>, name: string, value: V | undefined): V | undefined {
+function cacheIfFound<V>(map: Map<string, V>, name: string, value: V | undefined): V | undefined {
   if (value !== undefined) map.set(name, value);
   return value;
 }
 
-function once<K, V>(map: Map<K, V>, key: K, make: () => V): V {
+function memoize<K, V>(map: Map<K, V>, key: K, create: () => V): V {
   if (map.has(key)) return map.get(key)!;
-  const value = make();
+  const value = create();
   map.set(key, value);
   return value;
 }

@@ -1,4 +1,4 @@
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const DURATIONS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const SIZES: Readonly<Record<string, number>> = {
   b: 1,
   kb: 1000,
@@ -10,26 +10,26 @@ const SIZES: Readonly<Record<string, number>> = {
 };
 
 /** The unit implied by the suffix of a field name. */
-const NAMED: readonly {
-  readonly end: RegExp;
+const FIELD_UNITS: readonly {
+  readonly suffix: RegExp;
   readonly unit: string;
-  readonly of: typeof UNITS;
-  readonly each: number;
+  readonly factors: typeof DURATIONS;
+  readonly divisor: number;
 }[] = [
-  { end: /_ms$/, unit: "milliseconds", of: UNITS, each: 1 },
-  { end: /_(?:secs?|seconds)$/, unit: "seconds", of: UNITS, each: 1000 },
-  { end: /_bytes$/, unit: "bytes", of: SIZES, each: 1 },
+  { suffix: /_ms$/, unit: "milliseconds", factors: DURATIONS, divisor: 1 },
+  { suffix: /_(?:secs?|seconds)$/, unit: "seconds", factors: DURATIONS, divisor: 1000 },
+  { suffix: /_bytes$/, unit: "bytes", factors: SIZES, divisor: 1 },
 ];
 
 /** Suggests the number to use instead of a value such as `30s`. Returns undefined if the value has no unit. */
 export function unitHint(text: string, field: string): string | undefined {
   const [, number, unit = ""] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text) ?? [];
   const short = unit.toLowerCase();
-  if (number === undefined || (UNITS[short] ?? SIZES[short]) === undefined) return undefined;
-  const named = NAMED.find(({ end }) => end.test(field));
-  const factor = named?.of[short];
-  if (!named) return "write the number alone";
-  const alone = `"${field}" is in ${named.unit}: write`;
-  const value = factor === undefined ? Number.NaN : (Number(number) * factor) / named.each;
-  return Number.isSafeInteger(value) ? `${alone} ${value}` : `${alone} the number alone`;
+  if (number === undefined || (DURATIONS[short] ?? SIZES[short]) === undefined) return undefined;
+  const fieldUnit = FIELD_UNITS.find(({ suffix }) => suffix.test(field));
+  const factor = fieldUnit?.factors[short];
+  if (!fieldUnit) return "write the number alone";
+  const prefix = `"${field}" is in ${fieldUnit.unit}: write`;
+  const value = factor === undefined ? Number.NaN : (Number(number) * factor) / fieldUnit.divisor;
+  return Number.isSafeInteger(value) ? `${prefix} ${value}` : `${prefix} the number alone`;
 }

@@ -6,7 +6,7 @@ import { entryOf, type Field, memberOf, membersOf } from "./field.ts";
 import type { Schemas } from "./schemas.ts";
 
 /** A value of an unvalidated route, with its schema information. */
-export interface Visited {
+export interface VisitedValue {
   /** Relative to the route. */
   readonly path: Path;
   readonly value: unknown;
@@ -21,9 +21,14 @@ export interface Visited {
 const MAX_DEPTH = 64;
 
 /** Visits every value of a route, valid or not: options, endpoints, middlewares and nested endpoints. */
-export function walkRoute(route: unknown, registry: Registry, schemas: Schemas, visit: (one: Visited) => void): void {
+export function walkRoute(
+  route: unknown,
+  registry: Registry,
+  schemas: Schemas,
+  visit: (visited: VisitedValue) => void,
+): void {
   if (!isMap(route)) return;
-  const walk = new Walk(registry, schemas, visit);
+  const walk = new RouteWalker(registry, schemas, visit);
   for (const [key, value] of Object.entries(route)) {
     if (key === "input" || key === "output") walk.endpoint(value, [key], isSecretName(key));
     else walk.value({ path: [key], value, isSecret: isSecretName(key) });
@@ -33,23 +38,23 @@ export function walkRoute(route: unknown, registry: Registry, schemas: Schemas, 
 /** A string in place of a map with secrets is probably a secret: `encryption: ${KEY}`. */
 function replacesSecretMap(value: unknown, field: Field | undefined): boolean {
   if (!field || typeof value === "object" || value === undefined || field.types.has(typeof value)) return false;
-  return field.types.has("object") && holdsSecrets(field, 0);
+  return field.types.has("object") && containsSecrets(field, 0);
 }
 
-function holdsSecrets(field: Field, depth: number): boolean {
+function containsSecrets(field: Field, depth: number): boolean {
   if (depth > 4) return false;
   return membersOf(field).some((name) => {
     const member = memberOf(field, name);
-    return isSecretName(name) || (member !== undefined && (member.isSecret || holdsSecrets(member, depth + 1)));
+    return isSecretName(name) || (member !== undefined && (member.isSecret || containsSecrets(member, depth + 1)));
   });
 }
 
-class Walk {
+class RouteWalker {
   private readonly registry: Registry;
   private readonly schemas: Schemas;
-  private readonly visit: (one: Visited) => void;
+  private readonly visit: (visited: VisitedValue) => void;
 
-  constructor(registry: Registry, schemas: Schemas, visit: (one: Visited) => void) {
+  constructor(registry: Registry, schemas: Schemas, visit: (visited: VisitedValue) => void) {
     this.registry = registry;
     this.schemas = schemas;
     this.visit = visit;
@@ -60,37 +65,37 @@ class Walk {
     if (!isMap(value) || path.length > MAX_DEPTH) return;
     for (const [key, config] of Object.entries(value)) {
       if (key === "middlewares") this.middlewares(config, [...path, key], isSecret);
-      else this.named("endpoint", key, config, [...path, key], isSecret);
+      else this.component("endpoint", key, config, [...path, key], isSecret);
     }
   }
 
-  value(one: Visited): void {
-    const { path, value, field, owner, isSecret } = one;
+  value(visited: VisitedValue): void {
+    const { path, value, field, owner, isSecret } = visited;
     if (path.length > MAX_DEPTH) return;
     // An untyped field may contain an endpoint even without an annotation.
-    const mayBe = field && field.types.size === 0 && this.isEndpoint(value);
-    if (mayBe || (field?.marks["endpoint"] !== undefined && isMap(value))) {
+    const looksLikeEndpoint = field && field.types.size === 0 && this.isEndpoint(value);
+    if (looksLikeEndpoint || (field?.annotations["endpoint"] !== undefined && isMap(value))) {
       this.endpoint(value, path, isSecret);
       return;
     }
-    this.visit(replacesSecretMap(value, field) ? { ...one, isSecret: true } : one);
-    const inner = (key: string | number, member: unknown, known: Field | undefined): void =>
+    this.visit(replacesSecretMap(value, field) ? { ...visited, isSecret: true } : visited);
+    const inner = (key: string | number, member: unknown, memberField: Field | undefined): void =>
       this.value({
         path: [...path, key],
         value: member,
-        ...(known ? { field: known } : {}),
+        ...(memberField ? { field: memberField } : {}),
         ...(owner ? { owner: { name: owner.name, path: [...owner.path, key] } } : {}),
         isSecret:
           isSecret ||
-          (known?.isSecret ?? false) ||
+          (memberField?.isSecret ?? false) ||
           (typeof key === "string" ? isSecretName(key) : key === 1 && isSecretPair(value)),
       });
     // The members of an untyped field are untyped too.
-    const open = field && field.types.size === 0 ? field : undefined;
+    const untyped = field && field.types.size === 0 ? field : undefined;
     if (Array.isArray(value)) {
-      for (const [index, member] of value.entries()) inner(index, member, field && (entryOf(field, index) ?? open));
+      for (const [index, member] of value.entries()) inner(index, member, field && (entryOf(field, index) ?? untyped));
     } else if (isMap(value)) {
-      for (const [key, member] of Object.entries(value)) inner(key, member, field && (memberOf(field, key) ?? open));
+      for (const [key, member] of Object.entries(value)) inner(key, member, field && (memberOf(field, key) ?? untyped));
     }
   }
 
@@ -107,11 +112,17 @@ class Walk {
         continue;
       }
       for (const [name, config] of Object.entries(entry))
-        this.named("middleware", name, config, [...path, position, name], isSecret);
+        this.component("middleware", name, config, [...path, position, name], isSecret);
     }
   }
 
-  private named(what: "endpoint" | "middleware", key: string, config: unknown, path: Path, isSecret: boolean): void {
+  private component(
+    what: "endpoint" | "middleware",
+    key: string,
+    config: unknown,
+    path: Path,
+    isSecret: boolean,
+  ): void {
     const isCustom = key === "custom" && isMap(config);
     const name = isCustom ? String(config["name"]) : key;
     const inner = isCustom ? config["config"] : config;

@@ -1,58 +1,47 @@
 import type { Problem, RoutePlan } from "@mqb/core";
 import { createSchemas, type Schemas } from "../fields/schemas.ts";
-import { certificates } from "./certificates.ts";
-import { clearSecret } from "./clear-secret.ts";
 import { compressedName } from "./compressed-name.ts";
-import { deadLetters } from "./dead-letters.ts";
-import { defeatedSetting } from "./defeated-setting.ts";
-import { freshIds } from "./fresh-ids.ts";
-import { inside } from "./inside.ts";
-import type { ConfigurationLint, FoundInRoute, RouteLint, Services, Written } from "./lint.ts";
+import { requiresOrdering, splitWrites } from "./concurrency.ts";
+import { createLintContext, type LintContext } from "./context.ts";
+import type { ConfigurationLint, RouteLint, RouteProblem, Services, ValueOrigins } from "./lint.ts";
 import { listening } from "./listening.ts";
-import { loop } from "./loop.ts";
-import { metadataOrder } from "./metadata-order.ts";
-import { middlewareOrder } from "./middleware-order.ts";
-import { nullWithOptions } from "./null-with-options.ts";
-import { oneWorker } from "./one-worker.ts";
-import { otherSide } from "./other-side.ts";
-import { plainTransport } from "./plain-transport.ts";
+import { metadataOrder, middlewareOrder, shortTimeout, wrapsComposite } from "./middleware-order.ts";
 import { sameFile } from "./same-file.ts";
+import { plaintextSecret, urlPassword } from "./secrets.ts";
+import { ineffectiveSetting, nullWithOptions, otherSide } from "./settings.ts";
 import { sharedSource } from "./shared-source.ts";
-import { shortTimeout } from "./short-timeout.ts";
-import { splitWrites } from "./split-writes.ts";
-import { type Subject, subjectOf } from "./subject.ts";
+import { deadLetters, loop, unsupportedReply } from "./targets.ts";
 import { template } from "./template.ts";
-import { tls } from "./tls.ts";
-import { unsupportedReply } from "./unsupported-reply.ts";
-import { urlPassword } from "./url-password.ts";
+import { certificates, plainTransport, tls } from "./tls.ts";
+import { unstableIds } from "./unstable-ids.ts";
 
-export type { FoundInRoute, Written } from "./lint.ts";
-export { type Subject, subjectOf } from "./subject.ts";
+export { createLintContext, type LintContext } from "./context.ts";
+export type { RouteProblem, ValueOrigins } from "./lint.ts";
 
-const ROUTE: readonly RouteLint[] = [
+const ROUTE_LINTS: readonly RouteLint[] = [
   nullWithOptions,
   sameFile,
   compressedName,
   loop,
   middlewareOrder,
   shortTimeout,
-  inside,
+  wrapsComposite,
   metadataOrder,
-  oneWorker,
+  requiresOrdering,
   splitWrites,
   otherSide,
-  defeatedSetting,
+  ineffectiveSetting,
   template,
-  clearSecret,
+  plaintextSecret,
   urlPassword,
   plainTransport,
   certificates,
   tls,
   deadLetters,
   unsupportedReply,
-  freshIds,
+  unstableIds,
 ];
-const CONFIGURATION: readonly ConfigurationLint[] = [listening, sharedSource];
+const CONFIGURATION_LINTS: readonly ConfigurationLint[] = [listening, sharedSource];
 
 /** A route that passed validation. */
 export interface LintedRoute {
@@ -62,22 +51,22 @@ export interface LintedRoute {
   readonly plan: RoutePlan;
 }
 
-const UNKNOWN: Written = { isInClear: () => false };
+const UNKNOWN_ORIGINS: ValueOrigins = { isLiteral: () => false };
 
 /**
  * Statically checks a valid route for wrong middleware order, ineffective settings, exposed secrets and loops. A
  * problem of level `error` prevents the route from starting.
  */
-export function lintRoute(route: LintedRoute, where?: Written, schemas: Schemas = createSchemas()): Problem[] {
-  return lintSubject(subjectOf(route, schemas), where);
+export function lintRoute(route: LintedRoute, origins?: ValueOrigins, schemas: Schemas = createSchemas()): Problem[] {
+  return runRouteLints(createLintContext(route, schemas), origins);
 }
 
-/** Like `lintRoute`, for a prepared subject. */
-export function lintSubject(subject: Subject, where: Written = UNKNOWN): Problem[] {
-  return ROUTE.flatMap((lint) => lint(subject, where));
+/** Like `lintRoute`, for a prepared context. */
+export function runRouteLints(lintContext: LintContext, origins: ValueOrigins = UNKNOWN_ORIGINS): Problem[] {
+  return ROUTE_LINTS.flatMap((lint) => lint(lintContext, origins));
 }
 
 /** Finds conflicts between routes, and between routes and the host's listen addresses. */
-export function lintConfiguration(subjects: readonly Subject[], services: Services = {}): FoundInRoute[] {
-  return CONFIGURATION.flatMap((lint) => lint(subjects, services));
+export function lintConfiguration(lintContexts: readonly LintContext[], services: Services = {}): RouteProblem[] {
+  return CONFIGURATION_LINTS.flatMap((lint) => lint(lintContexts, services));
 }

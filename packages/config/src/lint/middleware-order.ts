@@ -1,7 +1,14 @@
 import type { Problem } from "@mqb/core";
 import type { Side } from "@mqb/core/plugin";
+import {
+  annotatedFields,
+  annotationOf,
+  type Component,
+  type EndpointComponent,
+  type LintContext,
+  settingOf,
+} from "./context.ts";
 import { problem } from "./lint.ts";
-import { type EndpointPart, factOf, type Part, type Subject } from "./subject.ts";
 
 /** `x-mqb-order`: a constraint on the position of a middleware in the list. */
 interface OrderRule {
@@ -14,20 +21,109 @@ interface OrderRule {
   readonly level?: "warning" | "note";
 }
 
-export function middlewareOrder({ endpoints }: Subject): Problem[] {
-  return endpoints.flatMap((endpoint) => endpoint.middlewares.flatMap((one, at) => misplaced(one, at, endpoint)));
+export function middlewareOrder({ endpoints }: LintContext): Problem[] {
+  return endpoints.flatMap((endpoint) =>
+    endpoint.middlewares.flatMap((middleware, at) => misplaced(middleware, at, endpoint)),
+  );
 }
 
-function misplaced(one: Part, at: number, { middlewares }: EndpointPart): Problem[] {
-  const rules = factOf<readonly OrderRule[]>(one, "order") ?? [];
+function misplaced(middleware: Component, at: number, { middlewares }: EndpointComponent): Problem[] {
+  const rules = annotationOf<readonly OrderRule[]>(middleware, "order") ?? [];
   return rules.flatMap(({ side, others, handles, otherwise, level = "warning" }) => {
-    if (side !== one.side) return [];
-    const isWrong = (other: Part, position: number): boolean =>
+    if (side !== middleware.side) return [];
+    const violates = (other: Component, position: number): boolean =>
       others.includes(other.name) && (handles === "before" ? position > at : position < at);
-    const other = middlewares.find(isWrong);
+    const other = middlewares.find(violates);
     if (!other) return [];
-    const message = `"${one.name}" handles messages ${handles === "before" ? "after" : "before"} "${other.name}": ${otherwise}`;
-    const hint = `middlewares run from last to first: put "${one.name}" ${handles === "before" ? "below" : "above"} "${other.name}"`;
-    return [problem(level, "MQB_LINT_ORDER", one.path, message, hint)];
+    const message = `"${middleware.name}" handles messages ${handles === "before" ? "after" : "before"} "${other.name}": ${otherwise}`;
+    const hint = `middlewares run from last to first: put "${middleware.name}" ${handles === "before" ? "below" : "above"} "${other.name}"`;
+    return [problem(level, "MQB_LINT_ORDER", middleware.path, message, hint)];
+  });
+}
+
+/** `x-mqb-inside`: composite endpoints whose children the middleware should be applied to instead. */
+interface InsideRule {
+  readonly others: readonly string[];
+  /** Settings with which the middleware may wrap the composite endpoint. */
+  readonly unless?: Readonly<Record<string, unknown>>;
+  /** The consequence of violating the rule, as a full sentence. */
+  readonly otherwise: string;
+}
+
+export function wrapsComposite({ endpoints }: LintContext): Problem[] {
+  return endpoints.flatMap((endpoint) =>
+    endpoint.middlewares.flatMap((middleware) => checkWrapping(middleware, endpoint)),
+  );
+}
+
+function checkWrapping(middleware: Component, { name }: EndpointComponent): Problem[] {
+  const rules = annotationOf<readonly InsideRule[]>(middleware, "inside") ?? [];
+  return rules.flatMap(({ others, unless = {}, otherwise }) => {
+    if (
+      !others.includes(name) ||
+      Object.entries(unless).some(([field, value]) => settingOf(middleware, field) === value)
+    )
+      return [];
+    const message = `"${middleware.name}" wraps "${name}": ${otherwise}`;
+    return [
+      problem("warning", "MQB_LINT_ORDER", middleware.path, message, "move it to the middlewares of each nested input"),
+    ];
+  });
+}
+
+/** Warns if a middleware reads metadata before another middleware sets it. */
+export function metadataOrder({ endpoints }: LintContext): Problem[] {
+  return endpoints.flatMap((endpoint) =>
+    endpoint.middlewares.flatMap((setter, at) =>
+      (annotationOf<readonly string[]>(setter, "sets") ?? []).flatMap((key) => tooEarly(key, setter, at, endpoint)),
+    ),
+  );
+}
+
+function tooEarly(key: string, setter: Component, at: number, { middlewares }: EndpointComponent): Problem[] {
+  return middlewares.slice(at + 1).flatMap((reader) =>
+    reader.leaves
+      .filter(({ value }) => typeof value === "string" && readsKey(value, key))
+      .map(({ path }) => {
+        const message = `"${reader.name}" reads the metadata ${key} before "${setter.name}" sets it`;
+        const hint = `middlewares run from last to first: put "${setter.name}" below "${reader.name}"`;
+        return problem("warning", "MQB_LINT_UNSET", [...reader.path, ...path], message, hint);
+      }),
+  );
+}
+
+function readsKey(text: string, key: string): boolean {
+  return text.includes(`\${metadata:${key}}`) || text.includes(`\${metadata:${key} `);
+}
+
+/** Warns if a timeout (`x-mqb-gives-up`) is shorter than the delays of an inner middleware (`x-mqb-waits`). */
+export function shortTimeout({ endpoints }: LintContext): Problem[] {
+  return endpoints.filter(({ side }) => side === "output").flatMap(shortTimeoutsOf);
+}
+
+function shortTimeoutsOf({ middlewares }: EndpointComponent): Problem[] {
+  return middlewares.flatMap((outer, index) =>
+    timesOf(outer, "gives-up").flatMap((limit) => {
+      // The last entry is the outermost, so earlier entries run inside it.
+      const waits = middlewares
+        .slice(0, index)
+        .flatMap((component) => timesOf(component, "waits").map((wait) => ({ ...wait, component })));
+      const total = waits.reduce((sum, { ms }) => sum + ms, 0);
+      if (total < limit.ms || total === 0) return [];
+      const innerDelays = waits
+        .filter(({ ms }) => ms > 0)
+        .map(({ component, field, ms }) => `"${component.name}" (${field}: ${ms})`)
+        .join(" and ");
+      const message = `${limit.field} of "${outer.name}" is ${limit.ms}, and a send may wait that long in ${innerDelays}, so it can time out before it is attempted`;
+      const hint = `raise ${limit.field}, or write "${outer.name}" above the middleware that waits`;
+      return [problem("warning", "MQB_LINT_TIMEOUT", [...outer.path, limit.field], message, hint)];
+    }),
+  );
+}
+
+function timesOf(component: Component, annotation: string): { readonly field: string; readonly ms: number }[] {
+  return annotatedFields(component, annotation).flatMap((field) => {
+    const ms = settingOf(component, field);
+    return typeof ms === "number" ? [{ field, ms }] : [];
   });
 }

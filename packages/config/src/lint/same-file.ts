@@ -1,36 +1,37 @@
 import { type BigIntStats, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Problem } from "@mqb/core";
-import { problem, type Written } from "./lint.ts";
-import { type EndpointPart, fieldsMarked, leavesOf, type Subject, settingOf } from "./subject.ts";
+import { annotatedFields, type EndpointComponent, type LintContext, settingOf } from "./context.ts";
+import { problem, type ValueOrigins } from "./lint.ts";
 
 /**
  * Rejects a route that writes to its own input file, including through links and redirected standard streams.
  * `x-mqb-file` annotates path fields.
  */
-export function sameFile({ endpoints }: Subject, { isolated }: Written): Problem[] {
-  const filesOf = (part: EndpointPart): NamedFile[] => namedFiles(part, isolated ? identityByName : identityOf);
-  const sources = endpoints.filter((one) => one.side === "input").flatMap(filesOf);
-  const targets = endpoints.filter((one) => one.side === "output").flatMap(filesOf);
-  return targets.flatMap(({ part, field, file }) => {
-    const source = sources.find((one) => one.file === file);
+export function sameFile({ endpoints }: LintContext, { isolated }: ValueOrigins): Problem[] {
+  const filesOf = (component: EndpointComponent): NamedFile[] =>
+    namedFiles(component, isolated ? identityByName : identityOf);
+  const sources = endpoints.filter((candidate) => candidate.side === "input").flatMap(filesOf);
+  const targets = endpoints.filter((candidate) => candidate.side === "output").flatMap(filesOf);
+  return targets.flatMap(({ component, field, file }) => {
+    const source = sources.find((candidate) => candidate.file === file);
     if (!source) return [];
-    const message = `"${part.name}" writes ${shown(part, field)}, which this route also reads, so the route would never finish`;
-    return [problem("error", "MQB_LINT_SAME_FILE", [...part.path, field], message, "write to another file")];
+    const message = `"${component.name}" writes ${displayPath(component, field)}, which this route also reads, so the route would never finish`;
+    return [problem("error", "MQB_LINT_SAME_FILE", [...component.path, field], message, "write to another file")];
   });
 }
 
 interface NamedFile {
-  readonly part: EndpointPart;
+  readonly component: EndpointComponent;
   readonly field: string;
   readonly file: string;
 }
 
-function namedFiles(part: EndpointPart, identify: typeof identityOf): NamedFile[] {
-  return fieldsMarked(part, "file").flatMap((field) => {
-    const path = settingOf(part, field);
-    const file = typeof path === "string" ? identify(path === "-" ? STREAMS[part.side] : path) : undefined;
-    return file === undefined ? [] : [{ part, field, file }];
+function namedFiles(component: EndpointComponent, identify: typeof identityOf): NamedFile[] {
+  return annotatedFields(component, "file").flatMap((field) => {
+    const path = settingOf(component, field);
+    const file = typeof path === "string" ? identify(path === "-" ? STREAMS[component.side] : path) : undefined;
+    return file === undefined ? [] : [{ component, field, file }];
   });
 }
 
@@ -52,7 +53,7 @@ function identityByName(path: string): string | undefined {
   return path.startsWith("/dev/") ? undefined : resolve(path);
 }
 
-function shown(part: EndpointPart, field: string): string {
-  const written = leavesOf(part).find(({ path }) => path[0] === field)?.value;
-  return String(written ?? settingOf(part, field));
+function displayPath(component: EndpointComponent, field: string): string {
+  const written = component.leaves.find(({ path }) => path[0] === field)?.value;
+  return String(written ?? settingOf(component, field));
 }

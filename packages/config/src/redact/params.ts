@@ -1,5 +1,5 @@
 /** A `?name=value` parameter within a string. */
-export interface WrittenParam {
+export interface ParamMatch {
   readonly name: string;
   readonly value: string;
   /** The end offset of the value. */
@@ -17,24 +17,24 @@ const CONTINUATION = /^\s*(?:\\*"|[[\]{},\d-]|true\b|false\b|null\b)/;
 const MAX_INDENT = 200;
 
 /** Yields the parameters in a string. Only JSON literals may contain spaces and quotes. */
-export function* paramsIn(text: string): Generator<WrittenParam> {
-  let behind = 0;
+export function* paramsIn(text: string): Generator<ParamMatch> {
+  let valueEndOffset = 0;
   for (const { 0: start, 1: name = "", index } of text.matchAll(START)) {
-    if (index < behind) continue;
+    if (index < valueEndOffset) continue;
     const from = index + start.length;
-    behind = valueEnd(text, from);
-    yield { name, value: text.slice(from, behind), to: behind };
+    valueEndOffset = valueEnd(text, from);
+    yield { name, value: text.slice(from, valueEndOffset), to: valueEndOffset };
   }
 }
 
 /** Replaces each parameter value for which `change` returns a string. */
-export function replaceParams(text: string, change: (param: WrittenParam) => string | undefined): string {
+export function replaceParams(text: string, change: (param: ParamMatch) => string | undefined): string {
   const parts: string[] = [];
   let at = 0;
   for (const param of paramsIn(text)) {
-    const shown = change(param);
-    if (shown === undefined) continue;
-    parts.push(text.slice(at, param.to - param.value.length), shown);
+    const replacement = change(param);
+    if (replacement === undefined) continue;
+    parts.push(text.slice(at, param.to - param.value.length), replacement);
     at = param.to;
   }
   return at === 0 ? text : parts.join("") + text.slice(at);
@@ -42,10 +42,10 @@ export function replaceParams(text: string, change: (param: WrittenParam) => str
 
 function valueEnd(text: string, from: number): number {
   if (text[from] !== "{" && text[from] !== "[") return plainEnd(text, from);
-  const { end, whole } = literalEnd(text, from);
-  if (!whole) return end;
-  const behind = plainEnd(text, end);
-  return PUNCTUATION.test(text.slice(end, behind)) ? end : behind;
+  const { end, complete } = literalEnd(text, from);
+  if (!complete) return end;
+  const valueEndOffset = plainEnd(text, end);
+  return PUNCTUATION.test(text.slice(end, valueEndOffset)) ? end : valueEndOffset;
 }
 
 function plainEnd(text: string, from: number): number {
@@ -58,31 +58,33 @@ function plainEnd(text: string, from: number): number {
  * Finds the end of a JSON literal. A truncated literal ends at a marker, an enclosing quote, a line that cannot be
  * JSON, or the end of the text, erring toward masking too much. The literal may itself be quoted and escaped.
  */
-function literalEnd(text: string, from: number): { readonly end: number; readonly whole: boolean } {
+function literalEnd(text: string, from: number): { readonly end: number; readonly complete: boolean } {
   let depth = 0;
   /** The number of backslashes that escape the literal's own quotes. */
   let level: number | undefined;
-  let inText = false;
+  let inString = false;
   let backslashes = 0;
   let before = "";
-  const broken = (end: number) => ({ end, whole: false });
+  const truncated = (end: number) => ({ end, complete: false });
   for (let at = from; at < text.length; at++) {
     const char = text[at]!;
-    if (char === "&" || char === "|") return broken(at);
+    if (char === "&" || char === "|") return truncated(at);
     if (char === '"') {
-      const isOurs = inText ? backslashes >= level! : "{[,:".includes(before) && backslashes === (level ?? backslashes);
-      if (!isOurs) return broken(at - backslashes);
+      const isOwnQuote = inString
+        ? backslashes >= level!
+        : "{[,:".includes(before) && backslashes === (level ?? backslashes);
+      if (!isOwnQuote) return truncated(at - backslashes);
       level ??= backslashes;
-      if (!inText || closes(backslashes, level)) inText = !inText;
-    } else if (!inText) {
+      if (!inString || closes(backslashes, level)) inString = !inString;
+    } else if (!inString) {
       if (char === "{" || char === "[") depth += 1;
-      else if ((char === "}" || char === "]") && --depth === 0) return { end: at + 1, whole: true };
-      else if (char === "\n" && !CONTINUATION.test(text.slice(at + 1, at + MAX_INDENT))) return broken(at);
+      else if ((char === "}" || char === "]") && --depth === 0) return { end: at + 1, complete: true };
+      else if (char === "\n" && !CONTINUATION.test(text.slice(at + 1, at + MAX_INDENT))) return truncated(at);
     }
     backslashes = char === "\\" ? backslashes + 1 : 0;
     if (char !== "\\" && !/\s/.test(char)) before = char;
   }
-  return broken(text.length);
+  return truncated(text.length);
 }
 
 /** Each level of quoting doubles the backslashes and adds one: `"`, `\"`, `\\\"`. */

@@ -1,6 +1,6 @@
 import type { Path, ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
-import { alternatives, isMarked, typesOf } from "../json-schema.ts";
+import { alternatives, isMarkedSecret, typesOf } from "../json-schema.ts";
 import { secretText } from "./secret-text.ts";
 
 /** The values that schemas annotate as secret in a route, including its middlewares and nested endpoints. */
@@ -16,27 +16,27 @@ export function secretsOfPlans(plans: readonly RoutePlan[]): string[] {
     if (text !== undefined) found.add(text);
     else if (typeof value === "object" && value !== null) for (const member of Object.values(value)) collect(member);
   };
-  eachMarked(plans, collect);
+  forEachSecret(plans, collect);
   return [...found];
 }
 
 /** Calls `found` with each outermost secret value and its route-relative path. Each JSON Schema is generated once. */
-export function eachMarked(plans: readonly RoutePlan[], found: (value: unknown, path: Path) => void): void {
+export function forEachSecret(plans: readonly RoutePlan[], found: (value: unknown, path: Path) => void): void {
   const schemas = new Map<ConfigSchema, JsonSchema | undefined>();
   const marked = new WeakMap<JsonSchema, boolean>();
-  const mayHold = (schema: JsonSchema): boolean => {
-    let answer = marked.get(schema);
-    if (answer === undefined) marked.set(schema, (answer = MARK_INSIDE.test(JSON.stringify(schema))));
-    return answer;
+  const mayContainSecret = (schema: JsonSchema): boolean => {
+    let result = marked.get(schema);
+    if (result === undefined) marked.set(schema, (result = SECRET_ANNOTATION.test(JSON.stringify(schema))));
+    return result;
   };
-  const look = (schema: ConfigSchema, config: unknown, path: Path): void => {
+  const inspect = (schema: ConfigSchema, config: unknown, path: Path): void => {
     if (!schemas.has(schema)) schemas.set(schema, jsonSchemaOf(schema));
     const root = schemas.get(schema);
-    if (root && mayHold(root)) walk(root, config, path, { root, mayHold, found });
+    if (root && mayContainSecret(root)) walk(root, config, path, { root, mayContainSecret, found });
   };
   const visit = ({ definition, config, configPath, middlewares, children }: ResolvedEndpoint): void => {
-    look(definition.schema, config, configPath);
-    for (const one of middlewares) look(one.definition.schema, one.config, one.path);
+    inspect(definition.schema, config, configPath);
+    for (const item of middlewares) inspect(item.definition.schema, item.config, item.path);
     for (const child of children) visit(child);
   };
   for (const { input, output } of plans) {
@@ -46,12 +46,12 @@ export function eachMarked(plans: readonly RoutePlan[], found: (value: unknown, 
 }
 
 /** A `$ref` may lead to an annotation. */
-const MARK_INSIDE = /"(?:x-mqb-)?secret":true|"\$ref":/;
+const SECRET_ANNOTATION = /"(?:x-mqb-)?secret":true|"\$ref":/;
 
 interface Search {
   readonly root: JsonSchema;
   /** Whether a schema may contain a secret. Used to skip subtrees. */
-  readonly mayHold: (schema: JsonSchema) => boolean;
+  readonly mayContainSecret: (schema: JsonSchema) => boolean;
   readonly found: (value: unknown, path: Path) => void;
 }
 
@@ -59,7 +59,7 @@ function walk(schema: JsonSchema, value: unknown, path: Path, search: Search): v
   if (value === undefined || value === null) return;
   const options = alternatives(schema, search.root);
   // The annotation may be a sibling of `$ref`.
-  if (isMarked(schema) || options.some((option) => isMarked(option) && mayBe(value, option))) {
+  if (isMarkedSecret(schema) || options.some((option) => isMarkedSecret(option) && matchesType(value, option))) {
     search.found(value, path);
     return;
   }
@@ -67,14 +67,14 @@ function walk(schema: JsonSchema, value: unknown, path: Path, search: Search): v
   for (const option of options) {
     for (const [key, member] of Object.entries(value)) {
       const inner = Array.isArray(value) ? option.items : (option.properties?.[key] ?? option["additionalProperties"]);
-      if (typeof inner !== "object" || inner === null || !search.mayHold(inner as JsonSchema)) continue;
+      if (typeof inner !== "object" || inner === null || !search.mayContainSecret(inner as JsonSchema)) continue;
       walk(inner as JsonSchema, member, [...path, Array.isArray(value) ? Number(key) : key], search);
     }
   }
 }
 
 /** Whether a union member has the type of the value. */
-function mayBe(value: unknown, option: JsonSchema): boolean {
+function matchesType(value: unknown, option: JsonSchema): boolean {
   const types = typesOf(option);
   const isObject = typeof value === "object";
   return types.length === 0 || types.some((type) => (type === "object" || type === "array") === isObject);

@@ -62,15 +62,15 @@ export function createRedactor(): Redactor {
   const resolveDeferred = (): void => {
     const pending = deferred;
     deferred = [];
-    for (const secret of pending.flatMap((one) => one())) add(secret);
+    for (const secret of pending.flatMap((item) => item())) add(secret);
   };
   const text = (text: string): string => {
     resolveDeferred();
     // Longest first, because one secret may contain another.
     ordered ??= [...secrets].sort((a, b) => b.length - a.length);
-    let shown = text;
-    for (const secret of ordered) if (shown.includes(secret)) shown = maskSecret(shown, secret);
-    return redactUri(shown);
+    let redacted = text;
+    for (const secret of ordered) if (redacted.includes(secret)) redacted = maskSecret(redacted, secret);
+    return redactUri(redacted);
   };
   const json = (value: unknown): unknown => {
     if (typeof value === "string") return text(value);
@@ -80,16 +80,16 @@ export function createRedactor(): Redactor {
     }
     if (Array.isArray(value)) return value.map(json);
     if (typeof value !== "object" || value === null) return value;
-    const shown: [string, unknown][] = [];
+    const redacted: [string, unknown][] = [];
     const names = new Set<string>();
     for (const [key, member] of Object.entries(value)) {
       let name = text(key);
       // Keep masked keys distinct.
       while (names.has(name)) name += "*";
       names.add(name);
-      shown.push([name, json(member)]);
+      redacted.push([name, json(member)]);
     }
-    return Object.fromEntries(shown);
+    return Object.fromEntries(redacted);
   };
   return {
     add,

@@ -18,7 +18,7 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(words);
 }
 
-const UNDESCRIBED = [
+const COMMON_SECRET_NAMES = [
   "password",
   "passphrase",
   "cert_password",
@@ -41,7 +41,7 @@ const UNDESCRIBED = [
 
 /** Like `isSecretName`, but also matches misspellings. Used for fields that no schema describes. */
 export function mayBeSecretName(name: string): boolean {
-  return isSecretName(name) || nearest(name, UNDESCRIBED) !== undefined;
+  return isSecretName(name) || nearest(name, COMMON_SECRET_NAMES) !== undefined;
 }
 
 /** Whether a value is a `[name, value]` setting whose value is a secret, such as `[sasl.password, …]`. */

@@ -3,7 +3,7 @@ import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { userInfos } from "./user-info.ts";
 import type { Range } from "./user-passwords.ts";
 
-const HIDDEN = "***";
+const MASK = "***";
 /** A connection string pair: `Server=x;Password=a b`. After a semicolon, the value extends to the next one. */
 const PAIR = /(^|[\s"])([\w.:-]{1,64})=([^;"\s&|?]*)|;([^;=\n"]{1,64})=([^;"\n]*)/g;
 
@@ -15,7 +15,7 @@ export function redactUri(text: string): string {
   const parts: string[] = [];
   let at = 0;
   for (const { start, user, end } of userInfos(text)) {
-    parts.push(text.slice(at, start), user === undefined ? HIDDEN : `${user}:${HIDDEN}`);
+    parts.push(text.slice(at, start), user === undefined ? MASK : `${user}:${MASK}`);
     at = end;
   }
   parts.push(text.slice(at));
@@ -30,17 +30,17 @@ export function passwordsIn(text: string): string[] {
 /** The ranges of secret parameter values in a URL. */
 export function secretParams(url: string): (Range & { readonly name: string })[] {
   return [...paramsIn(url)].flatMap(({ name, value, to }) =>
-    value !== "" && isSecretParam(decoded(name)) ? [{ name: decoded(name), from: to - value.length, to }] : [],
+    value !== "" && isSecretParam(tryDecode(name)) ? [{ name: tryDecode(name), from: to - value.length, to }] : [],
   );
 }
 
 function redactParams(text: string): string {
-  const shown = redactPairs(text).replace(/\|encryption\?[^|]*/gi, (part) =>
-    replaceParams(part, ({ name }) => (/^(?:key|decrypt_keys)$/i.test(name) ? HIDDEN : undefined)),
+  const redacted = redactPairs(text).replace(/\|encryption\?[^|]*/gi, (part) =>
+    replaceParams(part, ({ name }) => (/^(?:key|decrypt_keys)$/i.test(name) ? MASK : undefined)),
   );
-  return replaceParams(shown, ({ name, value }) => {
-    if (isSecretParam(decoded(name))) return HIDDEN;
-    const inner = decoded(value);
+  return replaceParams(redacted, ({ name, value }) => {
+    if (isSecretParam(tryDecode(name))) return MASK;
+    const inner = tryDecode(value);
     const safe = /^\s*[{[]/.test(inner) ? redactJson(inner, name) : redactNested(inner, value);
     return safe === inner ? undefined : safe;
   });
@@ -51,7 +51,7 @@ function redactPairs(text: string): string {
     const name = (first ?? next)!;
     const own = name.slice(name.lastIndexOf(":") + 1).trim();
     if ((value === "" && rest === "") || !isSecretName(own.replaceAll(" ", "_"))) return written;
-    return first === undefined ? `;${name}=${HIDDEN}` : `${mark}${name}=${HIDDEN}`;
+    return first === undefined ? `;${name}=${MASK}` : `${mark}${name}=${MASK}`;
   });
 }
 
@@ -64,33 +64,33 @@ function isSecretParam(name: string): boolean {
 function redactNested(inner: string, value: string): string {
   // Unencoded values were already redacted with the enclosing string.
   if (inner === value || !/^[a-z][a-z0-9+._-]*:/i.test(inner)) return inner;
-  const shown = redactUri(inner);
-  return shown === inner ? inner : shown.replace(/[%&#|?]/g, (one) => encodeURIComponent(one));
+  const redacted = redactUri(inner);
+  return redacted === inner ? inner : redacted.replace(/[%&#|?]/g, (char) => encodeURIComponent(char));
 }
 
 /** Masks members with secret names in a JSON literal. Invalid JSON is masked entirely. */
 function redactJson(text: string, owner: string): string {
   try {
-    let hid = false;
-    const hide = (shown: string): string => {
-      hid = true;
-      return shown;
+    let changed = false;
+    const replace = (redacted: string): string => {
+      changed = true;
+      return redacted;
     };
     const json = JSON.stringify(JSON.parse(text), (key, member: unknown) => {
       const secret = isSecretName(key) || (owner === "encryption" && (key === "key" || key === "decrypt_keys"));
-      if (secret && member !== null) return hide(HIDDEN);
-      if (isSecretPair(member)) return [member[0], hide(HIDDEN)];
+      if (secret && member !== null) return replace(MASK);
+      if (isSecretPair(member)) return [member[0], replace(MASK)];
       if (typeof member !== "string") return member;
-      const shown = redactUri(member);
-      return shown === member ? member : hide(shown);
+      const redacted = redactUri(member);
+      return redacted === member ? member : replace(redacted);
     });
-    return hid ? json : text;
+    return changed ? json : text;
   } catch {
-    return HIDDEN;
+    return MASK;
   }
 }
 
-function decoded(text: string): string {
+function tryDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

@@ -1,4 +1,4 @@
-import { ahead, lastAt, paramAround } from "./ahead.ts";
+import { lastAtSignFinder, nextMatchFinder, paramStartFinder } from "./finders.ts";
 
 /** The `user:password@` or `token@` part of a URL within a string. */
 export interface UserInfo {
@@ -12,9 +12,9 @@ export interface UserInfo {
   readonly end: number;
 }
 
-const LONGEST_SCHEME = 32;
+const MAX_SCHEME_LENGTH = 32;
 /** Schemes in which user info without a password is a user name. In others, such as `nats:`, it may be a token. */
-const USER_ALONE =
+const USER_ONLY_SCHEMES =
   /^(?:postgres(?:ql)?(?:-cdc)?|pgcdc|mysql|mariadb|mongodb(?:\+srv)?|rediss?|valkeys?|redis_streams|amqps?|rabbitmqs?|clickhouses?|sftp|ssh|abfss?)$/i;
 
 /**
@@ -37,19 +37,19 @@ export function userInfos(text: string): UserInfo[] {
 
 function schemeBefore(text: string, end: number, from: number): string {
   let start = end;
-  const first = Math.max(from, end - LONGEST_SCHEME);
+  const first = Math.max(from, end - MAX_SCHEME_LENGTH);
   while (start > first && /[a-z0-9+._-]/i.test(text[start - 1]!)) start--;
   while (start < end && !/[a-z]/i.test(text[start]!)) start++;
   return text.slice(start, end);
 }
 
 function userInfoReader(text: string): (scheme: string, start: number) => UserInfo | undefined {
-  const endOfUser = ahead(text, /[:@/?#]/);
-  const endOfUrl = ahead(text, /[\s"|]/);
-  const beginOfNested = ahead(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]*:/i);
-  const nextAt = ahead(text, /@/);
-  const last = lastAt(text);
-  const param = paramAround(text);
+  const endOfUser = nextMatchFinder(text, /[:@/?#]/);
+  const endOfUrl = nextMatchFinder(text, /[\s"|]/);
+  const beginOfNested = nextMatchFinder(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]*:/i);
+  const nextAt = nextMatchFinder(text, /@/);
+  const last = lastAtSignFinder(text);
+  const param = paramStartFinder(text);
   /** In `host:8080/path?mail=a@b`, the `@` belongs to a parameter and the colon introduces a port. */
   const isHost = (colon: number): boolean => {
     const port = /^\d{1,5}[/?]/.exec(text.slice(colon + 1, colon + 7));
@@ -62,7 +62,7 @@ function userInfoReader(text: string): (scheme: string, start: number) => UserIn
     if (end < 0 || userEnd > end) return undefined;
     const user = text.slice(start, userEnd);
     if (text[userEnd] === "@") {
-      if (user === "" || USER_ALONE.test(scheme)) return undefined;
+      if (user === "" || USER_ONLY_SCHEMES.test(scheme)) return undefined;
       return { scheme, start, user: undefined, password: user, end: userEnd };
     }
     if (text[userEnd] !== ":" || isHost(userEnd)) return undefined;

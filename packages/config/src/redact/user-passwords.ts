@@ -1,4 +1,4 @@
-import { ahead, lastAt, paramAround } from "./ahead.ts";
+import { lastAtSignFinder, nextMatchFinder, paramStartFinder } from "./finders.ts";
 
 export interface Range {
   readonly from: number;
@@ -8,11 +8,11 @@ export interface Range {
 /** The password ranges in a string that is a single URI. Each extends from the colon to the last possible `@`. */
 export function userPasswords(text: string): Range[] {
   const found: Range[] = [];
-  const nested = ahead(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]{0,31}:/i);
-  const nextPipe = ahead(text, /\|/);
-  const nextAt = ahead(text, /@/);
-  const last = lastAt(text);
-  const param = paramAround(text);
+  const nested = nextMatchFinder(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]{0,31}:/i);
+  const nextPipe = nextMatchFinder(text, /\|/);
+  const nextAt = nextMatchFinder(text, /@/);
+  const last = lastAtSignFinder(text);
+  const param = paramStartFinder(text);
   for (const { 0: start, 1: user = "", 2: colon, index } of text.matchAll(/[a-z0-9+._-]:\/\/([^:@/?#|]*)(:?)/gi)) {
     const from = index + start.length;
     // Skip matches inside the previous password.

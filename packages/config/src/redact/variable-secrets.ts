@@ -11,21 +11,21 @@ import { passwordsIn } from "./uri.ts";
 export function variableSecrets(document: unknown, root: SourceNode, environment: Environment): string[] {
   const own = ownVariables(document);
   const secrets = new Set<string>();
-  const walk = (value: unknown, place: SourceNode | undefined, isSecret: boolean): void => {
-    if (!place) return;
+  const walk = (value: unknown, sourceNode: SourceNode | undefined, isSecret: boolean): void => {
+    if (!sourceNode) return;
     if (typeof value === "string") {
-      if (!place.filled) return;
+      if (!sourceNode.substitution) return;
       const passwords = isSecret ? [value] : passwordsIn(value);
-      for (const name of place.filled.variables) {
+      for (const name of sourceNode.substitution.variables) {
         const text = environment[name] ?? own[name];
-        if (text !== undefined && text !== "" && passwords.some((one) => one.includes(text))) secrets.add(text);
+        if (text !== undefined && text !== "" && passwords.some((entry) => entry.includes(text))) secrets.add(text);
       }
     } else if (Array.isArray(value)) {
       for (const [index, item] of value.entries())
-        walk(item, place.children.get(index), isSecret || (index === 1 && isSecretPair(value)));
+        walk(item, sourceNode.children.get(index), isSecret || (index === 1 && isSecretPair(value)));
     } else if (isMap(value)) {
       for (const [key, item] of Object.entries(value))
-        walk(item, place.children.get(key), isSecret || isSecretName(key));
+        walk(item, sourceNode.children.get(key), isSecret || isSecretName(key));
     }
   };
   walk(document, root, false);

@@ -14,19 +14,19 @@ import { settingProperties } from "./settings.ts";
 export function configurationSchema(registry: Registry): JsonSchema {
   const route = routeProperties();
   const named: Properties = { ...settingProperties(), routes: ROUTES };
-  const whole = { ...named, ...route };
+  const allProperties = { ...named, ...route };
   // Return a copy, because editors resolve references in place.
   return structuredClone<JsonSchema>({
     $schema: "https://json-schema.org/draft/2020-12/schema",
     title: "mqb configuration",
     description: "mqb routes and application settings.",
     type: ["object", "null"],
-    properties: { ...whole, config: { description: "The whole document, in the export format." } },
+    properties: { ...allProperties, config: { description: "The whole document, in the export format." } },
     // A top-level route shares the top level with the settings.
     if: { anyOf: [{ required: ["input"] }, { required: ["output"] }] },
     // biome-ignore lint/suspicious/noThenProperty: a keyword of JSON Schema
     then: {
-      properties: Object.fromEntries([...Object.keys(whole)].map((name) => [name, true])),
+      properties: Object.fromEntries([...Object.keys(allProperties)].map((name) => [name, true])),
       patternProperties: ANCHORS,
       additionalProperties: false,
       required: ["input"],

@@ -4,7 +4,7 @@ import { flag } from "./route.ts";
 
 const id: JsonSchema = { description: "A stable identifier.", type: ["string", "number", "null"] };
 const name: JsonSchema = { description: "The display name.", type: ["string", "number", "null"] };
-const comment: JsonSchema = { description: "For people.", type: ["string", "null"] };
+const comment: JsonSchema = { description: "A free-text comment.", type: ["string", "null"] };
 
 /** Schemas for `consumers` and `publishers`, the format saved by the mq-bridge web UI. */
 export function consumerSchemas(route: Properties): Readonly<Record<string, JsonSchema>> {
@@ -36,14 +36,16 @@ export function consumerSchemas(route: Properties): Readonly<Record<string, Json
     consumerOutput: {
       description: "The destination of a consumer's messages.",
       anyOf: [
-        objectSchema("Nowhere.", { mode: { const: "none" }, publisher: NULL, publisher_id: NULL, response: NULL }, [
-          "mode",
-        ]),
+        objectSchema(
+          "Discard the messages.",
+          { mode: { const: "none" }, publisher: NULL, publisher_id: NULL, response: NULL },
+          ["mode"],
+        ),
         objectSchema(
           "Send to a publisher.",
           {
             mode: { const: "publisher" },
-            publisher: { description: "Its name.", type: ["string", "number", "null"] },
+            publisher: { description: "The publisher's name.", type: ["string", "number", "null"] },
             publisher_id: {
               description: "The publisher's ID. Takes precedence over its name.",
               type: ["string", "number", "null"],

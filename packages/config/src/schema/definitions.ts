@@ -25,7 +25,7 @@ export function definitionSchemas(registry: Registry): Readonly<Record<string, J
   const schemas: Record<string, JsonSchema> = {};
   for (const kind of ["endpoint", "middleware"] as const) {
     for (const side of SIDES) {
-      for (const { name, definition } of offered(registry, kind, side)) {
+      for (const { name, definition } of availableDefinitions(registry, kind, side)) {
         const key = definitionName(kind, name, definition.schema, side);
         if (!Object.hasOwn(schemas, key)) schemas[key] = definitionSchema(key, definition, side);
       }
@@ -35,12 +35,12 @@ export function definitionSchemas(registry: Registry): Readonly<Record<string, J
 }
 
 /** The definitions available on a side, sorted by name. */
-export function offered(registry: Registry, kind: Kind, side: Side): readonly Registered<Definition>[] {
+export function availableDefinitions(registry: Registry, kind: Kind, side: Side): readonly Registered<Definition>[] {
   return registry
     .names(kind)
     .map((name): Registered<Definition> | undefined => registry[kind](name))
-    .filter((one) => one !== undefined)
-    .filter((one) => one.definition[side] !== undefined);
+    .filter((item) => item !== undefined)
+    .filter((item) => item.definition[side] !== undefined);
 }
 
 /** Both sides share a schema unless it contains an endpoint on the owner's side. */
@@ -92,9 +92,9 @@ const IN_LISTS = ["anyOf", "oneOf", "allOf", "prefixItems"];
 const SINGLE = ["items", "additionalProperties", "propertyNames", "not", "contains"];
 
 function embeddedValue(keyword: string, value: unknown, base: string, side: Side): unknown {
-  const inner = (one: unknown): unknown => (isSchema(one) ? embedded(one, base, side) : one);
+  const inner = (item: unknown): unknown => (isSchema(item) ? embedded(item, base, side) : item);
   if (IN_MAPS.includes(keyword) && isSchema(value)) {
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, inner(one)]));
+    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]));
   }
   if (IN_LISTS.includes(keyword) && Array.isArray(value)) return value.map(inner);
   // Property names cannot be variables.
@@ -108,10 +108,10 @@ function isSchema(value: unknown): value is JsonSchema {
 /** The default batch size of a sink in its minimal configuration. */
 function batchSizeOf(definition: EndpointDefinition, root: JsonSchema): number | undefined {
   const required = (root["required"] ?? []) as readonly string[];
-  const plainest = Object.fromEntries(
+  const minimal = Object.fromEntries(
     required.map((name) => [name, (root.properties?.[name]?.["examples"] as readonly unknown[] | undefined)?.[0]]),
   );
-  const result = definition.schema["~standard"].validate(plainest);
+  const result = definition.schema["~standard"].validate(minimal);
   if (definition.children || result instanceof Promise || result.issues) return undefined;
   const context: CheckContext = {
     side: "output",

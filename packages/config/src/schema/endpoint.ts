@@ -1,6 +1,6 @@
 import type { Registry } from "@mqb/core";
 import type { JsonSchema, Side } from "@mqb/core/plugin";
-import { definitionName, hasOptionalConfig, type Kind, offered } from "./definitions.ts";
+import { availableDefinitions, definitionName, hasOptionalConfig, type Kind } from "./definitions.ts";
 import { objectSchema, ref } from "./node.ts";
 
 /** The schemas of endpoints and middleware lists for both sides. */
@@ -24,13 +24,16 @@ export function endpointSchemas(registry: Registry): Readonly<Record<string, Jso
 /** A map with one endpoint key and optional `middlewares`. An output may also be null. */
 function endpointSchema(registry: Registry, side: Side): JsonSchema {
   const types = members(registry, "endpoint", side);
-  const one = [...Object.keys(types)].map((name) => ({ required: [name] }));
+  const exactlyOne = [...Object.keys(types)].map((name) => ({ required: [name] }));
   const schema: JsonSchema = {
     description: side === "input" ? "A source of messages." : "A sink for messages.",
     type: "object",
     properties: { ...types, middlewares: ref(`${side}Middlewares`) },
     additionalProperties: false,
-    oneOf: side === "input" ? one : [...one, { properties: { middlewares: true }, additionalProperties: false }],
+    oneOf:
+      side === "input"
+        ? exactlyOne
+        : [...exactlyOne, { properties: { middlewares: true }, additionalProperties: false }],
   };
   if (side === "input") return schema;
   return { description: "A sink for messages.", anyOf: [schema, { type: "null" }, { const: "null" }] };
@@ -59,7 +62,7 @@ function middlewaresSchema(registry: Registry, side: Side): JsonSchema {
 
 /** Every name and alias of a side. */
 function members(registry: Registry, kind: Kind, side: Side): Record<string, JsonSchema> {
-  const schemas = offered(registry, kind, side).flatMap(({ name, definition }) => {
+  const schemas = availableDefinitions(registry, kind, side).flatMap(({ name, definition }) => {
     const own = ref(definitionName(kind, name, definition.schema, side));
     const schema: JsonSchema = hasOptionalConfig(definition)
       ? { description: definition.description, anyOf: [own, { type: "null" }] }

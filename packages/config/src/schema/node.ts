@@ -48,7 +48,7 @@ export function orVariable(schema: JsonSchema): JsonSchema {
   const types = typeof schema.type === "string" ? [schema.type] : ((schema.type ?? []) as readonly string[]);
   const listed = schema.enum ?? ("const" in schema ? [schema["const"]] : []);
   const isTyped = types.some((type) => TYPED.includes(type)) && !types.includes("string");
-  const isChoice = listed.some((one) => typeof one === "string");
+  const isChoice = listed.some((item) => typeof item === "string");
   const isPattern = types.includes("string") && ("pattern" in schema || "format" in schema);
   if (!isTyped && !isChoice && !isPattern) return schema;
   return { ...annotationsOf(schema), anyOf: [withoutAnnotations(schema), ref("variable")] };

@@ -12,7 +12,7 @@ export function routeProperties(): Properties {
       ...ref("outputEndpoint"),
     },
     enabled: flag("Set to false to disable the route.", true),
-    description: { description: "For people.", type: ["string", "null"] },
+    description: { description: "A free-text description.", type: ["string", "null"] },
     concurrency: integer("Number of batches processed and published concurrently.", 1, 1, 1_000_000),
     batch_size: integer(
       "Maximum number of messages per batch. Default: the output's preferred size.",
@@ -36,7 +36,7 @@ export function routeProperties(): Properties {
       Number.MAX_SAFE_INTEGER,
     ),
     exit_on_empty: flag("Stop at the first empty batch.", false),
-    allow_fault_injection: flag("Lets `random_panic` work.", false),
+    allow_fault_injection: flag("Enables the `random_panic` middleware.", false),
     required_delivery: orVariable({
       description: "Fail at startup if the inferred guarantee is weaker.",
       enum: ["at_most_once", "at_least_once", "effectively_once", null],

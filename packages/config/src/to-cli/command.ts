@@ -38,8 +38,8 @@ export function toCommand(
   const { settings } = configuration;
   const routes = configuration.routes.map(({ name, enabled, config }) => {
     const written = checked.routes.find((route) => route.name === name)?.config ?? config;
-    const shown = hide(name, written as object);
-    return [name, enabled ? shown : { enabled: false, ...shown }];
+    const masked = hide(name, written as object);
+    return [name, enabled ? masked : { enabled: false, ...masked }];
   });
   const publishers = Object.entries(checked.endpoints).map(([name, endpoint]) => [
     name,
@@ -57,7 +57,7 @@ export function toCommand(
 }
 
 /** Route options without an `mqb copy` flag, and the values that the command uses. */
-const FIXED: Readonly<Record<string, unknown>> = {
+const FIXED_OPTIONS: Readonly<Record<string, unknown>> = {
   commit_concurrency_limit: 4096,
   startup_timeout_ms: 5000,
   reconnect_interval_ms: 5000,
@@ -74,16 +74,16 @@ export function toCopyCommand(
   checked: CheckedConfiguration,
   registry: Registry,
   environment: Environment,
-): Command | { readonly refused: string } {
+): Command | { readonly unsupported: string } {
   const [route, second] = checked.routes;
   if (!route?.plan || second) {
     const count = checked.routes.length === 1 ? "a route that cannot start" : `${checked.routes.length} routes`;
-    return { refused: `the configuration has ${count}, but a copy runs exactly one` };
+    return { unsupported: `the configuration has ${count}, but a copy runs exactly one` };
   }
   const { plan } = route;
   const config = withoutNulls(route.config) as Record<string, unknown>;
-  const other = Object.keys(config).find((key) => !FLAGS.includes(key) && config[key] !== FIXED[key]);
-  if (other !== undefined) return { refused: `a copy has no flag for "${other}"` };
+  const other = Object.keys(config).find((key) => !FLAGS.includes(key) && config[key] !== FIXED_OPTIONS[key]);
+  if (other !== undefined) return { unsupported: `a copy has no flag for "${other}"` };
 
   const secrets = new SecretVariables(environment);
   const marked = secretPaths(route.config, registry, createSchemas());
@@ -92,7 +92,7 @@ export function toCopyCommand(
   const uris: string[] = [];
   for (const side of ["input", "output"] as const) {
     const uri = toUri(hidden[side], side, registry);
-    if (uri === undefined) return { refused: `the ${side} of "${route.name}" has no URI form` };
+    if (uri === undefined) return { unsupported: `the ${side} of "${route.name}" has no URI form` };
     uris.push(uri.replace(/MQBVARIABLE(\w+?)ENDVARIABLE/g, `\${$1}`));
   }
   const words = ["mqb", "copy", ...uris.map(shellQuoted)];

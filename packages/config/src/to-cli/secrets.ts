@@ -4,7 +4,7 @@ import type { Environment } from "../environment.ts";
 import { keyOfPath } from "../fields/coerce.ts";
 import type { Schemas } from "../fields/schemas.ts";
 import { walkRoute } from "../fields/walk.ts";
-import { eachMarked } from "../redact/plan-secrets.ts";
+import { forEachSecret } from "../redact/plan-secrets.ts";
 import { isSecretName, mayBeSecretName } from "../redact/secret-names.ts";
 import { secretParams } from "../redact/uri.ts";
 import { userInfos } from "../redact/user-info.ts";
@@ -76,11 +76,11 @@ export class SecretVariables {
 
 /** The ranges of passwords, tokens and secret parameters, in order. */
 function secretsInUrl(text: string): (Range & { readonly name: string })[] {
-  const usual = userInfos(text).map(({ start, user, end }) => ({
+  const standard = userInfos(text).map(({ start, user, end }) => ({
     from: user === undefined ? start : start + user.length + 1,
     to: end,
   }));
-  const passwords = [...usual, ...nonStandardPasswords(text)].map((one) => ({ ...one, name: "password" }));
+  const passwords = [...standard, ...nonStandardPasswords(text)].map((entry) => ({ ...entry, name: "password" }));
   const params = text.includes("://") ? secretParams(text) : [];
   return [...passwords, ...params].filter(({ from, to }) => to > from).sort((a, b) => a.from - b.from || b.to - a.to);
 }
@@ -109,8 +109,8 @@ export function withReferences(
     secrets.values.delete(variable);
     return value;
   };
-  const shown = secrets.hide(config, markedPaths(plan), name, reference);
-  return { config: shown, names: [...secrets.values.keys()].sort() };
+  const masked = secrets.hide(config, markedPaths(plan), name, reference);
+  return { config: masked, names: [...secrets.values.keys()].sort() };
 }
 
 /**
@@ -121,8 +121,8 @@ export function secretPaths(route: unknown, registry: Registry, schemas: Schemas
   const found = new Set<string>();
   walkRoute(route, registry, schemas, ({ path, field, isSecret }) => {
     const name = path.at(-1);
-    const mayBe = !field && path.length > 1 && typeof name === "string" && mayBeSecretName(name);
-    if (isSecret || mayBe) found.add(keyOfPath(path));
+    const isPossibleSecret = !field && path.length > 1 && typeof name === "string" && mayBeSecretName(name);
+    if (isSecret || isPossibleSecret) found.add(keyOfPath(path));
   });
   return found;
 }
@@ -130,6 +130,6 @@ export function secretPaths(route: unknown, registry: Registry, schemas: Schemas
 /** The paths that schemas annotate as secret in a validated route. */
 function markedPaths(plan: RoutePlan): ReadonlySet<string> {
   const found = new Set<string>();
-  eachMarked([plan], (_, path) => found.add(keyOfPath(path)));
+  forEachSecret([plan], (_, path) => found.add(keyOfPath(path)));
   return found;
 }

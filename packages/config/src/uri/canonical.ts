@@ -7,18 +7,18 @@ type Map = Record<string, unknown>;
 const DISCARD = "null";
 
 /** The syntactic parts of an endpoint. */
-export interface WrittenEndpoint {
+export interface EndpointParts {
   readonly type: string;
   readonly config: unknown;
   readonly middlewares: readonly { readonly name: string; readonly config: unknown }[];
 }
 
 /** Splits an endpoint into type, configuration and middlewares. Returns undefined if it is malformed. */
-export function splitEndpoint(endpoint: unknown, side: Side): WrittenEndpoint | undefined {
+export function splitEndpoint(endpoint: unknown, side: Side): EndpointParts | undefined {
   if (endpoint === null || endpoint === undefined || endpoint === DISCARD) return discard([]);
   if (!isMap(endpoint)) return undefined;
   const middlewares = readMiddlewares(endpoint["middlewares"]);
-  const [key, second] = Object.keys(endpoint).filter((one) => one !== "middlewares");
+  const [key, second] = Object.keys(endpoint).filter((item) => item !== "middlewares");
   if (!middlewares || second !== undefined) return undefined;
   if (key === undefined) return side === "output" ? discard(middlewares) : undefined;
   const entry = readEntry(key, endpoint[key]);
@@ -29,7 +29,7 @@ export function splitEndpoint(endpoint: unknown, side: Side): WrittenEndpoint | 
 export function canonicalEndpoint(endpoint: unknown, side: Side, registry: Registry, depth = 0): unknown {
   const parts = depth > 32 ? undefined : splitEndpoint(endpoint, side);
   if (!parts) return endpoint;
-  const whole = (
+  const normalize = (
     found: { readonly name: string; readonly definition: Parent } | undefined,
     config: unknown,
   ): unknown => {
@@ -37,16 +37,16 @@ export function canonicalEndpoint(endpoint: unknown, side: Side, registry: Regis
     const changed = mapChildren(found.definition, config ?? {}, side, (child, childSide) =>
       canonicalEndpoint(child, childSide, registry, depth + 1),
     );
-    return withoutNulls(checked(found.definition.schema, changed));
+    return withoutNulls(validated(found.definition.schema, changed));
   };
   const type = registry.endpoint(parts.type);
   // An omitted optional endpoint is equivalent to the null sink.
   if (parts.type === DISCARD && parts.middlewares.length === 0) return null;
   return {
-    [type?.name ?? parts.type]: whole(type, parts.config),
+    [type?.name ?? parts.type]: normalize(type, parts.config),
     middlewares: parts.middlewares.map(({ name, config }) => {
       const found = registry.middleware(name);
-      return { [found?.name ?? name]: whole(found, config) };
+      return { [found?.name ?? name]: normalize(found, config) };
     }),
   };
 }
@@ -61,16 +61,16 @@ export function withoutNulls(value: unknown): unknown {
   return Object.fromEntries(members.map(([name, member]) => [name, withoutNulls(member)]));
 }
 
-function checked(schema: ConfigSchema, config: unknown): unknown {
+function validated(schema: ConfigSchema, config: unknown): unknown {
   const result = schema["~standard"].validate(config);
   return result instanceof Promise || result.issues ? config : result.value;
 }
 
-function discard(middlewares: WrittenEndpoint["middlewares"]): WrittenEndpoint {
+function discard(middlewares: EndpointParts["middlewares"]): EndpointParts {
   return { type: DISCARD, config: {}, middlewares };
 }
 
-function readMiddlewares(list: unknown): WrittenEndpoint["middlewares"] | undefined {
+function readMiddlewares(list: unknown): EndpointParts["middlewares"] | undefined {
   if (list === undefined || list === null) return [];
   if (!Array.isArray(list)) return undefined;
   const entries = list.map((entry: unknown) => {

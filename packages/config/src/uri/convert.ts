@@ -17,23 +17,23 @@ export type Converted =
  * reports the expected type.
  */
 export function convertParam(value: string, field: UriField): Converted {
-  const takes = (type: string): boolean => field.types.has(type);
+  const accepts = (type: string): boolean => field.types.has(type);
   const isAnything = field.types.size === 0;
-  const isStructured = takes("object") || takes("array") || isAnything;
+  const isStructured = accepts("object") || accepts("array") || isAnything;
   const literal = isStructured ? parseLiteral(value) : undefined;
   if (hasForbiddenKey(literal)) return { key: FORBIDDEN_KEY };
-  if (literal !== undefined && (isAnything || takes(Array.isArray(literal) ? "array" : "object"))) {
+  if (literal !== undefined && (isAnything || accepts(Array.isArray(literal) ? "array" : "object"))) {
     return { value: literal };
   }
   if (isAnything) return { value };
-  if (takes("string") && (field.choices.length === 0 || field.choices.includes(value))) return { value };
-  if (takes("boolean") && (value === "true" || value === "false")) return { value: value === "true" };
-  if ((takes("integer") || takes("number")) && /^[-+]?\d+$/.test(value)) return { value: parseInteger(value) };
-  if (takes("number") && value.trim() !== "" && Number.isFinite(Number(value))) return { value: Number(value) };
-  if (takes("null") && value === "null") return { value: null };
+  if (accepts("string") && (field.choices.length === 0 || field.choices.includes(value))) return { value };
+  if (accepts("boolean") && (value === "true" || value === "false")) return { value: value === "true" };
+  if ((accepts("integer") || accepts("number")) && /^[-+]?\d+$/.test(value)) return { value: parseInteger(value) };
+  if (accepts("number") && value.trim() !== "" && Number.isFinite(Number(value))) return { value: Number(value) };
+  if (accepts("null") && value === "null") return { value: null };
   if (field.choices.length > 0) return { choices: field.choices };
-  const isScalar = ["string", "boolean", "integer", "number"].some(takes);
+  const isScalar = ["string", "boolean", "integer", "number"].some(accepts);
   // A single value becomes a one-element list. A comma would be ambiguous.
-  if (takes("array") && !takes("object") && !isScalar && /^[^\s[{,][^,]*$/.test(value)) return { value: [value] };
-  return isStructured && !isScalar ? { json: takes("object") ? "an object" : "a list" } : { value };
+  if (accepts("array") && !accepts("object") && !isScalar && /^[^\s[{,][^,]*$/.test(value)) return { value: [value] };
+  return isStructured && !isScalar ? { json: accepts("object") ? "an object" : "a list" } : { value };
 }

@@ -35,7 +35,7 @@ export function endpointFromUri(uri: string, side: Side, registry: Registry, env
 export class UriReader extends UriNesting {
   endpoint(uri: ParsedUri, side: Side): Config {
     const { type, config } = this.typed(uri, side);
-    const middlewares = uri.middlewares.map((one) => this.middleware(one, side));
+    const middlewares = uri.middlewares.map((item) => this.middleware(item, side));
     return { [type]: config, ...(middlewares.length > 0 ? { middlewares } : {}) };
   }
 
@@ -96,22 +96,25 @@ function withParams(
 ): Config {
   if (uri.params.length === 0) return { ...derived };
   const urlField = scheme.driverParams;
-  const { fields, left } = matchParams(uri.params, shape, { name: owner, driver: urlField !== undefined });
+  const { fields, driverParams: unmatched } = matchParams(uri.params, shape, {
+    name: owner,
+    driver: urlField !== undefined,
+  });
   const config: Config = { ...derived };
   for (const [name, value] of Object.entries(fields)) {
     // Setting one member, such as `csv.header`, keeps the derived members of the same object.
     const base = config[name];
     config[name] = isMap(base) && isMap(value) ? { ...base, ...value } : value;
   }
-  if (left.length === 0) return config;
+  if (unmatched.length === 0) return config;
   const names = [...shape.fields.keys()];
   // A misspelled field must not be passed to the driver, which may ignore it.
-  const refused =
+  const invalid =
     urlField === undefined || urlField in fields
-      ? left[0]
-      : left.find(([name]) => name.length > 3 && !shape.fields.has(name) && nearest(name, names));
-  if (refused) throw configErrors.URI_PARAM({ name: refused[0], owner, hint: paramHint(refused[0], shape) });
-  return { ...config, [urlField!]: addToUrl(String(config[urlField!] ?? ""), left) };
+      ? unmatched[0]
+      : unmatched.find(([name]) => name.length > 3 && !shape.fields.has(name) && nearest(name, names));
+  if (invalid) throw configErrors.URI_PARAM({ name: invalid[0], owner, hint: paramHint(invalid[0], shape) });
+  return { ...config, [urlField!]: addToUrl(String(config[urlField!] ?? ""), unmatched) };
 }
 
 function addToUrl(url: string, params: readonly (readonly [string, string])[]): string {

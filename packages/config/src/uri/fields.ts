@@ -28,13 +28,13 @@ const MAX_DEPTH = 6;
 
 /** Caches the shape of each definition, because generating a JSON Schema is expensive. */
 export class UriShapes {
-  private readonly known = new Map<ConfigSchema, UriShape>();
+  private readonly cache = new Map<ConfigSchema, UriShape>();
 
   of(schema: ConfigSchema): UriShape {
-    const known = this.known.get(schema);
-    if (known) return known;
+    const cached = this.cache.get(schema);
+    if (cached) return cached;
     const shape = shapeOf(schema);
-    this.known.set(schema, shape);
+    this.cache.set(schema, shape);
     return shape;
   }
 }
@@ -50,15 +50,15 @@ function fieldOf(schema: JsonSchema, root: JsonSchema, depth: number): UriField 
   const choices: string[] = [];
   const members = new Map<string, UriField>();
   let anyMember: UriField | undefined;
-  let isFree = false;
+  let acceptsAnyString = false;
   let isAnything = false;
   for (const option of alternatives(schema, root)) {
     const own = typesOf(option);
     if (own.length === 0) isAnything = true;
     for (const type of own) types.add(type);
     const listed = option.enum ?? ("const" in option ? [option["const"]] : undefined);
-    if (listed) choices.push(...listed.filter((one): one is string => typeof one === "string"));
-    else if (own.includes("string")) isFree = true;
+    if (listed) choices.push(...listed.filter((item): item is string => typeof item === "string"));
+    else if (own.includes("string")) acceptsAnyString = true;
     if (depth >= MAX_DEPTH) continue;
     for (const [name, member] of Object.entries(option.properties ?? {})) {
       if (!members.has(name)) members.set(name, fieldOf(member, root, depth + 1));
@@ -70,7 +70,7 @@ function fieldOf(schema: JsonSchema, root: JsonSchema, depth: number): UriField 
   const valueHints = schema["x-mqb-elsewhere"];
   return {
     types: isAnything ? new Set() : types,
-    choices: isFree || isAnything ? [] : choices,
+    choices: acceptsAnyString || isAnything ? [] : choices,
     members,
     ...(isMap(valueHints) ? { valueHints } : {}),
     ...(anyMember ? { anyMember } : {}),

@@ -15,10 +15,10 @@ export function parseLiteral(text: string): unknown {
 function depthOf(text: string): number {
   let depth = 0;
   let deepest = 0;
-  let inText = false;
+  let inString = false;
   for (const [mark] of text.matchAll(/\\.|["{}[\]]/gs)) {
-    if (mark === '"') inText = !inText;
-    else if (inText) continue;
+    if (mark === '"') inString = !inString;
+    else if (inString) continue;
     else if (mark === "{" || mark === "[") deepest = Math.max(deepest, ++depth);
     else if (mark === "}" || mark === "]") depth -= 1;
   }

@@ -15,37 +15,37 @@ interface Owner {
 }
 
 /**
- * Maps `field=value` and `field.member=value` parameters to fields. `left` holds the parameters to pass to the driver.
+ * Maps `field=value` and `field.member=value` parameters to fields. `driverParams` holds the parameters to pass to the driver.
  * @throws A `config` error for an invalid parameter.
  */
 export function matchParams(
   params: readonly Param[],
   shape: UriShape,
   owner: Owner,
-): { readonly fields: Config; readonly left: readonly Param[] } {
+): { readonly fields: Config; readonly driverParams: readonly Param[] } {
   const fields: Config = {};
-  const left: Param[] = [];
+  const driverParams: Param[] = [];
   for (const param of params) {
     const [name, text] = param;
     const path = pathOf(name, shape.fields);
     if (!path) {
       if (!owner.driver) throw configErrors.URI_PARAM({ name, owner: owner.name, hint: paramHint(name, shape) });
-      left.push(param);
+      driverParams.push(param);
       continue;
     }
     const converted = convertParam(text, path.field);
-    if ("value" in converted) put(fields, path.steps, converted.value, name, owner.name);
-    else if ("json" in converted && owner.driver) left.push(param);
-    else throw misfit(name, text, path.field, converted, owner.name);
+    if ("value" in converted) setField(fields, path.steps, converted.value, name, owner.name);
+    else if ("json" in converted && owner.driver) driverParams.push(param);
+    else throw invalidParamError(name, text, path.field, converted, owner.name);
   }
-  return { fields, left };
+  return { fields, driverParams };
 }
 
 /** Suggests a similar parameter and lists the valid ones. */
 export function paramHint(name: string, { fields }: UriShape): string {
   const known = [...fields.keys()];
   const [head = "", ...rest] = name.split(".");
-  const members = rest.length > 0 ? [...(fields.get(head)?.members.keys() ?? [])].map((one) => `${head}.${one}`) : [];
+  const members = rest.length > 0 ? [...(fields.get(head)?.members.keys() ?? [])].map((item) => `${head}.${item}`) : [];
   const near = nearest(name, [...members, ...known]);
   const list = `it takes: ${(members.length > 0 ? members : known).join(", ") || "no params"}`;
   return near === undefined ? list : `did you mean "${near}"? ${list}`;
@@ -72,7 +72,7 @@ function anyMember(name: string, { anyMember: field }: UriField): FieldPath | un
   return field && name !== "" && name !== FORBIDDEN_KEY ? { steps: [name], field } : undefined;
 }
 
-function put(fields: Config, steps: readonly string[], value: unknown, name: string, owner: string): void {
+function setField(fields: Config, steps: readonly string[], value: unknown, name: string, owner: string): void {
   let map = fields;
   for (const step of steps.slice(0, -1)) {
     const inner = Object.hasOwn(map, step) ? map[step] : (map[step] = {});
@@ -84,7 +84,7 @@ function put(fields: Config, steps: readonly string[], value: unknown, name: str
   map[last] = value;
 }
 
-function misfit(
+function invalidParamError(
   name: string,
   value: string,
   field: UriField,
@@ -106,7 +106,7 @@ function misfit(
 /** `write csv={"separator":";"} or csv.separator=;` */
 function literalHint(name: string, field: UriField): string {
   if (!field.types.has("object")) return `write ${name}=${encoded(JSON.stringify(field.example ?? ["a", "b"]))}`;
-  const [member, inner] = [...field.members].find(([, one]) => isPlain(one)) ?? [...field.members][0] ?? [];
+  const [member, inner] = [...field.members].find(([, item]) => isPlain(item)) ?? [...field.members][0] ?? [];
   const key = member ?? "name";
   const example = inner?.example ?? exampleFor(inner);
   const literal = encoded(JSON.stringify({ [key]: example }));
@@ -126,5 +126,5 @@ function exampleFor(field: UriField | undefined): unknown {
 }
 
 function encoded(text: string): string {
-  return text.replace(/[%&|]/g, (one) => encodeURIComponent(one));
+  return text.replace(/[%&|]/g, (item) => encodeURIComponent(item));
 }

@@ -3,7 +3,7 @@ import type { Environment } from "../environment.ts";
 import { configErrors } from "../errors.ts";
 import { isAmbiguous } from "../redact/user-passwords.ts";
 import { expandVariables } from "./expand.ts";
-import { shownUri, withoutSecretsOf } from "./secrets.ts";
+import { maskUri, withoutSecretsOf } from "./secrets.ts";
 
 /** One `|name?…` of a URI. */
 export interface UriMiddleware {
@@ -35,7 +35,7 @@ const PATH = /^[^?]*[./]/;
  * @throws A `config` error for an invalid URI.
  */
 export function parseUri(written: string, side: "input" | "output", environment?: Environment): ParsedUri {
-  const shown = shownUri(written);
+  const shown = maskUri(written);
   const text = environment ? expandVariables(written, shown, environment) : written;
   if (isAmbiguous(text)) throw configErrors.URI_PASSWORD({ uri: shown });
   return withoutSecretsOf(text, () => splitEndpoint(text, shown, side));
@@ -55,7 +55,7 @@ function splitEndpoint(text: string, shown: string, side: "input" | "output"): P
     body,
     params: parseQuery(query),
     ...(endpoint === first ? {} : { bare: true }),
-    middlewares: chain.map((one) => parseMiddleware(one, shown)),
+    middlewares: chain.map((item) => parseMiddleware(item, shown)),
     shown,
     text,
   };
@@ -96,7 +96,7 @@ function isUnencodedSql(value: string): boolean {
   return value.includes(" ") && /%(?!2[3-6b]|7[cf]|[01][0-9a-f])/i.test(value);
 }
 
-/** Percent-decodes. A `%` that starts no code stays, and so does `+`: expressions and times hold both. */
+/** Percent-decodes, but preserves `+` and a `%` without hex digits, because expressions and timestamps contain them. */
 function decode(text: string): string {
   return text.replace(/(?:%[0-9a-f]{2})+/gi, (codes) => {
     try {

@@ -5,9 +5,9 @@ import { redactUri } from "../redact/uri.ts";
 import { nonStandardPasswords, userPasswords } from "../redact/user-passwords.ts";
 import { parseLiteral } from "./literal.ts";
 
-const HIDDEN = "***";
+const MASK = "***";
 /** Shorter password fragments would match ordinary words. */
-const SHORTEST = 3;
+const MIN_FRAGMENT_LENGTH = 3;
 /** Each level of nesting is encoded once more. */
 const MAX_LEVELS = 6;
 
@@ -19,49 +19,50 @@ export function withoutSecretsOf<T>(uri: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw isMqbError(error) ? hiding(secretPieces(uri), error) : error;
+    throw isMqbError(error) ? maskError(secretFragments(uri), error) : error;
   }
 }
 
 /** Masks the secrets in a URI, including passwords that contain `|` or a space. */
-export function shownUri(uri: string): string {
+export function maskUri(uri: string): string {
   const parts: string[] = [];
   let at = 0;
   for (const { from, to } of nonStandardPasswords(uri)) {
-    parts.push(uri.slice(at, from), HIDDEN);
+    parts.push(uri.slice(at, from), MASK);
     at = to;
   }
-  const whole = parts.join("") + uri.slice(at);
+  const current = parts.join("") + uri.slice(at);
   // Credentials without a scheme.
-  return redactUri(whole.replace(/^(\/\/[^:@/?#]*|[a-z]):(?!\/\/)[^@]*@/i, `$1:${HIDDEN}@`));
+  return redactUri(current.replace(/^(\/\/[^:@/?#]*|[a-z]):(?!\/\/)[^@]*@/i, `$1:${MASK}@`));
 }
 
-function hiding(pieces: readonly string[], error: MqbError): MqbError {
-  const hide = (text: string): string => pieces.reduce((shown, piece) => shown.replaceAll(piece, HIDDEN), text);
+function maskError(fragments: readonly string[], error: MqbError): MqbError {
+  const hide = (text: string): string =>
+    fragments.reduce((masked, fragment) => masked.replaceAll(fragment, MASK), text);
   const message = hide(error.message);
   const hint = error.hint === undefined ? undefined : hide(error.hint);
-  const cause = isMqbError(error.cause) ? hiding(pieces, error.cause) : error.cause;
+  const cause = isMqbError(error.cause) ? maskError(fragments, error.cause) : error.cause;
   if (message === error.message && hint === error.hint && cause === error.cause) return error;
   return new MqbError(error.code, error.kind, message, { ...(hint === undefined ? {} : { hint }), cause });
 }
 
 /** The fragments to mask, longest first. */
-function secretPieces(uri: string): string[] {
+function secretFragments(uri: string): string[] {
   const found = new Set<string>();
   let text = uri;
   for (let level = 0; level < MAX_LEVELS; level++) {
-    const whole = text;
-    const passwords = userPasswords(whole).map(({ from, to }) => whole.slice(from, to));
+    const current = text;
+    const passwords = userPasswords(current).map(({ from, to }) => current.slice(from, to));
     for (const secret of [...passwords, ...secretParams(text)]) {
-      for (const piece of [secret, ...secret.split(/[?&|=#/@:;,\s]+/)]) {
-        if (piece.length < SHORTEST) continue;
-        found.add(piece);
-        found.add(decoded(piece));
-        found.add(piece.toLowerCase());
-        found.add(piece.replaceAll("-", "_"));
+      for (const fragment of [secret, ...secret.split(/[?&|=#/@:;,\s]+/)]) {
+        if (fragment.length < MIN_FRAGMENT_LENGTH) continue;
+        found.add(fragment);
+        found.add(tryDecode(fragment));
+        found.add(fragment.toLowerCase());
+        found.add(fragment.replaceAll("-", "_"));
       }
     }
-    const inner = decoded(text);
+    const inner = tryDecode(text);
     if (inner === text) break;
     text = inner;
   }
@@ -71,24 +72,24 @@ function secretPieces(uri: string): string[] {
 /** The values of parameters and JSON members with secret names. */
 function secretParams(text: string): string[] {
   return [...text.matchAll(/[?&|]([^=&?|\s]{1,200})=([^&|]*)/g)].flatMap(([, name, value]) => {
-    if (isSecretName(decoded(name!).split(".").at(-1)!) || /(?:^|\.)(?:key|decrypt_keys)$/.test(name!)) {
-      return [value!, ...texts(parseLiteral(value!), true)];
+    if (isSecretName(tryDecode(name!).split(".").at(-1)!) || /(?:^|\.)(?:key|decrypt_keys)$/.test(name!)) {
+      return [value!, ...secretStrings(parseLiteral(value!), true)];
     }
-    return texts(parseLiteral(decoded(value!)) ?? parseLiteral(value!), false);
+    return secretStrings(parseLiteral(tryDecode(value!)) ?? parseLiteral(value!), false);
   });
 }
 
-function texts(value: unknown, isSecret: boolean): string[] {
+function secretStrings(value: unknown, isSecret: boolean): string[] {
   const text = secretText(value);
   if (text !== undefined) return isSecret ? [text] : [];
   if (typeof value !== "object" || value === null) return [];
-  if (!isSecret && isSecretPair(value)) return texts(value[1], true);
+  if (!isSecret && isSecretPair(value)) return secretStrings(value[1], true);
   return Object.entries(value).flatMap(([name, member]) =>
-    texts(member, isSecret || isSecretName(name) || name === "key"),
+    secretStrings(member, isSecret || isSecretName(name) || name === "key"),
   );
 }
 
-function decoded(text: string): string {
+function tryDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

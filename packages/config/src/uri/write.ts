@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Registry } from "@mqb/core";
 import { type EndpointDefinition, isMap, isMqbError, type SchemeDefinition, type Side } from "@mqb/core/plugin";
 import { exactJson } from "../exact.ts";
-import { canonicalEndpoint, splitEndpoint, type WrittenEndpoint, withoutNulls } from "./canonical.ts";
+import { canonicalEndpoint, type EndpointParts, splitEndpoint, withoutNulls } from "./canonical.ts";
 import { encodeBody, encodeQuery, encodeText, type Param } from "./encode.ts";
 import { UriReader } from "./endpoint.ts";
 import type { UriField } from "./fields.ts";
@@ -27,10 +27,10 @@ class UriWriter extends UriNesting {
     const parts = this.depth > MAX_DEPTH ? undefined : splitEndpoint(endpoint, side);
     const chain = parts && this.chain(parts.middlewares, side);
     if (!parts || chain === undefined) return undefined;
-    const wanted = canonicalEndpoint(endpoint, side, this.registry);
+    const expected = canonicalEndpoint(endpoint, side, this.registry);
     for (const head of this.heads(parts, side)) {
       const uri = head + chain;
-      if (isDeepStrictEqual(this.read(uri, side), wanted)) return uri;
+      if (isDeepStrictEqual(this.read(uri, side), expected)) return uri;
     }
     return undefined;
   }
@@ -46,7 +46,7 @@ class UriWriter extends UriNesting {
   }
 
   /** Candidate URIs without middlewares, most readable first. */
-  private *heads({ type, config }: WrittenEndpoint, side: Side): Generator<string> {
+  private *heads({ type, config }: EndpointParts, side: Side): Generator<string> {
     const found = this.registry.endpoint(type);
     if (!found) return;
     const written = this.withUris(found.definition, config, side);
@@ -60,7 +60,7 @@ class UriWriter extends UriNesting {
       yield `${found.name}:${encodeQuery(paramsOf(written, fields))}`;
   }
 
-  private chain(middlewares: WrittenEndpoint["middlewares"], side: Side): string | undefined {
+  private chain(middlewares: EndpointParts["middlewares"], side: Side): string | undefined {
     let chain = "";
     for (const { name, config } of middlewares) {
       const found = this.registry.middleware(name);
@@ -115,9 +115,9 @@ function remainingFields(
 ): Param[] {
   if (!isMap(config)) return [];
   const derived = derivedFrom(scheme, uri, side);
-  const given = new Set(uri.params.map(([name]) => name));
+  const explicit = new Set(uri.params.map(([name]) => name));
   const rest = Object.entries(config).filter(
-    ([name, value]) => !given.has(name) && !isDeepStrictEqual(derived[name], value),
+    ([name, value]) => !explicit.has(name) && !isDeepStrictEqual(derived[name], value),
   );
   return paramsOf(Object.fromEntries(rest), fields);
 }

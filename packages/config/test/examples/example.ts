@@ -9,7 +9,7 @@ export interface Example {
   /** It is also valid on this side. */
   readonly also?: "input" | "output";
   /** Why it is rejected; absent when it is accepted. */
-  readonly refused?: string;
+  readonly rejection?: string;
   readonly body: string;
 }
 
@@ -24,13 +24,13 @@ function readExample(file: string): Example {
   const end = text.indexOf("\n\n");
   const header = new Map(text.slice(0, end).split("\n").map(headerEntry));
   const also = header.get("also") as "input" | "output" | undefined;
-  const refused = header.get("expect")?.replace(/^error /, "");
+  const rejection = header.get("expect")?.replace(/^error /, "");
   return {
     file,
     kind: header.get("kind") as Kind,
     body: text.slice(end + 2),
     ...(also ? { also } : {}),
-    ...(refused === undefined ? {} : { refused }),
+    ...(rejection === undefined ? {} : { rejection }),
   };
 }
 
@@ -44,13 +44,13 @@ export function documentsOf({ kind, also, body }: Example): string[] {
   if (kind === "route" || kind === "document") return [`routes:\n${indent(body, 2)}`];
   if (kind === "input" || kind === "output") {
     const input = body.includes("idempotency: true") ? "{file: {path: in}}" : "{memory: {topic: in}}";
-    const given = !also && kind === "output" ? `    input: ${input}\n` : "";
-    return [`routes:\n  r:\n${given}${indent(body, 4)}`];
+    const inputLine = !also && kind === "output" ? `    input: ${input}\n` : "";
+    return [`routes:\n  r:\n${inputLine}${indent(body, 4)}`];
   }
   const side = kind === "input-middlewares" ? "input" : "output";
-  return (also ? [side, also] : [side]).map((one) => {
-    const given = one === "output" ? "    input: {memory: {topic: in}}\n" : "";
-    return `routes:\n  r:\n${given}    ${one}:\n      memory: {topic: t}\n      middlewares:\n${indent(body, 8)}`;
+  return (also ? [side, also] : [side]).map((item) => {
+    const inputLine = item === "output" ? "    input: {memory: {topic: in}}\n" : "";
+    return `routes:\n  r:\n${inputLine}    ${item}:\n      memory: {topic: t}\n      middlewares:\n${indent(body, 8)}`;
   });
 }
 

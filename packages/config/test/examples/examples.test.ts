@@ -4,7 +4,7 @@ import { workspaceRegistry } from "../workspace.ts";
 import { documentsOf, readExamples } from "./example.ts";
 
 /** The expected error text for each invalid example. */
-const SAYS: Readonly<Record<string, readonly RegExp[]>> = {
+const EXPECTED_MESSAGES: Readonly<Record<string, readonly RegExp[]>> = {
   "reference-02f-wrong-side-retry-on-input.yaml": [/retry/, /output only/],
   "reference-02g-wrong-side-dlq-on-input.yaml": [/dlq/, /output only/],
   "reference-02h-wrong-side-deduplication-on-output.yaml": [/deduplication/, /input only/],
@@ -46,24 +46,24 @@ function errorsOf(text: string): readonly DocumentProblem[] {
 describe("the examples of the documentation", () => {
   it("are all present, and invalid ones state the reason", () => {
     expect(examples.length).toBe(155);
-    expect(examples.filter((one) => one.refused !== undefined).map((one) => one.file)).toEqual(
-      Object.keys(SAYS).sort(),
+    expect(examples.filter((item) => item.rejection !== undefined).map((item) => item.file)).toEqual(
+      Object.keys(EXPECTED_MESSAGES).sort(),
     );
   });
 
-  const accepted = examples.filter((one) => one.refused === undefined);
+  const accepted = examples.filter((item) => item.rejection === undefined);
   it.each(accepted)("$file is accepted", (example) => {
     for (const [name, value] of Object.entries(ENVIRONMENT)) vi.stubEnv(name, value);
     for (const document of documentsOf(example))
-      expect(errorsOf(document).map((one) => renderProblem(one))).toEqual([]);
+      expect(errorsOf(document).map((item) => renderProblem(item))).toEqual([]);
   });
 
-  const refused = examples.filter((one) => one.refused !== undefined);
-  it.each(refused)("$file is rejected: $refused", (example) => {
+  const rejected = examples.filter((item) => item.rejection !== undefined);
+  it.each(rejected)("$file is rejected: $rejection", (example) => {
     for (const document of documentsOf(example)) {
-      const lines = errorsOf(document).map((one) => renderProblem(one));
+      const lines = errorsOf(document).map((item) => renderProblem(item));
       expect(lines).toEqual([expect.any(String)]);
-      for (const words of SAYS[example.file]!) expect(lines[0]).toMatch(words);
+      for (const words of EXPECTED_MESSAGES[example.file]!) expect(lines[0]).toMatch(words);
     }
   });
 });

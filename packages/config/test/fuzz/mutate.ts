@@ -1,7 +1,7 @@
 import { pick, type Random } from "@mqb/testkit";
 
 /** Fragments that tend to break parsers and their callers. */
-const PIECES = [
+const FRAGMENTS = [
   "__proto__: {polluted: yes}\n",
   "constructor: {prototype: {polluted: yes}}\n",
   '"__proto__": ',
@@ -69,7 +69,7 @@ export function mutate(text: string, others: readonly string[], random: Random):
 /** Variables for references and overrides. */
 export function randomEnvironment(random: Random): Record<string, string> {
   const environment: Record<string, string> = Object.create(null);
-  for (const name of VARIABLES) if (random() < 0.3) environment[name] = pick(random, PIECES);
+  for (const name of VARIABLES) if (random() < 0.3) environment[name] = pick(random, FRAGMENTS);
   return environment;
 }
 
@@ -78,10 +78,10 @@ function change(text: string, others: readonly string[], random: Random): string
   const length = Math.floor(random() ** 3 * Math.min(400, text.length));
   const part = text.slice(at, at + length);
   const kind = Math.floor(random() * 7);
-  if (kind === 0) return text.slice(0, at) + pick(random, PIECES) + text.slice(at);
+  if (kind === 0) return text.slice(0, at) + pick(random, FRAGMENTS) + text.slice(at);
   if (kind === 1) return text.slice(0, at) + text.slice(at + length);
   if (kind === 2) return text.slice(0, at) + part + text.slice(at);
-  if (kind === 3) return text.slice(0, at) + pick(random, PIECES) + text.slice(at + length);
+  if (kind === 3) return text.slice(0, at) + pick(random, FRAGMENTS) + text.slice(at + length);
   if (kind === 4) {
     const lines = text.split("\n");
     const from = Math.floor(random() * lines.length);

@@ -1,13 +1,19 @@
 import { performance } from "node:perf_hooks";
 import type { Registry } from "@mqb/core";
 import { pick, type Random, randomFrom } from "@mqb/testkit";
-import { checkConfiguration, listValues, loadConfiguration, renderProblem, withSchemasOnce } from "../../src/index.ts";
+import {
+  checkConfiguration,
+  listValues,
+  loadConfiguration,
+  renderProblem,
+  withCachedSchemas,
+} from "../../src/index.ts";
 import { mutate, randomEnvironment } from "./mutate.ts";
 
 export interface FuzzResult {
   readonly count: number;
   /** The number of documents with an error. */
-  readonly refused: number;
+  readonly rejected: number;
   /** Of documents of at most 10 KB, in milliseconds. */
   readonly p50: number;
   readonly p99: number;
@@ -28,18 +34,18 @@ const SMALL = 10 * 1024;
 
 /** Loads, checks, renders and lists mutated documents. Each has its own seed for reproduction. */
 export function fuzzDocuments({ registry, documents, count, seed }: FuzzOptions): FuzzResult {
-  const known = withSchemasOnce(registry);
+  const known = withCachedSchemas(registry);
   const times: number[] = [];
   const failures: { seed: number; reason: string; text: string }[] = [];
-  let refused = 0;
+  let rejected = 0;
   for (let index = 0; index < count; index++) {
     const random = randomFrom(seed + index);
     const text = mutate(pick(random, documents), documents, random);
     const start = performance.now();
     let reason: string | undefined;
     try {
-      const outcome = one(text, known, random);
-      if (outcome.isRefused) refused += 1;
+      const outcome = checkOne(text, known, random);
+      if (outcome.isRejected) rejected += 1;
       reason = outcome.reason;
     } catch (error) {
       reason = `threw ${error instanceof Error ? error.stack : String(error)}`;
@@ -50,19 +56,19 @@ export function fuzzDocuments({ registry, documents, count, seed }: FuzzOptions)
   }
   times.sort((a, b) => a - b);
   const at = (share: number): number => times[Math.min(times.length - 1, Math.floor(times.length * share))] ?? 0;
-  return { count, refused, p50: at(0.5), p99: at(0.99), slowest: at(1), failures };
+  return { count, rejected, p50: at(0.5), p99: at(0.99), slowest: at(1), failures };
 }
 
-function one(text: string, registry: Registry, random: Random): { isRefused: boolean; reason?: string } {
+function checkOne(text: string, registry: Registry, random: Random): { isRejected: boolean; reason?: string } {
   const format = random() < 0.1 ? "json" : "yaml";
   const configuration = loadConfiguration([{ name: "c", text, format }], randomEnvironment(random));
   const checked = checkConfiguration(configuration, registry, DEFAULTS);
   const shown = checked.problems.map((problem) => renderProblem(problem, { frame: true, color: true })).join("\n");
   listValues(configuration, checked);
-  const isRefused = checked.problems.some((problem) => problem.level === "error");
-  if (STACK.test(shown)) return { isRefused, reason: `a stack trace: ${shown}` };
-  const hasPlace = checked.problems.every(({ at }) => at.offset >= 0 && at.line >= 0 && at.column >= 0);
-  return hasPlace ? { isRefused } : { isRefused, reason: "a problem without a place" };
+  const isRejected = checked.problems.some((problem) => problem.level === "error");
+  if (STACK.test(shown)) return { isRejected, reason: `a stack trace: ${shown}` };
+  const hasLocation = checked.problems.every(({ at }) => at.offset >= 0 && at.line >= 0 && at.column >= 0);
+  return hasLocation ? { isRejected } : { isRejected, reason: "a problem without a location" };
 }
 
 function polluted(): string | undefined {

@@ -6,7 +6,7 @@ import { checkWithDefaults, endpointFromUri, namesInUri, parseUri, redactUri } f
 
 export interface UriFuzzResult {
   /** With an error. */
-  readonly refused: number;
+  readonly rejected: number;
   /** In milliseconds; of URIs of at most 10 KB. */
   readonly p50: number;
   readonly p99: number;
@@ -41,7 +41,7 @@ const URIS = [
   "file:$SET|custom?name=retry&max_attempts=2",
 ];
 
-const PIECES = [
+const FRAGMENTS = [
   "%",
   "%2",
   "%25",
@@ -125,7 +125,7 @@ const STACK = /\n\s+at .*[:(]\d+:\d+|node_modules/;
 export function fuzzUris({ registry, count, seed }: UriFuzzOptions): UriFuzzResult {
   const times: number[] = [];
   const failures: { seed: number; reason: string; uri: string }[] = [];
-  let refused = 0;
+  let rejected = 0;
   for (let index = 0; index < count; index++) {
     const random = randomFrom(seed + index);
     const uri = mutated(random);
@@ -133,17 +133,21 @@ export function fuzzUris({ registry, count, seed }: UriFuzzOptions): UriFuzzResu
     const start = performance.now();
     const outcome = readOne(uri, side, registry);
     if (uri.length <= SMALL) times.push(performance.now() - start);
-    if (outcome.refused) refused += 1;
+    if (outcome.rejected) rejected += 1;
     const reason = outcome.reason ?? polluted();
     if (reason !== undefined) failures.push({ seed: seed + index, reason, uri });
   }
   times.sort((a, b) => a - b);
   const at = (share: number): number => times[Math.min(times.length - 1, Math.floor(times.length * share))] ?? 0;
-  return { refused, p50: at(0.5), p99: at(0.99), slowest: times.at(-1) ?? 0, failures };
+  return { rejected, p50: at(0.5), p99: at(0.99), slowest: times.at(-1) ?? 0, failures };
 }
 
 /** Mirrors how `mqb copy` processes a URI before opening it. */
-function readOne(uri: string, side: Side, registry: Registry): { readonly refused: boolean; readonly reason?: string } {
+function readOne(
+  uri: string,
+  side: Side,
+  registry: Registry,
+): { readonly rejected: boolean; readonly reason?: string } {
   try {
     redactUri(uri);
     namesInUri(parseUri(uri, side, ENVIRONMENT), side);
@@ -151,12 +155,12 @@ function readOne(uri: string, side: Side, registry: Registry): { readonly refuse
     const other = side === "input" ? { output: null } : { input: { static: "x" } };
     const { checked } = checkWithDefaults(registry, "copy", { ...other, [side]: endpoint }, DEFAULTS);
     const texts = checked.problems.map(({ message, hint }) => `${message} ${hint ?? ""}`);
-    return { refused: checked.plan === undefined, ...stackIn(texts) };
+    return { rejected: checked.plan === undefined, ...stackIn(texts) };
   } catch (error) {
     if (!isMqbError(error)) {
-      return { refused: true, reason: `threw ${error instanceof Error ? error.stack : String(error)}` };
+      return { rejected: true, reason: `threw ${error instanceof Error ? error.stack : String(error)}` };
     }
-    return { refused: true, ...stackIn([describeError(error), error.hint ?? ""]) };
+    return { rejected: true, ...stackIn([describeError(error), error.hint ?? ""]) };
   }
 }
 
@@ -191,7 +195,7 @@ function mutate(uri: string, random: Random): string {
     case 3:
       return `${pick(random, ["fanout:?to=", "null:|dlq?endpoint=", "legs:?to=", "request:?to="])}${random() < 0.5 ? encoded(uri) : uri}`;
     case 4: {
-      const piece = pick(random, PIECES);
+      const piece = pick(random, FRAGMENTS);
       const times = random() < 0.05 ? Math.floor((8 * 1024) / piece.length) : 1 + Math.floor(random() * 30);
       return uri.slice(0, at) + piece.repeat(times) + uri.slice(at);
     }
@@ -200,7 +204,7 @@ function mutate(uri: string, random: Random): string {
         uri.slice(0, at) + String.fromCharCode(Math.floor(random() * (random() < 0.8 ? 128 : 65_536))) + uri.slice(to)
       );
     default:
-      return uri.slice(0, at) + pick(random, PIECES) + uri.slice(random() < 0.5 ? at : to);
+      return uri.slice(0, at) + pick(random, FRAGMENTS) + uri.slice(random() < 0.5 ? at : to);
   }
 }
 

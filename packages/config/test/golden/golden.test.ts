@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../../src/index.ts";
 import { workspaceRegistry } from "../workspace.ts";
 
-const folder = new URL("faults/", import.meta.url);
+const folder = new URL("invalid/", import.meta.url);
 const files = readdirSync(folder).sort();
 const ENVIRONMENT = { MANY: "many", EMPTY: "", PASSWORD: "correcthorse" };
 
@@ -25,7 +25,7 @@ function messagesOf(file: string): string {
     concurrency: 1,
     batch_size: 1024,
   });
-  return problems.map((one) => `${one.level}: ${renderProblem(one, { frame: true })}`).join("\n");
+  return problems.map((item) => `${item.level}: ${renderProblem(item, { frame: true })}`).join("\n");
 }
 
 it("has a message for each of 59 errors", () => {
@@ -33,7 +33,7 @@ it("has a message for each of 59 errors", () => {
   expect(files.filter((file) => messagesOf(file) === "")).toEqual([]);
 });
 
-it("reads as reviewed: after a change, read messages.txt as a user would", async () => {
+it("matches the reviewed messages in messages.txt", async () => {
   const all = files.map((file) => `# ${file.replace(".yaml", "").replaceAll("-", " ")}\n${messagesOf(file)}\n`);
   await expect(all.join("\n")).toMatchFileSnapshot("messages.txt");
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { linesOf } from "./linted.ts";
+import { linesOf } from "./support.ts";
 
 const routes = (...inputs: string[]) =>
   linesOf(inputs.map((input, index) => `r${index}: {input: ${input}}`).join("\n"));
@@ -68,7 +68,7 @@ describe("routes that read one source", () => {
     const lines = routes("{file: {path: a}}", "{file: {path: a, mode: consume, delete: true}}");
     expect(lines).toEqual([
       expect.stringMatching(
-        /^warning MQB_LINT_TAKEN .*read by routes "r1" and "r0", and with delete "r1" removes messages/,
+        /^warning MQB_LINT_SHARED_SOURCE .*read by routes "r1" and "r0", and with delete "r1" removes messages/,
       ),
     ]);
     expect(routes("{file: {path: a}}", "{file: {path: a}}")).toEqual([]);
@@ -78,7 +78,7 @@ describe("routes that read one source", () => {
     const reader = (group: string) => `{file: {path: a, mode: group_subscribe, group_id: ${group}}}`;
     expect(routes(reader("g"), reader("g"))).toEqual([
       expect.stringMatching(
-        /^warning MQB_LINT_TAKEN .* r1\.input\.file\.group_id: .*with one group_id.*give each a group_id of its own$/,
+        /^warning MQB_LINT_SHARED_SOURCE .* r1\.input\.file\.group_id: .*with one group_id.*give each a group_id of its own$/,
       ),
     ]);
     expect(routes(reader("g"), reader("h"))).toEqual([]);
@@ -87,7 +87,7 @@ describe("routes that read one source", () => {
   it("cause a warning if they share a replication slot, regardless of tables and publications", () => {
     const reader = (table: string, more: string) => `{sqlx: {url: "postgres://u@localhost/d", table: ${table}${more}}}`;
     const slot = (table: string, name: string) => reader(table, `, publication: ${table}_pub, slot_name: ${name}`);
-    const shared = /^warning MQB_LINT_TAKEN .* r1\.input\.sqlx\.slot_name: .*with one slot_name/;
+    const shared = /^warning MQB_LINT_SHARED_SOURCE .* r1\.input\.sqlx\.slot_name: .*with one slot_name/;
     expect(routes(slot("a", "s"), slot("b", "s"))).toEqual([expect.stringMatching(shared)]);
     expect(routes(slot("a", "s"), slot("a", "r"))).toEqual([]);
     // Both use the default slot.

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 it.each([
   ["rows.jsonl.gz", "gzip"],
@@ -8,10 +8,10 @@ it.each([
 ])("warns about an uncompressed file named %s on either side", (path, codec) => {
   const file = `{file: {path: ${path}}}`;
   const suffix = /\.\w+$/.exec(path)![0];
-  const told = (side: string, done: string) =>
+  const expected = (side: string, done: string) =>
     `warning MQB_LINT_COMPRESSED_NAME c:1:${side === "input" ? 20 : 41} r.${side}.file.path: "path" of "file" ends in ${suffix}, but the file is ${done}: a configuration does not infer compression from the file name; write compression: ${codec}, or compression: none if this is intended`;
-  expect(routeLines(`input: ${file}`)).toEqual([told("input", "read as it is, not decompressed")]);
-  expect(routeLines(`input: {static: x}, output: ${file}`)).toEqual([told("output", "written uncompressed")]);
+  expect(routeLines(`input: ${file}`)).toEqual([expected("input", "read as it is, not decompressed")]);
+  expect(routeLines(`input: {static: x}, output: ${file}`)).toEqual([expected("output", "written uncompressed")]);
 });
 
 it("checks dead letter files too", () => {

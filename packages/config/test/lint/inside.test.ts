@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 const join = (more = "") => `middlewares: [{weak_join: {group_by: g, expected_count: 2, timeout_ms: 5000${more}}}]`;
 const FILE = "file: {path: f}";
@@ -9,7 +9,7 @@ describe("a per-input middleware around several inputs", () => {
   it("is reported with the correct location", () => {
     expect(lines(`sequence: {endpoints: [{${FILE}}, {memory: {topic: a}}]}, ${join()}`)).toEqual([
       expect.stringMatching(
-        /^warning MQB_LINT_ORDER .*input\.middlewares\[0\]\.weak_join: "weak_join" stands around "sequence": .*timeout_ms.*; move it to the middlewares of each nested input$/,
+        /^warning MQB_LINT_ORDER .*input\.middlewares\[0\]\.weak_join: "weak_join" wraps "sequence": .*timeout_ms.*; move it to the middlewares of each nested input$/,
       ),
     ]);
   });

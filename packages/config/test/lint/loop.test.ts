@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 it("warns of a route that writes to the topic that it reads", () => {
   expect(routeLines("input: {memory: {topic: a}}, output: {memory: {topic: memory://a}}")).toEqual([

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 const DEDUP = '{deduplication: {store: "memory:", ttl_seconds: 5, key: "${metadata:mqb.id}"}}';
 const ID = '{id: "${payload:n}"}';

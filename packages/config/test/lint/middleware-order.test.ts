@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 // The plugin reads it when it checks the key.
 vi.stubEnv("K", Buffer.alloc(32).toString("base64"));
@@ -14,12 +14,12 @@ describe("the order of middlewares", () => {
   it.each([
     ["retry outside of the dead letters", output("{dlq: {endpoint: {file: {path: f}}}}, retry"), "warning", "dlq"],
     [
-      "dead letters inside of what fails",
+      "dlq inside a failing middleware",
       output("{dlq: {endpoint: {file: {path: f}}}}, {transform: {}}"),
       "warning",
       "dlq",
     ],
-    ["one time limit for all attempts", output("retry, {timeout: {timeout_ms: 5}}"), "warning", "timeout"],
+    ["one timeout for all attempts", output("retry, {timeout: {timeout_ms: 5}}"), "warning", "timeout"],
     ["pack before buffer", output("{buffer: {max_messages: 5, max_delay_ms: 5}}, pack"), "warning", "buffer"],
     ["compression before pack", output("pack, {compression: {algorithm: zstd}}"), "note", "compression"],
     ["encryption before compression", output(`{compression: {algorithm: zstd}}, {${KEY}}`), "note", "encryption"],
@@ -35,15 +35,15 @@ describe("the order of middlewares", () => {
     ["JSON that is encrypted already", output(`{${COUNTS}}, {${KEY}}`), "warning", "aggregate"],
     ["JSON that is still packed", input("unpack, {transform: {}}"), "warning", "transform"],
     ["JSON that is still compressed", input(`{compression: {}}, {${COUNTS}}`), "warning", "aggregate"],
-    ["a filter of what is encrypted", input(`{${KEY}}, {filter: "a > 1"}`), "note", "filter"],
-    ["a long filter of what is packed", output('{filter: {expression: "a > 1"}}, pack'), "note", "filter"],
+    ["a filter on encrypted payloads", input(`{${KEY}}, {filter: "a > 1"}`), "note", "filter"],
+    ["a long-form filter on packed payloads", output('{filter: {expression: "a > 1"}}, pack'), "note", "filter"],
     [
-      "a lookup for what is compressed",
+      "a lookup on compressed payloads",
       output("{lookup: {from: {static: x}, into: y}}, {compression: {}}"),
       "note",
       "lookup",
     ],
-    ["attempts that count again", output(`{${COUNTS}}, retry`), "warning", "aggregate"],
+    ["retries that are aggregated again", output(`{${COUNTS}}, retry`), "warning", "aggregate"],
   ])("is reported: %s", (_, lines, level, name) => {
     expect(lines).toEqual([
       expect.stringMatching(new RegExp(`^${level} MQB_(?:LINT_ORDER|STANDARD_DLQ_BEFORE_RETRY) .*${name}`)),
@@ -52,11 +52,11 @@ describe("the order of middlewares", () => {
 
   it.each([
     ["dead letters last", output("{transform: {}}, retry, {dlq: {endpoint: {file: {path: f}}}}")],
-    ["a time limit for each attempt", output("{timeout: {timeout_ms: 5}}, retry")],
+    ["a timeout for each attempt", output("{timeout: {timeout_ms: 5}}, retry")],
     ["compression before encryption", output(`{${KEY}}, {compression: {algorithm: zstd}}`)],
     ["decryption before decompression", input(`{compression: {algorithm: zstd}}, {${KEY}}`)],
     ["pack before compression", output("{compression: {algorithm: zstd}}, pack")],
-    ["a count that all attempts send", output(`retry, {${COUNTS}}`)],
+    ["aggregation before retries", output(`retry, {${COUNTS}}`)],
     [
       "JSON before it is packed, compressed and encrypted",
       output(`{${KEY}}, {compression: {}}, pack, {filter: "a > 1"}, {transform: {}}`),
@@ -77,7 +77,7 @@ describe("the order of middlewares", () => {
       '"buffer" (max_delay_ms: 50)',
     ],
     [
-      "all that waits together",
+      "several delays combined",
       "{delay: {delay_ms: 20}}, {buffer: {max_messages: 5, max_delay_ms: 40}}, {timeout: {timeout_ms: 50}}",
       '"delay" (delay_ms: 20) and "buffer" (max_delay_ms: 40)',
     ],
@@ -88,7 +88,7 @@ describe("the order of middlewares", () => {
 
   it.each([
     ["a longer limit", "{buffer: {max_messages: 5, max_delay_ms: 49}}, {timeout: {timeout_ms: 50}}"],
-    ["a limit of what the buffer sends", "{timeout: {timeout_ms: 50}}, {buffer: {max_messages: 5, max_delay_ms: 500}}"],
+    ["a timeout inside the buffer", "{timeout: {timeout_ms: 50}}, {buffer: {max_messages: 5, max_delay_ms: 500}}"],
     ["a buffer that adds no wait", "{buffer: {max_messages: 5, max_delay_ms: 0}}, {timeout: {timeout_ms: 1}}"],
   ])("is accepted with a timeout: %s", (_, list) => {
     expect(output(list)).toEqual([]);

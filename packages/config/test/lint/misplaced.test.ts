@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { linesOf, routeLines } from "./linted.ts";
+import { linesOf, routeLines } from "./support.ts";
 
 describe("a misplaced field", () => {
   it.each([
@@ -9,7 +9,7 @@ describe("a misplaced field", () => {
       /file\.separator: .*; "separator" is a field of "csv"; write csv: \{ separator: … \}$/,
     ],
     [
-      "below what it stands beside",
+      "inside a sibling block",
       "input: {file: {path: a, csv: {delimiter: x}}}",
       /csv\.delimiter: .*; "delimiter" belongs next to "csv", not inside it$/,
     ],
@@ -34,13 +34,13 @@ describe("a misplaced field", () => {
 describe("a typo in `middlewares`", () => {
   const list = "[{retry: {max_attempts: 2}}]";
 
-  it.each(["middleware", "middlwares", "Middlewares"])("gets a suggestion next to an endpoint: %s", (slip) => {
-    const told = expect.stringMatching(`; did you mean "middlewares" by "${slip}"\\?$`);
-    expect(routeLines(`input: {static: x}, output: {file: {path: a}, ${slip}: ${list}}`)).toEqual([told]);
-    const inner = `{switch: {metadata_key: k, cases: {a: {file: {path: b}, ${slip}: ${list}}}}}`;
-    expect(routeLines(`input: {static: x}, output: ${inner}`)).toEqual([told]);
-    const dlq = `{dlq: {endpoint: {file: {path: b}, ${slip}: ${list}}}}`;
-    expect(routeLines(`input: {static: x}, output: {file: {path: a}, middlewares: [${dlq}]}`)).toEqual([told]);
+  it.each(["middleware", "middlwares", "Middlewares"])("gets a suggestion next to an endpoint: %s", (typo) => {
+    const expected = expect.stringMatching(`; did you mean "middlewares" by "${typo}"\\?$`);
+    expect(routeLines(`input: {static: x}, output: {file: {path: a}, ${typo}: ${list}}`)).toEqual([expected]);
+    const inner = `{switch: {metadata_key: k, cases: {a: {file: {path: b}, ${typo}: ${list}}}}}`;
+    expect(routeLines(`input: {static: x}, output: ${inner}`)).toEqual([expected]);
+    const dlq = `{dlq: {endpoint: {file: {path: b}, ${typo}: ${list}}}}`;
+    expect(routeLines(`input: {static: x}, output: {file: {path: a}, middlewares: [${dlq}]}`)).toEqual([expected]);
   });
 
   it("gets the correct location inside an endpoint or a route", () => {

@@ -2,7 +2,7 @@ import { linkSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 describe("a route that writes the file it reads", () => {
   it.each([
@@ -18,13 +18,13 @@ describe("a route that writes the file it reads", () => {
       "input: {file: {path: a}}, output: {memory: {topic: t}, middlewares: [{dlq: {endpoint: {file: {path: a}}}}]}",
       "output.middlewares[0].dlq.endpoint.file.path",
     ],
-  ])("is rejected: %s", (_, sides, place) => {
+  ])("is rejected: %s", (_, sides, location) => {
     expect(routeLines(sides)).toEqual([
       expect.stringMatching(
         /^error MQB_LINT_SAME_FILE .*which this route also reads, so the route would never finish; write to another file$/,
       ),
     ]);
-    expect(routeLines(sides)[0]).toContain(` r.${place}: `);
+    expect(routeLines(sides)[0]).toContain(` r.${location}: `);
   });
 
   describe("under another name", () => {

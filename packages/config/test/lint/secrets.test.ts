@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 const output = (endpoint: string, environment = {}) =>
   routeLines(`input: {memory: {topic: a}}, output: ${endpoint}`, environment);
@@ -9,7 +9,7 @@ describe("a secret in the configuration", () => {
   it("is noted with the variable to write instead, and never shown", () => {
     const [line] = output('{kafka: {url: "h:1", topic: t, username: u, password: hunter2}}');
     expect(line).toMatch(
-      /^note MQB_LINT_CLEAR_SECRET .*kafka\.password: "password" of "kafka" is written in plain text; write \$\{KAFKA_PASSWORD\} and set that variable$/,
+      /^note MQB_LINT_PLAINTEXT_SECRET .*kafka\.password: "password" of "kafka" is written in plain text; write \$\{KAFKA_PASSWORD\} and set that variable$/,
     );
     expect(line).not.toContain("hunter2");
   });
@@ -17,7 +17,7 @@ describe("a secret in the configuration", () => {
   it("is noted in a URL", () => {
     expect(output('{amqp: {url: "amqps://u:hunter2@h"}}')).toEqual([
       expect.stringMatching(
-        /^note MQB_LINT_CLEAR_SECRET .*the password in "url" of "amqp" is written in plain text; write \$\{AMQP_PASSWORD\}/,
+        /^note MQB_LINT_PLAINTEXT_SECRET .*the password in "url" of "amqp" is written in plain text; write \$\{AMQP_PASSWORD\}/,
       ),
     ]);
   });
@@ -59,10 +59,10 @@ describe("a secret on the network", () => {
     ["no secret", '{http: {url: "http://api", custom_headers: {X-Kind: "${PW}"}}}'],
     ["a seed that only signs", '{nats: {url: "nats://broker", subject: s, nkey_seed: "${PW}"}}'],
     [
-      "the key of what is stored",
+      "an at-rest encryption key",
       '{object_store: {url: "s3://b", endpoint: "http://s3.local", encryption: {key: "${file:at-rest.key}"}}}',
     ],
-  ])("is fine: %s", (_, endpoint) => {
+  ])("is accepted: %s", (_, endpoint) => {
     expect(plain(endpoint)).toEqual([]);
   });
 

@@ -1,11 +1,11 @@
 import { describe, expect, it, vi } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 describe("a setting without effect", () => {
   it("is noted when it works on the other side only", () => {
-    const [one, ...more] = routeLines('input: {kafka: {url: "h:1", topic: t, partition_key: a}}');
+    const [item, ...more] = routeLines('input: {kafka: {url: "h:1", topic: t, partition_key: a}}');
     expect(more).toEqual([]);
-    expect(one).toMatch(
+    expect(item).toMatch(
       /^note MQB_LINT_OTHER_SIDE .* "partition_key" of "kafka" has no effect on an input, only on an output; remove it$/,
     );
   });
@@ -35,7 +35,7 @@ describe("a setting without effect", () => {
     vi.stubEnv("K", Buffer.alloc(32).toString("base64"));
     const sealed = 'middlewares: [{encryption: {key: "${env:K}"}}]';
     expect(routeLines(`input: {memory: {topic: a}}, output: {file: {path: b, compression: gzip}, ${sealed}}`)).toEqual([
-      expect.stringMatching(/^warning MQB_LINT_DEFEATED .*file\.compression: .*ciphertext does not compress/),
+      expect.stringMatching(/^warning MQB_LINT_INEFFECTIVE .*file\.compression: .*ciphertext does not compress/),
     ]);
     expect(routeLines(`input: {memory: {topic: a}}, output: {file: {path: b, compression: none}, ${sealed}}`)).toEqual(
       [],
@@ -52,7 +52,7 @@ describe("a setting without effect", () => {
   });
 });
 
-describe("a part that requires ordering", () => {
+describe("a component that requires ordering", () => {
   const buffer =
     "input: {memory: {topic: a}}, output: {memory: {topic: b}, middlewares: [{buffer: {max_messages: 5, max_delay_ms: 5}}]}";
   it("causes a warning in a concurrent route", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 describe("dead letters", () => {
   const letters = (output: string, endpoint: string) =>
@@ -28,7 +28,7 @@ describe("dead letters", () => {
 describe("a response", () => {
   it("causes a warning if the input does not support replies", () => {
     expect(routeLines("input: {file: {path: a}}, output: {response: {}}")).toEqual([
-      expect.stringMatching(/^warning MQB_LINT_NO_ANSWER .*"file" does not support replies/),
+      expect.stringMatching(/^warning MQB_LINT_NO_REPLIES .*"file" does not support replies/),
     ]);
     const nested = 'output: {request: {to: {http: {url: "https://h"}}, forward_to: {response: {}}}}';
     expect(routeLines(`input: {file: {path: a}}, ${nested}`)).toHaveLength(1);

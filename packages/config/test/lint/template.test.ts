@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 describe("a template token in a non-template field", () => {
   it("causes a warning", () => {
     expect(routeLines('input: {mqtt: {url: "mqtt://localhost", client_id: "${metadata:c}"}}')).toEqual([
       expect.stringMatching(
-        /^warning MQB_LINT_TEMPLATE .*client_id: "client_id" of "mqtt" holds \$\{metadata:c\}, but the field is not a template, so it is used literally; use a literal value$/,
+        /^warning MQB_LINT_TEMPLATE .*client_id: "client_id" of "mqtt" contains \$\{metadata:c\}, but the field is not a template, so it is used literally; use a literal value$/,
       ),
     ]);
   });
@@ -43,7 +43,7 @@ describe("a template token in a non-template field", () => {
 });
 
 describe("other cases", () => {
-  const places: readonly (readonly [path: string, sides: (token: string) => string])[] = [
+  const cases: readonly (readonly [path: string, sides: (token: string) => string])[] = [
     [
       "r.input.sqlx.checkpoint_store",
       (token) =>
@@ -54,11 +54,11 @@ describe("other cases", () => {
   ];
 
   it.each(
-    places.flatMap(([path, sides]) =>
+    cases.flatMap(([path, sides]) =>
       ["${now:date}", "${payload:id}", "${env:X}"].map((token) => [token, path, sides(token)] as const),
     ),
-  )("%s left over in %s is told, with its place", (token, path, sides) => {
-    const told = routeLines(sides).filter((line) => line.includes(` ${path}: `) && line.includes(token));
-    expect(told).toHaveLength(1);
+  )("%s in %s is reported with its location", (token, path, sides) => {
+    const reported = routeLines(sides).filter((line) => line.includes(` ${path}: `) && line.includes(token));
+    expect(reported).toHaveLength(1);
   });
 });

@@ -12,7 +12,7 @@ export interface Row {
   readonly level: Level;
   /** One message must contain all of them, ignoring case. Its location counts as part of it. */
   readonly names: readonly string[];
-  /** No message holds one of these. */
+  /** Strings that no message may contain. */
   readonly never: readonly string[];
   /** Packages that are not installed. */
   readonly without: readonly string[];
@@ -20,7 +20,7 @@ export interface Row {
   readonly start?: string;
 }
 
-interface Written extends Readonly<Partial<Record<Level, readonly string[]>>> {
+interface RawRow extends Readonly<Partial<Record<Level, readonly string[]>>> {
   readonly what: string;
   /** A route without irrelevant sides. `whole` marks a complete document. */
   readonly yaml: string;
@@ -37,14 +37,14 @@ export function readRows(): Row[] {
   return readdirSync(folder)
     .sort()
     .flatMap((file) => {
-      const written = parse(readFileSync(new URL(file, folder), "utf8")) as Written[];
+      const written = parse(readFileSync(new URL(file, folder), "utf8")) as RawRow[];
       return written.map((row) => readRow(row, file.replace(".yaml", "")));
     });
 }
 
-function readRow(row: Written, section: string): Row {
+function readRow(row: RawRow, section: string): Row {
   const { what, never = [], without = [], start } = row;
-  const level = LEVELS.find((one) => row[one])!;
+  const level = LEVELS.find((item) => row[item])!;
   const names = row[level]!;
   const document = documentOf(row);
   return {
@@ -59,7 +59,7 @@ function readRow(row: Written, section: string): Row {
   };
 }
 
-function documentOf({ yaml, whole }: Written): string {
+function documentOf({ yaml, whole }: RawRow): string {
   if (whole === "document") return yaml;
   if (whole === "route") return `routes: {r: ${yaml}}`;
   const written = parse(yaml, { logLevel: "silent" }) as Readonly<Record<string, unknown>>;

@@ -26,21 +26,22 @@ function namesAll(line: string, names: readonly string[]): boolean {
   return names.every((name) => lower.includes(name.toLowerCase()));
 }
 
-const decided = rows.filter((row) => row.start === undefined);
+const atCheck = rows.filter((row) => row.start === undefined);
 const atStart = rows.filter((row) => row.start !== undefined);
 
-describe(`mistakes in a configuration: ${decided.length} that the check finds`, () => {
+describe(`mistakes in a configuration: ${atCheck.length} that the check finds`, () => {
   it("are 317, and no two of a section have the same name", () => {
     expect(rows.length).toBe(317);
     expect(new Set(rows.map((row) => `${row.section}: ${row.what}`)).size).toBe(317);
   });
 
-  it.each(decided)("$section: $what", async (row) => {
+  it.each(atCheck)("$section: $what", async (row) => {
     const problems = await problemsOf(row);
-    const meant = problems.filter(({ level, line }) => level === row.level && namesAll(line, row.names));
-    expect(meant, `${row.level} naming ${row.names.join(", ")} in\n${JSON.stringify(problems, null, 1)}`).not.toEqual(
-      [],
-    );
+    const matching = problems.filter(({ level, line }) => level === row.level && namesAll(line, row.names));
+    expect(
+      matching,
+      `${row.level} naming ${row.names.join(", ")} in\n${JSON.stringify(problems, null, 1)}`,
+    ).not.toEqual([]);
     if (row.level !== "error") expect(problems.filter(({ level }) => level === "error")).toEqual([]);
     for (const secret of row.never) expect(JSON.stringify(problems)).not.toContain(secret);
   });

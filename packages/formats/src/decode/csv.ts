@@ -6,17 +6,17 @@ import { LINE_FEED } from "../delimiter.ts";
 import { OutputPool } from "../encode/output-pool.ts";
 import { formatErrors } from "../errors.ts";
 import type { CsvStreamHeader, DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
+import { toFormatError } from "./kernel-errors.ts";
 import { slabOf, stampFields } from "./lines.ts";
-import { readingError } from "./reading-error.ts";
 
-const NOTHING = batchOf([]);
+const EMPTY_BATCH = batchOf([]);
 /** Covers the batches in flight in a route with four workers, plus those being decoded. */
-const SLABS = 6;
+const POOLED_SLABS = 6;
 
 /** `csv`: one JSON object of strings per row. */
 export class CsvDecoder implements RecordDecoder {
   readonly keepsChunks = false;
-  private readonly pool = new OutputPool(SLABS);
+  private readonly pool = new OutputPool(POOLED_SLABS);
   private readonly reader: CsvToJson;
   private readonly options: DecoderOptions;
   private readonly bareCr: BareCrDetector | undefined;
@@ -68,11 +68,11 @@ export class CsvDecoder implements RecordDecoder {
     try {
       slab = this.reader.take(max);
     } catch (error) {
-      throw readingError(error, this.options.source);
+      throw toFormatError(error, this.options.source);
     }
     if (slab === undefined) return undefined;
     const fatal = this.firstFatalRow(slab);
-    if (fatal) return this.upTo(fatal, slab, stamp);
+    if (fatal) return this.rowsBefore(fatal, slab, stamp);
     const { onRagged, onInvalidUtf8 } = this.options;
     for (const kind of ["short", "long"] as const) {
       if (slab[kind] > 0)
@@ -93,12 +93,12 @@ export class CsvDecoder implements RecordDecoder {
   }
 
   /** Returns the rows before the fatal one; the next call throws. */
-  private upTo({ index, error }: FatalRow, slab: CsvSlab, stamp: Stamp | undefined): DecodedBatch {
+  private rowsBefore({ index, error }: FatalRow, slab: CsvSlab, stamp: Stamp | undefined): DecodedBatch {
     this.pendingError = error;
     if (index === 0) throw error;
-    const whole = wrap(slab, stamp);
-    const before = whole.batch.select(Uint32Array.from({ length: index }, (_, at) => at));
-    return { batch: before, offset: whole.offsetAfter(index - 1), offsetAfter: whole.offsetAfter };
+    const decoded = wrap(slab, stamp);
+    const before = decoded.batch.select(Uint32Array.from({ length: index }, (_, at) => at));
+    return { batch: before, offset: decoded.offsetAfter(index - 1), offsetAfter: decoded.offsetAfter };
   }
 }
 
@@ -192,7 +192,7 @@ function readerOptions(csv: CsvSettings, delimiter: Uint8Array, header: CsvStrea
 
 function wrap(slab: CsvSlab, stamp: Stamp | undefined): DecodedBatch {
   return {
-    batch: slab.count === 0 ? NOTHING : slabBatch(slabOf(slab), stampFields(slab, stamp)),
+    batch: slab.count === 0 ? EMPTY_BATCH : slabBatch(slabOf(slab), stampFields(slab, stamp)),
     offset: slab.offset,
     offsetAfter: (index) => slab.offsetAfter(index),
   };

@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { OversizeRecord } from "@mqb/kernel";
 import type { CsvSettings } from "../csv-dialect.ts";
-import type { Foreign } from "../envelope/parse.ts";
+import type { NonEnvelopeReason } from "../envelope/parse.ts";
 import type { RecordFormat } from "../format.ts";
 
 export interface DecodedBatch {
@@ -51,7 +51,7 @@ export interface DecoderOptions {
   readonly maxMessageBytes: number;
   readonly onOversize: "fail" | "skip";
   /** Called once per kind if a record is not an envelope. The whole record becomes the payload. */
-  readonly onForeign?: (kind: Foreign, offset: number) => void;
+  readonly onForeign?: (kind: NonEnvelopeReason, offset: number) => void;
   /** Called per batch and kind for CSV rows that have too few or too many fields. */
   readonly onRagged?: (rows: RaggedReport) => void;
   /** Called per batch in which invalid UTF-8 was replaced, with the location of the first such row. */

@@ -3,12 +3,12 @@ import { idFromText, type MessageId, type Metadata, NO_METADATA } from "@mqb/cor
 import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { decodeBase64, type SplitSlab, unescapeJsonStrings } from "@mqb/kernel";
 import { BASE64_AT, CanonicalReader, canonicalId, copyId, isUuid, VALUE_AT } from "../envelope/canonical.ts";
-import { type EnvelopeFormat, type Foreign, type ParsedEnvelope, parseEnvelope } from "../envelope/parse.ts";
+import { type EnvelopeFormat, type NonEnvelopeReason, type ParsedEnvelope, parseEnvelope } from "../envelope/parse.ts";
 import { isJson, jsonStack } from "../json/scan.ts";
 import type { DecodedBatch, DecoderOptions, Stamp } from "./decoder.ts";
 import { decoded, LineDecoder, RAW_METADATA } from "./lines.ts";
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /**
  * Decodes `normal`, `json` and `text`. Records in the canonical layout take a fast path that unescapes all payloads at
@@ -18,7 +18,7 @@ export class EnvelopeDecoder extends LineDecoder {
   private readonly format: EnvelopeFormat;
   private readonly canonical = new CanonicalReader();
   private readonly onForeign: DecoderOptions["onForeign"];
-  private readonly reported = new Set<Foreign>();
+  private readonly reported = new Set<NonEnvelopeReason>();
 
   constructor(options: DecoderOptions) {
     super(options);
@@ -37,13 +37,13 @@ export class EnvelopeDecoder extends LineDecoder {
         ? this.jsonValues(lines, starts, ends, metadata)
         : this.strings(lines, starts, ends, metadata, binary);
     let payloads = bytes;
-    if (binary.length > 0 && binary.length / 3 + slow.length === count) payloads = NOTHING;
+    if (binary.length > 0 && binary.length / 3 + slow.length === count) payloads = EMPTY;
     else if (this.format !== "json") {
-      const texts = unescapeJsonStrings({ bytes, starts, ends, count });
-      for (const index of texts.rejected) slow.push(index);
-      payloads = texts.bytes;
-      starts.set(texts.starts);
-      ends.set(texts.ends);
+      const unescaped = unescapeJsonStrings({ bytes, starts, ends, count });
+      for (const index of unescaped.rejected) slow.push(index);
+      payloads = unescaped.bytes;
+      starts.set(unescaped.starts);
+      ends.set(unescaped.ends);
     }
     if (binary.length > 0) payloads = decodeBinary(bytes, binary, slow, payloads, starts, ends);
     const parsed = slow.length > 0 ? new Map<number, ParsedEnvelope | undefined>() : undefined;
@@ -131,11 +131,11 @@ export class EnvelopeDecoder extends LineDecoder {
     for (const index of slow.sort((a, b) => a - b)) {
       const record = lines.bytes.subarray(lines.starts[index]!, lines.ends[index]!);
       const envelope = parseEnvelope(record, this.format);
-      const foreign = typeof envelope === "string";
-      if (foreign) this.report(envelope, lines.offsetAfter(index));
-      const payload = foreign ? record : envelope.payload;
-      parsed.set(index, foreign ? undefined : envelope);
-      metadata[index] = foreign ? RAW_METADATA : envelope.metadata;
+      const isNonEnvelope = typeof envelope === "string";
+      if (isNonEnvelope) this.report(envelope, lines.offsetAfter(index));
+      const payload = isNonEnvelope ? record : envelope.payload;
+      parsed.set(index, isNonEnvelope ? undefined : envelope);
+      metadata[index] = isNonEnvelope ? RAW_METADATA : envelope.metadata;
       pieces.push(payload);
       starts[index] = at;
       at += payload.length;
@@ -144,7 +144,7 @@ export class EnvelopeDecoder extends LineDecoder {
     return Buffer.concat(pieces, at);
   }
 
-  private report(kind: Foreign, offset: number): void {
+  private report(kind: NonEnvelopeReason, offset: number): void {
     if (this.reported.has(kind)) return;
     this.reported.add(kind);
     this.onForeign?.(kind, offset);
@@ -163,26 +163,26 @@ function decodeBinary(
   starts: Uint32Array,
   ends: Uint32Array,
 ): Buffer {
-  const most = binary.length / 3;
-  const places = new Uint32Array(most);
-  const from = new Uint32Array(most);
-  const to = new Uint32Array(most);
+  const maxCount = binary.length / 3;
+  const indices = new Uint32Array(maxCount);
+  const from = new Uint32Array(maxCount);
+  const to = new Uint32Array(maxCount);
   let count = 0;
   for (let i = 0; i < binary.length; i += 3) {
     const [index, start, end] = [binary[i]!, binary[i + 1]!, binary[i + 2]!];
     if (end - start < 2 || bytes[start] !== 34 || bytes[end - 1] !== 34) slow.push(index);
     else {
-      places[count] = index;
+      indices[count] = index;
       from[count] = start + 1;
       to[count++] = end - 1;
     }
   }
   const found = decodeBase64({ bytes, starts: from.subarray(0, count), ends: to.subarray(0, count), count });
   for (let i = 0; i < count; i++) {
-    starts[places[i]!] = payloads.length + found.starts[i]!;
-    ends[places[i]!] = payloads.length + found.ends[i]!;
+    starts[indices[i]!] = payloads.length + found.starts[i]!;
+    ends[indices[i]!] = payloads.length + found.ends[i]!;
   }
-  for (const i of found.rejected) slow.push(places[i]!);
+  for (const i of found.rejected) slow.push(indices[i]!);
   return payloads.length === 0 ? found.bytes : Buffer.concat([payloads, found.bytes]);
 }
 

@@ -4,10 +4,10 @@ import { detectBom, RecordSplitter, type SplitSlab } from "@mqb/kernel";
 import { formatErrors } from "../errors.ts";
 import { ORIGINAL_FORMAT } from "../format.ts";
 import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
-import { readingError } from "./reading-error.ts";
+import { toFormatError } from "./kernel-errors.ts";
 
 export const RAW_METADATA: Metadata = new Map([[ORIGINAL_FORMAT, "raw"]]);
-const NOTHING = batchOf([]);
+const EMPTY_BATCH = batchOf([]);
 
 /** Splits records at a delimiter. Skips empty records, and drops a CR before an LF delimiter. */
 export abstract class LineDecoder implements RecordDecoder {
@@ -26,7 +26,7 @@ export abstract class LineDecoder implements RecordDecoder {
       skipEmpty: true,
       dropBom: true,
       maxRecordBytes: options.maxMessageBytes,
-      onOversize: options.onOversize === "skip" ? "report" : "fault",
+      onOversize: options.onOversize === "skip" ? "report" : "throw",
       offset: options.offset,
     });
   }
@@ -53,11 +53,11 @@ export abstract class LineDecoder implements RecordDecoder {
     try {
       slab = this.splitter.take(max);
     } catch (error) {
-      throw readingError(error, this.source);
+      throw toFormatError(error, this.source);
     }
     if (slab === undefined) return undefined;
     const { oversize } = slab;
-    if (oversize) return { batch: NOTHING, offset: slab.offset, offsetAfter: () => slab.offset, oversize };
+    if (oversize) return { batch: EMPTY_BATCH, offset: slab.offset, offsetAfter: () => slab.offset, oversize };
     return this.decode(slab, stamp);
   }
 

@@ -50,11 +50,11 @@ export function areBinary({ bytes, starts, ends, count }: Payloads): boolean {
   return true;
 }
 
-const LOOKED_AT = 64;
+const PROBE_BYTES = 64;
 
 /** The first non-ASCII byte and its successor usually decide. */
 function isBinary(bytes: Buffer, start: number, end: number): boolean {
-  for (let at = start; at < end && at < start + LOOKED_AT; at++) {
+  for (let at = start; at < end && at < start + PROBE_BYTES; at++) {
     const byte = bytes[at]!;
     if (byte < 0x80) continue;
     // An invalid lead byte, or a lead byte without a continuation byte.
@@ -73,7 +73,7 @@ function copy(from: Uint8Array, into: Uint8Array, at: number): number {
 function writeBase64(bytes: Uint8Array, start: number, end: number, into: Uint8Array, to: number): number {
   let at = to;
   let from = start;
-  for (const whole = end - ((end - start) % 3); from < whole; from += 3) {
+  for (const groupsEnd = end - ((end - start) % 3); from < groupsEnd; from += 3) {
     const high = (bytes[from]! << 4) | (bytes[from + 1]! >> 4);
     const low = ((bytes[from + 1]! & 15) << 8) | bytes[from + 2]!;
     into[at] = FIRST[high]!;

@@ -25,7 +25,7 @@ export function widenColumns(
     if (extra.length === 0 || columns.size + extra.length > first.length + MAX_ADDED_COLUMNS) continue;
     if (!isWritable(extra)) continue;
     for (const name of extra) {
-      const key = nested || keys.includes(name) ? name : keys.find((one) => name.startsWith(`${one}.`))!;
+      const key = nested || keys.includes(name) ? name : keys.find((item) => name.startsWith(`${item}.`))!;
       const isLeaf = (column: string): boolean => !nested && column.startsWith(`${key}.`) && !topLevel.has(column);
       columns = new Set([...columns].map((column) => (isLeaf(column) ? key : column))).add(key);
     }

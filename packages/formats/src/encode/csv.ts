@@ -1,10 +1,10 @@
 import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
-import { type CsvRefusal, type CsvRows, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
+import { type CsvRejection, type CsvRows, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { formatErrors } from "../errors.ts";
 import { widenColumns } from "./csv-columns.ts";
-import { type EncodedBatch, NONE_REFUSED, type OnLoss, type Refused } from "./encoder.ts";
+import { type EncodedBatch, NONE_REJECTED, type OnLoss, type Refused } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
 import { payloadAt, payloadsOf } from "./payloads.ts";
 
@@ -41,7 +41,7 @@ export class CsvEncoder {
   private readonly csv: CsvSettings;
   private readonly nested: "flatten" | "json";
   /** Fields without a column are not dropped unless the configuration says so. */
-  private readonly keepsFields: boolean;
+  private readonly preservesFields: boolean;
   private readonly dialect: { separator: number; quote: number | null; delimiter: Uint8Array; nullMarker: string };
   private readonly onLoss: OnLoss | undefined;
   private readonly pool = new OutputPool();
@@ -50,7 +50,7 @@ export class CsvEncoder {
   constructor({ csv, delimiter, onLoss }: CsvEncoderOptions) {
     this.csv = csv;
     this.nested = csv.nested ?? "flatten";
-    this.keepsFields = csv.onMismatch === undefined && csv.columns.length === 0;
+    this.preservesFields = csv.onMismatch === undefined && csv.columns.length === 0;
     const { separator = 44, quote = 34 } = kernelDialect(csv, delimiter);
     this.dialect = { separator, quote, delimiter, nullMarker: csv.nullMarker ?? "" };
     this.onLoss = onLoss;
@@ -62,7 +62,7 @@ export class CsvEncoder {
     let columns = target.columns ?? this.chooseColumns(payloads);
     if (columns === undefined) return { chunks: [], rejected: this.rejectAll(payloads), columns: undefined };
     let result = this.writer(columns).encode(payloads);
-    if (this.keepsFields && target.columns === undefined && result.unknown > 0) {
+    if (this.preservesFields && target.columns === undefined && result.unknown > 0) {
       columns = widenColumns(columns, payloads, this.csv.nested, (names) => this.headerOf(names) !== undefined);
       result = this.writer(columns).encode(payloads);
     }
@@ -97,26 +97,29 @@ export class CsvEncoder {
   /** Applies the mismatch policy to a first encoding of the batch. */
   private finishRows(payloads: Payloads, columns: readonly string[], first: CsvRows): Rows {
     const excluded = this.excluded(payloads, columns, first);
-    const out = new Set(excluded.map((one) => one.index));
-    const kept = out.size > 0 ? payloads.starts.map((_, index) => index).filter((index) => !out.has(index)) : undefined;
-    const written = kept ? selectPayloads(payloads, kept) : payloads;
-    const result = kept ? this.writer(columns).encode(written) : first;
+    const out = new Set(excluded.map((item) => item.index));
+    const included =
+      out.size > 0 ? payloads.starts.map((_, index) => index).filter((index) => !out.has(index)) : undefined;
+    const written = included ? selectPayloads(payloads, included) : payloads;
+    const result = included ? this.writer(columns).encode(written) : first;
     this.reportLosses(written, columns, result);
-    const others = result.rejected.map((one) => refusal({ ...one, index: kept?.[one.index] ?? one.index }, columns));
+    const others = result.rejected.map((item) =>
+      rejection({ ...item, index: included?.[item.index] ?? item.index }, columns),
+    );
     const rejected = [...excluded, ...others].sort((a, b) => a.index - b.index);
     return { chunk: result.count === 0 ? undefined : result.bytes, rejected };
   }
 
   /** The records that the kernel encoded but that must not be written. */
   private excluded(payloads: Payloads, columns: readonly string[], result: CsvRows): readonly Refused[] {
-    if (this.keepsFields) return result.unknown > 0 ? this.fromNewField(payloads, columns) : NONE_REFUSED;
-    if (result.missing === 0) return NONE_REFUSED;
-    if (this.csv.onMismatch === "fail") return this.incomplete(payloads, columns);
-    return this.hasEmptyRow(result.bytes, columns) ? this.foreign(payloads, columns) : NONE_REFUSED;
+    if (this.preservesFields) return result.unknown > 0 ? this.rejectFromNewField(payloads, columns) : NONE_REJECTED;
+    if (result.missing === 0) return NONE_REJECTED;
+    if (this.csv.onMismatch === "fail") return this.withMissingKeys(payloads, columns);
+    return this.hasEmptyRow(result.bytes, columns) ? this.withoutAnyColumn(payloads, columns) : NONE_REJECTED;
   }
 
   /** Fails the first record with a value that has no column, and all later ones, so that a retry keeps their order. */
-  private fromNewField(payloads: Payloads, columns: readonly string[]): readonly Refused[] {
+  private rejectFromNewField(payloads: Payloads, columns: readonly string[]): readonly Refused[] {
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
       const key = jsonColumns(payloadAt(payloads, index), this.nested, known, "omit")?.find((name) => !known.has(name));
@@ -124,7 +127,7 @@ export class CsvEncoder {
       const error = formatErrors.CSV_NEW_COLUMN({ key, columns });
       return Array.from({ length: payloads.count - index }, (_, offset) => ({ index: index + offset, error }));
     }
-    return NONE_REFUSED;
+    return NONE_REJECTED;
   }
 
   private reportLosses(payloads: Payloads, columns: readonly string[], result: CsvRows): void {
@@ -161,7 +164,7 @@ export class CsvEncoder {
   }
 
   /** With configured columns and `on_mismatch: fail`, extra keys are dropped but a missing key rejects the record. */
-  private incomplete(payloads: Payloads, columns: readonly string[]): Refused[] {
+  private withMissingKeys(payloads: Payloads, columns: readonly string[]): Refused[] {
     const rejected: Refused[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
@@ -187,7 +190,7 @@ export class CsvEncoder {
   }
 
   /** Records that have none of the columns. They are rejected regardless of `on_mismatch`. */
-  private foreign(payloads: Payloads, columns: readonly string[]): Refused[] {
+  private withoutAnyColumn(payloads: Payloads, columns: readonly string[]): Refused[] {
     const rejected: Refused[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
@@ -206,7 +209,7 @@ export class CsvEncoder {
         allocate: this.pool.take,
         positions: false,
         nested: this.nested,
-        mismatch: this.csv.onMismatch === "fail" && this.csv.columns.length === 0 ? "refuse" : "write",
+        mismatch: this.csv.onMismatch === "fail" && this.csv.columns.length === 0 ? "reject" : "write",
       });
     }
     return this.rows;
@@ -224,7 +227,7 @@ export class CsvEncoder {
   private rejectAll(payloads: Payloads): readonly Refused[] {
     const columns = ["_"];
     const rejected = new JsonToCsv({ ...this.dialect, columns }).encode(payloads).rejected;
-    const reasons = new Map(rejected.map((one) => [one.index, refusalError(one, columns)]));
+    const reasons = new Map(rejected.map((item) => [item.index, rejectionError(item, columns)]));
     return Array.from({ length: payloads.count }, (_, index) => ({
       index,
       error: reasons.get(index) ?? keyError(payloadAt(payloads, index)),
@@ -254,28 +257,28 @@ function selectPayloads({ bytes, starts, ends }: Payloads, indices: Uint32Array)
   return { bytes, starts: pick(starts), ends: pick(ends), count: indices.length };
 }
 
-function refusal(one: CsvRefusal, columns: readonly string[]): Refused {
-  return { index: one.index, error: refusalError(one, columns) };
+function rejection(item: CsvRejection, columns: readonly string[]): Refused {
+  return { index: item.index, error: rejectionError(item, columns) };
 }
 
-function refusalError(one: CsvRefusal, columns: readonly string[]): Error {
-  switch (one.reason) {
+function rejectionError(item: CsvRejection, columns: readonly string[]): Error {
+  switch (item.reason) {
     case "lone_surrogate":
       return formatErrors.LONE_SURROGATE({ what: "the payload" });
     case "unknown_key":
-      return formatErrors.CSV_EXTRA_KEY({ key: one.key ?? "" });
+      return formatErrors.CSV_EXTRA_KEY({ key: item.key ?? "" });
     case "missing_column":
-      return formatErrors.CSV_MISSING_KEYS({ supplied: one.present ?? 0, columns: columns.length });
+      return formatErrors.CSV_MISSING_KEYS({ supplied: item.present ?? 0, columns: columns.length });
     case "unquotable":
       return formatErrors.CSV_NEEDS_QUOTE({ what: "a value" });
     case "too_deep":
       return formatErrors.CSV_TOO_DEEP({});
     default:
-      return formatErrors.CSV_NOT_OBJECT({ what: WHAT[one.reason] });
+      return formatErrors.CSV_NOT_OBJECT({ what: DESCRIPTIONS[item.reason] });
   }
 }
 
-const WHAT = {
+const DESCRIPTIONS = {
   not_json: "not JSON",
   not_object: "not a JSON object",
   empty_object: "an empty object",

@@ -27,4 +27,4 @@ export interface RecordEncoder {
  */
 export type OnLoss = (kind: string, count: number, describe: () => string) => void;
 
-export const NONE_REFUSED: readonly Refused[] = [];
+export const NONE_REJECTED: readonly Refused[] = [];

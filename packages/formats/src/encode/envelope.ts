@@ -11,12 +11,12 @@ import { metadataJson } from "./metadata.ts";
 import { HEAD, Output } from "./output.ts";
 import { OutputPool } from "./output-pool.ts";
 import { payloadsOf } from "./payloads.ts";
-import { byteArray, jsonValues, type Special, type Values } from "./values.ts";
+import { byteArray, jsonValues, type SpecialValue, type Values } from "./values.ts";
 
 const PAYLOAD = Buffer.from('","payload":');
 const BASE64 = Buffer.from('","payload_base64":');
 /** The number of bytes before the payload value, excluding the ID. */
-const FIXED = HEAD.length + BASE64.length;
+const PREFIX_BYTES = HEAD.length + BASE64.length;
 const ID_LENGTH = 36;
 /** The record prefix up to the payload value. The ID is filled in later. */
 const BEFORE_JSON = Buffer.concat([HEAD, Buffer.alloc(ID_LENGTH), PAYLOAD]);
@@ -50,7 +50,7 @@ export class EnvelopeEncoder implements RecordEncoder {
     const uniform = this.encodeUniform(batch, json ?? payloads, json);
     if (uniform) return { chunks: [uniform], rejected };
     const values = json ?? this.stringValues(payloads);
-    const out = new Output(values.bytes.length + count * (FIXED + 128), this.pool);
+    const out = new Output(values.bytes.length + count * (PREFIX_BYTES + 128), this.pool);
     for (let i = 0; i < count; i++) {
       const special = values.special.get(i);
       let tail: Buffer;
@@ -62,7 +62,9 @@ export class EnvelopeEncoder implements RecordEncoder {
       }
       const start = out.at;
       const id = batch.id(i);
-      out.reserve(FIXED + 2 + id.length + (special?.value.length ?? values.ends[i]! - values.starts[i]!) + tail.length);
+      out.reserve(
+        PREFIX_BYTES + 2 + id.length + (special?.value.length ?? values.ends[i]! - values.starts[i]!) + tail.length,
+      );
       out.head(id, special?.base64 ? BASE64 : PAYLOAD);
       if (special) out.put(special.value);
       else if (values.quoted) out.quoted(values.bytes, values.starts[i]!, values.ends[i]!);
@@ -101,10 +103,10 @@ export class EnvelopeEncoder implements RecordEncoder {
     if (after === undefined) return undefined;
     const before = json ? BEFORE_JSON : binary ? BEFORE_BASE64 : BEFORE_TEXT;
     const write = json ? joinRanges : binary ? encodeBase64 : escapeJsonStrings;
-    const fresh = batch.idBytes?.();
-    const ids = fresh && { bytes: fresh, at: HEAD.length };
-    const around = { before, after, allocate: this.pool.take, ...(ids ? { ids, positions: false } : {}) };
-    const { bytes, starts, rejected } = write(values, around);
+    const idBytes = batch.idBytes?.();
+    const ids = idBytes && { bytes: idBytes, at: HEAD.length };
+    const options = { before, after, allocate: this.pool.take, ...(ids ? { ids, positions: false } : {}) };
+    const { bytes, starts, rejected } = write(values, options);
     if (rejected.length > 0) {
       this.pool.release([bytes]);
       return undefined;
@@ -145,9 +147,9 @@ export class EnvelopeEncoder implements RecordEncoder {
 
   /** Escapes all payloads at once. Invalid UTF-8 becomes base64, or an array of bytes in the `text` format. */
   private stringValues(payloads: Payloads): Values {
-    const texts = escapeJsonStrings(payloads);
-    const special = new Map<number, Special>();
-    for (const index of texts.rejected) {
+    const escaped = escapeJsonStrings(payloads);
+    const special = new Map<number, SpecialValue>();
+    for (const index of escaped.rejected) {
       const bytes = payloads.bytes.subarray(payloads.starts[index]!, payloads.ends[index]!);
       special.set(
         index,
@@ -156,7 +158,7 @@ export class EnvelopeEncoder implements RecordEncoder {
           : byteArray(bytes),
       );
     }
-    return { ...texts, quoted: true, special };
+    return { ...escaped, quoted: true, special };
   }
 
   /** The bytes after the payload value, including the delimiter. */

@@ -17,9 +17,9 @@ export class OutputPool {
   /** Returns an uninitialized buffer of exactly this size. */
   readonly take = (size: number): Buffer => {
     const at = this.free.findIndex((buffer) => buffer.length >= size);
-    const whole = at < 0 ? Buffer.allocUnsafeSlow(roundUp(size)) : this.free.splice(at, 1)[0]!;
-    this.allocated.add(whole.buffer);
-    return whole.subarray(0, size);
+    const block = at < 0 ? Buffer.allocUnsafeSlow(roundUp(size)) : this.free.splice(at, 1)[0]!;
+    this.allocated.add(block.buffer);
+    return block.subarray(0, size);
   };
 
   /** Recycles buffers from `take` that are no longer referenced. Other buffers are ignored. */

@@ -4,7 +4,7 @@ import type { Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
 import { describeDelimiter, splitsEarly } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
-import { type EncodedBatch, NONE_REFUSED, type OnLoss, type RecordEncoder, type Refused } from "./encoder.ts";
+import { type EncodedBatch, NONE_REJECTED, type OnLoss, type RecordEncoder, type Refused } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
 
 /** Beyond these limits, one copy is cheaper than writing many chunks. */
@@ -27,23 +27,23 @@ export class RawEncoder implements RecordEncoder {
   }
 
   encode(original: MessageBatch): EncodedBatch {
-    if (original.length === 0) return { chunks: [], rejected: NONE_REFUSED };
+    if (original.length === 0) return { chunks: [], rejected: NONE_REJECTED };
     const batch = this.singleLineJson ? withSingleLineJson(original) : original;
     const { unsafeSlab: slab } = batch;
     const runs =
       slab?.terminator && this.delimiter.equals(slab.terminator) ? runsOf(slab, this.delimiter.length) : undefined;
-    if (runs) return { chunks: runs, rejected: NONE_REFUSED };
+    if (runs) return { chunks: runs, rejected: NONE_REJECTED };
     if (this.delimiter.length === 1) {
       const chunk = this.copy(batch);
       this.reportSplit(batch, chunk);
-      return { chunks: [chunk], rejected: NONE_REFUSED };
+      return { chunks: [chunk], rejected: NONE_REJECTED };
     }
     const rejected = this.rejectAmbiguous(batch);
     if (rejected.length === 0) return { chunks: [this.copy(batch)], rejected };
     if (rejected.length === batch.length) return { chunks: [], rejected };
     const out = new Set(rejected.map(({ index }) => index));
-    const kept = Uint32Array.from({ length: batch.length }, (_, index) => index).filter((index) => !out.has(index));
-    return { chunks: [this.copy(batch.select(kept))], rejected };
+    const included = Uint32Array.from({ length: batch.length }, (_, index) => index).filter((index) => !out.has(index));
+    return { chunks: [this.copy(batch.select(included))], rejected };
   }
 
   /** mq-bridge writes a payload that contains a one-byte delimiter, and text output relies on that. */

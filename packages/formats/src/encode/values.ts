@@ -8,10 +8,10 @@ export interface Values extends Payloads {
   /** Whether the values need quotes, which `bytes` does not include. */
   readonly quoted: boolean;
   /** Values with a different encoding: binary payloads and payloads with line breaks. */
-  readonly special: ReadonlyMap<number, Special>;
+  readonly special: ReadonlyMap<number, SpecialValue>;
 }
 
-export interface Special {
+export interface SpecialValue {
   readonly value: Buffer;
   readonly base64?: boolean;
   /** Written as an array of byte values, with the marker. */
@@ -25,7 +25,7 @@ export function jsonValues(payloads: Payloads, terminator: Uint8Array | undefine
   const { bytes, count } = payloads;
   const starts = new Uint32Array(count);
   const ends = new Uint32Array(count);
-  const special = new Map<number, Special>();
+  const special = new Map<number, SpecialValue>();
   const stack = jsonStack();
   const span = bytes.subarray(Math.min(...edges(payloads.starts)), Math.max(...edges(payloads.ends)));
   // Values start and end with ASCII, so each is valid UTF-8 if the whole span is.
@@ -59,6 +59,6 @@ function hasLineBreak(bytes: Buffer, start: number, end: number): boolean {
   return value.includes(10) || value.includes(13);
 }
 
-export function byteArray(bytes: Buffer): Special {
+export function byteArray(bytes: Buffer): SpecialValue {
   return { value: Buffer.from(`[${bytes.join(",")}]`), marked: true };
 }

@@ -66,7 +66,7 @@ export class CanonicalReader {
     // Find the opening brace after `"metadata":`. Strings cannot contain this sequence with unescaped quotes.
     for (let at = end - 2; at > value; at--) {
       if (bytes[at] !== 123 || !this.isMember(bytes, value, at)) continue;
-      return this.remember(bytes.subarray(at, end - 1));
+      return this.cacheMetadata(bytes.subarray(at, end - 1));
     }
     return false;
   }
@@ -78,7 +78,7 @@ export class CanonicalReader {
     return true;
   }
 
-  private remember(object: Buffer): boolean {
+  private cacheMetadata(object: Buffer): boolean {
     if (!isPlainPairs(object)) return false;
     const metadata = readMetadata(object)!;
     this.lastText = Buffer.from(object);

@@ -13,7 +13,7 @@ export interface ParsedEnvelope {
 }
 
 /** The reason why a record is not an envelope. */
-export type Foreign = "not_json" | "not_envelope";
+export type NonEnvelopeReason = "not_json" | "not_envelope";
 
 interface Members {
   message_id?: Buffer;
@@ -23,7 +23,7 @@ interface Members {
 }
 
 /** Parses an envelope in any member order and any form that mq-bridge accepts. */
-export function parseEnvelope(record: Buffer, format: EnvelopeFormat): ParsedEnvelope | Foreign {
+export function parseEnvelope(record: Buffer, format: EnvelopeFormat): ParsedEnvelope | NonEnvelopeReason {
   if (!isUtf8(record) || !isJson(record, 0, record.length)) return "not_json";
   const members = splitMembers(record);
   if (members?.message_id === undefined) return "not_envelope";

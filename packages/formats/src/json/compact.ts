@@ -44,10 +44,10 @@ export function parseString(json: string): string | undefined {
   return hasLoneSurrogate(text) ? undefined : text;
 }
 
-const LONE = /\p{Surrogate}/u;
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function hasLoneSurrogate(text: string): boolean {
-  return LONE.test(text);
+  return LONE_SURROGATE.test(text);
 }
 
 function rewriteNumber(written: string): string {
@@ -76,10 +76,10 @@ function sameDecimal(a: string, b: string): boolean {
 }
 
 function normalDecimal(text: string): { sign: string; digits: string; exponent: number } {
-  const [, sign = "", whole = "", fraction = "", exponent = "0"] = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/.exec(
+  const [, sign = "", integer = "", fraction = "", exponent = "0"] = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/.exec(
     text,
   )!;
-  const all = (whole + fraction).replace(/^0+/, "");
+  const all = (integer + fraction).replace(/^0+/, "");
   const digits = all.replace(/0+$/, "");
   if (digits === "") return { sign, digits: "", exponent: 0 };
   return { sign, digits, exponent: Number(exponent) - fraction.length + (all.length - digits.length) };

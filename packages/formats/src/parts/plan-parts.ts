@@ -22,12 +22,12 @@ export interface PartPlan {
 export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan {
   const withoutPosition: number[] = [];
   const repeated: number[] = [];
-  let known = 0;
+  let coveredCount = 0;
   const sequences = new Map<string, { readonly index: number; readonly at: SourcePosition }[]>();
   for (let index = 0; index < batch.length; index++) {
     const at = positionOf(batch.metadata(index));
     if (!at) withoutPosition.push(index);
-    else if (covered.has(at)) known += 1;
+    else if (covered.has(at)) coveredCount += 1;
     else {
       const key = `${at.partition}/${at.topic}`;
       const list = sequences.get(key);
@@ -39,21 +39,21 @@ export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan
   for (const list of sequences.values()) {
     list.sort((a, b) => (a.at.value < b.at.value ? -1 : a.at.value > b.at.value ? 1 : a.index - b.index));
     let run: typeof list = [];
-    for (const one of list) {
+    for (const item of list) {
       const last = run.at(-1);
-      if (last && one.at.value === last.at.value) {
-        repeated.push(one.index);
+      if (last && item.at.value === last.at.value) {
+        repeated.push(item.index);
         continue;
       }
-      if (last && one.at.value !== last.at.value + 1n) {
+      if (last && item.at.value !== last.at.value + 1n) {
         parts.push(partOf(run));
         run = [];
       }
-      run.push(one);
+      run.push(item);
     }
     parts.push(partOf(run));
   }
-  return { parts, withoutPosition, repeated, covered: known };
+  return { parts, withoutPosition, repeated, covered: coveredCount };
 }
 
 function partOf(run: readonly { readonly index: number; readonly at: SourcePosition }[]): PlannedPart {
@@ -63,6 +63,6 @@ function partOf(run: readonly { readonly index: number; readonly at: SourcePosit
     partition,
     start: value,
     end: run.at(-1)!.at.value,
-    indices: Uint32Array.from(run, (one) => one.index),
+    indices: Uint32Array.from(run, (item) => item.index),
   };
 }

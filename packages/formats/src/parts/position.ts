@@ -16,44 +16,45 @@ const FILE_PATH = "mqb.src.file_path";
 export function positionOf(metadata: Metadata): SourcePosition | undefined {
   const get = (key: string): string | undefined => metadata.get(`mqb.src.${key}`);
   const filePath = metadata.get(FILE_PATH);
-  if (filePath !== undefined) return make(fileTopic(filePath, get("file_epoch")), "0", get("file_record"));
+  if (filePath !== undefined) return createPosition(fileTopic(filePath, get("file_epoch")), "0", get("file_record"));
 
   const topic = get("kafka_topic");
-  if (topic !== undefined) return make(topic, get("kafka_partition"), get("kafka_offset"));
+  if (topic !== undefined) return createPosition(topic, get("kafka_partition"), get("kafka_offset"));
 
   const slot = get("postgres_slot");
   const lsn = parseInteger(get("postgres_lsn"));
   if (slot !== undefined && lsn !== undefined)
-    return make(`postgres_cdc-${slot}-${pad(lsn, 20)}`, "0", get("postgres_ordinal"));
+    return createPosition(`postgres_cdc-${slot}-${pad(lsn, 20)}`, "0", get("postgres_ordinal"));
 
   const log = get("mysql_source");
-  const place = parseInteger(get("mysql_position"));
-  if (log !== undefined && place !== undefined)
-    return make(`mysql_cdc-${log}-${pad(place, 20)}`, "0", get("mysql_ordinal"));
+  const binlogPosition = parseInteger(get("mysql_position"));
+  if (log !== undefined && binlogPosition !== undefined)
+    return createPosition(`mysql_cdc-${log}-${pad(binlogPosition, 20)}`, "0", get("mysql_ordinal"));
 
   const namespace = get("mongodb_namespace");
   if (namespace !== undefined) {
     const snapshot = get("mongodb_snapshot_index");
-    if (snapshot !== undefined) return make(`mongodb-${namespace}-0snapshot`, "0", snapshot);
+    if (snapshot !== undefined) return createPosition(`mongodb-${namespace}-0snapshot`, "0", snapshot);
     const time = parseInteger(get("mongodb_cluster_time"));
-    if (time !== undefined) return make(`mongodb-${namespace}-1cdc-${pad(time, 20)}`, "0", get("mongodb_ordinal"));
+    if (time !== undefined)
+      return createPosition(`mongodb-${namespace}-1cdc-${pad(time, 20)}`, "0", get("mongodb_ordinal"));
   }
 
   const table = get("sqlx_table");
-  if (table !== undefined) return make(`sqlx-${table}`, "0", get("sqlx_cursor"));
+  if (table !== undefined) return createPosition(`sqlx-${table}`, "0", get("sqlx_cursor"));
   return undefined;
 }
 
 /** The topic for a file: its name and the 64-bit FNV-1a hash of its configured path. */
 export function fileTopic(path: string, epoch: string | undefined): string {
   const name = path.slice(Math.max(path.lastIndexOf("/"), path.lastIndexOf("\\")) + 1);
-  const base = `file-${shortened(name)}-${nameHash(path)}`;
+  const base = `file-${truncateName(name)}-${nameHash(path)}`;
   const run = parseInteger(epoch);
   return run === undefined ? base : `${base}-${pad(run, 20)}`;
 }
 
 /** Truncates so that the part name fits in 255 bytes. The hash keeps names distinct. */
-function shortened(name: string): string {
+function truncateName(name: string): string {
   const bytes = Buffer.from(name);
   if (bytes.length <= NAME_MAX) return name;
   let end = NAME_MAX;
@@ -61,7 +62,11 @@ function shortened(name: string): string {
   return bytes.toString("utf8", 0, end);
 }
 
-function make(topic: string, partition: string | undefined, value: string | undefined): SourcePosition | undefined {
+function createPosition(
+  topic: string,
+  partition: string | undefined,
+  value: string | undefined,
+): SourcePosition | undefined {
   const number = parseInteger(value);
   const part = parseInteger(partition);
   if (number === undefined || part === undefined) return undefined;

@@ -64,7 +64,7 @@ async function readAndCheck(
       if (!isMqbError(error)) throw error;
       const { code, message, hint } = error;
       const path = ["plugins", index];
-      const at = locate(configuration.place, path, "value");
+      const at = locate(configuration.sourceMap, path, "value");
       missing.push({ level: "error", code, message, path, at, ...(hint === undefined ? {} : { hint }) });
       return false;
     }

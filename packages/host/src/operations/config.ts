@@ -76,7 +76,7 @@ export const toCli = defineOperation({
     let result: Command;
     if (copy) {
       const converted = toCopyCommand(loaded, loaded.registry, environment);
-      if ("refused" in converted) throw hostErrors.NO_COPY({ reason: converted.refused });
+      if ("unsupported" in converted) throw hostErrors.NO_COPY({ reason: converted.unsupported });
       result = converted;
     } else {
       // Plugin paths are relative to the configuration file, which the command does not have.

@@ -33,15 +33,15 @@ function compare(
   found.begin(slabBatch(slab));
   const finder = compileFields(paths);
   for (const [index, text] of texts.entries()) {
-    const said = { text, paths, texts };
+    const context = { text, paths, texts };
     finder.find(slab.bytes, slab.starts[index]!, slab.ends[index]!);
     found.at(index);
     counts.documents++;
     if (finder.root === FieldKind.absent) counts.malformed++;
-    if (found.root(index) !== finder.root) throw new Error(`root ${found.root(index)}: ${JSON.stringify(said)}`);
+    if (found.root(index) !== finder.root) throw new Error(`root ${found.root(index)}: ${JSON.stringify(context)}`);
     if (found.isTight(index)) {
       counts.tight++;
-      if (isLoose(text, paths)) throw new Error(`blanks were not seen: ${JSON.stringify(said)}`);
+      if (hasWhitespace(text, paths)) throw new Error(`whitespace was not detected: ${JSON.stringify(context)}`);
     }
     const strings = paths.filter((_, path) => finder.kinds[path] === FieldKind.string);
     if (found.isPlain(index) && strings.length > 0) {
@@ -51,7 +51,7 @@ function compare(
           finder.kinds[path] === FieldKind.string &&
           slab.bytes.subarray(finder.starts[path], finder.ends[path]).includes(0x5c),
       );
-      if (escaped) throw new Error(`an escape was not seen: ${JSON.stringify(said)}`);
+      if (escaped) throw new Error(`an escape was not detected: ${JSON.stringify(context)}`);
     }
     for (let path = 0; path < paths.length; path++) {
       const at = found.base + path;
@@ -60,16 +60,17 @@ function compare(
         found.kinds[at] === kind &&
         (kind === FieldKind.absent ||
           (found.starts[at] === finder.starts[path] && found.ends[at] === finder.ends[path]));
-      if (!same) throw new Error(`path ${path} differs: ${JSON.stringify(said)}`);
+      if (!same) throw new Error(`path ${path} differs: ${JSON.stringify(context)}`);
     }
     for (const [n, path] of numbers.entries()) {
       const kind = finder.kinds[path];
       const quote = kind === FieldKind.string ? 1 : 0;
       const isText = kind === FieldKind.string || kind === FieldKind.number;
       const [from, to] = [finder.starts[path]! + quote, finder.ends[path]! - quote];
-      const wanted = isText ? plainNumber(slab.bytes, from, to) : Number.NaN;
+      const expected = isText ? plainNumber(slab.bytes, from, to) : Number.NaN;
       const number = found.numbers[index * numbers.length + n]!;
-      if (!Object.is(number, wanted)) throw new Error(`number ${number}, not ${wanted}: ${JSON.stringify(said)}`);
+      if (!Object.is(number, expected))
+        throw new Error(`number ${number}, not ${expected}: ${JSON.stringify(context)}`);
     }
   }
 }
@@ -129,7 +130,7 @@ function long(random: Random): string {
 }
 
 /** Whether there is whitespace around the document or between the members on the paths. */
-function isLoose(text: string, paths: readonly JsonPath[]): boolean {
+function hasWhitespace(text: string, paths: readonly JsonPath[]): boolean {
   const bare = text.replace(/"(?:[^"\\]|\\.)*"/gs, '""');
   let depth = 0;
   for (const letter of bare) {

@@ -18,14 +18,14 @@ export const SCALARS = [
   '"\\ud83d\\ude00"',
   '"a,b:c}]"',
 ];
-const BLANKS = ["", "", "", " ", "\n", "\t \r"];
+const WHITESPACE = ["", "", "", " ", "\n", "\t \r"];
 
 /** A path of keys and positions. */
 export function path(random: Random): JsonPath {
   return Array.from({ length: random(4) }, () => (random(5) === 0 ? random(3) : KEYS[random(KEYS.length - 1)]!));
 }
 
-/** A random document, one of three damaged. */
+/** A random document. One in three is corrupted. */
 export function document(random: Random): string {
   let text = value(random, 0);
   if (random(3) === 0) {
@@ -37,7 +37,7 @@ export function document(random: Random): string {
 }
 
 function value(random: Random, depth: number): string {
-  const blank = (): string => BLANKS[random(BLANKS.length)]!;
+  const blank = (): string => WHITESPACE[random(WHITESPACE.length)]!;
   const kind = depth > 4 ? 0 : random(6);
   if (kind < 3 && depth > 0) return SCALARS[random(SCALARS.length)]!;
   const count = random(5);

@@ -90,7 +90,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
     let recordStart = p;
     let recordOut = o;
     let recordLines = 0;
-    let fault = 0;
+    let errorAt = 0;
 
     for (;;) {
       recordStart = p;
@@ -217,7 +217,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
         status = STATUS.outputFull;
         break;
       }
-      fault = fieldStart - inp;
+      errorAt = fieldStart - inp;
       if (status !== STATUS.inputUsed) break;
       if (open || (p >= inEnd && final === 0)) {
         // Incomplete: wait for more input, unless the field already exceeds the limit without a partial delimiter.
@@ -276,7 +276,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
     words[RES.long] = long;
     words[RES.lines] = recordLines;
     words[RES.ragged] = (ragged - words[CFG.ragged]!) / 20;
-    words[RES.fault] = fault;
+    words[RES.errorAt] = errorAt;
     return n;
   };
 }

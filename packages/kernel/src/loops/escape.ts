@@ -1,7 +1,7 @@
 /** The escape letter for each byte: 1 for `\u00XX`, 0 if the byte needs no escape. */
-export const ESCAPES: Uint8Array = makeEscapes();
+export const ESCAPES: Uint8Array = buildEscapes();
 
-function makeEscapes(): Uint8Array {
+function buildEscapes(): Uint8Array {
   const table = new Uint8Array(256).fill(1, 0, 32);
   for (const [byte, letter] of [
     [8, "b"],

@@ -9,7 +9,7 @@ const BACKSLASH = 92;
 const OPEN_ARRAY = 91;
 const OPEN_OBJECT = 123;
 
-export function skipBlank(bytes: Uint8Array, p: number, end: number): number {
+export function skipWhitespace(bytes: Uint8Array, p: number, end: number): number {
   while (p < end) {
     const c = bytes[p]!;
     if (c !== 32 && c !== 10 && c !== 13 && c !== 9) break;
@@ -49,25 +49,25 @@ export function scanValue(bytes: Uint8Array, p: number, end: number, stack: Uint
     const c = p < end ? bytes[p]! : 0;
     if (c === OPEN_OBJECT || c === OPEN_ARRAY) {
       if (depth === MAX_DEPTH) return TOO_DEEP;
-      const inside = skipBlank(bytes, p + 1, end);
-      if (inside < end && bytes[inside] === c + 2) p = inside + 1;
+      const inner = skipWhitespace(bytes, p + 1, end);
+      if (inner < end && bytes[inner] === c + 2) p = inner + 1;
       else {
         stack[depth++] = c;
-        p = c === OPEN_OBJECT ? scanKey(bytes, inside, end) : inside;
+        p = c === OPEN_OBJECT ? scanKey(bytes, inner, end) : inner;
         if (p < 0) return -1;
         continue;
       }
     } else {
-      p = c === QUOTE ? scanString(bytes, p + 1, end) + 1 : scanPlain(bytes, p, end);
+      p = c === QUOTE ? scanString(bytes, p + 1, end) + 1 : scanScalar(bytes, p, end);
       if (p <= 0) return -1;
     }
     // A value ends before p. Consume any closing brackets.
     for (;;) {
       if (depth === 0) return p;
-      p = skipBlank(bytes, p, end);
+      p = skipWhitespace(bytes, p, end);
       const open = stack[depth - 1]!;
       if (p < end && bytes[p] === 44) {
-        p = skipBlank(bytes, p + 1, end);
+        p = skipWhitespace(bytes, p + 1, end);
         if (open === OPEN_OBJECT) p = scanKey(bytes, p, end);
         if (p < 0) return -1;
         break;
@@ -84,17 +84,17 @@ function scanKey(bytes: Uint8Array, p: number, end: number): number {
   if (p >= end || bytes[p] !== QUOTE) return -1;
   p = scanString(bytes, p + 1, end);
   if (p < 0) return -1;
-  p = skipBlank(bytes, p + 1, end);
+  p = skipWhitespace(bytes, p + 1, end);
   if (p >= end || bytes[p] !== 58) return -1;
-  return skipBlank(bytes, p + 1, end);
+  return skipWhitespace(bytes, p + 1, end);
 }
 
 /** Returns the position after the number, `true`, `false` or `null` at `p`, or -1. */
-function scanPlain(bytes: Uint8Array, p: number, end: number): number {
+function scanScalar(bytes: Uint8Array, p: number, end: number): number {
   const c = p < end ? bytes[p]! : 0;
   if (c === 116) return literal(bytes, p, end, 0x72, 0x75, 0x65);
   if (c === 110) return literal(bytes, p, end, 0x75, 0x6c, 0x6c);
-  if (c === 102) return p + 4 < end && bytes[p + 4] === 0x65 ? after(literal(bytes, p, end, 0x61, 0x6c, 0x73)) : -1;
+  if (c === 102) return p + 4 < end && bytes[p + 4] === 0x65 ? advance(literal(bytes, p, end, 0x61, 0x6c, 0x73)) : -1;
   return scanNumber(bytes, p, end);
 }
 
@@ -103,7 +103,7 @@ function literal(bytes: Uint8Array, p: number, end: number, second: number, thir
   return same ? p + 4 : -1;
 }
 
-function after(p: number): number {
+function advance(p: number): number {
   return p < 0 ? p : p + 1;
 }
 

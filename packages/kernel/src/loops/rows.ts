@@ -1,7 +1,7 @@
 import { CFG, DELIMITER, FLAG, NO_MARKER, NULL_MARKER, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
 import { ESCAPES } from "./escape.ts";
-import { MAX_DEPTH, scanValue, skipBlank, TOO_DEEP } from "./json-walk.ts";
-import { type EscapeCursor, LONE, REJECTED, readEscape, writeUtf8 } from "./text.ts";
+import { MAX_DEPTH, scanValue, skipWhitespace, TOO_DEEP } from "./json-walk.ts";
+import { type EscapeCursor, REJECTED, readEscape, UNPAIRED_SURROGATE, writeUtf8 } from "./text.ts";
 
 /** Why an object was rejected. Stored in its end slot, with REJECTED in its start slot. */
 export const REASON = {
@@ -33,7 +33,7 @@ const OPEN = 123;
 const CLOSE = 125;
 const NO_BYTE = 256;
 /** Sentinels returned instead of a position. */
-const REFUSE = -1;
+const REJECT = -1;
 const FULL = -2;
 
 /** The FNV-1a hash used for the column table. */
@@ -53,7 +53,7 @@ export function hashName(bytes: Uint8Array, from: number, to: number): number {
  * Output: row i spans `slots[i + 2 STRIDE]` to `slots[i + 3 STRIDE]`, relative to CFG.outBase, and is followed by the
  * delimiter. A rejected object has REJECTED and a REASON there. Stops before a row would exceed outLimit, but may write
  * 64 bytes past it. `RES` holds the bytes written, status, short (rows with missing columns), long (rows with extra
- * keys), fault (the first such row) and rejected.
+ * keys), errorAt (the first such row) and rejected.
  */
 export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   const cursor: EscapeCursor = { code: 0, p: 0 };
@@ -74,7 +74,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   let flatten = false;
   let outLimit = 0;
   let expected = 0;
-  let stamp = 0;
+  let generation = 0;
   let present = 0;
   let unknown = 0;
   let pathLength = 0;
@@ -103,7 +103,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return true;
   }
 
-  /** Appends the key whose content starts at `p` to the path. Returns the position of its closing quote, or REFUSE. */
+  /** Appends the key whose content starts at `p` to the path. Returns the position of its closing quote, or REJECT. */
   function readKey(p: number, end: number, prefix: number): number {
     let o = path + prefix;
     const full = path + MAX_PATH;
@@ -116,99 +116,99 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
       }
       if (o >= full) {
         reason = REASON.tooDeep;
-        return REFUSE;
+        return REJECT;
       }
       if (ESCAPES[c] === 0) {
         memory[o++] = c;
         p++;
       } else {
-        if (c !== BACKSLASH) return REFUSE;
+        if (c !== BACKSLASH) return REJECT;
         readEscape(memory, p, end, cursor);
-        if (cursor.code === LONE) reason = REASON.loneSurrogate;
-        if (cursor.code < 0) return REFUSE;
+        if (cursor.code === UNPAIRED_SURROGATE) reason = REASON.loneSurrogate;
+        if (cursor.code < 0) return REJECT;
         o = writeUtf8(memory, o, cursor.code);
         p = cursor.p;
       }
     }
-    return REFUSE;
+    return REJECT;
   }
 
-  /** Records the position of each column's value. Returns 0 or REFUSE. */
+  /** Records the position of each column's value. Returns 0 or REJECT. */
   function walk(p: number, end: number): number {
     let depth = 0;
     let prefix = 0;
     present = 0;
     unknown = 0;
     expected = 0;
-    stamp++;
+    generation++;
     reason = REASON.notObject;
-    p = skipBlank(memory, p, end);
-    if (p >= end || memory[p] !== OPEN) return REFUSE;
-    p = skipBlank(memory, p + 1, end);
+    p = skipWhitespace(memory, p, end);
+    if (p >= end || memory[p] !== OPEN) return REJECT;
+    p = skipWhitespace(memory, p + 1, end);
     const empty = p < end && memory[p] === CLOSE;
     while (!empty) {
       reason = REASON.notJson;
-      if (p >= end || memory[p] !== QUOTE) return REFUSE;
+      if (p >= end || memory[p] !== QUOTE) return REJECT;
       p = readKey(p + 1, end, prefix);
-      if (p < 0) return REFUSE;
+      if (p < 0) return REJECT;
       reason = REASON.notJson;
-      p = skipBlank(memory, p + 1, end);
-      if (p >= end || memory[p] !== COLON) return REFUSE;
-      p = skipBlank(memory, p + 1, end);
+      p = skipWhitespace(memory, p + 1, end);
+      if (p >= end || memory[p] !== COLON) return REJECT;
+      p = skipWhitespace(memory, p + 1, end);
       const column = columnOf(pathLength);
       if (column < 0 && flatten && p < end && memory[p] === OPEN) {
-        const inside = skipBlank(memory, p + 1, end);
-        if (inside < end && memory[inside] !== CLOSE) {
+        const inner = skipWhitespace(memory, p + 1, end);
+        if (inner < end && memory[inner] !== CLOSE) {
           if (depth === MAX_DEPTH) {
             reason = REASON.tooDeep;
-            return REFUSE;
+            return REJECT;
           }
           words[lengths / 4 + depth++] = prefix;
           memory[path + pathLength] = 46;
           prefix = pathLength + 1;
-          p = inside;
+          p = inner;
           continue;
         }
       }
-      const behind = scanValue(memory, p, end, brackets);
-      if (behind === TOO_DEEP) reason = REASON.tooDeep;
-      if (behind < 0) return REFUSE;
+      const valueEnd = scanValue(memory, p, end, brackets);
+      if (valueEnd === TOO_DEEP) reason = REASON.tooDeep;
+      if (valueEnd < 0) return REJECT;
       if (column < 0) unknown++;
-      else note(column, p, behind, depth);
-      p = skipBlank(memory, behind, end);
+      else recordValue(column, p, valueEnd, depth);
+      p = skipWhitespace(memory, valueEnd, end);
       while (p < end && memory[p] === CLOSE && depth > 0) {
         prefix = words[lengths / 4 + --depth]!;
-        p = skipBlank(memory, p + 1, end);
+        p = skipWhitespace(memory, p + 1, end);
       }
-      if (p < end && memory[p] === COMMA) p = skipBlank(memory, p + 1, end);
+      if (p < end && memory[p] === COMMA) p = skipWhitespace(memory, p + 1, end);
       else break;
     }
     reason = REASON.notJson;
-    if (p >= end || memory[p] !== CLOSE || skipBlank(memory, p + 1, end) < end) return REFUSE;
+    if (p >= end || memory[p] !== CLOSE || skipWhitespace(memory, p + 1, end) < end) return REJECT;
     if (!empty) return 0;
     reason = REASON.emptyObject;
-    return REFUSE;
+    return REJECT;
   }
 
   /** If a column has two values, the less nested one wins, then the later one. */
-  function note(column: number, start: number, end: number, depth: number): void {
+  function recordValue(column: number, start: number, end: number, depth: number): void {
     const at = (scratch + column * COLUMN_SCRATCH) / 4;
-    if (words[at + 3] === stamp) {
+    if (words[at + 3] === generation) {
       if (words[at + 2]! < depth) return;
     } else present++;
     words[at] = start;
     words[at + 1] = end;
     words[at + 2] = depth;
-    words[at + 3] = stamp;
+    words[at + 3] = generation;
   }
 
-  /** Writes the row at `o`. Returns the end position, REFUSE or FULL. */
+  /** Writes the row at `o`. Returns the end position, REJECT or FULL. */
   function write(o: number): number {
     const rowOut = o;
     for (let column = 0; column < columnCount; column++) {
       if (column > 0) memory[o++] = separator;
       const at = (scratch + column * COLUMN_SCRATCH) / 4;
-      o = words[at + 3] === stamp ? writeValue(words[at]!, words[at + 1]!, o) : writeNull(o);
+      o = words[at + 3] === generation ? writeValue(words[at]!, words[at + 1]!, o) : writeNull(o);
       if (o < 0) return o;
     }
     if (columnCount === 1 && o === rowOut && quote !== NO_BYTE) {
@@ -226,13 +226,13 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   }
 
   /** Whether the unquoted field in [start, o) would be read as null. Without quotes, an empty string has no other form. */
-  function looksNull(start: number, o: number): boolean {
+  function matchesNullMarker(start: number, o: number): boolean {
     if (o - start !== nullLength || (nullLength === 0 && quote === NO_BYTE)) return false;
     for (let i = 0; i < nullLength; i++) if (memory[start + i] !== memory[NULL_MARKER + i]) return false;
     return true;
   }
 
-  /** Writes one value, quoted if necessary. Returns the end position, REFUSE or FULL. */
+  /** Writes one value, quoted if necessary. Returns the end position, REJECT or FULL. */
   function writeValue(p: number, end: number, o: number): number {
     if (memory[p] === LETTER_N && nullLength !== NO_MARKER) return writeNull(o);
     const start = o;
@@ -250,7 +250,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
         c = cursor.code;
         if (c < 0) {
           reason = REASON.loneSurrogate;
-          return REFUSE;
+          return REJECT;
         }
         if (c >= 0x80) {
           o = writeUtf8(memory, o, c);
@@ -268,7 +268,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
       memory[o++] = c;
       if (o > outLimit) return FULL;
     }
-    if (!quoted && (looksNull(start, o) || (!plainLines && meetsDelimiter(start, o)))) {
+    if (!quoted && (matchesNullMarker(start, o) || (!plainLines && overlapsDelimiter(start, o)))) {
       o = openQuote(start, o);
       if (o < 0) return o;
       quoted = true;
@@ -277,11 +277,11 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return o > outLimit ? FULL : o;
   }
 
-  /** Inserts a quote before [start, o). Returns the end position, or REFUSE if quoting is disabled. */
+  /** Inserts a quote before [start, o). Returns the end position, or REJECT if quoting is disabled. */
   function openQuote(start: number, o: number): number {
     if (quote === NO_BYTE) {
       reason = REASON.unquotable;
-      return REFUSE;
+      return REJECT;
     }
     memory.copyWithin(start + 1, start, o);
     memory[start] = quote;
@@ -289,7 +289,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   }
 
   /** Whether the delimiter occurs in [start, o), or overlaps with its end when appended. */
-  function meetsDelimiter(start: number, o: number): boolean {
+  function overlapsDelimiter(start: number, o: number): boolean {
     for (let p = start; p < o; p++) {
       let i = 0;
       while (i < delimiterLength && p + i < o && memory[p + i] === memory[DELIMITER + i]) i++;
@@ -327,7 +327,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     lengths = path + MAX_PATH + 64;
     brackets = memory.subarray(lengths + MAX_DEPTH * 4, lengths + MAX_DEPTH * 5);
     memory.fill(0, scratch, path);
-    stamp = 0;
+    generation = 0;
     outLimit = limit;
 
     const stride = SLOT_STRIDE / 4;
@@ -343,7 +343,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
       const differs = next < 0 ? 0 : mismatch();
       if (differs !== 0 && exact) {
         reason = differs;
-        next = REFUSE;
+        next = REJECT;
       }
       if (next >= 0) next = o > limit ? FULL : write(o);
       if (next === FULL) {
@@ -368,7 +368,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     words[RES.status] = status;
     words[RES.short] = short;
     words[RES.long] = long;
-    words[RES.fault] = first;
+    words[RES.errorAt] = first;
     words[RES.rejected] = rejected;
     return i;
   };

@@ -2,7 +2,7 @@ import { CFG, DELIMITER, FLAG, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
 
 const CR = 13;
 /** Below this length a byte loop beats a call of indexOf. */
-const NEAR = 32;
+const BYTE_LOOP_LIMIT = 32;
 
 /** The output of `splitBytes`. */
 export interface SplitResult {
@@ -39,17 +39,17 @@ export function splitBytes(
   result.uneven = false;
   result.oversize = -1;
   while (n < max) {
-    const near = Math.min(p + NEAR, to);
-    while (p < near && bytes[p] !== first) p++;
-    if (p === near) {
-      p = near === to ? -1 : bytes.indexOf(first, near);
+    const loopEnd = Math.min(p + BYTE_LOOP_LIMIT, to);
+    while (p < loopEnd && bytes[p] !== first) p++;
+    if (p === loopEnd) {
+      p = loopEnd === to ? -1 : bytes.indexOf(first, loopEnd);
       if (p < 0 || p >= to) break;
     }
     if (size > 1) {
       if (p + size > to) break;
-      let same = 1;
-      while (same < size && bytes[p + same] === delimiter[same]) same++;
-      if (same < size) {
+      let matched = 1;
+      while (matched < size && bytes[p + matched] === delimiter[matched]) matched++;
+      if (matched < size) {
         p++;
         continue;
       }
@@ -79,7 +79,7 @@ export function splitBytes(
 /**
  * Finds the records in [inp, inEnd), which starts with one; 32 more bytes may be read. Record i spans `slots[i]` to
  * `slots[i + STRIDE]`, relative to CFG.inBase. `RES` holds the bytes consumed, the status (maxReached, inputUsed, or
- * recordTooLong with the delimiter's position in fault), and short = 1 if the records are uneven.
+ * recordTooLong with the delimiter's position in errorAt), and short = 1 if the records are uneven.
  */
 export function createSplitLoop(memory: Buffer, words: Uint32Array) {
   return function split(inp: number, inEnd: number, slot: number, max: number): number {
@@ -95,7 +95,7 @@ export function createSplitLoop(memory: Buffer, words: Uint32Array) {
     }
     words[RES.consumed] = result.consumed - inp;
     words[RES.short] = result.uneven ? 1 : 0;
-    words[RES.fault] = result.oversize < 0 ? 0 : result.oversize - inp;
+    words[RES.errorAt] = result.oversize < 0 ? 0 : result.oversize - inp;
     words[RES.status] =
       result.oversize >= 0 ? STATUS.recordTooLong : result.count === max ? STATUS.maxReached : STATUS.inputUsed;
     return result.count;

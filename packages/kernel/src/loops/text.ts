@@ -10,18 +10,18 @@ const PADDING = 61;
 const BASE64 = Buffer.from("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/");
 const DIGITS = Buffer.from("0123456789abcdef");
 const NO_DIGIT = 64;
-const BASE64_VALUES = makeValues();
+const BASE64_VALUES = buildBase64Values();
 
-function makeValues(): Uint8Array {
+function buildBase64Values(): Uint8Array {
   const values = new Uint8Array(256).fill(NO_DIGIT);
   for (const [value, character] of BASE64.entries()) values[character] = value;
   return values;
 }
 
 /** Maps an escape letter to its byte: 1 for `u`, 0 for an invalid escape. */
-const UNESCAPES: Uint8Array = makeUnescapes();
+const UNESCAPES: Uint8Array = buildUnescapes();
 
-function makeUnescapes(): Uint8Array {
+function buildUnescapes(): Uint8Array {
   const table = new Uint8Array(256);
   for (const [letter, byte] of [
     ["b", 8],
@@ -52,10 +52,10 @@ export function hex4(memory: Uint8Array, p: number): number {
 }
 
 /** `EscapeCursor.code` for an invalid escape and for a lone surrogate. */
-export const BROKEN = -1;
-export const LONE = -2;
+export const INVALID_ESCAPE = -1;
+export const UNPAIRED_SURROGATE = -2;
 
-/** The result of `readEscape`: the code point, BROKEN or LONE, and the end position. Reused to avoid allocations. */
+/** The result of `readEscape`: the code point, INVALID_ESCAPE or UNPAIRED_SURROGATE, and the end position. Reused to avoid allocations. */
 export interface EscapeCursor {
   code: number;
   p: number;
@@ -64,7 +64,7 @@ export interface EscapeCursor {
 /** Reads the escape whose backslash is at `p`, which must end at `end` or before. */
 export function readEscape(memory: Uint8Array, p: number, end: number, cursor: EscapeCursor): void {
   const byte = p + 1 < end ? UNESCAPES[memory[p + 1]!]! : 0;
-  const unit = byte === 1 && p + 6 <= end ? hex4(memory, p + 2) : BROKEN;
+  const unit = byte === 1 && p + 6 <= end ? hex4(memory, p + 2) : INVALID_ESCAPE;
   cursor.p = p + 6;
   if (byte > 1) {
     cursor.p = p + 2;
@@ -74,7 +74,8 @@ export function readEscape(memory: Uint8Array, p: number, end: number, cursor: E
     const pair = unit < 0xdc00 && p + 12 <= end && memory[p + 6] === BACKSLASH && memory[p + 7] === 117;
     const low = pair ? hex4(memory, p + 8) : 0;
     cursor.p = p + 12;
-    cursor.code = low < 0xdc00 || low > 0xdfff ? LONE : 0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00);
+    cursor.code =
+      low < 0xdc00 || low > 0xdfff ? UNPAIRED_SURROGATE : 0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00);
   }
 }
 
@@ -147,7 +148,7 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
     return o;
   }
 
-  function unchanged(p: number, end: number, o: number, outLimit: number): number {
+  function copy(p: number, end: number, o: number, outLimit: number): number {
     if (o + end - p > outLimit) return -2;
     memory.copyWithin(o, p, end);
     return o + end - p;
@@ -174,19 +175,19 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
     if (o + (size / 4) * 3 > outLimit) return -2;
     const padding = memory[end - 1] !== PADDING ? 0 : memory[end - 2] !== PADDING ? 1 : 2;
     const digits = end - padding;
-    let wrong = 0;
+    let combined = 0;
     for (let at = p; at < end; at += 4, o += 3) {
       const a = BASE64_VALUES[memory[at]!]!;
       const b = BASE64_VALUES[memory[at + 1]!]!;
       const c = at + 2 < digits ? BASE64_VALUES[memory[at + 2]!]! : 0;
       const d = at + 3 < digits ? BASE64_VALUES[memory[at + 3]!]! : 0;
-      wrong |= a | b | c | d;
+      combined |= a | b | c | d;
       memory[o] = (a << 2) | (b >> 4);
       memory[o + 1] = (b << 4) | (c >> 2);
       memory[o + 2] = (c << 6) | d;
     }
     o -= padding;
-    return wrong >= NO_DIGIT || (padding > 0 && memory[o] !== 0) ? -1 : o;
+    return combined >= NO_DIGIT || (padding > 0 && memory[o] !== 0) ? -1 : o;
   }
 
   function writeId(id: number, o: number): void {
@@ -198,7 +199,7 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
     }
   }
 
-  const convert = [toJson, fromJson, unchanged, toBase64, fromBase64] as const;
+  const convert = [toJson, fromJson, copy, toBase64, fromBase64] as const;
 
   return function text(mode: number, count: number, slots: number, out: number, outLimit: number): number {
     const outBase = words[CFG.outBase]!;

@@ -25,7 +25,7 @@ export interface Loops {
     numbers: number,
     numberCount: number,
     out: number,
-    back: number,
+    shift: number,
     scratch: number,
   ): number;
 }

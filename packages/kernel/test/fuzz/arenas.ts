@@ -10,8 +10,8 @@ import type { Random } from "./random.ts";
 export class Arenas {
   readonly #simd = createSimdLoops(new Layout());
   readonly #js = new ArrayBuffer(new Layout().size);
-  /** Kept, so that the JavaScript loops are compiled once. */
-  readonly #made = new Map<string, Arena>();
+  /** Cached, so that the JavaScript loops are compiled once. */
+  readonly #cache = new Map<string, Arena>();
 
   get hasSimd(): boolean {
     return this.#simd !== undefined;
@@ -19,13 +19,13 @@ export class Arenas {
 
   get(simd: boolean, sizes: LayoutSizes): Arena {
     const key = JSON.stringify([simd, sizes]);
-    let arena = this.#made.get(key);
+    let arena = this.#cache.get(key);
     if (arena === undefined) {
       const layout = new Layout(sizes);
       arena = simd
         ? arenaOver(this.#simd!.buffer, layout, true, () => this.#simd!.loops)
         : arenaOver(this.#js, layout, false, createJsLoops);
-      this.#made.set(key, arena);
+      this.#cache.set(key, arena);
     }
     // Another arena over the same memory may have been used since.
     arena.owner = undefined;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { CsvToJson, type CsvToJsonOptions } from "../../src/csv-to-json.ts";
-import { isRecordFault, type RecordFault } from "../../src/records.ts";
+import { isRecordError, type RecordError } from "../../src/records.ts";
 import type { Arenas } from "./arenas.ts";
 import { type ReferenceCsv, type ReferenceResult, referenceCsv } from "./csv-reference.ts";
 import type { Random } from "./random.ts";
@@ -43,8 +43,8 @@ const WORDS = [
 ]
   .concat(["hello world, this is a long clean run of text to pass", "0123456789abcdef", "#", "|", ";"])
   .map((word) => Buffer.from(word).toString("latin1"));
-/** Sequences that are not UTF-8: cut short, overlong, a surrogate, beyond the end, a lone continuation. */
-const BROKEN = [
+/** Sequences that are not UTF-8: truncated, overlong, a surrogate, out of range, a lone continuation. */
+const INVALID_UTF8 = [
   "\xff",
   "\xc3",
   "\xe4\xb8",
@@ -59,9 +59,9 @@ const BROKEN = [
 /** Converts one random input with both engines and compares the results with the reference. */
 export function fuzzCsv(random: Random, arenas: Arenas, counts: CsvCounts): void {
   const reference = dialect(random);
-  const broken = random.chance(0.2);
-  const bytes = Buffer.from(text(random, reference, broken), "latin1");
-  const want = referenceCsv(bytes, reference);
+  const hasInvalidUtf8 = random.chance(0.2);
+  const bytes = Buffer.from(text(random, reference, hasInvalidUtf8), "latin1");
+  const expected = referenceCsv(bytes, reference);
   const listRagged = random.chance(0.5);
   const options: CsvToJsonOptions = {
     separator: reference.separator.charCodeAt(0),
@@ -75,45 +75,50 @@ export function fuzzCsv(random: Random, arenas: Arenas, counts: CsvCounts): void
     ...(reference.escape === undefined ? {} : { escape: reference.escape.charCodeAt(0) }),
     ...(reference.columns === undefined ? {} : { columns: reference.columns }),
   };
-  const pieces = cut(random, bytes);
+  const pieces = randomChunks(random, bytes);
   for (const simd of arenas.hasSimd ? [true, false] : [false]) {
     const arena = random.chance(0.6) ? arenas.small(simd, random) : arenas.get(simd, {});
     try {
-      const got = convert(new CsvToJson(options, arena), random, pieces, listRagged);
-      compare(got, want, bytes, listRagged);
+      const actual = convert(new CsvToJson(options, arena), random, pieces, listRagged);
+      compare(actual, expected, bytes, listRagged);
     } catch (error) {
       const input = { simd, reference, listRagged, pieces: pieces.map((piece) => piece.toString("latin1")) };
       throw new Error(`Differs from the reference: ${JSON.stringify(input)}`, { cause: error });
     }
   }
   counts.inputs++;
-  counts.records += want.records.length;
-  counts.ragged += want.records.filter((record) => record.fields !== want.columns!.length).length;
-  if (broken) counts.repaired++;
-  if (want.openQuote !== undefined) counts.unterminated++;
-  if (want.tooLong !== undefined) counts.tooLong++;
+  counts.records += expected.records.length;
+  counts.ragged += expected.records.filter((record) => record.fields !== expected.columns!.length).length;
+  if (hasInvalidUtf8) counts.repaired++;
+  if (expected.openQuote !== undefined) counts.unterminated++;
+  if (expected.tooLong !== undefined) counts.tooLong++;
 }
 
-function compare(got: ReturnType<typeof convert>, want: ReferenceResult, bytes: Buffer, listRagged: boolean): void {
-  assert.equal(got.json.join("\n"), want.records.map((record) => record.json).join("\n"));
-  assert.equal(got.after.join(), want.records.map((record) => record.after).join());
-  if (want.tooLong !== undefined) {
+function compare(
+  actual: ReturnType<typeof convert>,
+  expected: ReferenceResult,
+  bytes: Buffer,
+  listRagged: boolean,
+): void {
+  assert.equal(actual.json.join("\n"), expected.records.map((record) => record.json).join("\n"));
+  assert.equal(actual.after.join(), expected.records.map((record) => record.after).join());
+  if (expected.tooLong !== undefined) {
     // Which limit is hit first depends on the chunk boundaries, as does an unclosed quote just above a limit.
-    const { start, fields, record, open } = want.tooLong;
-    const faults = fields.map((offset) => `field_too_long ${offset}`);
-    if (record) faults.push(`record_too_long ${start}`);
-    if (open !== undefined) faults.push(`unterminated_quote ${open}`);
-    assert.ok(faults.includes(`${got.fault?.kind} ${got.fault?.offset}`), faults.join());
+    const { start, fields, record, open } = expected.tooLong;
+    const allowedErrors = fields.map((offset) => `field_too_long ${offset}`);
+    if (record) allowedErrors.push(`record_too_long ${start}`);
+    if (open !== undefined) allowedErrors.push(`unterminated_quote ${open}`);
+    assert.ok(allowedErrors.includes(`${actual.failure?.kind} ${actual.failure?.offset}`), allowedErrors.join());
   } else {
-    assert.equal(got.fault?.kind, want.openQuote === undefined ? undefined : "unterminated_quote");
-    assert.equal(got.fault?.offset, want.openQuote);
+    assert.equal(actual.failure?.kind, expected.openQuote === undefined ? undefined : "unterminated_quote");
+    assert.equal(actual.failure?.offset, expected.openQuote);
   }
-  if (got.fault !== undefined) assert.equal(got.fault.line, lineOf(bytes, got.fault.offset));
-  const columns = want.columns?.length ?? 0;
-  const ragged = want.records.filter((record) => record.fields !== columns);
+  if (actual.failure !== undefined) assert.equal(actual.failure.line, lineOf(bytes, actual.failure.offset));
+  const columns = expected.columns?.length ?? 0;
+  const ragged = expected.records.filter((record) => record.fields !== columns);
   const short = ragged.filter((record) => record.fields < columns).length;
-  assert.equal(got.short, short);
-  assert.equal(got.long, ragged.length - short);
+  assert.equal(actual.short, short);
+  assert.equal(actual.long, ragged.length - short);
   if (!listRagged) return;
   const rows = ragged.map(({ start, fields, raw, line }) => ({
     offset: start,
@@ -121,7 +126,7 @@ function compare(got: ReturnType<typeof convert>, want: ReferenceResult, bytes: 
     raw: raw.toString("latin1"),
     line,
   }));
-  assert.deepEqual(got.ragged, rows);
+  assert.deepEqual(actual.ragged, rows);
 }
 
 function lineOf(bytes: Buffer, offset: number): number {
@@ -134,7 +139,7 @@ function convert(reader: CsvToJson, random: Random, pieces: readonly Buffer[], l
   const ragged: { offset: number; fields: number; raw: string; line: number | undefined }[] = [];
   let short = 0;
   let long = 0;
-  let fault: RecordFault | undefined;
+  let failure: RecordError | undefined;
   const max = random.pick([1, 2, 3, 1000]);
   const take = (): void => {
     for (let slab = reader.take(max); slab !== undefined; slab = reader.take(max)) {
@@ -167,22 +172,22 @@ function convert(reader: CsvToJson, random: Random, pieces: readonly Buffer[], l
     take();
     assert.equal(reader.pending, 0);
   } catch (error) {
-    if (!isRecordFault(error)) throw error;
-    fault = error;
+    if (!isRecordError(error)) throw error;
+    failure = error;
     assert.throws(
       () => reader.take(1),
       (again) => again === error,
     );
   }
-  return { json, after, ragged, short, long, fault };
+  return { json, after, ragged, short, long, failure };
 }
 
-/** Pieces of random sizes, often a byte or two. */
-export function cut(random: Random, bytes: Buffer): Buffer[] {
+/** Splits the input into chunks of random size, often one or two bytes. */
+export function randomChunks(random: Random, bytes: Buffer): Buffer[] {
   const pieces: Buffer[] = [];
-  const most = random.pick([2, 5, 80, 1000]);
+  const maxSize = random.pick([2, 5, 80, 1000]);
   for (let at = 0; at < bytes.length; ) {
-    const size = 1 + random.below(most);
+    const size = 1 + random.below(maxSize);
     pieces.push(bytes.subarray(at, at + size));
     at += size;
   }
@@ -191,14 +196,14 @@ export function cut(random: Random, bytes: Buffer): Buffer[] {
 
 function dialect(random: Random): ReferenceCsv {
   const limited = random.chance(0.1);
-  const usual = random.chance(0.4);
-  const quote = usual || random.chance(0.6) ? '"' : random.pick(["'", undefined]);
+  const isDefault = random.chance(0.4);
+  const quote = isDefault || random.chance(0.6) ? '"' : random.pick(["'", undefined]);
   const header = random.chance(0.5);
   return {
-    separator: usual ? "," : random.pick([",", ";", "\t", "|", "\x1f", " "]),
+    separator: isDefault ? "," : random.pick([",", ";", "\t", "|", "\x1f", " "]),
     quote,
-    escape: usual || quote === undefined ? undefined : random.pick([undefined, "\\", "%"]),
-    delimiter: usual ? "\n" : random.pick(["\n", "\n", "\r\n", "##", "\0", "#a#", "\x1e"]),
+    escape: isDefault || quote === undefined ? undefined : random.pick([undefined, "\\", "%"]),
+    delimiter: isDefault ? "\n" : random.pick(["\n", "\n", "\r\n", "##", "\0", "#a#", "\x1e"]),
     header,
     columns: header && random.chance(0.7) ? undefined : random.pick(COLUMNS),
     short: random.chance(0.5) ? "empty" : "omit",
@@ -207,10 +212,10 @@ function dialect(random: Random): ReferenceCsv {
   };
 }
 
-function text(random: Random, dialect: ReferenceCsv, broken: boolean): string {
+function text(random: Random, dialect: ReferenceCsv, hasInvalidUtf8: boolean): string {
   const { separator, delimiter } = dialect;
   const quote = dialect.quote ?? '"';
-  const word = (): string => (broken && random.chance(0.2) ? random.pick(BROKEN) : random.pick(WORDS));
+  const word = (): string => (hasInvalidUtf8 && random.chance(0.2) ? random.pick(INVALID_UTF8) : random.pick(WORDS));
   const mode = random.below(3);
   let text = random.chance(0.1) ? "\xef\xbb\xbf" : "";
   for (let i = random.below(mode === 2 ? 60 : 25); i > 0; i--) {

@@ -27,9 +27,9 @@ export interface ReferenceRecord {
 export interface ReferenceResult {
   readonly columns: readonly string[] | undefined;
   readonly records: readonly ReferenceRecord[];
-  /** Where a quote was opened that is never closed. */
+  /** The offset of an unclosed quote. */
   readonly openQuote: number | undefined;
-  /** The first record that passes a limit; those after it are not read. */
+  /** The first record that exceeds a limit; later ones are not read. */
   readonly tooLong:
     | {
         readonly start: number;
@@ -42,7 +42,7 @@ export interface ReferenceResult {
 
 /** A slow reference implementation that shares only the renaming of duplicate columns with the kernel. */
 export function referenceCsv(bytes: Buffer, options: ReferenceCsv): ReferenceResult {
-  // One character a byte, so that positions are offsets.
+  // One character per byte, so that positions are offsets.
   const text = bytes.toString("latin1");
   const rows: { start: number; end: number; after: number }[] = [];
   let tooLong: ReferenceResult["tooLong"];

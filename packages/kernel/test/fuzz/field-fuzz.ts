@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { type FieldRows, FieldTable, ODD_DOCUMENT } from "../../src/field-rows.ts";
-import { damaged, jsonObject } from "./json-random.ts";
+import { type FieldRows, FieldTable, UNSUPPORTED_DOCUMENT } from "../../src/field-rows.ts";
+import { corrupt, jsonObject } from "./json-random.ts";
 import type { Random } from "./random.ts";
 import { ranges } from "./text-fuzz.ts";
 
@@ -8,7 +8,7 @@ export interface FieldCounts {
   inputs: number;
   objects: number;
   found: number;
-  odd: number;
+  unsupported: number;
 }
 
 const KEYS = ["a", "b", "id", "o", "a key of more than sixteen bytes", "another key of more than bytes"];
@@ -19,12 +19,12 @@ export function fuzzField(random: Random, engines: readonly ("simd" | "js")[], c
   const paths = Array.from({ length: random.below(4) }, () =>
     Array.from({ length: 1 + random.below(2) }, (_, depth) => random.pick(depth === 0 ? KEYS : ["x", "y", ""])),
   );
-  const numbers = paths.map((_, place) => place).filter(() => random.chance(0.5));
+  const numbers = paths.map((_, position) => position).filter(() => random.chance(0.5));
   const table = FieldTable.of(paths, engines.includes("simd") ? "simd" : "js", numbers);
   if (!table) return;
   const texts = Array.from({ length: random.below(9) }, () => {
     const text = jsonObject(random, KEYS, 3);
-    return random.chance(0.15) ? damaged(random, text) : `${random.pick(["", " "])}${text}`;
+    return random.chance(0.15) ? corrupt(random, text) : `${random.pick(["", " "])}${text}`;
   });
   const input = ranges(random, texts, -1);
   const rows = rowsFor(texts.length, paths.length, numbers.length);
@@ -32,32 +32,32 @@ export function fuzzField(random: Random, engines: readonly ("simd" | "js")[], c
   for (const [index, text] of texts.entries()) {
     counts.objects++;
     const value = parse(text);
-    if (rows.roots[index] === ODD_DOCUMENT) {
-      // Only for what the contract names: malformed, or an escape in a key.
+    if (rows.roots[index] === UNSUPPORTED_DOCUMENT) {
+      // Allowed only for malformed JSON or an escape in a key.
       assert.ok(value === undefined || /\\.[^"]*"[ \n\r\t]*:/s.test(text), text);
-      counts.odd++;
+      counts.unsupported++;
       continue;
     }
     assert.notEqual(value, undefined, text);
-    for (const [place, path] of paths.entries()) {
-      const at = index * paths.length + place;
-      const wanted = path.reduce<unknown>(
+    for (const [position, path] of paths.entries()) {
+      const at = index * paths.length + position;
+      const expected = path.reduce<unknown>(
         (of, key) => (isObject(of) && Object.hasOwn(of, key) ? of[key] : undefined),
         value,
       );
-      const said = JSON.stringify({ path, text });
-      assert.equal(KINDS[rows.kinds[at]!], kindOf(wanted), said);
-      if (wanted === undefined) continue;
+      const context = JSON.stringify({ path, text });
+      assert.equal(KINDS[rows.kinds[at]!], kindOf(expected), context);
+      if (expected === undefined) continue;
       const found = input.bytes.toString("utf8", rows.starts[at], rows.ends[at]);
-      assert.deepEqual(JSON.parse(found), wanted, said);
+      assert.deepEqual(JSON.parse(found), expected, context);
       counts.found++;
     }
-    for (const [n, place] of numbers.entries()) {
-      const at = index * paths.length + place;
+    for (const [n, position] of numbers.entries()) {
+      const at = index * paths.length + position;
       const known = rows.kinds[at] === 0 ? "" : input.bytes.toString("utf8", rows.starts[at], rows.ends[at]);
       const plain = /^("?)(-?\d+(?:\.\d+)?)\1$/.exec(known)?.[2];
-      const wanted = plain !== undefined && plain.length <= 15 ? Number(plain) + 0 : Number.NaN;
-      assert.equal(rows.numbers[index * numbers.length + n], wanted, JSON.stringify({ known, text }));
+      const expected = plain !== undefined && plain.length <= 15 ? Number(plain) + 0 : Number.NaN;
+      assert.equal(rows.numbers[index * numbers.length + n], expected, JSON.stringify({ known, text }));
     }
   }
   counts.inputs++;

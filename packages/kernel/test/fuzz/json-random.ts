@@ -1,6 +1,6 @@
 import type { Random } from "./random.ts";
 
-const BLANKS = ["", "", "", " ", "\n", "\t ", "\r\n"];
+const WHITESPACE = ["", "", "", " ", "\n", "\t ", "\r\n"];
 const SCALARS = ["0", "-0", "1.50", "1E5", "-12e-3", "123456789012345678901234567890", "true", "false", "null", '""'];
 const STRINGS = [
   '"a"',
@@ -36,10 +36,10 @@ export function jsonValue(random: Random, depth: number): string {
 /** A JSON object with a random subset of the keys, in random order and sometimes with a duplicate. */
 export function jsonObject(random: Random, keys: readonly string[], depth: number): string {
   const members: string[] = [];
-  const orderly = random.chance(0.5);
-  for (let i = orderly ? 0 : random.below(keys.length + 1); i < keys.length; i++) {
-    const key = JSON.stringify(orderly ? keys[i] : random.pick(keys));
-    if (orderly && random.chance(0.1)) continue;
+  const ordered = random.chance(0.5);
+  for (let i = ordered ? 0 : random.below(keys.length + 1); i < keys.length; i++) {
+    const key = JSON.stringify(ordered ? keys[i] : random.pick(keys));
+    if (ordered && random.chance(0.1)) continue;
     const spelled = random.chance(0.05) ? key.replace(/[a-z]/, (c) => `\\u00${c.charCodeAt(0).toString(16)}`) : key;
     members.push(
       `${blank(random)}${spelled}${blank(random)}:${blank(random)}${jsonValue(random, depth)}${blank(random)}`,
@@ -49,19 +49,19 @@ export function jsonObject(random: Random, keys: readonly string[], depth: numbe
 }
 
 /** A JSON object with all keys in order and whitespace only after commas and colons. */
-export function orderlyObject(random: Random, keys: readonly string[]): string {
+export function orderedObject(random: Random, keys: readonly string[]): string {
   const [comma, colon] = random.pick([[",", ":"] as const, [", ", ": "] as const]);
   return `{${keys.map((key) => JSON.stringify(key) + colon + jsonValue(random, 1)).join(comma)}}`;
 }
 
-/** The same text with one byte changed, removed or put in: nearly always malformed. */
-export function damaged(random: Random, text: string): string {
+/** The same text with one byte changed, removed or inserted; almost always malformed. */
+export function corrupt(random: Random, text: string): string {
   const at = random.below(text.length + 1);
-  const put = random.pick(["", '"', "{", "}", "[", "]", ",", ":", "x", "\\", "\n", "0", "\\ud800", "-"]);
+  const inserted = random.pick(["", '"', "{", "}", "[", "]", ",", ":", "x", "\\", "\n", "0", "\\ud800", "-"]);
   // A split surrogate pair becomes U+FFFD, as it would in UTF-8.
-  return Buffer.from(text.slice(0, at) + put + text.slice(at + random.below(2))).toString();
+  return Buffer.from(text.slice(0, at) + inserted + text.slice(at + random.below(2))).toString();
 }
 
 function blank(random: Random): string {
-  return random.pick(BLANKS);
+  return random.pick(WHITESPACE);
 }

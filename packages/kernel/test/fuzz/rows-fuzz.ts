@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { JsonToCsv } from "../../src/json-to-csv.ts";
-import { damaged, jsonObject, jsonValue, orderlyObject } from "./json-random.ts";
+import { corrupt, jsonObject, jsonValue, orderedObject } from "./json-random.ts";
 import type { Random } from "./random.ts";
 import { type ReferenceRows, referenceRow } from "./rows-reference.ts";
 import { ranges } from "./text-fuzz.ts";
@@ -28,20 +28,20 @@ export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], co
     quote: random.pick(['"', '"', '"', '"', "'", "'", undefined]),
     delimiter: random.pick(["\n", "\n", "\r\n", "##", "|", "#a#"]),
     nested: random.pick(["flatten", "json"]),
-    mismatch: random.pick(["write", "write", "write", "refuse"]),
+    mismatch: random.pick(["write", "write", "write", "reject"]),
   };
   const exact = random.chance(0.3);
   const objects = Array.from({ length: random.below(6) }, () => {
     if (random.chance(0.05)) return random.pick([jsonValue(random, 1), "", " ", "{", "{}", "{ }", '{"a":"\\ud800"}']);
     const text =
       exact && random.chance(0.6)
-        ? orderlyObject(random, options.columns)
+        ? orderedObject(random, options.columns)
         : jsonObject(random, exact ? options.columns : KEYS, 3);
     return random.chance(0.1)
-      ? damaged(random, text)
+      ? corrupt(random, text)
       : `${random.pick(["", "", " \n"])}${text}${random.pick(["", "", "\r\n"])}`;
   });
-  const want = objects.map((text) => referenceRow(text, options));
+  const expected = objects.map((text) => referenceRow(text, options));
   for (const engine of engines) {
     const settings = {
       columns: options.columns,
@@ -54,32 +54,32 @@ export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], co
     };
     const encoder = new JsonToCsv(settings);
     const input = ranges(random, objects, -1);
-    const got = encoder.encode(input);
+    const actual = encoder.encode(input);
     const outcomes: ({ row: string } | { reason: string })[] = [];
     for (let i = 0, row = 0, rejected = 0; i < objects.length; i++) {
-      const refusal = got.rejected[rejected];
-      if (refusal?.index === i) {
+      const rejection = actual.rejected[rejected];
+      if (rejection?.index === i) {
         // The first of two errors wins.
-        const both = "reason" in want[i]! && objects[i]!.includes("\\ud800");
-        outcomes.push(both ? want[i]! : { reason: refusal.reason });
+        const both = "reason" in expected[i]! && objects[i]!.includes("\\ud800");
+        outcomes.push(both ? expected[i]! : { reason: rejection.reason });
         rejected++;
       } else {
-        assert.equal(got.records?.[row] ?? i, i);
-        outcomes.push({ row: got.bytes.toString("utf8", got.starts[row], got.ends[row]) });
+        assert.equal(actual.records?.[row] ?? i, i);
+        outcomes.push({ row: actual.bytes.toString("utf8", actual.starts[row], actual.ends[row]) });
         row++;
       }
     }
     try {
-      assert.deepEqual(outcomes, want);
+      assert.deepEqual(outcomes, expected);
     } catch (error) {
       throw new Error(`Differs from the reference: ${JSON.stringify({ engine, options, objects })}`, { cause: error });
     }
-    const whole = want.map((outcome) => ("row" in outcome ? outcome.row + options.delimiter : "")).join("");
-    assert.equal(got.bytes.toString(), whole);
+    const whole = expected.map((outcome) => ("row" in outcome ? outcome.row + options.delimiter : "")).join("");
+    assert.equal(actual.bytes.toString(), whole);
     const bare = new JsonToCsv({ ...settings, positions: false }).encode(input);
-    assert.deepEqual([bare.bytes, bare.count, bare.rejected], [got.bytes, got.count, got.rejected]);
+    assert.deepEqual([bare.bytes, bare.count, bare.rejected], [actual.bytes, actual.count, actual.rejected]);
   }
   counts.inputs++;
-  counts.rejected += want.filter((outcome) => "reason" in outcome).length;
-  counts.rows += want.filter((outcome) => "row" in outcome).length;
+  counts.rejected += expected.filter((outcome) => "reason" in outcome).length;
+  counts.rows += expected.filter((outcome) => "row" in outcome).length;
 }

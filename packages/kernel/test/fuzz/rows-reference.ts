@@ -5,7 +5,7 @@ export interface ReferenceRows {
   readonly quote: string | undefined;
   readonly delimiter: string;
   readonly nested: "flatten" | "json";
-  readonly mismatch: "write" | "refuse";
+  readonly mismatch: "write" | "reject";
 }
 
 interface Member {
@@ -35,7 +35,7 @@ export function referenceRow(text: string, options: ReferenceRows): { row: strin
     const least = Math.min(...of.map((member) => member.depth));
     return of.filter((member) => member.depth === least).at(-1)?.text;
   });
-  if (options.mismatch === "refuse") {
+  if (options.mismatch === "reject") {
     if (unknown.length > 0) return { reason: "unknown_key" };
     if (cells.includes(undefined)) return { reason: "missing_column" };
   }

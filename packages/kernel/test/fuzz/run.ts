@@ -6,7 +6,7 @@ import { fuzzRows } from "./rows-fuzz.ts";
 import { fuzzSplit } from "./split-fuzz.ts";
 import { fuzzText } from "./text-fuzz.ts";
 
-/** Runs `inputs` random inputs, shared out among the loops; throws at the first that differs from its reference. */
+/** Runs `inputs` random inputs, distributed among the loops. Throws on the first mismatch with a reference. */
 export function runFuzz(inputs: number, seed: number, arenas: Arenas) {
   const random = new Random(seed);
   const engines = arenas.hasSimd ? (["simd", "js"] as const) : (["js"] as const);
@@ -14,13 +14,13 @@ export function runFuzz(inputs: number, seed: number, arenas: Arenas) {
   const split = { inputs: 0, records: 0, oversize: 0 };
   const text = { inputs: 0, texts: 0, rejected: 0 };
   const rows = { inputs: 0, rows: 0, rejected: 0 };
-  const field = { inputs: 0, objects: 0, found: 0, odd: 0 };
+  const field = { inputs: 0, objects: 0, found: 0, unsupported: 0 };
   for (let i = 0; i < inputs; i++) {
-    const turn = i % 10;
-    if (turn < 4) fuzzCsv(random, arenas, csv);
-    else if (turn < 6) fuzzSplit(random, arenas, split);
-    else if (turn < 7) fuzzText(random, engines, text);
-    else if (turn < 9) fuzzRows(random, engines, rows);
+    const slot = i % 10;
+    if (slot < 4) fuzzCsv(random, arenas, csv);
+    else if (slot < 6) fuzzSplit(random, arenas, split);
+    else if (slot < 7) fuzzText(random, engines, text);
+    else if (slot < 9) fuzzRows(random, engines, rows);
     else fuzzField(random, engines, field);
   }
   return { csv, split, text, rows, field };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { RecordSplitter, type RecordSplitterOptions } from "../../src/splitter.ts";
 import type { Arenas } from "./arenas.ts";
-import { cut } from "./csv-fuzz.ts";
+import { randomChunks } from "./csv-fuzz.ts";
 import type { Random } from "./random.ts";
 
 export interface SplitCounts {
@@ -38,34 +38,40 @@ export function fuzzSplit(random: Random, arenas: Arenas, counts: SplitCounts): 
   let text = random.chance(0.2) ? "\xef\xbb\xbf" : random.chance(0.1) ? "\xef\xbb" : "";
   for (let i = random.below(40); i > 0; i--) text += random.chance(0.4) ? delimiter : random.pick(WORDS);
   const bytes = Buffer.from(text, "latin1");
-  const want = reference(text, delimiter, settings);
+  const expected = reference(text, delimiter, settings);
   const options: RecordSplitterOptions = {
     ...settings,
     delimiter: Buffer.from(delimiter, "latin1"),
     onOversize: "report",
   };
-  const pieces = cut(random, bytes);
+  const pieces = randomChunks(random, bytes);
   const headroom = random.pick([0, 1, 5, 100]);
   for (const simd of arenas.hasSimd ? [true, false] : [false]) {
     try {
-      const got = split(new RecordSplitter(options, arenas.small(simd, random)), random, pieces, headroom, delimiter);
-      assert.equal(got.join("\f"), want.join("\f"));
+      const actual = split(
+        new RecordSplitter(options, arenas.small(simd, random)),
+        random,
+        pieces,
+        headroom,
+        delimiter,
+      );
+      assert.equal(actual.join("\f"), expected.join("\f"));
     } catch (error) {
       const input = { simd, delimiter, settings, headroom, pieces: pieces.map((piece) => piece.toString("latin1")) };
       throw new Error(`Differs from the reference: ${JSON.stringify(input)}`, { cause: error });
     }
   }
   counts.inputs++;
-  counts.records += want.filter((event) => event.startsWith("record")).length;
-  counts.oversize += want.filter((event) => event.startsWith("oversize")).length;
+  counts.records += expected.filter((event) => event.startsWith("record")).length;
+  counts.oversize += expected.filter((event) => event.startsWith("oversize")).length;
 }
 
 /** A reader's output in order: records with their end offsets, and discarded records. */
-function found(record: string, after: number): string {
+function recordEvent(record: string, after: number): string {
   return `record ${record} before ${after}`;
 }
 
-function letGo(offset: number, size: number): string {
+function oversizeEvent(offset: number, size: number): string {
   return `oversize ${size} at ${offset}`;
 }
 
@@ -80,11 +86,11 @@ function reference(
     const next = text.indexOf(delimiter, at);
     const end = next < 0 ? text.length : next;
     const after = next < 0 ? text.length : next + delimiter.length;
-    if (end - at > settings.maxRecordBytes) events.push(letGo(at, end - at));
+    if (end - at > settings.maxRecordBytes) events.push(oversizeEvent(at, end - at));
     else {
       const dropped = settings.dropCr && end > at && text[end - 1] === "\r" ? 1 : 0;
       const record = text.slice(at, end - dropped);
-      if (record !== "" || !settings.skipEmpty) events.push(found(record, after));
+      if (record !== "" || !settings.skipEmpty) events.push(recordEvent(record, after));
     }
     at = after;
   }
@@ -109,14 +115,14 @@ function split(
         const { offset, head } = slab.oversize;
         assert.ok(head.length > 0 && head.length <= Math.min(1024, slab.oversize.size));
         assert.ok(head.equals(bytes.subarray(offset, offset + head.length)));
-        events.push(letGo(offset, slab.oversize.size));
+        events.push(oversizeEvent(offset, slab.oversize.size));
         continue;
       }
       assert.ok(slab.count > 0 && slab.count <= max);
       for (let i = 0; i < slab.count; i++) {
-        events.push(found(slab.bytes.toString("latin1", slab.starts[i], slab.ends[i]), slab.offsetAfter(i)));
-        const behind = slab.bytes.subarray(slab.ends[i], slab.ends[i]! + slab.terminator.length);
-        if (slab.contiguous) assert.ok(behind.equals(slab.terminator));
+        events.push(recordEvent(slab.bytes.toString("latin1", slab.starts[i], slab.ends[i]), slab.offsetAfter(i)));
+        const trailing = slab.bytes.subarray(slab.ends[i], slab.ends[i]! + slab.terminator.length);
+        if (slab.contiguous) assert.ok(trailing.equals(slab.terminator));
         if (slab.contiguous && i > 0) assert.equal(slab.starts[i], slab.ends[i - 1]! + slab.terminator.length);
       }
       assert.equal(slab.offset, slab.offsetAfter(slab.count - 1));

@@ -52,7 +52,7 @@ const BROKEN = [
   "\\ud83d\\ud83d",
 ];
 
-/** Escapes and unescapes random texts lying in one buffer with random gaps, with both engines. */
+/** Escapes and unescapes random strings in one buffer with random gaps, with both engines. */
 export function fuzzText(random: Random, engines: readonly ("simd" | "js")[], counts: TextCounts): void {
   const texts: string[] = [];
   for (let i = random.below(12); i > 0; i--) {
@@ -69,22 +69,22 @@ export function fuzzText(random: Random, engines: readonly ("simd" | "js")[], co
     }
     return content;
   });
-  const illFormed = random.chance(0.1) ? random.below(texts.length) : -1;
+  const invalidUtf8 = random.chance(0.1) ? random.below(texts.length) : -1;
   for (const engine of engines) {
-    const plain = ranges(random, texts, illFormed);
+    const plain = ranges(random, texts, invalidUtf8);
     const escaped = escapeJsonStrings(plain, { engine });
-    assert.deepEqual(escaped.rejected, texts.length > 0 && illFormed >= 0 ? [illFormed] : []);
+    assert.deepEqual(escaped.rejected, texts.length > 0 && invalidUtf8 >= 0 ? [invalidUtf8] : []);
     texts.forEach((text, i) => {
-      const want = i === illFormed ? "" : JSON.stringify(text).slice(1, -1);
-      assert.equal(escaped.bytes.toString("utf8", escaped.starts[i], escaped.ends[i]), want);
+      const expected = i === invalidUtf8 ? "" : JSON.stringify(text).slice(1, -1);
+      assert.equal(escaped.bytes.toString("utf8", escaped.starts[i], escaped.ends[i]), expected);
     });
     withIds(random, plain, escaped, engine);
     const back = unescapeJsonStrings(ranges(random, contents, -1), { engine });
     const rejected: number[] = [];
     contents.forEach((content, i) => {
-      const want = parse(content);
-      if (want === undefined) rejected.push(i);
-      assert.equal(back.bytes.toString("utf8", back.starts[i], back.ends[i]), want ?? "", content);
+      const expected = parse(content);
+      if (expected === undefined) rejected.push(i);
+      assert.equal(back.bytes.toString("utf8", back.starts[i], back.ends[i]), expected ?? "", content);
     });
     assert.deepEqual(back.rejected, rejected);
     counts.rejected += rejected.length;
@@ -103,16 +103,16 @@ function withIds(random: Random, plain: Ranges, escaped: TextBatch, engine: "sim
   const before = Buffer.from(`${margins[0]}${"?".repeat(36)}${margins[1]}`);
   const after = Buffer.from(random.pick(["", "}\n"]));
   const ids = { bytes, at: margins[0].length };
-  const got = escapeJsonStrings(plain, { engine, before, after, ids, positions: false });
-  const want = Array.from({ length: plain.count }, (_, i) => {
+  const actual = escapeJsonStrings(plain, { engine, before, after, ids, positions: false });
+  const expected = Array.from({ length: plain.count }, (_, i) => {
     if (escaped.rejected.includes(i)) return "";
     const hex = bytes.toString("hex", 16 * i, 16 * i + 16);
     const id = hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
     return margins[0] + id + margins[1] + escaped.bytes.toString("utf8", escaped.starts[i], escaped.ends[i]) + after;
   });
-  assert.deepEqual(got.rejected, escaped.rejected);
+  assert.deepEqual(actual.rejected, escaped.rejected);
   // A rejected string still gets its prefix and suffix.
-  if (got.rejected.length === 0) assert.equal(got.bytes.toString(), want.join(""));
+  if (actual.rejected.length === 0) assert.equal(actual.bytes.toString(), expected.join(""));
 }
 
 function parse(content: string): string | undefined {
@@ -124,15 +124,15 @@ function parse(content: string): string | undefined {
   }
 }
 
-/** The texts in one buffer with random gaps between them; one of them cut within a character. */
-export function ranges(random: Random, texts: readonly string[], illFormed: number): Ranges {
+/** Stores the strings in one buffer with random gaps. The one at index `invalidUtf8` gets an invalid byte. */
+export function ranges(random: Random, texts: readonly string[], invalidUtf8: number): Ranges {
   const starts = new Uint32Array(texts.length);
   const ends = new Uint32Array(texts.length);
   const parts: Buffer[] = [];
   let at = 0;
   texts.forEach((text, i) => {
     const gap = Buffer.from(random.pick(["", "", "\n", '",{"', "\\"]));
-    const bytes = i === illFormed ? Buffer.from(`${text}\xff`, "latin1") : Buffer.from(text);
+    const bytes = i === invalidUtf8 ? Buffer.from(`${text}\xff`, "latin1") : Buffer.from(text);
     starts[i] = at + gap.length;
     ends[i] = starts[i]! + bytes.length;
     at = ends[i]!;

@@ -1,6 +1,6 @@
 # kind: input-middlewares
 # also: output
-# expect: error an empty into is refused
+# expect: error an empty into is rejected
 
 - lookup:
     from:

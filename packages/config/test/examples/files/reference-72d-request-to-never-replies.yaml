@@ -1,5 +1,5 @@
 # kind: output
-# expect: error a `to` that can never reply is refused when the route starts
+# expect: error a `to` that can never reply is rejected when the route starts
 
 output:
   request:

@@ -14,8 +14,8 @@
   yaml: "{input: {memory: {topic: a}, middlewares: [{custom: {name: my_enricher}}]}}"
   error: ["custom.config"]
 - what: "custom middleware whose name is not registered"
-  yaml: "{input: {memory: {topic: a}, middlewares: [{custom: {name: nobody, config: {}}}]}}"
-  error: ["nobody"]
+  yaml: "{input: {memory: {topic: a}, middlewares: [{custom: {name: nosuch, config: {}}}]}}"
+  error: ["nosuch"]
 - what: "custom endpoint without name"
   yaml: "{output: {custom: {config: {}}}}"
   error: ["custom.name"]
@@ -23,5 +23,5 @@
   yaml: "{output: {custom: {name: my_sink}}}"
   error: ["custom.config"]
 - what: "custom endpoint whose name is not registered"
-  yaml: "{output: {custom: {name: nobody, config: {}}}}"
-  error: ["nobody"]
+  yaml: "{output: {custom: {name: nosuch, config: {}}}}"
+  error: ["nosuch"]

@@ -16,7 +16,7 @@
 - what: "into: $ together with entries"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {http: {url: "http://h"}}, into: $, entries: [{from: {http: {url: "http://h"}}, into: x}]}}]}}'
   error: ["into: $", "only lookup"]
-- what: "an entry with into: $ beside another entry"
+- what: "an entry with into: $ next to another entry"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {entries: [{from: {http: {url: "http://h"}}, into: x}, {from: {http: {url: "http://h"}}, into: $}]}}]}}'
   error: ["lookup.entries[1].into", "only lookup"]
 - what: "a malformed template in metadata"

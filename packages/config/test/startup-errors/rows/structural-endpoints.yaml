@@ -19,9 +19,9 @@
 - what: "sequence as an output"
   yaml: "{output: {sequence: {endpoints: [{memory: {topic: b}}]}}}"
   error: ["sequence", "output"]
-- what: "ref to a name nobody registered"
-  yaml: "{input: {ref: nobody}}"
-  error: ["nobody"]
+- what: "ref to an unregistered name"
+  yaml: "{input: {ref: nosuch}}"
+  error: ["nosuch"]
 - what: "ref with a map"
   yaml: "{input: {ref: {name: q}}}"
   error: ["ref", "a string"]
@@ -72,7 +72,7 @@
 - what: "request.to that can never reply"
   yaml: "{output: {request: {to: {file: {path: f}}, forward_to: {memory: {topic: b}}}}}"
   error: ["request.to", "file", "never replies"]
-- what: "request.to that could reply, but is not told to"
+- what: "request.to that could reply, but is not configured to"
   yaml: '{output: {request: {to: {nats: {url: "nats://localhost", subject: s}}, forward_to: {memory: {topic: b}}}}}'
   error: ["request.to", "nats", "request_reply: true"]
 - what: "an option for response"

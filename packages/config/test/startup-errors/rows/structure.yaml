@@ -1,4 +1,4 @@
-- what: "middlewares inside the endpoint type instead of beside it"
+- what: "middlewares inside the endpoint type instead of next to it"
   yaml: '{input: {kafka: {topic: a, url: "localhost:9092", middlewares: [{metrics: {}}]}}}'
   error: ["kafka", "middlewares", "next to the endpoint type"]
 - what: "a route option inside an endpoint"

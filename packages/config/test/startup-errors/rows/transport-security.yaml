@@ -47,7 +47,7 @@
 - what: "ibmmq with TLS and no tls.cipher_spec"
   yaml: '{input: {ibmmq: {url: "h(1414)", queue_manager: Q, channel: C, queue: A, tls: {required: true}}}}'
   error: ["ibmmq.tls.cipher_spec"]
-- what: "ibmmq.cipher_spec at the top level (old place)"
+- what: "ibmmq.cipher_spec at the top level (legacy location)"
   yaml: '{input: {ibmmq: {url: "h(1414)", queue_manager: Q, channel: C, queue: A, cipher_spec: TLS_AES_256_GCM_SHA384}}}'
   error: ["ibmmq", "cipher_spec", "tls: { cipher_spec"]
 - what: "tls.required with an http:// URL"

@@ -1,12 +1,12 @@
 import { CsvToJson, type CsvToJsonOptions } from "../src/csv-to-json.ts";
 import type { Engine } from "../src/engine.ts";
 import type { Ranges } from "../src/ranges.ts";
-import { isRecordFault, type RecordFault, type RecordReader, type RecordSlab } from "../src/records.ts";
+import { isRecordError, type RecordError, type RecordReader, type RecordSlab } from "../src/records.ts";
 
 /** Every behavior is tested on both engines. `simd` throws if WebAssembly is unavailable. */
 export const ENGINES: readonly Engine[] = ["simd", "js"];
 
-/** Text as bytes, one byte a character. */
+/** Encodes a string as Latin-1, one byte per character. */
 export function bytes(text: string): Buffer {
   return Buffer.from(text, "latin1");
 }
@@ -38,7 +38,7 @@ export function readAll<S extends RecordSlab>(
   reader: RecordReader<S>,
   pieces: readonly Buffer[],
   max = 1024,
-): { slabs: S[]; fault: RecordFault | undefined } {
+): { slabs: S[]; failure: RecordError | undefined } {
   const slabs: S[] = [];
   const take = (): void => {
     for (let slab = reader.take(max); slab !== undefined; slab = reader.take(max)) slabs.push(slab);
@@ -51,15 +51,15 @@ export function readAll<S extends RecordSlab>(
     reader.end();
     take();
   } catch (error) {
-    if (!isRecordFault(error)) throw error;
-    return { slabs, fault: error };
+    if (!isRecordError(error)) throw error;
+    return { slabs, failure: error };
   }
-  return { slabs, fault: undefined };
+  return { slabs, failure: undefined };
 }
 
-/** CSV text (UTF-8) to the JSON lines it becomes. */
+/** Converts UTF-8 CSV to JSON lines. */
 export function csvLines(text: string | Buffer, options: CsvToJsonOptions = {}): string[] {
-  const { slabs, fault } = readAll(new CsvToJson(options), [Buffer.from(text)]);
-  if (fault !== undefined) throw fault;
+  const { slabs, failure } = readAll(new CsvToJson(options), [Buffer.from(text)]);
+  if (failure !== undefined) throw failure;
   return slabs.flatMap(recordsOf);
 }

@@ -1,9 +1,9 @@
-import { isRecordFault } from "@mqb/kernel";
+import { isRecordError } from "@mqb/kernel";
 import { formatErrors } from "../errors.ts";
 
-/** Converts a kernel `RecordFault` to a coded error. Other errors are returned unchanged. */
-export function readingError(error: unknown, source: string): unknown {
-  if (!isRecordFault(error)) return error;
+/** Converts a kernel `RecordError` to a coded error. Other errors are returned unchanged. */
+export function toFormatError(error: unknown, source: string): unknown {
+  if (!isRecordError(error)) return error;
   const { offset, line, limit = 0, quoted } = error;
   switch (error.kind) {
     case "utf16":

@@ -7,7 +7,7 @@ const registry = await workspaceRegistry();
 export function linesOf(text: string, environment: Readonly<Record<string, string>> = {}): string[] {
   const source = { name: "c", text, format: "yaml" } as const;
   const { problems } = checkConfiguration(loadConfiguration([source], environment), registry, DEFAULTS);
-  return problems.map((one) => `${one.level} ${one.code} ${renderProblem(one)}`);
+  return problems.map((item) => `${item.level} ${item.code} ${renderProblem(item)}`);
 }
 
 /** The problems of one route, given in flow style: `input: {…}, output: {…}`. */

@@ -27,7 +27,7 @@ export interface MutableNames {
   expressions: boolean;
 }
 
-export function noNames(): MutableNames {
+export function emptyNames(): MutableNames {
   return { endpoints: new Set(), middlewares: new Set(), schemes: new Set(), stores: new Set(), expressions: false };
 }
 
@@ -35,7 +35,7 @@ export function noNames(): MutableNames {
  * Collects names from unvalidated routes. No registry is available yet, so anything that looks like an endpoint counts.
  */
 export function namesInRoutes(routes: readonly unknown[]): Names {
-  const names = noNames();
+  const names = emptyNames();
   for (const route of routes) {
     if (!isMap(route)) continue;
     for (const side of ["input", "output"]) {

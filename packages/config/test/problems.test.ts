@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../src/index.ts";
 import { fakeRegistry } from "./fake-plugin.ts";
-import { checkText, DEFAULTS } from "./support-load.ts";
+import { checkText, DEFAULTS } from "./support.ts";
 
 const field = (text: string): string[] =>
   checkText(`r: {input: {file: {path: p, ${text}}}}`).lines.map((line) => line.replace(/^\S+ \S+: /, ""));
@@ -113,7 +113,9 @@ describe("problems", () => {
   it("in a circular object are reported once", () => {
     const value: Record<string, unknown> = {};
     value["r"] = value;
-    expect(loadConfiguration([{ name: "m.ts", value }], {}).problems).toMatchObject([{ code: "MQB_CONFIG_TOO_MUCH" }]);
+    expect(loadConfiguration([{ name: "m.ts", value }], {}).problems).toMatchObject([
+      { code: "MQB_CONFIG_LIMIT_EXCEEDED" },
+    ]);
   });
 });
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { routeLines } from "./linted.ts";
+import { routeLines } from "./support.ts";
 
 const dedup = (key: string) => `{deduplication: {store: "memory:", ttl_seconds: 5${key}}}`;
 const lines = (endpoint: string, key = "") => routeLines(`input: {${endpoint}, middlewares: [${dedup(key)}]}`);
@@ -7,7 +7,7 @@ const lines = (endpoint: string, key = "") => routeLines(`input: {${endpoint}, m
 it("warns about deduplication by IDs that the source regenerates", () => {
   expect(lines("file: {path: in.csv, format: csv}")).toEqual([
     expect.stringMatching(
-      /^warning MQB_LINT_FRESH_IDS .*"deduplication" uses the message_id, which "file" regenerates/,
+      /^warning MQB_LINT_UNSTABLE_IDS .*"deduplication" uses the message_id, which "file" regenerates/,
     ),
   ]);
 });

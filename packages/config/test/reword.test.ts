@@ -8,7 +8,7 @@ const registry = await workspaceRegistry();
 function linesOf(text: string, format: "yaml" | "json" = "yaml"): string[] {
   const loaded = loadConfiguration([{ name: "c", text, format }], {});
   const { problems } = checkConfiguration(loaded, registry, { concurrency: 1, batch_size: 1024 });
-  return problems.map((one) => renderProblem(one));
+  return problems.map((item) => renderProblem(item));
 }
 
 const route = (fields: string, more = ""): string => `${more}r: {input: {memory: {topic: in}}, ${fields}}`;
@@ -41,9 +41,9 @@ describe("a quote that is not closed", () => {
   it.each([
     ['a: "x"\nb: {c: "in.jsonl}\nd: 1\n', "c:2:8", '"'],
     ["a: 'x'\nb: 'in.jsonl\n", "c:2:4", "'"],
-  ])("is reported where it opens: %j", (text, place, quote) => {
+  ])("is reported where it opens: %j", (text, location, quote) => {
     expect(linesOf(text)).toEqual([
-      `${place}: not YAML: the quote ${quote} that opens here is never closed; add the closing ${quote}`,
+      `${location}: not YAML: the quote ${quote} that opens here is never closed; add the closing ${quote}`,
     ]);
   });
 

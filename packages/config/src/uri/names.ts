@@ -1,4 +1,4 @@
-import { collectNames, collectStorePath, type Names, noNames } from "../named.ts";
+import { collectNames, collectStorePath, emptyNames, type Names } from "../names.ts";
 import { parseLiteral } from "./literal.ts";
 import { type ParsedUri, parseUri } from "./parse.ts";
 
@@ -8,12 +8,12 @@ const ENDPOINT = /^(?:[a-z][a-z0-9+._-]*:|-$|-[?|]|[^?\s]*[./])/i;
 
 /** The names used by a URI and its nested URIs, so that a host imports only the plugins it needs. */
 export function namesInUri(uri: ParsedUri, side: "input" | "output"): Names {
-  const names = noNames();
-  const visit = (one: ParsedUri, depth: number): void => {
-    names.schemes.add(one.scheme);
-    names.endpoints.add(one.scheme).add(one.scheme.replaceAll("-", "_"));
-    const params = [...one.params];
-    for (const middleware of one.middlewares) {
+  const names = emptyNames();
+  const visit = (current: ParsedUri, depth: number): void => {
+    names.schemes.add(current.scheme);
+    names.endpoints.add(current.scheme).add(current.scheme.replaceAll("-", "_"));
+    const params = [...current.params];
+    for (const middleware of current.middlewares) {
       names.middlewares.add(middleware.name);
       params.push(...middleware.params);
       if (middleware.name === "filter") names.expressions = true;
@@ -25,7 +25,7 @@ export function namesInUri(uri: ParsedUri, side: "input" | "output"): Names {
       collectStorePath(name.slice(name.lastIndexOf(".") + 1), value, names);
       collectNames(parseLiteral(value) ?? {}, names);
       if (depth > MAX_DEPTH || !ENDPOINT.test(value)) continue;
-      const inner = parsed(value, side);
+      const inner = tryParseUri(value, side);
       if (!inner) continue;
       names.stores.add(inner.scheme);
       visit(inner, depth + 1);
@@ -36,7 +36,7 @@ export function namesInUri(uri: ParsedUri, side: "input" | "output"): Names {
 }
 
 /** Returns undefined for an invalid URI. */
-function parsed(text: string, side: "input" | "output"): ParsedUri | undefined {
+function tryParseUri(text: string, side: "input" | "output"): ParsedUri | undefined {
   try {
     return parseUri(text, side);
   } catch {

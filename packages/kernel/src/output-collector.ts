@@ -6,7 +6,7 @@ export type Allocate = (size: number) => Buffer;
 const EMPTY = Buffer.alloc(0);
 
 /** Collects the output of one or more runs. The output of a single run is copied only once. */
-export class Gathered {
+export class OutputCollector {
   readonly #allocate: Allocate;
   readonly #parts: Buffer[] = [];
   size = 0;

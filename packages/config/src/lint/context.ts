@@ -1,0 +1,129 @@
+import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
+import { isMap, type Side } from "@mqb/core/plugin";
+import type { Path } from "../document/source-map.ts";
+import { annotatedMembers, entryOf, type Field, memberOf } from "../fields/field.ts";
+import type { Schemas } from "../fields/schemas.ts";
+
+/** A valid route, prepared for linting. */
+export interface LintContext {
+  readonly name: string;
+  readonly plan: RoutePlan;
+  /** All endpoints, including nested ones, outermost first. */
+  readonly endpoints: readonly EndpointComponent[];
+  /** All endpoints and middlewares. */
+  readonly components: readonly Component[];
+}
+
+/** One endpoint or middleware of a route. */
+export interface Component {
+  readonly name: string;
+  readonly side: Side;
+  /** The path of its configuration, relative to the route. */
+  readonly path: Path;
+  /** Validated, with defaults applied. */
+  readonly config: unknown;
+  /** Before validation. Undefined if it is defined outside the route, as with `ref`. */
+  readonly written: unknown;
+  readonly field: Field;
+  /** The configured scalar values that a schema describes, excluding those of nested endpoints. */
+  readonly leaves: readonly Leaf[];
+}
+
+export interface EndpointComponent extends Component {
+  readonly endpoint: ResolvedEndpoint;
+  /** In configuration order: the last entry runs first. */
+  readonly middlewares: readonly Component[];
+  /** For an endpoint nested in a middleware, the endpoint that the middleware wraps. */
+  readonly wrapped?: EndpointComponent;
+}
+
+/** A configured scalar value with its schema information. */
+export interface Leaf {
+  /** Relative to the component's configuration. */
+  readonly path: Path;
+  readonly value: unknown;
+  readonly field: Field;
+  /** Annotations of the field and its ancestors. */
+  readonly annotations: Readonly<Record<string, unknown>>;
+}
+
+export function createLintContext(
+  { name, config, plan }: { readonly name: string; readonly config: unknown; readonly plan: RoutePlan },
+  schemas: Schemas,
+): LintContext {
+  const endpoints: EndpointComponent[] = [];
+  const add = (endpoint: ResolvedEndpoint, wrapped?: EndpointComponent): void => {
+    const component = endpointComponent(endpoint, config, schemas);
+    endpoints.push(wrapped ? { ...component, wrapped } : component);
+    const ofMiddlewares = new Set(endpoint.middlewares.flatMap((item) => item.children));
+    for (const child of endpoint.children) add(child, ofMiddlewares.has(child) ? component : undefined);
+  };
+  add(plan.input);
+  add(plan.output);
+  return { name, plan, endpoints, components: endpoints.flatMap((item): Component[] => [item, ...item.middlewares]) };
+}
+
+function endpointComponent(endpoint: ResolvedEndpoint, route: unknown, schemas: Schemas): EndpointComponent {
+  const { type, side, config, configPath, definition, middlewares } = endpoint;
+  const component = (name: string, path: Path, value: unknown, schema: Parameters<Schemas["of"]>[0]): Component => {
+    const written = writtenAt(route, path);
+    const field = schemas.field(schema);
+    return { name, side, path, config: value, written, field, leaves: leavesIn(written, field) };
+  };
+  return {
+    ...component(type, configPath, config, definition.schema),
+    endpoint,
+    middlewares: middlewares.map((item) => component(item.name, item.path, item.config, item.definition.schema)),
+  };
+}
+
+function writtenAt(route: unknown, path: Path): unknown {
+  return path.reduce<unknown>((node, key) => {
+    if (Array.isArray(node)) return node[Number(key)] as unknown;
+    return isMap(node) && Object.hasOwn(node, key) ? node[key] : undefined;
+  }, route);
+}
+
+function leavesIn(written: unknown, field: Field): Leaf[] {
+  const leaves: Leaf[] = [];
+  const visit = (value: unknown, current: Field, path: Path, outer: Leaf["annotations"]): void => {
+    if (current.annotations["endpoint"] !== undefined) return;
+    const entries = Array.isArray(value) ? [...value.entries()] : isMap(value) ? Object.entries(value) : undefined;
+    const own = entries ? memberAnnotations(current) : current.annotations;
+    const annotations = outer === NO_ANNOTATIONS ? own : { ...outer, ...own };
+    if (!entries) {
+      if (value !== undefined && value !== null) leaves.push({ path, value, field: current, annotations });
+      return;
+    }
+    for (const [key, member] of entries) {
+      const memberField = typeof key === "number" ? entryOf(current, key) : memberOf(current, key);
+      if (memberField) visit(member, memberField, [...path, key], annotations);
+    }
+  };
+  visit(written, field, [], NO_ANNOTATIONS);
+  return leaves;
+}
+
+const NO_ANNOTATIONS: Leaf["annotations"] = {};
+
+/** Excludes the annotations of a string shorthand. */
+function memberAnnotations({ annotations, options }: Field): Leaf["annotations"] {
+  if (!options.some((option) => option.type === "string")) return annotations;
+  const stringKeywords = options.filter((option) => option.type === "string").flatMap((option) => Object.keys(option));
+  return Object.fromEntries(Object.entries(annotations).filter(([name]) => !stringKeywords.includes(`x-mqb-${name}`)));
+}
+
+/** The value of one field of a checked configuration. */
+export function settingOf({ config }: Component, name: string): unknown {
+  return isMap(config) ? config[name] : undefined;
+}
+
+/** The fields whose schema has `x-mqb-<mark>`. */
+export function annotatedFields({ field }: Component, annotation: string): string[] {
+  return annotatedMembers(field, annotation).map(([member]) => member);
+}
+
+/** The `x-mqb-<name>` annotation at the root of a definition's schema. */
+export function annotationOf<T>(component: Component, name: string): T | undefined {
+  return component.field.annotations[name] as T | undefined;
+}

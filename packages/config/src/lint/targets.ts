@@ -1,0 +1,59 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Problem } from "@mqb/core";
+import { annotatedMembers } from "../fields/field.ts";
+import { annotationOf, type EndpointComponent, type LintContext } from "./context.ts";
+import { problem } from "./lint.ts";
+import { sourceOf } from "./source-annotation.ts";
+
+/** Warns if a route's output is its own input. Files are covered by `sameFile`. */
+export function loop({ plan, endpoints }: LintContext): Problem[] {
+  const input = endpoints.find((endpoint) => endpoint.endpoint === plan.input)!;
+  const source = sourceOf(input);
+  if (!source || annotatedMembers(input.field, "file").length > 0) return [];
+  return endpoints
+    .filter((endpoint) => endpoint.side === "output" && sourceOf(endpoint)?.key === source.key)
+    .map((endpoint) =>
+      problem(
+        "warning",
+        "MQB_LINT_LOOP",
+        endpoint.path,
+        `the route writes to ${source.label} of "${endpoint.name}", which it also reads, so messages loop forever`,
+        "use a different target, or add a filter that breaks the loop",
+      ),
+    );
+}
+
+/** Warns if a middleware, such as `dlq`, sends to the endpoint that it wraps. */
+export function deadLetters({ endpoints }: LintContext): Problem[] {
+  return endpoints.flatMap((endpoint) => {
+    const failed = endpoint.wrapped;
+    if (!failed || endpoint.side !== "output" || failed.side !== "output" || !isSame(endpoint, failed)) return [];
+    const source = sourceOf(endpoint);
+    const target = source ? `${source.label} of "${endpoint.name}"` : `the same "${endpoint.name}"`;
+    const message = `failed messages are sent to ${target}, which is the output that just failed`;
+    return [problem("warning", "MQB_LINT_DEAD_LETTERS", endpoint.path, message, "use another target")];
+  });
+}
+
+function isSame(a: EndpointComponent, b: EndpointComponent): boolean {
+  if (a.name !== b.name || a.name === "null") return false;
+  const source = sourceOf(a);
+  return source ? source.key === sourceOf(b)?.key : isDeepStrictEqual(a.config, b.config);
+}
+
+/** Warns if an output sends replies (`x-mqb-answers`) but the input does not support them. */
+export function unsupportedReply({ endpoints, plan }: LintContext): Problem[] {
+  if (plan.input.input!.replies) return [];
+  return endpoints
+    .filter((endpoint) => annotationOf<boolean>(endpoint, "answers") === true)
+    .map((endpoint) => {
+      const message = `"${endpoint.name}" replies to the sender, but "${plan.input.type}" does not support replies, so they are dropped`;
+      return problem(
+        "warning",
+        "MQB_LINT_NO_REPLIES",
+        endpoint.path,
+        message,
+        "use an input that supports replies, such as http",
+      );
+    });
+}
