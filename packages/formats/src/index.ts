@@ -29,7 +29,7 @@ export type {
 export { createDecoder } from "./decode/index.ts";
 export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
-export type { EncodedBatch, OnLoss, RecordEncoder, Refused } from "./encode/encoder.ts";
+export type { EncodedBatch, OnLoss, RecordEncoder, RejectedRecord } from "./encode/encoder.ts";
 export { createEncoder } from "./encode/index.ts";
 export { JSON_ARRAY } from "./encode/json-array.ts";
 export { payloadsOf } from "./encode/payloads.ts";

@@ -113,7 +113,7 @@ describe("records that are not envelopes", () => {
     [`{"message_id":"${ID}","payload":"a"b"}`, "not_json"],
   ])("such as %s become the payload as a whole", (line, kind) => {
     const reported: string[] = [];
-    const { payload, metadata } = decodeOne(line, { onForeign: (what) => reported.push(what) });
+    const { payload, metadata } = decodeOne(line, { onNonEnvelope: (what) => reported.push(what) });
     expect(payload).toBe(line);
     expect(metadata).toEqual({ "mq_bridge.original_format": "raw" });
     expect(reported).toEqual([kind]);
@@ -126,7 +126,7 @@ describe("records that are not envelopes", () => {
       `x\n${good}\ny\n{}\n${good}\n`,
       {
         format: "normal",
-        onForeign: (kind, offset) => reported.push([kind, offset]),
+        onNonEnvelope: (kind, offset) => reported.push([kind, offset]),
       },
       1 << 20,
       10,

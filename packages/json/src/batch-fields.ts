@@ -110,7 +110,7 @@ export class BatchFields {
   }
 
   /** Whether the objects on the paths have no whitespace between tokens and no duplicate of a requested field. */
-  isTight(index: number): boolean {
+  isCompact(index: number): boolean {
     const root = this.roots[index]!;
     return (root & NOT_COMPACT) === 0 && (root & KIND_MASK) !== FieldKind.absent;
   }

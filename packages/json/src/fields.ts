@@ -1,4 +1,4 @@
-import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import type { JsonPath } from "./path.ts";
 import { readString } from "./read.ts";
 
@@ -68,9 +68,9 @@ class Finder implements FieldFinder {
     this.root = FieldKind.absent;
     this.#bytes = bytes;
     this.#end = end;
-    const at = skipJsonBlank(bytes, start, end);
+    const at = skipJsonWhitespace(bytes, start, end);
     const valueEnd = this.#value(at, this.#trie);
-    if (valueEnd < 0 || skipJsonBlank(bytes, valueEnd, end) !== end) {
+    if (valueEnd < 0 || skipJsonWhitespace(bytes, valueEnd, end) !== end) {
       this.kinds.fill(FieldKind.absent);
       return false;
     }
@@ -99,7 +99,7 @@ class Finder implements FieldFinder {
   #members(start: number, node: TrieNode): number {
     const bytes = this.#bytes;
     const end = this.#end;
-    let at = skipJsonBlank(bytes, start, end);
+    let at = skipJsonWhitespace(bytes, start, end);
     if (at < end && bytes[at] === CLOSE_OBJECT) return at + 1;
     for (;;) {
       if (at >= end || bytes[at] !== QUOTE) return -1;
@@ -112,31 +112,31 @@ class Finder implements FieldFinder {
       const keyIndex = plain
         ? indexOfKey(node, bytes, at + 1, close)
         : node.names.indexOf(readString(bytes, at, close + 1));
-      at = skipJsonBlank(bytes, close + 1, end);
+      at = skipJsonWhitespace(bytes, close + 1, end);
       if (at >= end || bytes[at] !== COLON) return -1;
-      at = this.#child(skipJsonBlank(bytes, at + 1, end), keyIndex < 0 ? undefined : node.children[keyIndex]);
+      at = this.#child(skipJsonWhitespace(bytes, at + 1, end), keyIndex < 0 ? undefined : node.children[keyIndex]);
       if (at < 0) return -1;
-      at = skipJsonBlank(bytes, at, end);
+      at = skipJsonWhitespace(bytes, at, end);
       if (at >= end) return -1;
       if (bytes[at] === CLOSE_OBJECT) return at + 1;
       if (bytes[at] !== COMMA) return -1;
-      at = skipJsonBlank(bytes, at + 1, end);
+      at = skipJsonWhitespace(bytes, at + 1, end);
     }
   }
 
   #items(start: number, node: TrieNode): number {
     const bytes = this.#bytes;
     const end = this.#end;
-    let at = skipJsonBlank(bytes, start, end);
+    let at = skipJsonWhitespace(bytes, start, end);
     if (at < end && bytes[at] === CLOSE_ARRAY) return at + 1;
     for (let position = 0; ; position++) {
       at = this.#child(at, node.positions.get(position));
       if (at < 0) return -1;
-      at = skipJsonBlank(bytes, at, end);
+      at = skipJsonWhitespace(bytes, at, end);
       if (at >= end) return -1;
       if (bytes[at] === CLOSE_ARRAY) return at + 1;
       if (bytes[at] !== COMMA) return -1;
-      at = skipJsonBlank(bytes, at + 1, end);
+      at = skipJsonWhitespace(bytes, at + 1, end);
     }
   }
 

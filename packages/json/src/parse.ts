@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { scanJsonString, skipJsonBlank } from "@mqb/kernel";
+import { scanJsonString, skipJsonWhitespace } from "@mqb/kernel";
 import { jsonErrors } from "./errors.ts";
 import { framingError } from "./framing.ts";
 import { JsonNumber } from "./number.ts";
@@ -12,7 +12,7 @@ export interface ParseOptions {
   /** Maximum document size. Default: unlimited. */
   readonly maxBytes?: number;
   /** How duplicate keys are handled. Default: `last`, as in mq-bridge and JavaScript. */
-  readonly duplicateKeys?: "last" | "first" | "refuse";
+  readonly duplicateKeys?: "last" | "first" | "reject";
 }
 
 const DEFAULT_DEPTH = 512;
@@ -41,7 +41,7 @@ class Parser {
   private readonly bytes: Uint8Array;
   private readonly end: number;
   private readonly maxDepth: number;
-  private readonly duplicates: "last" | "first" | "refuse";
+  private readonly duplicates: "last" | "first" | "reject";
   private at = 0;
 
   constructor(bytes: Uint8Array, { maxDepth = DEFAULT_DEPTH, duplicateKeys = "last" }: ParseOptions) {
@@ -90,7 +90,7 @@ class Parser {
       if (!this.consume(COLON)) throw this.expected("a colon");
       const value = this.value(depth);
       const isDuplicate = members.has(key);
-      if (isDuplicate && this.duplicates === "refuse") throw jsonErrors.DUPLICATE_KEY({ offset });
+      if (isDuplicate && this.duplicates === "reject") throw jsonErrors.DUPLICATE_KEY({ offset });
       if (!isDuplicate || this.duplicates === "last") members.set(key, value);
       this.skipWhitespace();
       if (this.bytes[this.at] === CLOSE_OBJECT) break;
@@ -152,7 +152,7 @@ class Parser {
   }
 
   private skipWhitespace(): void {
-    this.at = skipJsonBlank(this.bytes, this.at, this.end);
+    this.at = skipJsonWhitespace(this.bytes, this.at, this.end);
   }
 
   private expected(expected: string): Error {

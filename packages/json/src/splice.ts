@@ -1,5 +1,5 @@
 import { asBuffer } from "@mqb/core/plugin";
-import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { jsonErrors } from "./errors.ts";
 import type { JsonPath } from "./path.ts";
 import { readString } from "./read.ts";
@@ -36,9 +36,9 @@ const EMPTY = Buffer.alloc(0);
  */
 export function spliceFields(bytes: Uint8Array, start: number, end: number, edits: readonly FieldEdit[]): Buffer {
   const splicer = new Splicer(asBuffer(bytes), start, end);
-  const at = skipJsonBlank(bytes, start, end);
+  const at = skipJsonWhitespace(bytes, start, end);
   const valueEnd = splicer.value(at, buildEditTree(edits));
-  if (skipJsonBlank(bytes, valueEnd, end) !== end)
+  if (skipJsonWhitespace(bytes, valueEnd, end) !== end)
     throw jsonErrors.MALFORMED({ offset: valueEnd - start, expected: "the end" });
   splicer.copyTo(end);
   return splicer.result();
@@ -172,7 +172,7 @@ class Splicer {
   }
 
   private skipWhitespace(at: number): number {
-    return skipJsonBlank(this.bytes, at, this.end);
+    return skipJsonWhitespace(this.bytes, at, this.end);
   }
 
   private malformed(offset: number, expected: string): Error {

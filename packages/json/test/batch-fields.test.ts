@@ -68,16 +68,16 @@ describe.each(["auto", "js"] as const)("the fields of a batch (%s)", (engine) =>
   });
 });
 
-describe("a document is tight", () => {
-  const tight = (text: string): boolean => {
+describe("a document is compact", () => {
+  const compact = (text: string): boolean => {
     const fields = compileBatchFields([["a"], ["b", "c"]]);
     fields.begin(slabBatch(slabOf([text, text, text, text])));
-    return fields.isTight(3);
+    return fields.isCompact(3);
   };
 
   it("without whitespace or duplicate keys on the paths", () => {
-    expect(tight('{"a":1,"b":{"c":2},"x":[1, 2],"x":{ }}')).toBe(true);
-    expect(tight("{}")).toBe(true);
+    expect(compact('{"a":1,"b":{"c":2},"x":[1, 2],"x":{ }}')).toBe(true);
+    expect(compact("{}")).toBe(true);
   });
 
   it.each([
@@ -90,9 +90,9 @@ describe("a document is tight", () => {
     '{"a":1, "x":2}',
     '{"b":{ "c":2}}',
     "{ }",
-  ])("but not %s", (text) => expect(tight(text)).toBe(false));
+  ])("but not %s", (text) => expect(compact(text)).toBe(false));
 
   it.each(['{"a":1,"a":2}', '{"b":1,"b":{"c":2}}', '{"b":{"c":2,"c":2}}', '{"a":1'])("and not %s", (text) =>
-    expect(tight(text)).toBe(false),
+    expect(compact(text)).toBe(false),
   );
 });

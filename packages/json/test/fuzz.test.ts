@@ -10,9 +10,9 @@ test("finding, parsing, writing and splicing agree with JSON.parse on random doc
 });
 
 test("batch field lookup agrees with per-document lookup", () => {
-  const { documents, malformed, tight, plain } = fuzzBatches(4000, 20_261_130);
+  const { documents, malformed, compact, plain } = fuzzBatches(4000, 20_261_130);
   expect(malformed).toBeGreaterThan(documents / 20);
   expect(malformed).toBeLessThan(documents / 2);
-  expect(tight).toBeGreaterThan(documents / 10);
+  expect(compact).toBeGreaterThan(documents / 10);
   expect(plain).toBeGreaterThan(500);
 });

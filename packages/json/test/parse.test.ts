@@ -50,7 +50,7 @@ describe("parsing", () => {
   });
 
   test("rejects duplicate keys if configured", () => {
-    expect(() => parseJson(Buffer.from('{"a":1,"\\u0061":2}'), { duplicateKeys: "refuse" })).toThrow(
+    expect(() => parseJson(Buffer.from('{"a":1,"\\u0061":2}'), { duplicateKeys: "reject" })).toThrow(
       expect.objectContaining({ code: "MQB_JSON_DUPLICATE_KEY" }),
     );
   });

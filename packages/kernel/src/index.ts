@@ -34,7 +34,7 @@ export {
   MAX_DEPTH as MAX_JSON_DEPTH,
   scanString as scanJsonString,
   scanValue as scanJsonValue,
-  skipWhitespace as skipJsonBlank,
+  skipWhitespace as skipJsonWhitespace,
 } from "./loops/json-walk.ts";
 export { Pieces } from "./pieces.ts";
 export type { Ranges } from "./ranges.ts";

@@ -26,7 +26,7 @@ const PLAIN_NUMBER = /^-?(\d+)(?:\.(\d+))?$/;
 export function parseRow(payload: Uint8Array): JsonObject {
   let row: JsonValue;
   try {
-    row = parseJson(payload, { duplicateKeys: "refuse" });
+    row = parseJson(payload, { duplicateKeys: "reject" });
   } catch (cause) {
     throw parquetErrors.INVALID_ROW({ reason: "it is not valid JSON" }, { cause });
   }
@@ -52,7 +52,7 @@ export function rowNormalizer(columns: readonly ColumnDescription[]): ((row: Jso
         result.set(
           name,
           type.kind === "json"
-            ? parseJson(Buffer.from(text), { duplicateKeys: "refuse" })
+            ? parseJson(Buffer.from(text), { duplicateKeys: "reject" })
             : Buffer.from(text, "latin1").toString("hex"),
         );
       } catch {

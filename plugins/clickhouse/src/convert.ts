@@ -20,7 +20,7 @@ export interface ColumnType {
 /** Parses a row. ClickHouse strings can hold any bytes, so a row that is not UTF-8 is read as Latin-1. */
 export function parseRow(bytes: Uint8Array, target: string): JsonObject {
   const text = isUtf8(bytes) ? bytes : Buffer.from(asBuffer(bytes).toString("latin1"));
-  const row = parseJson(text, { duplicateKeys: "refuse" });
+  const row = parseJson(text, { duplicateKeys: "reject" });
   if (isJsonObject(row)) return row;
   throw errors.REJECTED({ target, reason: "the payload is not a JSON object" });
 }

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { asBuffer, type Message, type Outcome } from "@mqb/core/plugin";
-import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { errors } from "./errors.ts";
 
 /** A lookup result as compact JSON; `null` if nothing was found. */
@@ -82,8 +82,8 @@ export class OutcomeParser {
 
   private isJson(bytes: Uint8Array): boolean {
     const { length } = bytes;
-    const end = scanJsonValue(bytes, skipJsonBlank(bytes, 0, length), length, this.stack);
-    return end >= 0 && skipJsonBlank(bytes, end, length) === length;
+    const end = scanJsonValue(bytes, skipJsonWhitespace(bytes, 0, length), length, this.stack);
+    return end >= 0 && skipJsonWhitespace(bytes, end, length) === length;
   }
 }
 

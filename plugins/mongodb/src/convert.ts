@@ -17,7 +17,7 @@ const MAX_DEPTH = 99;
 /** Returns `undefined` if the payload is not JSON that a document can hold. */
 export function parsePayload(payload: Uint8Array): JsonValue | undefined {
   try {
-    return parseJson(payload, { maxDepth: MAX_DEPTH, duplicateKeys: "refuse" });
+    return parseJson(payload, { maxDepth: MAX_DEPTH, duplicateKeys: "reject" });
   } catch {
     return undefined;
   }

@@ -132,7 +132,7 @@ export class ObjectCodec {
       csv: csvSettings(format === "csv" ? (config.csv ?? undefined) : undefined),
       maxMessageBytes: config.max_message_bytes,
       onOversize: "fail",
-      onForeign: () => this.onLoss("not_envelopes", 1, () => foreign),
+      onNonEnvelope: () => this.onLoss("not_envelopes", 1, () => foreign),
       onRagged: ({ kind, count, columns }) =>
         this.onLoss(`${kind}_rows`, count, () => `in ${source} are too ${kind} and were fitted to ${columns} columns`),
       onInvalidUtf8: (count) =>

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { compileFields, FieldKind, parsePath } from "@mqb/json";
-import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { defineMiddleware, field, flatMapBatch, idFromBytes, integer, Message, SOURCE_PREFIX } from "@mqb/sdk";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
@@ -61,11 +61,11 @@ function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts }: 
       throw reject(kinds[0] === FieldKind.absent ? "it is missing" : "it is not an array");
     const [start, end] = [starts[0]!, ends[0]!];
     const items: Uint8Array[] = [];
-    for (let at = skipJsonBlank(payload, start + 1, end); at < end && payload[at] !== CLOSE_ARRAY; ) {
+    for (let at = skipJsonWhitespace(payload, start + 1, end); at < end && payload[at] !== CLOSE_ARRAY; ) {
       if (items.length === maxParts) throw reject(`it has more than ${maxParts} items (max_parts)`);
       const after = scanJsonValue(payload, at, end, stack);
       items.push(payload.subarray(at, after));
-      at = skipJsonBlank(payload, skipJsonBlank(payload, after, end) + 1, end);
+      at = skipJsonWhitespace(payload, skipJsonWhitespace(payload, after, end) + 1, end);
     }
     if (!keepParent) return items;
     const [before, rest] = [payload.subarray(0, start), payload.subarray(end)];

@@ -51,7 +51,7 @@ export interface DecoderOptions {
   readonly maxMessageBytes: number;
   readonly onOversize: "fail" | "skip";
   /** Called once per kind if a record is not an envelope. The whole record becomes the payload. */
-  readonly onForeign?: (kind: NonEnvelopeReason, offset: number) => void;
+  readonly onNonEnvelope?: (kind: NonEnvelopeReason, offset: number) => void;
   /** Called per batch and kind for CSV rows that have too few or too many fields. */
   readonly onRagged?: (rows: RaggedReport) => void;
   /** Called per batch in which invalid UTF-8 was replaced, with the location of the first such row. */

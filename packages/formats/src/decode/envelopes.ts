@@ -17,13 +17,13 @@ const EMPTY = Buffer.alloc(0);
 export class EnvelopeDecoder extends LineDecoder {
   private readonly format: EnvelopeFormat;
   private readonly canonical = new CanonicalReader();
-  private readonly onForeign: DecoderOptions["onForeign"];
+  private readonly onNonEnvelope: DecoderOptions["onNonEnvelope"];
   private readonly reported = new Set<NonEnvelopeReason>();
 
   constructor(options: DecoderOptions) {
     super(options);
     this.format = options.format as EnvelopeFormat;
-    this.onForeign = options.onForeign;
+    this.onNonEnvelope = options.onNonEnvelope;
   }
 
   protected decode(lines: SplitSlab, stamp: Stamp | undefined): DecodedBatch {
@@ -147,7 +147,7 @@ export class EnvelopeDecoder extends LineDecoder {
   private report(kind: NonEnvelopeReason, offset: number): void {
     if (this.reported.has(kind)) return;
     this.reported.add(kind);
-    this.onForeign?.(kind, offset);
+    this.onNonEnvelope?.(kind, offset);
   }
 }
 

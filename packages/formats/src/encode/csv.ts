@@ -4,7 +4,7 @@ import { type CsvRejection, type CsvRows, csvHeaderRow, JsonToCsv, jsonColumns }
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { formatErrors } from "../errors.ts";
 import { widenColumns } from "./csv-columns.ts";
-import { type EncodedBatch, NONE_REJECTED, type OnLoss, type Refused } from "./encoder.ts";
+import { type EncodedBatch, NONE_REJECTED, type OnLoss, type RejectedRecord } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
 import { payloadAt, payloadsOf } from "./payloads.ts";
 
@@ -33,7 +33,7 @@ export interface CsvEncoderOptions {
 
 interface Rows {
   readonly chunk: Buffer | undefined;
-  readonly rejected: readonly Refused[];
+  readonly rejected: readonly RejectedRecord[];
 }
 
 /** `csv`: a row per JSON object. The columns are those of the target, those configured, or those of the first batch. */
@@ -111,7 +111,7 @@ export class CsvEncoder {
   }
 
   /** The records that the kernel encoded but that must not be written. */
-  private excluded(payloads: Payloads, columns: readonly string[], result: CsvRows): readonly Refused[] {
+  private excluded(payloads: Payloads, columns: readonly string[], result: CsvRows): readonly RejectedRecord[] {
     if (this.preservesFields) return result.unknown > 0 ? this.rejectFromNewField(payloads, columns) : NONE_REJECTED;
     if (result.missing === 0) return NONE_REJECTED;
     if (this.csv.onMismatch === "fail") return this.withMissingKeys(payloads, columns);
@@ -119,7 +119,7 @@ export class CsvEncoder {
   }
 
   /** Fails the first record with a value that has no column, and all later ones, so that a retry keeps their order. */
-  private rejectFromNewField(payloads: Payloads, columns: readonly string[]): readonly Refused[] {
+  private rejectFromNewField(payloads: Payloads, columns: readonly string[]): readonly RejectedRecord[] {
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
       const key = jsonColumns(payloadAt(payloads, index), this.nested, known, "omit")?.find((name) => !known.has(name));
@@ -154,7 +154,7 @@ export class CsvEncoder {
       );
   }
 
-  private reportJsonNulls(batch: MessageBatch, payloads: Payloads, rejected: readonly Refused[]): void {
+  private reportJsonNulls(batch: MessageBatch, payloads: Payloads, rejected: readonly RejectedRecord[]): void {
     if (!this.onLoss || !containsNull(payloads)) return;
     const skipped = new Set(rejected.map(({ index }) => index));
     let count = 0;
@@ -164,8 +164,8 @@ export class CsvEncoder {
   }
 
   /** With configured columns and `on_mismatch: fail`, extra keys are dropped but a missing key rejects the record. */
-  private withMissingKeys(payloads: Payloads, columns: readonly string[]): Refused[] {
-    const rejected: Refused[] = [];
+  private withMissingKeys(payloads: Payloads, columns: readonly string[]): RejectedRecord[] {
+    const rejected: RejectedRecord[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
       const keys = jsonColumns(payloadAt(payloads, index), this.nested, known);
@@ -190,8 +190,8 @@ export class CsvEncoder {
   }
 
   /** Records that have none of the columns. They are rejected regardless of `on_mismatch`. */
-  private withoutAnyColumn(payloads: Payloads, columns: readonly string[]): Refused[] {
-    const rejected: Refused[] = [];
+  private withoutAnyColumn(payloads: Payloads, columns: readonly string[]): RejectedRecord[] {
+    const rejected: RejectedRecord[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
       const keys = jsonColumns(payloadAt(payloads, index), this.nested, known);
@@ -224,7 +224,7 @@ export class CsvEncoder {
     return undefined;
   }
 
-  private rejectAll(payloads: Payloads): readonly Refused[] {
+  private rejectAll(payloads: Payloads): readonly RejectedRecord[] {
     const columns = ["_"];
     const rejected = new JsonToCsv({ ...this.dialect, columns }).encode(payloads).rejected;
     const reasons = new Map(rejected.map((item) => [item.index, rejectionError(item, columns)]));
@@ -257,7 +257,7 @@ function selectPayloads({ bytes, starts, ends }: Payloads, indices: Uint32Array)
   return { bytes, starts: pick(starts), ends: pick(ends), count: indices.length };
 }
 
-function rejection(item: CsvRejection, columns: readonly string[]): Refused {
+function rejection(item: CsvRejection, columns: readonly string[]): RejectedRecord {
   return { index: item.index, error: rejectionError(item, columns) };
 }
 

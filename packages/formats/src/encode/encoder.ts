@@ -1,6 +1,6 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 
-export interface Refused {
+export interface RejectedRecord {
   readonly index: number;
   /** A `permanent` error, or a `connection` error if the target cannot take a valid message. */
   readonly error: unknown;
@@ -11,7 +11,7 @@ export interface EncodedBatch {
   /** Read-only, because they may be views of the batch. Empty if every message was rejected. */
   readonly chunks: readonly Buffer[];
   /** The messages that cannot be encoded in this format, in ascending order. */
-  readonly rejected: readonly Refused[];
+  readonly rejected: readonly RejectedRecord[];
 }
 
 /** Encodes batches as records, each followed by the delimiter. */
@@ -27,4 +27,4 @@ export interface RecordEncoder {
  */
 export type OnLoss = (kind: string, count: number, describe: () => string) => void;
 
-export const NONE_REJECTED: readonly Refused[] = [];
+export const NONE_REJECTED: readonly RejectedRecord[] = [];

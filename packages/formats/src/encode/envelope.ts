@@ -6,7 +6,7 @@ import type { EnvelopeFormat } from "../envelope/parse.ts";
 import { PAYLOAD_BYTES } from "../format.ts";
 import { areBinary, encodeBinaryEnvelopes } from "./binary-envelopes.ts";
 import { guardDelimiter } from "./delimiter-guard.ts";
-import type { EncodedBatch, RecordEncoder, Refused } from "./encoder.ts";
+import type { EncodedBatch, RecordEncoder, RejectedRecord } from "./encoder.ts";
 import { metadataJson } from "./metadata.ts";
 import { HEAD, Output } from "./output.ts";
 import { OutputPool } from "./output-pool.ts";
@@ -41,7 +41,7 @@ export class EnvelopeEncoder implements RecordEncoder {
 
   encode(batch: MessageBatch): EncodedBatch {
     const count = batch.length;
-    const rejected: Refused[] = [];
+    const rejected: RejectedRecord[] = [];
     if (count === 0) return { chunks: [], rejected };
     const payloads = payloadsOf(batch);
     const binary = this.encodeBinary(batch, payloads);

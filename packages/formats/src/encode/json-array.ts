@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { formatErrors } from "../errors.ts";
 import { isJson, jsonStack } from "../json/scan.ts";
-import type { EncodedBatch, RecordEncoder, Refused } from "./encoder.ts";
+import type { EncodedBatch, RecordEncoder, RejectedRecord } from "./encoder.ts";
 
 /** The bytes before the first item and after the last item of an encoded array. */
 export const JSON_ARRAY = { head: Buffer.from("["), tail: Buffer.from("\n]\n") } as const;
@@ -13,7 +13,7 @@ export class JsonArrayEncoder implements RecordEncoder {
 
   encode(batch: MessageBatch): EncodedBatch {
     const out = Buffer.allocUnsafe(batch.byteLength + 2 * batch.length);
-    const rejected: Refused[] = [];
+    const rejected: RejectedRecord[] = [];
     let length = 0;
     for (let index = 0; index < batch.length; index++) {
       const payload = batch.payload(index);

@@ -4,7 +4,7 @@ import type { Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
 import { describeDelimiter, splitsEarly } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
-import { type EncodedBatch, NONE_REJECTED, type OnLoss, type RecordEncoder, type Refused } from "./encoder.ts";
+import { type EncodedBatch, NONE_REJECTED, type OnLoss, type RecordEncoder, type RejectedRecord } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
 
 /** Beyond these limits, one copy is cheaper than writing many chunks. */
@@ -67,8 +67,8 @@ export class RawEncoder implements RecordEncoder {
   }
 
   /** Rejects payloads that would be read back as different records. */
-  private rejectAmbiguous(batch: MessageBatch): Refused[] {
-    const rejected: Refused[] = [];
+  private rejectAmbiguous(batch: MessageBatch): RejectedRecord[] {
+    const rejected: RejectedRecord[] = [];
     for (let index = 0; index < batch.length; index++) {
       if (!splitsEarly(batch.payload(index), this.delimiter)) continue;
       rejected.push({

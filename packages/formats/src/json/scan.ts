@@ -1,7 +1,7 @@
-import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 
 /** The offset of the first non-whitespace byte from `at`, or `end`. */
-export const skipSpace = skipJsonBlank;
+export const skipSpace = skipJsonWhitespace;
 
 /** Allocates a reusable stack for `skipValue`. */
 export function jsonStack(): Uint8Array {

@@ -6,9 +6,9 @@ import { document, keyPath, type Random, randomOf } from "./documents.ts";
 export function fuzzBatches(
   rounds: number,
   seed: number,
-): { documents: number; malformed: number; tight: number; plain: number } {
+): { documents: number; malformed: number; compact: number; plain: number } {
   const random = randomOf(seed);
-  const counts = { documents: 0, malformed: 0, tight: 0, plain: 0 };
+  const counts = { documents: 0, malformed: 0, compact: 0, plain: 0 };
   for (let round = 0; round < rounds; round++) {
     const paths = Array.from({ length: random(5) }, () => keyPath(random));
     const numbers = paths.map((_, path) => path).filter(() => random(2) > 0);
@@ -27,7 +27,7 @@ function compare(
   numbers: readonly number[],
   found: ReturnType<typeof compileBatchFields>,
   random: Random,
-  counts: { documents: number; malformed: number; tight: number; plain: number },
+  counts: { documents: number; malformed: number; compact: number; plain: number },
 ): void {
   const slab = slabOf(texts, random);
   found.begin(slabBatch(slab));
@@ -39,8 +39,8 @@ function compare(
     counts.documents++;
     if (finder.root === FieldKind.absent) counts.malformed++;
     if (found.root(index) !== finder.root) throw new Error(`root ${found.root(index)}: ${JSON.stringify(context)}`);
-    if (found.isTight(index)) {
-      counts.tight++;
+    if (found.isCompact(index)) {
+      counts.compact++;
       if (hasWhitespace(text, paths)) throw new Error(`whitespace was not detected: ${JSON.stringify(context)}`);
     }
     const strings = paths.filter((_, path) => finder.kinds[path] === FieldKind.string);

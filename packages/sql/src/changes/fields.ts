@@ -1,6 +1,6 @@
 import { idFromBytes, type MessageId, type Metadata } from "@mqb/core/plugin";
 import type { SlabFields } from "@mqb/core/unstable";
-import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { formatChangeKey, writeChangeEvent } from "@mqb/sdk";
 import { JSON_NULLS } from "../json-nulls.ts";
 import type { ChangeIds } from "./change-id.ts";
@@ -156,7 +156,7 @@ function arrayItems(bytes: Buffer, from: number, to: number): string[] {
     const end = scanJsonValue(bytes, start, to, SCAN_STACK);
     if (end < 0) break;
     items.push(bytes.toString("utf8", start, end));
-    start = skipJsonBlank(bytes, end, to) + 1;
+    start = skipJsonWhitespace(bytes, end, to) + 1;
   }
   return items;
 }

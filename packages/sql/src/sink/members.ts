@@ -1,5 +1,5 @@
 import { FieldKind, readString } from "@mqb/json";
-import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import type { Kind } from "../contract.ts";
 
 const QUOTE = 0x22;
@@ -49,7 +49,7 @@ export class Members {
       if (at + piece.length > end) return false;
       for (let j = 0; j < piece.length; j++) if (bytes[at++] !== piece[j]) return false;
       if (i === starts.length) return at === end;
-      starts[i] = at = skipJsonBlank(bytes, at, end);
+      starts[i] = at = skipJsonWhitespace(bytes, at, end);
       ends[i] = at = scanJsonValue(bytes, at, end, stack);
       if (at < 0) return false;
     }
@@ -59,9 +59,9 @@ export class Members {
   private walk(bytes: Buffer, start: number, end: number): boolean {
     const { spans } = this;
     this.starts.length = this.ends.length = spans.length = 0;
-    let at = skipJsonBlank(bytes, start, end);
+    let at = skipJsonWhitespace(bytes, start, end);
     if (at >= end || bytes[at] !== OPEN_OBJECT) return false;
-    at = skipJsonBlank(bytes, at + 1, end);
+    at = skipJsonWhitespace(bytes, at + 1, end);
     if (bytes[at] === CLOSE_OBJECT && at < end) at++;
     else {
       for (;;) {
@@ -69,25 +69,25 @@ export class Members {
         const close = scanJsonString(bytes, at + 1, end);
         if (close < 0) return false;
         spans.push(at, close + 1);
-        at = skipJsonBlank(bytes, close + 1, end);
+        at = skipJsonWhitespace(bytes, close + 1, end);
         if (at >= end || bytes[at] !== COLON) return false;
-        at = skipJsonBlank(bytes, at + 1, end);
+        at = skipJsonWhitespace(bytes, at + 1, end);
         const value = at;
         at = scanJsonValue(bytes, at, end, this.stack);
         if (at < 0) return false;
         this.starts.push(value);
         this.ends.push(at);
-        at = skipJsonBlank(bytes, at, end);
+        at = skipJsonWhitespace(bytes, at, end);
         if (at >= end) return false;
         if (bytes[at] === CLOSE_OBJECT) {
           at++;
           break;
         }
         if (bytes[at] !== COMMA) return false;
-        at = skipJsonBlank(bytes, at + 1, end);
+        at = skipJsonWhitespace(bytes, at + 1, end);
       }
     }
-    if (skipJsonBlank(bytes, at, end) !== end) return false;
+    if (skipJsonWhitespace(bytes, at, end) !== end) return false;
     this.shape = this.shapeOf(bytes, spans);
     return true;
   }

@@ -16,7 +16,7 @@ import {
   looksSealed,
   openPacker,
   type RecordEncoder,
-  type Refused,
+  type RejectedRecord,
   SNIFF_BYTES,
 } from "@mqb/formats";
 import { errors } from "@mqb/sdk";
@@ -136,7 +136,7 @@ class AppendPublisher implements Publisher {
     };
   }
 
-  private async sendRecords(batch: MessageBatch, encoder: RecordEncoder): Promise<readonly Refused[]> {
+  private async sendRecords(batch: MessageBatch, encoder: RecordEncoder): Promise<readonly RejectedRecord[]> {
     const { chunks, rejected } = encoder.encode(batch);
     try {
       const bytes = this.compressor ? await compressChunks(chunks, this.compressor) : chunks;
@@ -148,7 +148,7 @@ class AppendPublisher implements Publisher {
   }
 
   /** Encoding depends on the file's header, so it happens under the path lock. */
-  private async sendRows(batch: MessageBatch, rows: CsvEncoder): Promise<readonly Refused[]> {
+  private async sendRows(batch: MessageBatch, rows: CsvEncoder): Promise<readonly RejectedRecord[]> {
     let encoded: EncodedRows | undefined;
     try {
       await this.file.append(async (state) => {

@@ -1,11 +1,11 @@
 import type { Compressor } from "@mqb/codecs";
 import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome } from "@mqb/core/plugin";
-import type { Refused } from "@mqb/formats";
+import type { RejectedRecord } from "@mqb/formats";
 
 /** Returns one outcome per message, or undefined if none was rejected. */
 export function outcomesOf(
   batch: MessageBatch,
-  rejected: readonly Refused[],
+  rejected: readonly RejectedRecord[],
   draining: boolean,
 ): readonly Outcome[] | undefined {
   if (rejected.length === 0) return undefined;

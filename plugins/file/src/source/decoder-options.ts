@@ -19,7 +19,7 @@ export function decoderOptions(
     source: path,
     maxMessageBytes: config.max_message_bytes,
     onOversize: config.on_oversize,
-    onForeign: (kind, offset) => {
+    onNonEnvelope: (kind, offset) => {
       const what = kind === "not_json" ? "not JSON" : "JSON but not an envelope (its own metadata is lost)";
       const hint = kind === "not_json" ? " (for a JSON array, set format: json_array)" : "";
       log.warn(`${path}: the record before byte ${offset} is ${what}; its whole text becomes the payload${hint}`, {

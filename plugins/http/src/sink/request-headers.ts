@@ -1,5 +1,5 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
-import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
   encodeValue,
@@ -88,10 +88,10 @@ export class RequestHeaders {
 
 /** Whether a payload is a JSON object or array. Scalars are more likely plain text. */
 function isJsonDocument(payload: Uint8Array, stack: Uint8Array): boolean {
-  const start = skipJsonBlank(payload, 0, payload.length);
+  const start = skipJsonWhitespace(payload, 0, payload.length);
   if (payload[start] !== 0x7b && payload[start] !== 0x5b) return false;
   const end = scanJsonValue(payload, start, payload.length, stack);
-  return end >= 0 && skipJsonBlank(payload, end, payload.length) === payload.length;
+  return end >= 0 && skipJsonWhitespace(payload, end, payload.length) === payload.length;
 }
 
 function hasName(headers: readonly string[], name: string): boolean {

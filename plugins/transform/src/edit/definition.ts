@@ -103,7 +103,7 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
 function parse(payload: Uint8Array): JsonValue {
   try {
     // A duplicate key would let a value escape redaction.
-    return parseJson(payload, { duplicateKeys: "refuse" });
+    return parseJson(payload, { duplicateKeys: "reject" });
   } catch (cause) {
     throw errors.NOT_JSON({ middleware: "edit" }, { cause });
   }

@@ -8,7 +8,7 @@ import { MAX_JSON_DEPTH } from "@mqb/kernel";
  */
 export function withoutDuplicateKeys(document: Uint8Array): Buffer | undefined {
   try {
-    parseJson(document, { maxDepth: MAX_JSON_DEPTH, duplicateKeys: "refuse" });
+    parseJson(document, { maxDepth: MAX_JSON_DEPTH, duplicateKeys: "reject" });
     return undefined;
   } catch (error) {
     if (!isMqbError(error) || error.code !== jsonErrors.DUPLICATE_KEY.code) throw error;

@@ -58,7 +58,7 @@ export class FlatSchema {
   /** Appends the document in `bytes[start, end)`. Returns false, without writing, if it needs the general path. */
   apply(index: number, bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
     const { located, expected, order, unquotedEnds, nodes, validKinds } = this;
-    if (located.root(index) !== FieldKind.object || !located.isTight(index)) return false;
+    if (located.root(index) !== FieldKind.object || !located.isCompact(index)) return false;
     const base = index * located.width;
     const { kinds, starts, ends, numbers, numberWidth } = located;
     for (let i = 0; i < expected.length; i++) if (kinds[base + expected[i]!] === FieldKind.absent) return false;

@@ -1,7 +1,7 @@
 import type { ByteSink, MessageBatch } from "@mqb/core/plugin";
 import { type JsonObject, jsonEquals, numberText, parseJson, readString, writeJson } from "@mqb/json";
-import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
-import { type Failure, parseFailure, type Reason, jsonSyntaxError } from "../failure.ts";
+import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import { type Failure, jsonSyntaxError, parseFailure, type Reason } from "../failure.ts";
 import { Output } from "../output.ts";
 import { withoutDuplicateKeys } from "./duplicate-keys.ts";
 import { FlatSchema } from "./flat.ts";
@@ -9,11 +9,11 @@ import type { Members } from "./members.ts";
 import { ANYTHING, type Content, type EnumValues, type SchemaNode } from "./node.ts";
 import {
   coerceToInteger,
+  coerceToNumber,
+  coerceToString,
   isInteger,
   isPlainInteger,
-  coerceToNumber,
   plainNumberEnd,
-  coerceToString,
 } from "./number-text.ts";
 import { trimWhitespace } from "./whitespace.ts";
 
@@ -95,12 +95,12 @@ export class SchemaStage {
   }
 
   private document(node: SchemaNode, start: number): boolean {
-    const first = skipJsonBlank(this.bytes, start, this.end);
+    const first = skipJsonWhitespace(this.bytes, start, this.end);
     this.from = first;
     const valueEnd = this.value(node, first);
     if (valueEnd < 0) return false;
     this.flush(valueEnd);
-    if (skipJsonBlank(this.bytes, valueEnd, this.end) === this.end) return true;
+    if (skipJsonWhitespace(this.bytes, valueEnd, this.end) === this.end) return true;
     this.malformed();
     return false;
   }
@@ -365,7 +365,7 @@ export class SchemaStage {
   /** Skips whitespace and omits it from the output. */
   private skipWhitespace(at: number): number {
     if (at >= this.end || this.bytes[at]! > 0x20) return at;
-    const valueEnd = skipJsonBlank(this.bytes, at, this.end);
+    const valueEnd = skipJsonWhitespace(this.bytes, at, this.end);
     if (valueEnd > at) {
       this.flush(at);
       this.from = valueEnd;
