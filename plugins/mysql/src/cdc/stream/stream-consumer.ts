@@ -253,12 +253,15 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     else this.binlog.resume();
   }
 
-  private tick(): void {
+  /** Counts intervals instead of measuring time, because a stalled process runs this timer before it reads its socket. */
+  private tick(missed = 0): void {
     const { clock, heartbeatMs, target, pool } = this.setup;
+    const { lastReceivedAt } = this.binlog!;
     this.cancelTick = clock.timer(heartbeatMs, () => {
       if (this.isStopped) return;
       const sinceMs = clock.monotonic() - this.binlog!.lastReceivedAt;
-      if (this.binlog!.isReading && sinceMs > MAX_MISSED_HEARTBEATS * heartbeatMs)
+      const isSilent = this.binlog!.isReading && this.binlog!.lastReceivedAt === lastReceivedAt;
+      if (isSilent && missed + 1 >= MAX_MISSED_HEARTBEATS)
         return this.onError(commonErrors.TIMEOUT({ target, reason: `no data for ${Math.round(sinceMs)} ms` }));
       // Changes of other tables advance the position without an ack.
       if (this.log.confirmed > this.saved) void this.save();
@@ -270,7 +273,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
           // The file sizes are used only for the reported lag.
         },
       );
-      this.tick();
+      this.tick(isSilent ? missed + 1 : 0);
     });
   }
 

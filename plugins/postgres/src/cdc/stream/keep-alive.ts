@@ -33,6 +33,8 @@ export class KeepAlive {
   private readonly host: KeepAliveHost;
   private sent = 0n;
   private sentAt = 0;
+  private receivedAtLastTick: number | undefined;
+  private silentTicks = 0;
   private end: bigint;
   private walHigh = 0;
   private walLow = 0;
@@ -111,7 +113,10 @@ export class KeepAlive {
     const { stream } = this;
     if (this.host.signal.aborted) return;
     const sinceMs = clock.monotonic() - stream.lastReceivedAt;
-    if (stream.isReading && sinceMs > idleTimeoutMs)
+    // Time alone is no evidence: while this process is stalled, it neither requests nor reads a response.
+    this.silentTicks = stream.lastReceivedAt === this.receivedAtLastTick ? this.silentTicks + 1 : 0;
+    this.receivedAtLastTick = stream.lastReceivedAt;
+    if (stream.isReading && sinceMs > idleTimeoutMs && this.silentTicks >= TICKS)
       return void this.host.onError(commonErrors.TIMEOUT({ target, reason: `no data for ${Math.round(sinceMs)} ms` }));
     this.confirm(stream.isReading && sinceMs > tickMs / 2);
     if (!stream.isReading) void this.pollServerEnd();
