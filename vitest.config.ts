@@ -37,9 +37,9 @@ export default defineConfig({
     unstubEnvs: true,
     unstubGlobals: true,
     // Timeouts only detect hangs. They are generous because a loaded machine is many times slower.
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
-    expect: { poll: { timeout: 30_000 } },
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+    expect: { poll: { timeout: 60_000 } },
     projects: [
       tier("unit", {
         include: files(".test.ts"),

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { freePort } from "../free-port.ts";
 
 export interface Address {
   readonly host: string;
@@ -33,7 +34,7 @@ export class FaultProxy implements AsyncDisposable {
   readonly target: Address;
   private readonly links = new Set<Link>();
   private listener: Server | undefined;
-  private port = 0;
+  private readonly port: number;
   private resetNew = false;
   private rate: number | undefined;
   private stalled: Promise<void> | undefined;
@@ -42,14 +43,15 @@ export class FaultProxy implements AsyncDisposable {
 
   private readonly options: FaultProxyOptions;
 
-  private constructor(target: Address, options: FaultProxyOptions) {
+  private constructor(target: Address, port: number, options: FaultProxyOptions) {
     this.target = target;
+    this.port = port;
     this.options = options;
   }
 
   /** Starts a proxy to `target`, on a free port. */
   static async to(target: Address, options: FaultProxyOptions = {}): Promise<FaultProxy> {
-    const proxy = new FaultProxy(target, options);
+    const proxy = new FaultProxy(target, await freePort(), options);
     await proxy.listen();
     return proxy;
   }
@@ -128,7 +130,6 @@ export class FaultProxy implements AsyncDisposable {
     const listener = createServer({ allowHalfOpen: true }, (client) => this.link(client));
     listener.listen(this.port, "127.0.0.1");
     await once(listener, "listening");
-    this.port = (listener.address() as { port: number }).port;
     this.listener = listener;
   }
 

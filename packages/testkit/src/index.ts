@@ -30,6 +30,7 @@ export { FakeScope } from "./fakes/scope.ts";
 export { ScriptedConsumer, type ScriptedDelivery } from "./fakes/scripted-consumer.ts";
 export { FakeStateStore } from "./fakes/state-store.ts";
 export { type Address, FaultProxy, type FaultProxyOptions } from "./fault-proxy.ts";
+export { freePort } from "./free-port.ts";
 export { type HttpStub, httpStub, type StubRequest, type StubResponse } from "./http-stub.ts";
 export { testManifest } from "./manifest.ts";
 export { testMiddleware } from "./middleware/index.ts";

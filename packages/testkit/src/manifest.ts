@@ -13,7 +13,7 @@ import type { Runner } from "./suite.ts";
  * testManifest({ describe, it }, plugin, new URL("../package.json", import.meta.url));
  */
 export function testManifest(runner: Runner, plugin: Plugin, packageJson: URL): void {
-  runner.it(`the package.json manifest matches the plugin ${plugin.name}`, { timeout: 20_000 }, async () => {
+  runner.it(`the package.json manifest matches the plugin ${plugin.name}`, { timeout: 120_000 }, async () => {
     const manifest = readManifest(JSON.parse(await readFile(packageJson, "utf8")), plugin.name);
     ok(manifest, 'package.json has no "mqb" field');
     const endpoints = Object.entries(plugin.endpoints ?? {});

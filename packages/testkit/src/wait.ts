@@ -1,7 +1,7 @@
 import { AssertionError } from "node:assert";
 
 /** The default timeout. It is generous so that a loaded machine does not fail tests. */
-const DEFAULT_DEADLINE_MS = 10_000;
+export const DEFAULT_DEADLINE_MS = 60_000;
 
 /**
  * Waits for a promise for at most `ms` of real time.

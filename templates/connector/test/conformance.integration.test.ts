@@ -37,7 +37,6 @@ testConnector(
         { name: "a path that is a file", side: "input", config: { path: fileURLToPath(import.meta.url) } },
       ],
       reportsBacklog: true,
-      waitTimeoutMs: 30_000,
     },
   },
 );

@@ -122,7 +122,7 @@ export function testConnector<T extends TestTarget>(runner: Runner, tested: Conn
     title: `connector ${tested.endpoint}`,
     subject,
     scenarios: selectScenarios(subject, tested.subset),
-    timeoutMs: tested.fixture.timeoutMs ?? 60_000,
+    timeoutMs: tested.fixture.timeoutMs ?? 300_000,
     lab: () => ConnectorLab.open(tested, subject),
   });
 }

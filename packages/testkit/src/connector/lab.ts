@@ -17,13 +17,12 @@ import { type RecordingLogger, recordingLogger } from "../fakes/logger.ts";
 import { messages } from "../fakes/messages.ts";
 import { FakeScope } from "../fakes/scope.ts";
 import type { Scenario } from "../suite.ts";
-import { within } from "../wait.ts";
+import { DEFAULT_DEADLINE_MS, within } from "../wait.ts";
 import { type OpenOptions, Reader, type ReaderOptions } from "./reader.ts";
 import { RouteLab } from "./route-lab.ts";
 import { secretsOf } from "./secrets.ts";
 import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
 
-const WAIT_TIMEOUT_MS = 10_000;
 const SEED_BATCH = 500;
 const FIRST_MARKER = 900_000;
 
@@ -47,7 +46,7 @@ export class ConnectorLab implements AsyncDisposable {
     this.tested = tested;
     this.subject = subject;
     this.target = target;
-    this.waitTimeoutMs = tested.fixture.waitTimeoutMs ?? WAIT_TIMEOUT_MS;
+    this.waitTimeoutMs = tested.fixture.waitTimeoutMs ?? DEFAULT_DEADLINE_MS;
     this.routes = new RouteLab(tested, target, this.scope, this.log, this.sessions);
   }
 

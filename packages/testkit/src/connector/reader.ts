@@ -147,7 +147,7 @@ export class Reader {
     const deadline = new AbortController();
     const { waitTimeoutMs } = this.lab;
     const timer = setTimeout(() => deadline.abort(), waitTimeoutMs);
-    const numbers: number[] = [];
+    const seen = new Set<number>();
     const receive = async (max: number): Promise<Delivery> => {
       for (;;) {
         const consumer = await this.open();
@@ -156,7 +156,10 @@ export class Reader {
           // A source that ignores the signal must not hang the test.
           const delivery = await within(consumer.receive(max, deadline.signal), "a receive", waitTimeoutMs + 1000);
           if (!deadline.signal.aborted || delivery.batch.length > 0) {
-            for (const message of delivery.batch) numbers.push(this.lab.numberOf(message));
+            const before = seen.size;
+            for (const message of delivery.batch) seen.add(this.lab.numberOf(message));
+            // The timeout limits the time without progress, not the time for all messages.
+            if (seen.size > before) timer.refresh();
             if (delivery.batch.length === 0) await backOff();
             return delivery;
           }
@@ -167,7 +170,7 @@ export class Reader {
           const cause =
             failure === undefined || failure === deadline.signal.reason ? "" : `; ${describeError(failure)}`;
           throw new AssertionError({
-            message: `${what} did not arrive within ${waitTimeoutMs} ms; received: ${summary(numbers)}${cause}`,
+            message: `${what} did not arrive within ${waitTimeoutMs} ms; received: ${summary([...seen])}${cause}`,
           });
         }
         if (!this.canReopen(failure)) throw failure as Error;

@@ -15,6 +15,10 @@ import { fakePlugin } from "../fakes/plugin.ts";
 import type { FakeScope } from "../fakes/scope.ts";
 import type { ConnectorUnderTest, TestTarget } from "./types.ts";
 
+/** The defaults of a route are too short for a loaded machine, where a server can stall for seconds. */
+const STARTUP_TIMEOUT_MS = 20_000;
+const SERVER_DRAIN_IDLE_MS = 4000;
+
 type Options = Omit<RouteConfig, "input" | "output">;
 
 export interface RouteFromInput extends Options {
@@ -55,6 +59,7 @@ export class RouteLab {
   from(sink: Publisher, options: RouteFromInput = {}, extra: Partial<PluginDefinition> = {}): Route {
     const { middlewares, config = this.target.input, handler, limit, ...rest } = options;
     const route = {
+      startup_timeout_ms: STARTUP_TIMEOUT_MS,
       ...rest,
       input: { [this.tested.endpoint]: config, ...(middlewares && { middlewares }) },
       output: { testkit_sink: {} },
@@ -68,6 +73,7 @@ export class RouteLab {
     const { config = this.target.output, ...rest } = options;
     const input = { orderedCommit: true, bounded: true, positions: "transient" } as const;
     return this.bridge(fakePlugin({ testkit_source: { consumer: () => source, input } })).route<unknown>("test", {
+      startup_timeout_ms: STARTUP_TIMEOUT_MS,
       ...rest,
       input: { testkit_source: {} },
       output: { [this.tested.endpoint]: config },
@@ -81,7 +87,8 @@ export class RouteLab {
   private bridge(fakes: Plugin): Bridge {
     const { plugin, plugins = [] } = this.tested;
     const registry = createRegistry([this.scoped(plugin), ...plugins.map((one) => this.scoped(one)), fakes]);
-    const bridge = createBridge({ registry, log: this.log });
+    const idle = this.tested.fixture.server && { drainIdleMs: SERVER_DRAIN_IDLE_MS };
+    const bridge = createBridge({ registry, log: this.log, ...idle });
     this.bridges.push(bridge);
     return bridge;
   }

@@ -76,9 +76,9 @@ export interface ConnectorFixture<T extends TestTarget = TestTarget> {
   readonly sharesConnection?: readonly Side[];
   /** The source's `status().pending` is the number of unacknowledged messages. Default: false. */
   readonly reportsBacklog?: boolean;
-  /** Timeout for one step, such as a send or a redelivery, in milliseconds. Default: 10,000. */
+  /** Timeout for one step, such as a send or a redelivery, in milliseconds. Default: 60,000. */
   readonly waitTimeoutMs?: number;
-  /** Timeout for one test in milliseconds. Default: 60,000. */
+  /** Timeout for one test in milliseconds. Default: 300,000. */
   readonly timeoutMs?: number;
 }
 

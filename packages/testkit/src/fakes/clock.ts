@@ -1,6 +1,6 @@
 import { AssertionError } from "node:assert";
 import type { Clock } from "@mqb/core/plugin";
-import { turns } from "../wait.ts";
+import { DEFAULT_DEADLINE_MS, turns } from "../wait.ts";
 
 interface Timer {
   readonly at: number;
@@ -9,7 +9,6 @@ interface Timer {
 
 const START = Date.UTC(2026, 0, 1);
 const HOUR_MS = 3_600_000;
-const WAIT_TIMEOUT_MS = 5_000;
 
 /** A clock that advances only when a test tells it to. `monotonic` starts at 0. */
 export class FakeClock implements Clock {
@@ -87,7 +86,7 @@ export class FakeClock implements Clock {
   async runUntil<T>(
     promise: PromiseLike<T>,
     limitMs: number = HOUR_MS,
-    waitTimeoutMs: number = WAIT_TIMEOUT_MS,
+    waitTimeoutMs: number = DEFAULT_DEADLINE_MS,
   ): Promise<T> {
     let settled = false;
     const mark = (): void => {

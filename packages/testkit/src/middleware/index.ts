@@ -43,7 +43,7 @@ export function testMiddleware(runner: Runner, tested: MiddlewareUnderTest): voi
   const definition = tested.plugin.middlewares?.[tested.middleware];
   if (!definition) throw new TypeError(`${tested.plugin.name} has no middleware "${tested.middleware}"`);
   const subject: MiddlewareSubject = { definition, tested };
-  const common = { subject, timeoutMs: tested.timeoutMs ?? 20_000 };
+  const common = { subject, timeoutMs: tested.timeoutMs ?? 300_000 };
   if (definition.input) {
     const title = `middleware ${tested.middleware} on an input`;
     registerSuite(runner, { ...common, title, scenarios: inputScenarios, lab: () => inputLab(subject) });

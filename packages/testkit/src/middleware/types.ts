@@ -25,9 +25,9 @@ export interface MiddlewareUnderTest {
   readonly rebatches?: boolean;
   /** Overrides for the middleware's context, such as plugins for nested endpoints and stores. */
   readonly context?: () => FakeContextOverrides<FakeClock, RecordingLogger>;
-  /** Real-time timeout for a call that is not waiting on the fake clock, in milliseconds. Default: 5,000. */
+  /** Real-time timeout for a call that is not waiting on the fake clock, in milliseconds. Default: 60,000. */
   readonly waitTimeoutMs?: number;
-  /** Timeout for one test in milliseconds. Default: 20,000. */
+  /** Timeout for one test in milliseconds. Default: 300,000. */
   readonly timeoutMs?: number;
 }
 

@@ -44,7 +44,7 @@ export function testStateStore(runner: Runner, store: StateStoreUnderTest): void
     title: `state store ${store.scheme}:`,
     subject,
     scenarios: storeScenarios,
-    timeoutMs: store.timeoutMs ?? 60_000,
+    timeoutMs: store.timeoutMs ?? 300_000,
     lab: () => openLab(definition, store),
   });
 }

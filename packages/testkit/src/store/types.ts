@@ -14,7 +14,7 @@ export interface StateStoreUnderTest {
   readonly exclusive?: boolean;
   /** Number of entries in the bulk scenario. Default: 10,000. */
   readonly manyKeys?: number;
-  /** Timeout for one test in milliseconds. Default: 60,000. */
+  /** Timeout for one test in milliseconds. Default: 300,000. */
   readonly timeoutMs?: number;
 }
 

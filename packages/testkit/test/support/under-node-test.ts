@@ -26,7 +26,7 @@ testConnector(some, {
   config: { input: config, output: config },
   fixture: {
     environmentFaults: { none: "covered by environment-fault.test.ts" },
-    waitTimeoutMs: process.env["BROKEN"] ? 1000 : 10_000,
+    waitTimeoutMs: process.env["BROKEN"] ? 1000 : 60_000,
     async fresh() {
       const endpoint = { topic: `topic ${n++}` };
       return { input: endpoint, output: endpoint };

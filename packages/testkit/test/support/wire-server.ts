@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { Message } from "@mqb/core/plugin";
+import { freePort } from "../../src/free-port.ts";
 import type { Address } from "../../src/index.ts";
 import { type Entry, Topic } from "./topic.ts";
 
@@ -36,10 +37,10 @@ export class WireServer {
   }
 
   async start(): Promise<void> {
+    this.port ||= await freePort();
     this.listener = createServer((socket) => this.serve(socket));
     this.listener.listen(this.port, "127.0.0.1");
     await once(this.listener, "listening");
-    this.port = (this.listener.address() as { port: number }).port;
   }
 
   async stop(): Promise<void> {
