@@ -71,10 +71,10 @@ const secured = {
     const { ca, certificate, key } = await runtime.certificates();
     const files = `cert_file: "${certificate}", key_file: "${key}"`;
     const users = `users: [{ user: "${USER}", password: "${PASSWORD}" }, { nkey: "${NKEY}" }]`;
-    await run(runtime, BINARY, "main", "main-monitor", `authorization { ${users} }`);
-    await run(runtime, BINARY, "token", "token-monitor", `authorization { token: "${TOKEN}" }`);
-    await run(runtime, BINARY, "tls", "tls-monitor", `tls { ${files} }`);
-    await run(runtime, BINARY, "mtls", "mtls-monitor", `tls { ${files}, ca_file: "${ca}", verify: true }`);
+    await run(runtime, BINARY, "main", "main-monitor", `authorization { timeout: 60, ${users} }`);
+    await run(runtime, BINARY, "token", "token-monitor", `authorization { timeout: 60, token: "${TOKEN}" }`);
+    await run(runtime, BINARY, "tls", "tls-monitor", `tls { timeout: 60, ${files} }`);
+    await run(runtime, BINARY, "mtls", "mtls-monitor", `tls { timeout: 60, ${files}, ca_file: "${ca}", verify: true }`);
   },
   async ready(runtime) {
     for (const role of ["main", "token", "tls", "mtls"]) await healthy(runtime, `${role}-monitor`);

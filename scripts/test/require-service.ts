@@ -19,7 +19,7 @@ export async function requireService(
   return reason;
 }
 
-/** For `requireService`: something accepts connections at the URL within two seconds. */
+/** For `requireService`: something accepts connections at the URL within a minute. */
 export function reachable(url: string): () => Promise<string | undefined> {
   const { hostname, port, host } = new URL(url);
   return () =>
@@ -29,7 +29,7 @@ export function reachable(url: string): () => Promise<string | undefined> {
         socket.destroy();
         resolve(reason);
       };
-      socket.setTimeout(2000, () => settle(`${host} does not respond`));
+      socket.setTimeout(60_000, () => settle(`${host} does not respond`));
       socket.on("error", (cause) => settle(`cannot connect to ${host} (${cause.message})`));
       socket.on("connect", () => settle(undefined));
     });

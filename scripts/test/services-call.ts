@@ -32,9 +32,9 @@ export function scratchFolder(): string {
   return folder;
 }
 
-/** A free port below 32768. */
+/** A free port above those of the servers and below the ephemeral range. */
 export async function freePort(): Promise<number> {
-  for (let port = 20_000 + (process.pid % 5_000); port < 32_768; port += 1) {
+  for (let port = 30_000 + (process.pid % 2_000); port < 32_768; port += 1) {
     const free = await new Promise<boolean>((resolve) => {
       const server = createServer();
       server.on("error", () => resolve(false));
@@ -42,5 +42,5 @@ export async function freePort(): Promise<number> {
     });
     if (free) return port;
   }
-  throw new Error("no free port from 20000 to 32767");
+  throw new Error("no free port from 30000 to 32767");
 }

@@ -98,7 +98,11 @@ export function createRoute(config: object, baseDir?: string) {
   const registry = createRegistry([plugin, standard, file, fakePlugin({ collect: { publisher: sink } })]);
   const bridge = createBridge({ registry, log, ...(baseDir && { baseDir }) });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
-  const route: Route = bridge.route("r", { output: { collect: {} }, ...config } as object as RouteConfig);
+  const route: Route = bridge.route("r", {
+    output: { collect: {} },
+    startup_timeout_ms: 60_000,
+    ...config,
+  } as object as RouteConfig);
   return { route, sink, log };
 }
 

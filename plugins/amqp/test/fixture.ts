@@ -24,8 +24,6 @@ export function fixture(url: string, queueArguments = {}): ConnectorFixture<Targ
   return {
     server: addressOf(url),
     reportsBacklog: true,
-    waitTimeoutMs: 30_000,
-    timeoutMs: 120_000,
     rejectedMessage: () => new Message(Buffer.alloc(MAX_MESSAGE_BYTES + 1)),
     environmentFaults: [
       breaking("queue deleted", "queueDelete"),

@@ -103,7 +103,6 @@ export function queueFixture(server: Server, attributes: Record<string, string> 
     preserves: { ids: false, nonAsciiMetadata: false },
     reportsBacklog: true,
     waitTimeoutMs: 120_000,
-    timeoutMs: 240_000,
   };
 }
 
@@ -133,7 +132,13 @@ export function testBridge() {
   const route = (aws: object, options: object = {}, run?: RouteRunOptions): Route =>
     bridge.route(
       randomUUID(),
-      { input: { aws }, output: { collect: {} }, reconnect_interval_ms: 20, ...options } as never,
+      {
+        input: { aws },
+        output: { collect: {} },
+        reconnect_interval_ms: 20,
+        startup_timeout_ms: 60_000,
+        ...options,
+      } as never,
       run,
     );
   async function drain(aws: object, options: object = {}): Promise<readonly Message[]> {

@@ -59,8 +59,6 @@ export function connectorOn(
       rejectedMessage: () => new Message('{"id":"x"}'),
       preserves: { metadata: false, ids: false },
       server,
-      waitTimeoutMs: 60_000,
-      timeoutMs: 180_000,
       environmentFaults: [missingTable("input"), missingTable("output")],
       invalidConfigs: [
         { name: "another scheme", side: "output", config: { ...valid, url: "tcp://localhost:9000" } },

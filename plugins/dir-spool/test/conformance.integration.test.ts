@@ -65,6 +65,6 @@ describe.each([
   ["sharded", { shard_depth: 2, shard_width: 1 }, {}, { naming_pattern: "{seq:04}" }],
   ["read-only", {}, { drain_on_read: false }, { fsync: "off" }],
 ])("%s", (_name, common, input, output) => {
-  const fixture = { fresh: () => target(common, input, output), waitTimeoutMs: 60_000, timeoutMs: 120_000 };
+  const fixture = { fresh: () => target(common, input, output) };
   testConnector({ describe, it }, { plugin, endpoint: "dir_spool", config, fixture, subset: "smoke" });
 });

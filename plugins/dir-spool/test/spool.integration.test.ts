@@ -62,10 +62,13 @@ async function consumer(options: object = {}): Promise<Consumer> {
   return opened;
 }
 
-async function start(config: unknown, ends: { source?: Consumer; sink?: Publisher }): Promise<Route> {
+async function start(config: object, ends: { source?: Consumer; sink?: Publisher }): Promise<Route> {
   const fake = { ...(ends.source && { consumer: ends.source }), ...(ends.sink && { publisher: ends.sink }) };
   const registry = createRegistry([plugin, fakePlugin({ fake })]);
-  const route = createBridge({ registry, log, baseDir: dir.path }).route("r", config);
+  const route = createBridge({ registry, log, baseDir: dir.path }).route("r", {
+    startup_timeout_ms: 60_000,
+    ...config,
+  });
   cleanups.push(() => route.stop());
   await route.start();
   return route;

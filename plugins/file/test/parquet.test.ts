@@ -14,7 +14,13 @@ async function setUp() {
   const bridge = createBridge({ registry: createRegistry([plugin]), log: silentLogger, baseDir: dir.path });
   let runs = 0;
   const copy = async (input: object, output: object) => {
-    const config = { exit_on_empty: true, batch_size: 2, input: { file: input }, output: { file: output } };
+    const config = {
+      exit_on_empty: true,
+      batch_size: 2,
+      startup_timeout_ms: 60_000,
+      input: { file: input },
+      output: { file: output },
+    };
     const route = bridge.route(`copy${runs++}`, config);
     await route.start();
     return await route.done;

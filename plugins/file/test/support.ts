@@ -72,7 +72,8 @@ export class Source {
   receive(max = 100, signal: AbortSignal = NEVER): Promise<Delivery> {
     const receiving = this.consumer.receive(max, signal);
     const clock = this.context.clock as Partial<FakeClock>;
-    const delivery = clock.runUntil ? clock.runUntil(receiving) : receiving;
+    // No limit: fake time passes quickly while the test waits for a slow write.
+    const delivery = clock.runUntil ? clock.runUntil(receiving, Number.POSITIVE_INFINITY) : receiving;
     return this.context.draining ? delivery.catch(emptyAtEnd) : delivery;
   }
 

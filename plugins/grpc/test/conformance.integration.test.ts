@@ -17,8 +17,6 @@ describe("a server with a Bridge output as its client", () => {
       config: sides("127.0.0.1:1"),
       fixture: {
         ephemeral: true,
-        waitTimeoutMs: 90_000,
-        timeoutMs: 180_000,
         environmentFaults: { none: "the next suite injects them" },
         listenAddress: (target) => (target as TestTarget & { address: Address }).address,
         invalidConfigs: [
@@ -81,7 +79,7 @@ afterAll(server.stop);
 describe("a subscriber and a Bridge output as clients of a queue", () => {
   type Target = TestTarget & { queue: Queue };
   const sides = (url: string, topic: string) => ({
-    input: { url, topic, consumer_id: topic, http2_keepalive_interval_ms: 1000, http2_keepalive_timeout_ms: 5000 },
+    input: { url, topic, consumer_id: topic, http2_keepalive_interval_ms: 1000, http2_keepalive_timeout_ms: 10_000 },
     output: { url, topic },
   });
   const fault = (name: "UNAUTHENTICATED" | "PERMISSION_DENIED" | "UNIMPLEMENTED"): EnvironmentFault<Target> => ({
@@ -98,8 +96,6 @@ describe("a subscriber and a Bridge output as clients of a queue", () => {
       endpoint: "grpc",
       config: sides("127.0.0.1:1", "t"),
       fixture: {
-        waitTimeoutMs: 90_000,
-        timeoutMs: 180_000,
         server: { host: "127.0.0.1", port: server.port },
         sharesConnection: ["output"],
         detectsDeadPeer: true,

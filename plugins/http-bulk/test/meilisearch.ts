@@ -76,8 +76,6 @@ export function connectorOn(url: string): ConnectorUnderTest<Target> {
       rejectedMessage: () => new Message('{"id":"no spaces"}'),
       preserves: { metadata: false, ids: false },
       server,
-      waitTimeoutMs: 60_000,
-      timeoutMs: 180_000,
       environmentFaults: [revoked("input"), revoked("output")],
       invalidConfigs: [
         { name: "another scheme", side: "output", config: { url: "tcp://localhost", index: "a" } },

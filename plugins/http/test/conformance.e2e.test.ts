@@ -1,6 +1,5 @@
-import { createServer } from "node:net";
 import { Message } from "@mqb/core/plugin";
-import { type ConnectorFixture, testConnector } from "@mqb/testkit";
+import { type ConnectorFixture, freePort, testConnector } from "@mqb/testkit";
 import { Agent, request as send } from "undici";
 import { describe, it } from "vitest";
 import type { HttpOptions } from "../src/index.ts";
@@ -44,14 +43,6 @@ const bad: ConnectorFixture["invalidConfigs"] = [
   },
 ];
 
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 for (const { name, input, output } of kinds) {
   testConnector(
     { describe: (title, body) => describe(`${title}, ${name}`, body), it },
@@ -64,8 +55,6 @@ for (const { name, input, output } of kinds) {
           none: "the sink conformance test injects them; this fixture has no server between the two sides",
         },
         ephemeral: true,
-        waitTimeoutMs: 30_000,
-        timeoutMs: 120_000,
         invalidConfigs: bad,
         // Metadata that cannot be a header is omitted with a warning.
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false },

@@ -4,7 +4,7 @@ import { createServer as createSecure } from "node:https";
 import type { AddressInfo } from "node:net";
 import { createServer, Socket } from "node:net";
 import { batchOf, type Clock, Message, type MqbError, systemClock } from "@mqb/core/plugin";
-import { fakeContext, testCertificates } from "@mqb/testkit";
+import { fakeContext, freePort, testCertificates } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import plugin, { http } from "../src/index.ts";
 import { httpSchema } from "../src/config.ts";
@@ -138,12 +138,11 @@ describe("a connection", () => {
   });
 
   it("that is refused is a retryable error that names the server", async () => {
-    const closed = await tcp(() => {});
-    await closed[Symbol.asyncDispose]();
-    await using opened = await sink({ url: `${closed.url}/x` });
+    const closedUrl = `http://127.0.0.1:${await freePort()}`;
+    await using opened = await sink({ url: `${closedUrl}/x` });
     const [outcome] = (await opened.end.send(one, forever()))!;
     expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_HTTP_UNREACHABLE", kind: "retryable" } });
-    if (outcome!.type === "failed") expect(String(outcome!.error)).toContain(`${closed.url}/x could not be reached`);
+    if (outcome!.type === "failed") expect(String(outcome!.error)).toContain(`${closedUrl}/x could not be reached`);
     expect(opened.end.status!()).toMatchObject({ healthy: false });
   });
 

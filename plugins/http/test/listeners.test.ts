@@ -1,7 +1,7 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { codeOf, MqbError } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
-import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
+import { CollectingPublisher, fakePlugin, freePort } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin, { type HttpOptions } from "../src/index.ts";
 import { ask, portOf, stub } from "./support.ts";
@@ -10,9 +10,7 @@ const registry = createRegistry([plugin, standard]);
 
 /** Routes of one bridge, each of which replies with its name. */
 async function routes(inputs: Readonly<Record<string, Partial<HttpOptions>>>) {
-  const probe = await stub(() => {});
-  const { port } = probe;
-  await probe[Symbol.asyncDispose]();
+  const port = await freePort();
   const bridge = createBridge({ registry });
   const all = Object.entries(inputs).map(([name, input]) =>
     bridge.route(name, {
@@ -80,9 +78,7 @@ describe("routes that share a listener", () => {
   });
 
   it("respond with 503 instead of 404 while they reconnect", async () => {
-    const probe = await stub(() => {});
-    const { port } = probe;
-    await probe[Symbol.asyncDispose]();
+    const port = await freePort();
     const sink = new CollectingPublisher();
     const bridge = createBridge({
       registry: createRegistry([plugin, standard, fakePlugin({ sink: { publisher: sink } })]),

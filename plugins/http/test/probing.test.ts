@@ -1,5 +1,5 @@
 import { type Clock, type Side, systemClock } from "@mqb/core/plugin";
-import { fakeContext } from "@mqb/testkit";
+import { fakeContext, freePort } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { type HttpOptions, http } from "../src/index.ts";
 import { httpSchema } from "../src/config.ts";
@@ -30,9 +30,8 @@ describe("a probe", () => {
       ["credentials", false],
     ]);
     expect(JSON.stringify(findings)).not.toContain("geheim");
-    const gone = await stub(() => {});
-    await gone[Symbol.asyncDispose]();
-    expect((await probe("output", { url: gone.url }))[0]).toMatchObject({ check: "reachable", ok: false });
+    const closedUrl = `http://127.0.0.1:${await freePort()}`;
+    expect((await probe("output", { url: closedUrl }))[0]).toMatchObject({ check: "reachable", ok: false });
   });
 
   it("of a listener says whether the address is free", async () => {

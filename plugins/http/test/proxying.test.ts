@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { MqbError } from "@mqb/core/plugin";
 import lookup from "@mqb/lookup";
 import standard from "@mqb/standard";
-import { CollectingPublisher, fakePlugin, messages, ScriptedConsumer } from "@mqb/testkit";
+import { CollectingPublisher, fakePlugin, freePort, messages, ScriptedConsumer } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { answering, ask, listening } from "./support.ts";
@@ -46,9 +46,8 @@ describe("a route from http to http", () => {
   });
 
   it("answers 502 with pass_through_status when nobody is there, and keeps the listener", async () => {
-    const gone = await answering(() => {});
-    await gone[Symbol.asyncDispose]();
-    const output = { http: { url: gone.url, pass_through_status: true } };
+    const closedUrl = `http://127.0.0.1:${await freePort()}`;
+    const output = { http: { url: closedUrl, pass_through_status: true } };
     await using proxy = await listening({}, output);
     expect(await ask(proxy.url)).toMatchObject({ status: 502 });
     expect(await ask(proxy.url)).toMatchObject({ status: 502 });

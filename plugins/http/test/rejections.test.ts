@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect as connectH2 } from "node:http2";
 import { connect } from "node:net";
-import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
+import { CollectingPublisher, FakeClock, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { ask, type Listening, listening, raw } from "./support.ts";
 
@@ -124,7 +124,9 @@ describe("a listener rejects", () => {
   it("no request that gets capacity in time", async () => {
     const stuck = new CollectingPublisher();
     stuck.stall();
-    await using server = await into({ concurrency_limit: 2, internal_buffer_size: 1 }, stuck, { batch_size: 1 });
+    const plugins = [fakePlugin({ sink: { publisher: stuck } })];
+    const options = { plugins, route: { batch_size: 1 }, clock: new FakeClock() };
+    await using server = await listening({ concurrency_limit: 2, internal_buffer_size: 1 }, { sink: {} }, options);
     const asking = Array.from({ length: 8 }, (_, i) => ask(server.url, { body: String(i) }));
     await expect.poll(() => stuck.inFlight).toBe(1);
     stuck.release();

@@ -57,8 +57,6 @@ for (const [name, options] of Object.entries<Partial<HttpOptions>>({
             return () => (store.status = undefined);
           },
         })),
-        waitTimeoutMs: 30_000,
-        timeoutMs: 120_000,
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false, ids: false },
         rejectedMessage: () => new Message("refuse me"),
         async fresh() {

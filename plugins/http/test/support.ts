@@ -35,13 +35,19 @@ export async function listening(
     readonly plugins?: readonly Plugin[];
     readonly middlewares?: readonly unknown[];
     readonly route?: object;
+    readonly clock?: Clock;
   } = {},
 ): Promise<Listening> {
   const log = recordingLogger();
   const registry = createRegistry([plugin, standard, ...(options.plugins ?? [])]);
-  const bridge = createBridge({ registry, log });
+  const bridge = createBridge({ registry, log, clock: options.clock ?? systemClock });
   const middlewares = options.middlewares ? { middlewares: options.middlewares } : {};
-  const config = { ...options.route, input: { ...middlewares, http: { url: ANY_PORT, ...input } }, output };
+  const config = {
+    startup_timeout_ms: 60_000,
+    ...options.route,
+    input: { ...middlewares, http: { url: ANY_PORT, ...input } },
+    output,
+  };
   const route = bridge.route("r", config as never);
   await route.start();
   const port = portOf(route);

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect as connectH2 } from "node:http2";
 import { connect } from "node:net";
 import { Message } from "@mqb/core/plugin";
+import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { ask, forever, source } from "./support.ts";
 
@@ -11,35 +12,31 @@ describe("queued requests", () => {
   it.each([
     ["are refused", { webhook_signature: { scheme: "github", secret: "s" } as const }, /^HTTP\/1.1 401 /],
     ["are accepted", { fire_and_forget: true, internal_buffer_size: 10_000 }, /^HTTP\/1.1 202 /],
-  ])(
-    "by the thousand %s one after the other",
-    async (_, options, wanted) => {
-      const count = 5000;
-      await using opened = await source({ ...options, concurrency_limit: 50 });
-      const slow = connectH2(`http://127.0.0.1:${opened.port}`);
-      for (let i = 0; i < 50; i++) slow.request({ ":method": "POST" }).on("error", () => {});
-      await expect.poll(() => active(opened), { timeout: 4000 }).toBe(50);
-      const many = connect(opened.port, "127.0.0.1");
-      let text = "";
-      const answered = new Promise<void>((resolve) => {
-        many.on("data", (chunk: Buffer) => {
-          text += chunk.toString();
-          if (text.length > count * 80 && text.split("HTTP/1.1 ").length - 1 === count) resolve();
-        });
+  ])("by the thousand %s one after the other", async (_, options, wanted) => {
+    const count = 5000;
+    await using opened = await source({ ...options, concurrency_limit: 50 }, new FakeClock());
+    const slow = connectH2(`http://127.0.0.1:${opened.port}`);
+    for (let i = 0; i < 50; i++) slow.request({ ":method": "POST" }).on("error", () => {});
+    await expect.poll(() => active(opened)).toBe(50);
+    const many = connect(opened.port, "127.0.0.1");
+    let text = "";
+    const answered = new Promise<void>((resolve) => {
+      many.on("data", (chunk: Buffer) => {
+        text += chunk.toString();
+        if (text.length > count * 80 && text.split("HTTP/1.1 ").length - 1 === count) resolve();
       });
-      many.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n".repeat(count));
-      await once(many, "connect");
-      slow.destroy();
-      await answered;
-      expect(text).toMatch(wanted);
-      await expect.poll(() => active(opened)).toBe(0);
-      many.destroy();
-    },
-    20_000,
-  );
+    });
+    many.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n".repeat(count));
+    await once(many, "connect");
+    slow.destroy();
+    await answered;
+    expect(text).toMatch(wanted);
+    await expect.poll(() => active(opened)).toBe(0);
+    many.destroy();
+  });
 
   it("are bounded, and further ones get 503 immediately", async () => {
-    await using opened = await source({ concurrency_limit: 1 });
+    await using opened = await source({ concurrency_limit: 1 }, new FakeClock());
     const first = connect(opened.port, "127.0.0.1");
     first.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n".repeat(1001));
     await once(first, "connect");
@@ -50,7 +47,7 @@ describe("queued requests", () => {
   });
 
   it("free their slots when they are reset, including HEAD requests", async () => {
-    await using opened = await source({ concurrency_limit: 1 });
+    await using opened = await source({ concurrency_limit: 1 }, new FakeClock());
     const first = ask(`http://127.0.0.1:${opened.port}`, { body: "first" });
     const delivery = await opened.end.receive(1, forever());
     const session = connectH2(`http://127.0.0.1:${opened.port}`);
@@ -76,7 +73,7 @@ describe("queued requests", () => {
     const delivery = await opened.end.receive(1, forever());
     await delivery.commit([{ type: "reply", message: new Message(Buffer.alloc(64 * 1024 * 1024)) }]);
     expect(active(opened)).toBe(1);
-    await expect.poll(() => active(opened), { timeout: 4000 }).toBe(0);
+    await expect.poll(() => active(opened)).toBe(0);
     lazy.destroy();
   });
 
@@ -89,7 +86,7 @@ describe("queued requests", () => {
     const delivery = await opened.end.receive(1, forever());
     await delivery.commit([{ type: "reply", message: new Message(Buffer.alloc(8 * 1024 * 1024)) }]);
     expect(active(opened)).toBe(1);
-    await expect.poll(() => active(opened), { timeout: 4000 }).toBe(0);
+    await expect.poll(() => active(opened)).toBe(0);
     await ended;
     expect(lazy.rstCode).toBe(8);
     const next = session.request({ ":method": "GET" });
@@ -99,11 +96,14 @@ describe("queued requests", () => {
   });
 
   it("free their slots when their pipelined connection closes", async () => {
-    await using opened = await source({ request_timeout_ms: 1000 });
+    const clock = new FakeClock();
+    await using opened = await source({ request_timeout_ms: 1000 }, clock);
     const client = connect(opened.port, "127.0.0.1");
     client.write("GET / HTTP/1.1\r\nHost: h\r\n\r\nPOST /b HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nab");
     await expect.poll(() => active(opened)).toBe(2);
     client.destroy();
+    // Node does not close a response that is queued behind another, so the request timeout frees the second slot.
+    await clock.advance(2000);
     await expect.poll(() => active(opened)).toBe(0);
   });
 });

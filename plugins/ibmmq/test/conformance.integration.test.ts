@@ -15,8 +15,6 @@ const common = {
     { name: "TLS without a CipherSpec", side: "input", config: { ...sample, tls: { required: true } } },
     { name: "an invalid queue name", side: "output", config: { ...sample, queue: "a b" } },
   ],
-  waitTimeoutMs: 60_000,
-  timeoutMs: 120_000,
 } as const;
 
 describe("on a test double of the client", () => {

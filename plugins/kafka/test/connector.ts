@@ -1,7 +1,7 @@
 import { batchOf, type Message, type OpenContext } from "@mqb/core/plugin";
 import type { ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
-import plugin, { type KafkaOptions } from "../src/index.ts";
 import { kafkaSchema } from "../src/config.ts";
+import plugin, { type KafkaOptions } from "../src/index.ts";
 import { createTopic, deny } from "./admin.ts";
 import { freshName } from "./server.ts";
 
@@ -34,8 +34,6 @@ export function connectorOn(
           inject: ({ input }) => deny("READ", (input as { topic: string }).topic, url),
         },
       ],
-      waitTimeoutMs: 20_000,
-      timeoutMs: 90_000,
       sharesConnection: ["output"],
       reportsBacklog: true,
       ...extra,
@@ -94,7 +92,7 @@ async function sendRequest(
   try {
     const metadata = { reply_to: replies, correlation_id: message.id };
     await publisher.send(batchOf([message.with({ metadata })]), new AbortController().signal);
-    const { batch } = await consumer.receive(1, AbortSignal.timeout(20_000));
+    const { batch } = await consumer.receive(1, AbortSignal.timeout(60_000));
     return batch.at(0);
   } finally {
     await Promise.all([consumer.close(), publisher.close()]);

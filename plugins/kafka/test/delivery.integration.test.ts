@@ -18,9 +18,9 @@ import { openInput, openOutput, sendAll, receiveAll } from "./open.ts";
 import { headerPairs, readAll } from "./records.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
-const LONG = { timeout: 60_000 };
+const LONG = { timeout: 300_000 };
 const FAST_OPTIONS: KafkaOptions["consumer_options"] = [["fetch.wait.max.ms", "50"]];
-const signal = (): AbortSignal => AbortSignal.timeout(30_000);
+const signal = (): AbortSignal => AbortSignal.timeout(60_000);
 
 const texts = (batch: MessageBatch): string[] => Array.from(batch, (message) => message.text());
 
@@ -41,7 +41,7 @@ async function drain(topic: string): Promise<string[]> {
   const input = { kafka: { url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS } };
   const route = createBridge({ registry }).route("r", {
     exit_on_empty: true,
-    startup_timeout_ms: 20_000,
+    startup_timeout_ms: 60_000,
     input,
     output: { sink: {} },
   });
@@ -234,7 +234,7 @@ await withKafka(() => {
     const url = `${proxy.address.host}:${proxy.address.port}`;
     const consumer = await openInput({ url, topic, group_id: topic });
     const publisher = await openOutput({ url, topic });
-    const waiting = consumer.receive(1, AbortSignal.timeout(30_000));
+    const waiting = consumer.receive(1, AbortSignal.timeout(60_000));
     const fetches = (count: number) => () => (proxy.requestCounts.get(API.FETCH) ?? 0) >= count;
     await eventually(fetches(2), "the first fetches", 20_000);
     const timers = vi.spyOn(globalThis, "setTimeout");

@@ -28,7 +28,7 @@ async function topicWithHeaders(): Promise<string> {
 
 async function copy(input: object, output: object): Promise<void> {
   const registry = createRegistry([plugin, file, standard]);
-  const config = { exit_on_empty: true, startup_timeout_ms: 20_000, input, output };
+  const config = { exit_on_empty: true, startup_timeout_ms: 60_000, input, output };
   const route = createBridge({ registry }).route("r", config as never);
   await route.start();
   const { outcome, error } = await route.done;

@@ -27,13 +27,13 @@ await withKafka(() => {
           ["fetch.wait.max.ms", "50"],
         ],
       });
-      const held = await consumer.receive(1, AbortSignal.timeout(20_000));
+      const held = await consumer.receive(1, AbortSignal.timeout(60_000));
       const pending = (count: number) => () => consumer.status!().pending === count;
-      await eventually(pending(10), "a lag of 10", 10_000);
+      await eventually(pending(10), "a lag of 10");
       await fill(15);
-      await eventually(pending(25), "a lag of 25", 10_000);
+      await eventually(pending(25), "a lag of 25");
       await held.commit();
-      await eventually(pending(24), "a lag of 24", 10_000);
+      await eventually(pending(24), "a lag of 24");
       await consumer.close();
     });
   });

@@ -8,10 +8,10 @@ import { openOutput } from "./open.ts";
 import { readAll } from "./records.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
-const LONG = { timeout: 60_000 };
+const LONG = { timeout: 300_000 };
 const signal = (): AbortSignal => AbortSignal.timeout(50_000);
 const FAST_OPTIONS: KafkaOptions["producer_options"] = [
-  ["socket.timeout.ms", "500"],
+  ["socket.timeout.ms", "2000"],
   ["delivery.timeout.ms", "40000"],
 ];
 

@@ -1,7 +1,7 @@
 import { batchOf, type Consumer, Message, type OpenContext, type Publisher, systemClock } from "@mqb/core/plugin";
 import { fakeContext } from "@mqb/testkit";
-import plugin, { type KafkaOptions } from "../src/index.ts";
 import { kafkaSchema } from "../src/config.ts";
+import plugin, { type KafkaOptions } from "../src/index.ts";
 
 const { input, output } = plugin.endpoints!["kafka"]!;
 
@@ -37,7 +37,7 @@ export async function receiveAll(options: KafkaOptions, count: number): Promise<
   const received: Message[] = [];
   try {
     while (received.length < count) {
-      const delivery = await consumer.receive(count - received.length, AbortSignal.timeout(20_000));
+      const delivery = await consumer.receive(count - received.length, AbortSignal.timeout(60_000));
       if (delivery.batch.length === 0) throw new Error(`received ${received.length} of ${count} messages`);
       received.push(...delivery.batch);
       await delivery.commit();

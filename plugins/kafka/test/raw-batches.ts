@@ -59,7 +59,7 @@ export function produceRaw(topic: string, partition: number, records: readonly R
     );
     const request = produceRequest([{ topic, partition, head, body }], {
       acks: -1,
-      timeoutMs: 5000,
+      timeoutMs: 60_000,
       transactionalId: undefined,
     });
     const response = await broker.raw({ apiKey: PRODUCE, name: "Produce", version: 7, body: request });
@@ -94,8 +94,8 @@ async function withLeader<T>(
     settings: {
       brokers: parseBrokers(KAFKA_URL)!,
       clientId: "test",
-      connectTimeoutMs: 5000,
-      requestTimeoutMs: 5000,
+      connectTimeoutMs: 60_000,
+      requestTimeoutMs: 60_000,
       metadataMaxAgeMs: 5000,
       socket: { keepAlive: true, noDelay: true, family: 0 },
     },

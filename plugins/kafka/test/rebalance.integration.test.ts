@@ -8,10 +8,10 @@ import { AdvertisingProxy, API } from "./advertising-proxy.ts";
 import { openInput } from "./open.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
-const LONG = { timeout: 90_000 };
+const LONG = { timeout: 300_000 };
 const FAST_OPTIONS: KafkaOptions["consumer_options"] = [
   ["heartbeat.interval.ms", "200"],
-  ["session.timeout.ms", "2000"],
+  ["session.timeout.ms", "8000"],
   ["fetch.wait.max.ms", "50"],
 ];
 
@@ -35,7 +35,7 @@ async function committed(group: string): Promise<number[]> {
 async function receive(consumer: Consumer, count: number): Promise<Delivery[]> {
   const deliveries: Delivery[] = [];
   for (let received = 0; received < count; ) {
-    const delivery = await consumer.receive(10, AbortSignal.timeout(20_000));
+    const delivery = await consumer.receive(10, AbortSignal.timeout(60_000));
     if (delivery.batch.length === 0) throw new Error(`received ${received} of ${count} messages`);
     deliveries.push(delivery);
     received += delivery.batch.length;
@@ -54,7 +54,7 @@ function routeInto(sink: CollectingPublisher, input: KafkaOptions, extra: object
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
   const route = {
     reconnect_interval_ms: 50,
-    startup_timeout_ms: 20_000,
+    startup_timeout_ms: 60_000,
     input: { kafka: input },
     output: { sink: {} },
     ...extra,
@@ -72,13 +72,13 @@ await withKafka(() => {
       const url = `${proxy.address.host}:${proxy.address.port}`;
       const route = routeInto(sink, { ...input, url }, { batch_size: 10 });
       await route.start();
-      await eventually(() => sink.inFlight > 0, "a batch at the sink", 20_000);
+      await eventually(() => sink.inFlight > 0, "a batch at the sink");
       const heartbeats = (): number => proxy.requestCounts.get(API.HEARTBEAT) ?? 0;
-      // Twice a session's worth; without heartbeats the member would be evicted.
-      const target = heartbeats() + 20;
+      // More than a session's worth; without heartbeats the member would be evicted.
+      const target = heartbeats() + 50;
       await eventually(() => heartbeats() >= target, "heartbeats", 40_000);
       sink.release();
-      await eventually(async () => (await committed(input.topic))[0] === 30, "everything to be committed", 20_000);
+      await eventually(async () => (await committed(input.topic))[0] === 30, "everything to be committed");
       expect(numbers(sink.messages)).toEqual(Array.from({ length: 30 }, (_, n) => n));
       expect(route.status().input?.details).toMatchObject({ rebalances: 0 });
       await route.stop();
@@ -113,13 +113,13 @@ await withKafka(() => {
       const input = await topicWithRecords(2, 20);
       const options = {
         ...input,
-        consumer_options: [...FAST_OPTIONS!, ["max.poll.interval.ms", "2000"] as [string, string]],
+        consumer_options: [...FAST_OPTIONS!, ["max.poll.interval.ms", "12000"] as [string, string]],
       };
       const slow = await openInput(options);
       const held = await receive(slow, 20);
-      // The second member waits a second for the deliveries of the first one, no longer.
+      // The second member waits six seconds for the deliveries of the first one, no longer.
       const other = await openInput(options);
-      const delivery = await other.receive(100, AbortSignal.timeout(20_000));
+      const delivery = await other.receive(100, AbortSignal.timeout(60_000));
       const received = numbers(delivery.batch);
       expect(received).toHaveLength(10);
       for (const pending of held) await pending.commit();
@@ -143,10 +143,10 @@ await withKafka(() => {
       const first = await openInput(input);
       const before = await receive(first, 40);
       const second = await openInput(input);
-      const waiting = first.receive(10, AbortSignal.timeout(15_000));
+      const waiting = first.receive(10, AbortSignal.timeout(60_000));
       for (const pending of before) await pending.commit();
-      await eventually(() => assignedTo(second) === 2, "a share", 20_000);
-      await eventually(() => assignedTo(first) === 2, "a share", 20_000);
+      await eventually(() => assignedTo(second) === 2, "a share");
+      await eventually(() => assignedTo(first) === 2, "a share");
       await produce(
         input.topic,
         [0, 1, 2, 3].map((partition) => ({ partition, value: `${40 + partition}` })),
@@ -161,13 +161,13 @@ await withKafka(() => {
     it("resumes at the first nacked message and commits nothing after it", LONG, async () => {
       const input = await topicWithRecords(1, 10);
       const consumer = await openInput(input);
-      const first = await consumer.receive(4, AbortSignal.timeout(20_000));
-      const second = await consumer.receive(4, AbortSignal.timeout(20_000));
+      const first = await consumer.receive(4, AbortSignal.timeout(60_000));
+      const second = await consumer.receive(4, AbortSignal.timeout(60_000));
       await first.commit(numbers(first.batch).map((number) => (number < 2 ? { type: "ack" } : { type: "nack" })));
       await second.commit();
-      const redelivered = await consumer.receive(10, AbortSignal.timeout(20_000));
+      const redelivered = await consumer.receive(10, AbortSignal.timeout(60_000));
       expect(numbers(redelivered.batch)[0]).toBe(2);
-      await eventually(async () => (await committed(input.topic))[0] === 2, "the position before the nack", 20_000);
+      await eventually(async () => (await committed(input.topic))[0] === 2, "the position before the nack");
       await consumer.close();
       expect(await committed(input.topic)).toEqual([2]);
     });
@@ -179,11 +179,11 @@ await withKafka(() => {
         consumer_options: [...FAST_OPTIONS!, ["topic.metadata.refresh.interval.ms", "1000"]],
       };
       const consumer = await openInput(options);
-      await (await consumer.receive(10, AbortSignal.timeout(20_000))).commit();
+      await (await consumer.receive(10, AbortSignal.timeout(60_000))).commit();
       await withAdmin((admin) => admin.createPartitions({ topicPartitions: [{ topic: input.topic, count: 3 }] }));
-      await eventually(() => assignedTo(consumer) === 3, "three partitions", 20_000);
+      await eventually(() => assignedTo(consumer) === 3, "three partitions");
       await produce(input.topic, [{ partition: 2, value: "7" }]);
-      expect(numbers((await consumer.receive(10, AbortSignal.timeout(20_000))).batch)).toEqual([7]);
+      expect(numbers((await consumer.receive(10, AbortSignal.timeout(60_000))).batch)).toEqual([7]);
       await consumer.close();
     });
   });
@@ -194,14 +194,14 @@ await withKafka(() => {
       const session = new Map<string, unknown>();
       const first = await openInput(input, { session });
       await produce(input.topic, [{ value: "3" }, { value: "4" }]);
-      const delivery = await first.receive(10, AbortSignal.timeout(20_000));
+      const delivery = await first.receive(10, AbortSignal.timeout(60_000));
       expect(numbers(delivery.batch)).toContain(3);
       await first.close();
       await produce(input.topic, [{ value: "5" }]);
       const second = await openInput(input, { session });
       const values: number[] = [];
       while (!values.includes(5)) {
-        const extra = await second.receive(10, AbortSignal.timeout(20_000));
+        const extra = await second.receive(10, AbortSignal.timeout(60_000));
         values.push(...numbers(extra.batch));
         await extra.commit();
       }

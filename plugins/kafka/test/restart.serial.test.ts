@@ -5,12 +5,11 @@ import { withKafka } from "./server.ts";
 import { killSpare, restartSpare, SPARE_URL, startSpare } from "./spare.ts";
 
 /** A broker may take a minute to be back on a busy machine. */
-const SLOW = { waitTimeoutMs: 90_000, timeoutMs: 240_000 };
 
 await withKafka(() => {
   beforeAll(startSpare, 150_000);
   testConnector(
     { describe, it },
-    { subset: "restart", ...connectorOn(SPARE_URL, { ...SLOW, restart: restartSpare, kill: killSpare }) },
+    { subset: "restart", ...connectorOn(SPARE_URL, { restart: restartSpare, kill: killSpare }) },
   );
 });

@@ -43,7 +43,7 @@ function isReachable({ host, port }: Address): Promise<boolean> {
       socket.destroy();
       resolve(isUp);
     };
-    socket.setTimeout(2000, response(false));
+    socket.setTimeout(60_000, response(false));
     socket.on("error", response(false));
     socket.on("connect", response(true));
   });

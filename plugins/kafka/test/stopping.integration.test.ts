@@ -43,7 +43,7 @@ async function run(
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
   const config = {
     batch_size: 50,
-    startup_timeout_ms: 20_000,
+    startup_timeout_ms: 60_000,
     exit_on_empty: stopAfter === undefined,
     input: { kafka: { url: KAFKA_URL, topic, group_id: topic, consumer_options: [["fetch.wait.max.ms", "50"]] } },
     output: { sink: {} },

@@ -10,7 +10,7 @@ import { openInput } from "./open.ts";
 import { readAll } from "./records.ts";
 import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
-const LONG = { timeout: 60_000 };
+const LONG = { timeout: 300_000 };
 const FAST_OPTIONS = [
   ["heartbeat.interval.ms", "200"],
   ["session.timeout.ms", "6000"],
@@ -47,7 +47,7 @@ async function routeOf(
   const url = `${proxy.address.host}:${proxy.address.port}`;
   const config = {
     batch_size: 10,
-    startup_timeout_ms: 20_000,
+    startup_timeout_ms: 60_000,
     reconnect_interval_ms: 50,
     input: { kafka: { url, topic: names.from, group_id: names.from, consumer_options: [...FAST_OPTIONS, ...options] } },
     output: { kafka: { url, topic: names.to, transactional_id: freshName("id") } },
@@ -132,7 +132,7 @@ await withKafka(() => {
     const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
     const url = `${proxy.address.host}:${proxy.address.port}`;
     const input = await openInput({ url, topic: names.from, group_id: names.from });
-    const delivery = await input.receive(10, AbortSignal.timeout(20_000));
+    const delivery = await input.receive(10, AbortSignal.timeout(60_000));
     await delivery.commit();
     await input.close();
     expect(plainCommits(proxy)).toBe(1);

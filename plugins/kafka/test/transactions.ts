@@ -5,7 +5,7 @@ import { createTopic, produce, withAdmin } from "./admin.ts";
 import { readAll } from "./records.ts";
 import { freshName } from "./server.ts";
 
-export const LONG = { timeout: 90_000 };
+export const LONG = { timeout: 300_000 };
 export const COUNT = 3000;
 const FAST_OPTIONS = [
   ["heartbeat.interval.ms", "200"],
@@ -30,7 +30,7 @@ export function routeOf(
   return {
     batch_size: 100,
     reconnect_interval_ms: 50,
-    startup_timeout_ms: 20_000,
+    startup_timeout_ms: 60_000,
     input: { kafka: { url, topic: from, group_id: from, consumer_options: FAST_OPTIONS } },
     output: { kafka: { url, topic: to, transactional_id: from } },
     ...extra,

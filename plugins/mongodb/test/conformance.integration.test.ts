@@ -18,7 +18,7 @@ afterAll(() => db.removeUser("app"));
 function target(input: object): Target {
   const collection = uniqueName();
   const via = (address: Address) => {
-    const url = `mongodb://app:s3cret-word@${address.host}:${address.port}/${db.databaseName}?directConnection=true&socketTimeoutMS=8000`;
+    const url = `mongodb://app:s3cret-word@${address.host}:${address.port}/${db.databaseName}?directConnection=true&socketTimeoutMS=${address === server ? 0 : 8000}`;
     const common = { url, database: db.databaseName, collection };
     return { input: { ...common, ...input }, output: common };
   };
@@ -52,7 +52,7 @@ const replacedByView: EnvironmentFault<Target> = {
 };
 
 describe("work queue", () => {
-  const options = { consume: "delete", polling_interval_ms: 20, lock_timeout_ms: 5000 };
+  const options = { consume: "delete", polling_interval_ms: 20, lock_timeout_ms: 9000 };
   const { input, output } = target(options);
   testConnector(
     { describe, it },
@@ -65,7 +65,6 @@ describe("work queue", () => {
         server,
         reportsBacklog: true,
         sharesConnection: ["input", "output"],
-        waitTimeoutMs: WAIT_MS,
         rejectedMessage: () => new Message("invalid", new Map([["a\0b", "c"]])),
         invalidConfigs: [
           { name: "another scheme", side: "output", config: { url: "http://localhost", database: "d" } },
@@ -90,7 +89,6 @@ describe("capture_all", () => {
     message: (n: number) => new Message(`{"_id":${n}}`),
     identify: (message: Message) => (JSON.parse(message.text()) as { _id: number })._id,
     preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
-    waitTimeoutMs: WAIT_MS,
   };
   testConnector({ describe, it }, { plugin, endpoint: "mongodb", config: { input, output }, fixture, subset: "smoke" });
 });

@@ -29,8 +29,6 @@ testConnector(
       fresh: async () => target(),
       restart: () => services("restart"),
       kill: () => services("kill", "up"),
-      waitTimeoutMs: 60_000,
-      timeoutMs: 180_000,
     },
   },
 );

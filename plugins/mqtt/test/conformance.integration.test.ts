@@ -35,7 +35,6 @@ function conformance(settings: Record<string, unknown>, subset?: "smoke"): void 
       { name: "misplaced wildcard", side: "input", config: { ...sample, topic: "a/#/b" } },
       { name: "wildcard in an output", side: "output", config: { ...sample, topic: "a/+" } },
     ],
-    waitTimeoutMs: 30_000,
   };
   const config = { input: sample, output: sample };
   testConnector({ describe, it }, { plugin, endpoint: "mqtt", config, fixture, ...(subset && { subset }) });

@@ -26,7 +26,6 @@ testConnector(
       server: addressOf(spare),
       restart: () => services("restart"),
       kill: () => services("kill", "up"),
-      waitTimeoutMs: 30_000,
     },
   },
 );

@@ -15,7 +15,12 @@ export function testBridge(baseDir?: string) {
   const bridge = createBridge({ registry, log, ...(baseDir && { baseDir }) });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
   async function start(name: string, config: object): Promise<Route> {
-    const route = bridge.route(name, { output: { collect: {} }, reconnect_interval_ms: 20, ...config } as never);
+    const route = bridge.route(name, {
+      output: { collect: {} },
+      reconnect_interval_ms: 20,
+      startup_timeout_ms: 60_000,
+      ...config,
+    } as never);
     await route.start();
     return route;
   }

@@ -12,7 +12,7 @@ const settings = {
   url: SERVER,
   maxConnections: 2,
   minConnections: 0,
-  acquireTimeoutMs: 5000,
+  acquireTimeoutMs: 60_000,
   idleTimeoutMs: 60_000,
   maxLifetimeMs: 60_000,
   testBeforeAcquire: false,

@@ -110,7 +110,7 @@ it("cursor_safety: lag delivers a row that is committed late with a smaller valu
   await writer.query("START TRANSACTION");
   await writer.query("INSERT INTO late VALUES (1)");
   await rows("INSERT INTO late VALUES (2)");
-  const safe = input("late", "id", { cursor_safety: "lag", cursor_lag_ms: 2000, polling_interval_ms: 20 });
+  const safe = input("late", "id", { cursor_safety: "lag", cursor_lag_ms: 8000, polling_interval_ms: 20 });
   const consumer = await createBridge({ registry: createRegistry([plugin]) }).openConsumer({ sqlx: safe });
   try {
     // A plain cursor would deliver the second row now, and never the first.

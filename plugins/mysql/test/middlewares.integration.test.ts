@@ -29,6 +29,7 @@ async function through(
   await dir.write("in.jsonl", records.map((record) => `${JSON.stringify(record)}\n`).join(""));
   const bridge = createBridge({ registry, baseDir: dir.path });
   const route = bridge.route(name, {
+    startup_timeout_ms: 60_000,
     exit_on_empty: true,
     concurrency: 1,
     batch_size,

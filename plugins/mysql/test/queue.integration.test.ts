@@ -19,6 +19,7 @@ it("a drain waits for unleased rows that are locked, as by a delete that scans t
     await other.query("DELETE FROM q WHERE id IN (1, 2, 3, 4)");
     const bridge = createBridge({ registry: createRegistry([standard, plugin]) });
     const route = bridge.route("drained", {
+      startup_timeout_ms: 60_000,
       exit_on_empty: true,
       input: { sqlx: { url: database.url, table: "q", delete_after_read: true, polling_interval_ms: 5 } },
       output: { null: null },

@@ -30,7 +30,7 @@ describe("a server that is stopped and killed", () => {
       await service("kill");
       await service("up");
     };
-    const more = { restart: () => service("restart"), kill, waitTimeoutMs: 60_000, timeoutMs: 180_000 };
+    const more = { restart: () => service("restart"), kill };
     testConnector({ describe: named, it: disturbing }, connectorOn(SPARE, kind, more));
   }
 });

@@ -29,6 +29,7 @@ async function copy(name: string, ids: readonly number[]): Promise<void> {
   const bridge = createBridge({ registry, baseDir: dir.path });
   const deduplication = { store: database.url, ttl_seconds: 3600, key: "${payload:id}" };
   const route = bridge.route("r", {
+    startup_timeout_ms: 60_000,
     exit_on_empty: true,
     concurrency: 4,
     batch_size: 50,

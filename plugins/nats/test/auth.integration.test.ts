@@ -82,7 +82,7 @@ await withServer("nats-auth", URL_AUTH, () => {
     it("fail a subscription with an error that names the subject", async () => {
       const permissions = 'publish: { deny: ["secret.>"] }, subscribe: { deny: ["secret.>"] }';
       await using server = await PrivateServer.start(
-        `authorization { users: [{ user: "u", password: "p", permissions: { ${permissions} } }] }`,
+        `authorization { timeout: 60, users: [{ user: "u", password: "p", permissions: { ${permissions} } }] }`,
       );
       const config = { url: server.url, username: "u", password: "p", subject: "secret.a", no_jetstream: true };
       await using endpoints = new Endpoints();
@@ -95,7 +95,7 @@ await withServer("nats-auth", URL_AUTH, () => {
     it("fail a send in every mode", async () => {
       const user = '{ user: "u", password: "p", permissions: { publish: { deny: ["secret.>"] } } }';
       await using server = await PrivateServer.start(
-        `jetstream { store_dir: @STORE@ }\nauthorization { users: [${user}] }`,
+        `jetstream { store_dir: @STORE@ }\nauthorization { timeout: 60, users: [${user}] }`,
       );
       await using endpoints = new Endpoints();
       const config = { url: server.url, username: "u", password: "p", subject: "secret.a", shared: false };

@@ -6,10 +6,12 @@ import { type ConnectorUnderTest, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { addressOf, freshName, NATS_URL, SPARE_URL, serverUrl, urlOf, withServer } from "./servers.ts";
-import { changeSubjects, createConsumer, removeConsumer, removeStream, request } from "./system.ts";
+import { addConsumer, changeSubjects, createConsumer, removeConsumer, removeStream, request } from "./system.ts";
 
 /** Shortens the redelivery of messages that are in transit when a connection breaks. */
-const ACK_WAIT_MS = 1000;
+const ACK_WAIT_MS = 10_000;
+/** The network scenarios break connections often, and tolerate the duplicates that a stall causes with this value. */
+const PROXIED_ACK_WAIT_MS = 2000;
 
 /** Uses a new stream for each test. */
 function streamed(url: string): ConnectorUnderTest {
@@ -42,7 +44,6 @@ function streamed(url: string): ConnectorUnderTest {
       sharesConnection: ["input", "output"],
       reportsBacklog: true,
       detectsDeadPeer: true,
-      waitTimeoutMs: 20_000,
       rejectedMessage: () => tooLarge(),
       invalidConfigs: [
         { name: "an input without a stream", side: "input", config: { url, subject: "a" } },
@@ -57,10 +58,14 @@ function streamed(url: string): ConnectorUnderTest {
         const stream = freshName();
         const side = { stream, subject: `${stream}.a` };
         await createConsumer(url, side.stream, side.subject, ACK_WAIT_MS);
+        await addConsumer(url, side.stream, side.subject, PROXIED_ACK_WAIT_MS, "proxied");
         return {
           input: { url, ...side },
           output: { url, ...side },
-          via: (address) => ({ input: { url: urlOf(address), ...side }, output: { url: urlOf(address), ...side } }),
+          via: (address) => ({
+            input: { url: urlOf(address), ...side, durable: "proxied" },
+            output: { url: urlOf(address), ...side },
+          }),
           request: (message) => request(url, side.subject, message, "header"),
           cleanup: () => removeStream(url, stream),
         };
@@ -92,7 +97,6 @@ const core: ConnectorUnderTest = {
     preserves: { nonAsciiMetadata: false, metadataSpaces: false },
     rejectedMessage: tooLarge,
     detectsDeadPeer: true,
-    waitTimeoutMs: 20_000,
     fresh: async () => {
       const subject = freshName();
       return {

@@ -6,10 +6,10 @@ import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { durableName } from "../src/subjects.ts";
 import { Endpoints, isSilent, take } from "./endpoints.ts";
-import { TestStream } from "./test-stream.ts";
 import { RawClient } from "./raw-client.ts";
 import { addressOf, freshName, NATS_URL, urlOf, withServer } from "./servers.ts";
 import { createConsumer } from "./system.ts";
+import { TestStream } from "./test-stream.ts";
 
 const url = NATS_URL;
 const ack = (): Disposition => ({ type: "ack" });
@@ -20,13 +20,13 @@ await withServer("nats", url, () => {
   describe("an input from a stream", () => {
     it("extends ack_wait for delivered and prefetched messages", async () => {
       await using fixture = await TestStream.with(4);
-      await createConsumer(url, fixture.stream, fixture.subject, 4000);
+      await createConsumer(url, fixture.stream, fixture.subject, 10_000);
       await using endpoints = new Endpoints();
       await using others = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, shared: false });
       const { deliveries } = await take(consumer, 3, undefined, 1);
       const other = await others.input(fixture.config);
-      expect(await isSilent(other, 5500)).toBe(true);
+      expect(await isSilent(other, 11_500)).toBe(true);
       for (const delivery of deliveries) await delivery.commit();
       expect((await take(consumer, 1, ack)).texts).toEqual(["3"]);
       expect((await fixture.consumer()).num_redelivered).toBe(0);
@@ -210,24 +210,26 @@ await withServer("nats", url, () => {
       await using fixture = await TestStream.with(2000);
       const [first, second] = [new CollectingPublisher(), new CollectingPublisher()];
       const route = bridge(first).route("r", {
+        startup_timeout_ms: 60_000,
         input: { nats: { ...fixture.config, prefetch_count: 500 } },
         output: { sink: {} },
         batch_size: 20,
       });
       await route.start();
       await first.collected(300);
-      await within(route.stop({ graceMs: 5000 }), "the stop", 8000);
+      await route.stop({ graceMs: 60_000 });
       const sent = first.messages.map((message) => message.text());
       // Exactly the unsent messages remain.
       const { num_pending: waiting, num_ack_pending: given } = await fixture.consumer();
       expect(waiting + given).toBe(2000 - sent.length);
       const rest = bridge(second).route("r", {
+        startup_timeout_ms: 60_000,
         input: { nats: fixture.config },
         output: { sink: {} },
         exit_on_empty: true,
       });
       await rest.start();
-      const { outcome } = await within(rest.done, "the drain", 20_000);
+      const { outcome } = await within(rest.done, "the drain");
       expect(outcome).toBe("completed");
       const later = second.messages.map((message) => message.text());
       expect(new Set([...sent, ...later]).size).toBe(2000);
@@ -238,6 +240,7 @@ await withServer("nats", url, () => {
       await using fixture = await TestStream.with(10);
       const sink = new CollectingPublisher();
       const route = bridge(sink).route("r", {
+        startup_timeout_ms: 60_000,
         input: { nats: fixture.config },
         output: { sink: {} },
         exit_on_empty: true,

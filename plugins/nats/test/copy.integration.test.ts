@@ -3,13 +3,13 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import plugin, { type NatsOptions } from "../src/index.ts";
 import { Endpoints, forever, take } from "./endpoints.ts";
-import { TestStream } from "./test-stream.ts";
 import { hasBinary, PrivateServer } from "./private-server.ts";
 import { RawClient } from "./raw-client.ts";
 import { NATS_URL, withServer } from "./servers.ts";
+import { TestStream } from "./test-stream.ts";
 
 async function copy(input: NatsOptions, output: NatsOptions): Promise<void> {
-  const config = { input: { nats: input }, output: { nats: output }, exit_on_empty: true };
+  const config = { input: { nats: input }, output: { nats: output }, exit_on_empty: true, startup_timeout_ms: 60_000 };
   const route = createBridge({ registry: createRegistry([plugin]) }).route("copy", config as never);
   await route.start();
   expect(await route.done).toMatchObject({ outcome: "completed" });

@@ -7,9 +7,9 @@ import {
   systemClock,
 } from "@mqb/core/plugin";
 import { type FakeContext, type FakeContextOverrides, fakeContext, type RecordingLogger } from "@mqb/testkit";
-import plugin from "../src/index.ts";
 import type { NatsConfig, NatsOptions } from "../src/config.ts";
 import { natsSchema } from "../src/config.ts";
+import plugin from "../src/index.ts";
 
 const nats = plugin.endpoints!["nats"]!;
 
@@ -56,7 +56,7 @@ export async function take(
 ): Promise<{ readonly texts: string[]; readonly deliveries: Delivery[] }> {
   const texts: string[] = [];
   const deliveries: Delivery[] = [];
-  const late = AbortSignal.timeout(20_000);
+  const late = AbortSignal.timeout(60_000);
   while (texts.length < count) {
     const delivery = await consumer.receive(max, late);
     if (late.aborted) throw new Error(`${texts.length} of ${count} messages came: ${texts.join(", ")}`);

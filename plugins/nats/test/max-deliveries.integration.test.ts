@@ -6,8 +6,8 @@ import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { durableName } from "../src/subjects.ts";
 import { Endpoints, take } from "./endpoints.ts";
-import { TestStream } from "./test-stream.ts";
 import { NATS_URL, withServer } from "./servers.ts";
+import { TestStream } from "./test-stream.ts";
 
 /** A drain whose sink always fails the first message. */
 function failing(nats: object, middlewares: readonly object[]) {
@@ -15,7 +15,12 @@ function failing(nats: object, middlewares: readonly object[]) {
   sink.failWhen((message) => (message.text() === "0" ? new Error("not this one") : undefined));
   const log = recordingLogger();
   const registry = createRegistry([plugin, standard, fakePlugin({ sink: { publisher: () => sink } })]);
-  const config = { input: { nats }, output: { sink: {}, middlewares }, exit_on_empty: true };
+  const config = {
+    input: { nats },
+    output: { sink: {}, middlewares },
+    exit_on_empty: true,
+    startup_timeout_ms: 60_000,
+  };
   return { sink, log, route: createBridge({ registry, log }).route("r", config) };
 }
 
@@ -67,6 +72,7 @@ await withServer("nats", NATS_URL, () => {
       sink.failWhen(() => failures.shift());
       const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
       const route = createBridge({ registry, log: recordingLogger() }).route("r", {
+        startup_timeout_ms: 60_000,
         input: { nats: { ...fixture.config, max_deliveries: 2 } },
         output: { sink: {} },
         reconnect_interval_ms: 1,
@@ -105,6 +111,7 @@ await withServer("nats", NATS_URL, () => {
       sink.failWhen((message) => (message.text() === "0" && failures-- > 0 ? error : undefined));
       const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
       const route = createBridge({ registry, log: recordingLogger() }).route("r", {
+        startup_timeout_ms: 60_000,
         input: { nats: fixture.config },
         output: { sink: {} },
         exit_on_empty: true,

@@ -9,7 +9,7 @@ interface Target extends TestTarget {
 
 const serverConfig = (permissions: string): string => `
   jetstream { store_dir: @STORE@ }
-  authorization { users: [{ user: u, password: hunter2, permissions: { ${permissions} } }] }`;
+  authorization { timeout: 60, users: [{ user: u, password: hunter2, permissions: { ${permissions} } }] }`;
 
 function revoke(operation: "publish" | "subscribe"): EnvironmentFault<Target> {
   return {
@@ -40,7 +40,6 @@ describe.skipIf(!hasBinary).each([false, true])("no_jetstream: %s", (core) => {
     fixture: {
       ephemeral: core,
       environmentFaults: core ? [revoke("publish"), revoke("subscribe")] : [revoke("publish")],
-      waitTimeoutMs: 20_000,
       async fresh() {
         const server = await PrivateServer.start(serverConfig(""));
         return { ...sides(server.url), server, cleanup: () => server[Symbol.asyncDispose]() };

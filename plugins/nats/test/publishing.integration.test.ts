@@ -113,7 +113,7 @@ await withServer("nats", url, () => {
       const consumer = await endpoints.input({ url, stream, subject: `${stream}.a` });
       const found: string[] = [];
       while (found.length < 9000) {
-        const delivery = await consumer.receive(1000, AbortSignal.timeout(20_000));
+        const delivery = await consumer.receive(1000, AbortSignal.timeout(60_000));
         for (const message of delivery.batch) found.push(message.text());
         await delivery.commit();
       }

@@ -16,11 +16,23 @@ export async function withClient<T>(url: string, work: (client: NatsConnection) 
 
 /** Creates a stream and the endpoint's durable consumer with a custom `ack_wait`. */
 export async function createConsumer(url: string, stream: string, subject: string, ackWaitMs: number): Promise<void> {
+  await withClient(url, async (client) =>
+    (await client.jetstreamManager()).streams.add({ name: stream, subjects: [`${stream}.>`] }),
+  );
+  await addConsumer(url, stream, subject, ackWaitMs, durableName(stream, subject));
+}
+
+export async function addConsumer(
+  url: string,
+  stream: string,
+  subject: string,
+  ackWaitMs: number,
+  name: string,
+): Promise<void> {
   await withClient(url, async (client) => {
     const manager = await client.jetstreamManager();
-    await manager.streams.add({ name: stream, subjects: [`${stream}.>`] });
     await manager.consumers.add(stream, {
-      durable_name: durableName(stream, subject),
+      durable_name: name,
       ack_policy: AckPolicy.Explicit,
       ack_wait: nanos(ackWaitMs),
       filter_subject: subject,
@@ -55,7 +67,7 @@ export async function removeStream(url: string, stream: string): Promise<void> {
 export function request(url: string, subject: string, message: Message, how: "native" | "header"): Promise<Message> {
   return withClient(url, async (client) => {
     const inbox = `_INBOX.test.${Math.random().toString(36).slice(2)}`;
-    const replies = client.subscribe(inbox, { max: 1, timeout: 10_000 });
+    const replies = client.subscribe(inbox, { max: 1, timeout: 60_000 });
     const lines = headers();
     for (const [name, value] of message.metadata) lines.set(name, value);
     if (how === "header") lines.set("reply_to", inbox);

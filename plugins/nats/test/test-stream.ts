@@ -24,8 +24,10 @@ export class TestStream implements AsyncDisposable {
   }
 
   async publish(texts: readonly string[], headers?: [string, string][]): Promise<void> {
-    for (const payload of texts) this.client.publish({ subject: this.subject, payload, ...(headers && { headers }) });
-    await this.client.flush();
+    const publish = (payload: string) =>
+      this.client.request({ subject: this.subject, payload, ...(headers && { headers }) });
+    // A flush does not wait for the stream to store the messages.
+    await Promise.all(texts.map(publish));
   }
 
   async consumer(name = durableName(this.stream, this.subject)): Promise<{

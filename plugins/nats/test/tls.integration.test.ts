@@ -16,7 +16,7 @@ async function connects(server: string, config: Partial<NatsOptions>, scheme = "
 }
 
 const tls = ({ cert, key }: { cert: string; key: string }, more = ""): string =>
-  `tls { cert_file: "${cert}", key_file: "${key}"${more} }`;
+  `tls { cert_file: "${cert}", key_file: "${key}", timeout: 60${more} }`;
 
 describe.skipIf(!hasBinary)("TLS", () => {
   it.each<[string, string, Partial<NatsOptions>, string?]>([

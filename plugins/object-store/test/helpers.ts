@@ -53,7 +53,14 @@ export async function setUp() {
     baseDir: dir.path,
   });
   const run = async (input: object, output: object, options: object = {}) => {
-    const route = bridge.route(uniqueName(), { exit_on_empty: true, concurrency: 1, input, output, ...options });
+    const route = bridge.route(uniqueName(), {
+      exit_on_empty: true,
+      concurrency: 1,
+      startup_timeout_ms: 60_000,
+      input,
+      output,
+      ...options,
+    });
     await route.start();
     return await route.done;
   };

@@ -27,7 +27,6 @@ testConnector(
     fixture: {
       fresh,
       server,
-      waitTimeoutMs: 30_000,
       environmentFaults: [missingBucket("output"), missingBucket("input")],
       invalidConfigs: [
         { name: "another scheme", side: "output", config: { url: "ftp://host/p" } },

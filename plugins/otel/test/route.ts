@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { CollectingPublisher, fakePlugin, lineBatch, recordingLogger, ScriptedConsumer } from "@mqb/testkit";
+import { CollectingPublisher, FakeClock, fakePlugin, lineBatch, recordingLogger, ScriptedConsumer } from "@mqb/testkit";
 import { expect } from "vitest";
 import plugin from "../src/index.ts";
 
@@ -9,7 +9,9 @@ export async function runTracedRoute() {
   const fakes = fakePlugin({ source: { consumer: source }, sink: { publisher: sink } });
   const log = recordingLogger();
   const middlewares = [{ otel: {} }];
-  const route = createBridge({ registry: createRegistry([plugin, fakes]), log }).route("orders", {
+  // With a real clock, the route stops waiting for the final export after 2 s.
+  const clock = new FakeClock();
+  const route = createBridge({ registry: createRegistry([plugin, fakes]), log, clock }).route("orders", {
     exit_on_empty: true,
     input: { source: {}, middlewares },
     output: { sink: {}, middlewares },

@@ -28,7 +28,12 @@ async function checkpoint(input: object, ...words: readonly string[]): Promise<s
 async function drained(input: object): Promise<number[]> {
   const sink = new CollectingPublisher();
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: sink } })]);
-  const route = createBridge({ registry }).route("r", { input, output: { sink: {} }, exit_on_empty: true });
+  const route = createBridge({ registry }).route("r", {
+    startup_timeout_ms: 60_000,
+    input,
+    output: { sink: {} },
+    exit_on_empty: true,
+  });
   await route.start();
   expect((await route.done).outcome).toBe("completed");
   return sink.messages.map((message) => (JSON.parse(message.text()) as { id: number }).id);

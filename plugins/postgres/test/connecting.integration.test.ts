@@ -1,9 +1,10 @@
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { createBridge, createRegistry } from "@mqb/core";
 import { silentLogger } from "@mqb/core/plugin";
-import { eventually, isPending, testCertificates } from "@mqb/testkit";
+import { eventually, freePort, isPending, testCertificates } from "@mqb/testkit";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { PostgresPool } from "../src/client/pool.ts";
 import { raw } from "../src/client/query.ts";
@@ -15,7 +16,7 @@ const settings = {
   url: SERVER,
   maxConnections: 2,
   minConnections: 0,
-  acquireTimeoutMs: 5000,
+  acquireTimeoutMs: 60_000,
   idleTimeoutMs: 60_000,
   maxLifetimeMs: 60_000,
   testBeforeAcquire: false,
@@ -181,10 +182,7 @@ describe("libpq parameters", () => {
 });
 
 it("reports a closed port immediately, with the cause", async () => {
-  const closed = createServer();
-  await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));
-  const { port } = closed.address() as AddressInfo;
-  await new Promise((resolve) => closed.close(resolve));
+  const port = await freePort();
   await expect(
     PostgresPool.connect({ ...settings, url: `postgres://u@127.0.0.1:${port}/d` }, context),
   ).rejects.toMatchObject({ kind: "connection", message: expect.stringContaining("ECONNREFUSED") });
@@ -219,7 +217,7 @@ describe("a pool", () => {
     const url = `postgres://u@127.0.0.1:${port}/d?sslmode=disable`;
     const rejected = PostgresPool.connect({ ...settings, url, acquireTimeoutMs: 60_000 }, context);
     rejected.catch(() => {});
-    await eventually(() => sockets.size === 1, "a connection");
+    await once(silent, "connection");
     late(9999);
     expect(await isPending(rejected)).toBe(true);
     late(1);
@@ -247,7 +245,7 @@ describe("a pool", () => {
     await withPool({ maxConnections: 1, testBeforeAcquire: true }, async (pool) => {
       const first = await one(pool, PID);
       expect(await one(pool, PID)).toBe(first);
-      await sql(`SELECT pg_terminate_backend(${first})`);
+      await sql(`SELECT pg_terminate_backend(${first}, 60000)`);
       expect(await one(pool, PID)).not.toBe(first);
     });
   });

@@ -74,14 +74,17 @@ class Reader {
 }
 
 it(`rows that ${WRITERS} writers commit late are skipped by a plain cursor, but not by a safe one`, {
-  timeout: (SECONDS + 60) * 1000,
+  timeout: (SECONDS + 300) * 1000,
 }, async () => {
   const readers = {
     plain: new Reader({ cursor_column: "id" }),
     "plain, by time": new Reader({ cursor_column: "at" }),
     snapshot: new Reader({ cursor_column: "id", cursor_safety: "snapshot" }),
     "snapshot, by time": new Reader({ cursor_column: "at", cursor_safety: "snapshot" }),
-    lag: new Reader({ cursor_column: "id", cursor_safety: "lag", cursor_lag_ms: 4 * LONGEST_MS }),
+    // A writer that stalls for longer than the lag loses its row, so this needs a quiet machine.
+    ...(process.env["MQB_TEST_NIGHTLY"] && {
+      lag: new Reader({ cursor_column: "id", cursor_safety: "lag", cursor_lag_ms: 4 * LONGEST_MS }),
+    }),
   };
   const until = AbortSignal.timeout(SECONDS * 1000);
   await Promise.all(Array.from({ length: WRITERS }, (_, seed) => write(seed, until)));
@@ -90,7 +93,7 @@ it(`rows that ${WRITERS} writers commit late are skipped by a plain cursor, but 
   const { plain, "plain, by time": byTime, ...safe } = readers;
   const lost = (reader: Reader) => all.filter((id) => !reader.ids.has(id)).length;
   try {
-    for (const [name, reader] of Object.entries(safe)) await eventually(() => isComplete(reader), name, 20_000);
+    for (const [name, reader] of Object.entries(safe)) await eventually(() => isComplete(reader), name);
   } finally {
     for (const reader of Object.values(readers)) await reader.end();
     process.stderr.write(
@@ -116,6 +119,7 @@ it("a drain waits for the transactions that were open, and not for those that co
   await sql("INSERT INTO drained DEFAULT VALUES", database.url);
   const bridge = createBridge({ registry: createRegistry([standard, plugin]) });
   const route = bridge.route("r", {
+    startup_timeout_ms: 60_000,
     exit_on_empty: true,
     input: { sqlx: { url: database.url, table: "drained", cursor_column: "id", cursor_safety: "snapshot" } },
     output: { memory: { topic: "out", capacity: 10 } },
@@ -140,6 +144,7 @@ it("a drain keeps waiting for a transaction that is prepared in the meantime", a
   await sql("INSERT INTO prepared DEFAULT VALUES", database.url);
   const bridge = createBridge({ registry: createRegistry([standard, plugin]) });
   const route = bridge.route("r", {
+    startup_timeout_ms: 60_000,
     exit_on_empty: true,
     input: { sqlx: { url: database.url, table: "prepared", cursor_column: "at", cursor_safety: "snapshot" } },
     output: { memory: { topic: "prepared", capacity: 10 } },

@@ -47,6 +47,7 @@ describe("rows whose commit response was lost", () => {
     const log = recordingLogger();
     const sqlx = { url: await losingOneAnswer(), table, columns: "auto", ...options };
     const route = createBridge({ registry: createRegistry([plugin, standard]), log }).route("r", {
+      startup_timeout_ms: 60_000,
       input: { sqlx: { url: database.url, table: "source", cursor_column: "id" } },
       output: { sqlx, middlewares: [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }] },
       reconnect_interval_ms: 1,

@@ -43,6 +43,7 @@ describe("a select_query", () => {
     const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: sink } })]);
     const options = { exit_on_empty: true, batch_size: 4, concurrency: 4 };
     const route = createBridge({ registry }).route("r", {
+      startup_timeout_ms: 60_000,
       input: input(select, true),
       output: { sink: {} },
       ...options,

@@ -42,6 +42,7 @@ function routeOf(draining: boolean) {
   };
   const bridge = createBridge({ registry: createRegistry([standard, file, plugin]), baseDir: dir.path });
   return bridge.route("r", {
+    startup_timeout_ms: 60_000,
     exit_on_empty: draining,
     concurrency: 2,
     batch_size: 20,

@@ -4,8 +4,6 @@ import { connectorOn, kinds } from "./connectors.ts";
 import { SPARE } from "./server.ts";
 import { killSpare, restartSpare, startSpare } from "./spare.ts";
 
-const SLOW = { waitTimeoutMs: 60_000, timeoutMs: 180_000 };
-
 // Skips the cases that already run against the shared server.
 const needsIt = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
@@ -21,5 +19,5 @@ for (const kind of kinds) {
     describe: (title: string, body: () => void) => describe(`${title}, ${kind.name}`, body),
     it: needsIt,
   };
-  testConnector(named, connectorOn(SPARE, kind, { ...SLOW, restart: restartSpare, kill: killSpare }));
+  testConnector(named, connectorOn(SPARE, kind, { restart: restartSpare, kill: killSpare }));
 }

@@ -16,7 +16,7 @@ const KEYS = 7;
 const KILLS = 2;
 /** Messages that one process can have in flight when it is killed. */
 const IN_FLIGHT = 50 * (4 + 4);
-const TIMEOUT_MS = 180_000;
+const TIMEOUT_MS = 300_000;
 
 interface Row {
   readonly id: number;
@@ -298,7 +298,7 @@ describe("the position of a cursor", () => {
       const bridge = createBridge({ registry, baseDir: dir.path });
       const read = async (): Promise<string[]> => {
         const consumer = await bridge.openConsumer({ sqlx: config });
-        const delivery = await consumer.receive(10, AbortSignal.timeout(500));
+        const delivery = await consumer.receive(10, AbortSignal.timeout(60_000));
         await delivery.commit();
         await consumer.close();
         return Array.from(delivery.batch, (message) => message.text());

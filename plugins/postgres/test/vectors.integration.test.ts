@@ -118,7 +118,7 @@ async function run(name: string): Promise<void> {
       if (n === 1) for (const step of vector.between ?? []) await psql(database.url, dir.file(step.file));
       const bridge = createBridge({ registry, baseDir: dir.path });
       for (const route of names) {
-        const running = bridge.route(route, routes[route]);
+        const running = bridge.route(route, { startup_timeout_ms: 30_000, ...(routes[route] as object) });
         const outcome = await running.start().then(
           async () => (await running.done).outcome,
           () => "failed",

@@ -60,7 +60,6 @@ describe("consumer group", () => {
         kill: () => services("kill", "up"),
         reportsBacklog: true,
         detectsDeadPeer: true,
-        waitTimeoutMs: 30_000,
         rejectedMessage: () => new Message("invalid", new Map([["mqb.redis.extra_fields", "{"]])),
         invalidConfigs: [
           { name: "another scheme", side: "output", config: { url: "http://localhost" } },

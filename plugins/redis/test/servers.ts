@@ -38,7 +38,12 @@ export function testBridge(...plugins: Plugin[]) {
     await bridge.stop();
   });
   const start = async (config: object, name = uniqueName()): Promise<Route> => {
-    const route = bridge.route(name, { output: { collect: {} }, reconnect_interval_ms: 20, ...config });
+    const route = bridge.route(name, {
+      output: { collect: {} },
+      reconnect_interval_ms: 20,
+      startup_timeout_ms: 60_000,
+      ...config,
+    });
     await route.start();
     return route;
   };

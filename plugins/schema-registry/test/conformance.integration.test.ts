@@ -15,6 +15,5 @@ testMiddleware(
     message: (n, side) => new Message(`${side === "input" ? "\0\0\0\0\x01" : ""}{"n":${n}}`),
     transforms: true,
     inspectsMessages: true,
-    waitTimeoutMs: 15_000,
   },
 );

@@ -42,8 +42,6 @@ describe.each([
       fixture: {
         fresh: () => target(input),
         reportsBacklog: true,
-        waitTimeoutMs: 60_000,
-        timeoutMs: 120_000,
         environmentFaults: [replacedByFile("output"), replacedByFile("input")],
         invalidConfigs: [{ name: "an empty path", side: "output", config: { path: "" } }],
       },

@@ -29,13 +29,14 @@ it.each([1, 4])("a busy route from SQLite to SQLite lets another one work: concu
   const fakes = fakePlugin({ trickle: { consumer: trickle }, sink: { publisher: sink } });
   const bridge = createBridge({ registry: createRegistry([plugin, fakes]) });
   const busy = bridge.route("busy", {
+    startup_timeout_ms: 60_000,
     input: { sqlx: { url, table: "a", cursor_column: "id" } },
     output: { sqlx: { url, table: "b", columns: "auto" } },
     batch_size: 1,
     concurrency,
   });
   try {
-    await bridge.route("other", { input: { trickle: {} }, output: { sink: {} } }).start();
+    await bridge.route("other", { startup_timeout_ms: 60_000, input: { trickle: {} }, output: { sink: {} } }).start();
     await busy.start();
     // The progress of the busy route when each message of the other arrived.
     const seen = new Set<number>();

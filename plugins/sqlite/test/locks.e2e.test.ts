@@ -73,6 +73,7 @@ describe("a lock held by another connection", () => {
     other.exec("BEGIN EXCLUSIVE");
     const bridge = createBridge({ registry: createRegistry([standard, plugin]) });
     const route = bridge.route("r", {
+      startup_timeout_ms: 60_000,
       reconnect_interval_ms: 5,
       input: { memory: { topic: "a" } },
       output: { sqlx: { url: `sqlite://${path}`, table: "t", columns: "auto", acquire_timeout_ms: 1 } },

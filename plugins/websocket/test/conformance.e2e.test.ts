@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { Message } from "@mqb/core/plugin";
-import { type TestTarget, testCertificates, testConnector, within } from "@mqb/testkit";
+import { freePort, type TestTarget, testCertificates, testConnector, within } from "@mqb/testkit";
 import { afterAll, describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { Relay } from "./relay.ts";
-import { freePort, TestPeer } from "./support.ts";
+import { TestPeer } from "./support.ts";
 
 const { ca, server } = testCertificates();
 const identity = { cert_file: server.cert, key_file: server.key };

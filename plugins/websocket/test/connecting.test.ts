@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createNetServer } from "node:net";
 import { batchOf, type Clock, Message } from "@mqb/core/plugin";
-import { fakeContext, testCertificates, within } from "@mqb/testkit";
+import { fakeContext, freePort, testCertificates, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { WebSocketConfig } from "../src/config.ts";
-import { freePort, TestServer, listening, never, openOutput, sendError } from "./support.ts";
+import { listening, never, openOutput, sendError, TestServer } from "./support.ts";
 
 const files = testCertificates();
 

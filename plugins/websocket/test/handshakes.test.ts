@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { connect } from "node:net";
 import type { Clock } from "@mqb/core/plugin";
-import { eventually, type FakeContext, FakeScope, fakeContext, within } from "@mqb/testkit";
+import { eventually, type FakeContext, FakeScope, fakeContext, freePort, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { freePort, listening, openInput, receive, rejection, TestPeer } from "./support.ts";
+import { listening, openInput, receive, rejection, TestPeer } from "./support.ts";
 
 function login(user: string, password: string): { headers: Record<string, string> } {
   return { headers: { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}` } };

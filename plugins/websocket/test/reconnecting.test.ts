@@ -1,9 +1,9 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { type Message, MqbError } from "@mqb/core/plugin";
-import { CollectingPublisher, eventually, fakePlugin, within } from "@mqb/testkit";
+import { CollectingPublisher, eventually, fakePlugin, freePort, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { freePort, TestServer, TestPeer } from "./support.ts";
+import { TestPeer, TestServer } from "./support.ts";
 
 const SOON = { reconnect_interval_ms: 10 };
 

@@ -1,9 +1,9 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import standard from "@mqb/standard";
-import { eventually } from "@mqb/testkit";
+import { eventually, freePort } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { freePort, TestPeer } from "./support.ts";
+import { TestPeer } from "./support.ts";
 
 const registry = createRegistry([plugin, standard]);
 

@@ -6,10 +6,10 @@ import { text } from "node:stream/consumers";
 import { createBridge, createRegistry } from "@mqb/core";
 import httpPlugin from "@mqb/http";
 import standard from "@mqb/standard";
-import { testCertificates } from "@mqb/testkit";
+import { freePort, testCertificates } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
-import { freePort, TestPeer } from "./support.ts";
+import { TestPeer } from "./support.ts";
 
 it.each([
   ["http", false],

@@ -1,24 +1,12 @@
-import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { batchOf, type Clock, type Consumer, Message, type Publisher } from "@mqb/core/plugin";
 import { eventually, type FakeContext, fakeContext, within } from "@mqb/testkit";
 import { type ClientOptions, WebSocket, WebSocketServer } from "ws";
-import plugin from "../src/index.ts";
 import { type WebSocketConfig, websocketSchema } from "../src/config.ts";
+import plugin from "../src/index.ts";
 
 const definition = plugin.endpoints!["websocket"]!;
-
-/** A free port below the ephemeral range, so that no outgoing connection or listener on port 0 can take it later. */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = randomInt(10_000, 20_000);
-    const server = createServer().listen(port, "127.0.0.1");
-    const isFree = await once(server, "listening").then(Boolean, () => false);
-    await new Promise((resolve) => server.close(resolve));
-    if (isFree) return port;
-  }
-}
 
 export async function openInput(config: WebSocketConfig, context: FakeContext<Clock>): Promise<Consumer> {
   return definition.input!.open(websocketSchema.parse(config), context);

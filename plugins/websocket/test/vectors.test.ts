@@ -5,11 +5,10 @@ import { connect, createServer, type Socket } from "node:net";
 import { createBridge, createRegistry } from "@mqb/core";
 import file from "@mqb/file";
 import standard from "@mqb/standard";
-import { eventually, TempDir, within } from "@mqb/testkit";
+import { eventually, freePort, TempDir, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
-import { freePort } from "./support.ts";
 
 /** Recorded mq-bridge runs: a configuration, and the bytes that a peer sent and received. */
 const vectors = new URL("./vectors/", import.meta.url);

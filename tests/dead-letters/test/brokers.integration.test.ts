@@ -26,7 +26,7 @@ it.each(Object.entries(ENDPOINTS))("lists and replays dead letters in %s", async
   const hostWith = (middlewares: object[]) => {
     const input = { file: { path: "in.txt", format: "raw" } };
     const output = { file: { path: "out.txt", format: "raw" }, middlewares };
-    const text = JSON.stringify({ routes: { orders: { input, output } } });
+    const text = JSON.stringify({ routes: { orders: { input, output, startup_timeout_ms: 60_000 } } });
     return createHost({ installation, cwd: dir.path, environment: {}, source: { text } });
   };
   const [broken, fixed] = [hostWith([{ transform: { schema: { type: "object" } } }, dlq]), hostWith([dlq])];

@@ -37,6 +37,7 @@ it("lets the official MCP client copy a CSV file into SQLite over stdio", async 
     input: { file: { path: "orders.csv", format: "csv" } },
     output: { sqlx: { url: "sqlite:shop.db?mode=rwc", table: "orders", columns: "detect", auto_create_table: true } },
     exit_on_empty: true,
+    startup_timeout_ms: 60_000,
   };
   const document = JSON.stringify({ routes: { load: route } });
   expect(await call("check", { document })).toMatchObject({ ok: true });

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { mirrorUri, runCli, schemaOf } from "./cli.ts";
 import { createDatabase, type Database, drain, isPostgres, registry, type Server } from "./databases.ts";
 
-const TIMEOUT = { timeout: 120_000 };
+const TIMEOUT = { timeout: 300_000 };
 const POLL = { timeout: 60_000 };
 
 async function createMirror(from: Server, to: Server, ...statements: string[]) {
@@ -82,14 +82,14 @@ describe.each(["postgres", "mariadb"] as const)("a mirror from %s", TIMEOUT, (fr
     const { source, target, dir, inTarget } = await createMirror(from, "postgres", ...TABLE);
     const mqb = (command: string, ...flags: string[]) =>
       runCli(dir.path, command, mirrorUri(source), target.url, ...flags);
-    const first = await mqb("copy", "--drain");
+    const first = await mqb("copy", "--drain", "--startup-timeout", "60");
     expect(first.code, first.stderr).toBe(0);
     expect(first.stderr).toContain("created the table");
     if (isPostgres(from)) expect(first.stderr).toContain("created the publication");
     if (isPostgres(from)) expect(first.stdout + first.stderr).toMatch(/pg_drop_replication_slot\('mqb_copy_\w+'\)/);
     await source.query("DELETE FROM t WHERE id = 1");
     await target.query(`UPDATE ${inTarget("t")} SET v = 'planted' WHERE id = 2`);
-    expect(await mqb("copy", "--drain")).toMatchObject({ code: 0 });
+    expect(await mqb("copy", "--drain", "--startup-timeout", "60")).toMatchObject({ code: 0 });
     // The planted value survives only if the second run resumed instead of copying again.
     expect(await mqb("verify")).toMatchObject({
       code: 1,

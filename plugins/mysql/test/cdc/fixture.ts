@@ -85,7 +85,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
           consume: "capture_new",
           cursor_id: table,
           checkpoint_store: dir.file("state.json"),
-          heartbeat_ms: 200,
+          heartbeat_ms: 2000,
         },
       });
       // Starts from the current position, whenever the source is first opened.

@@ -37,8 +37,6 @@ describe("a server that is stopped and killed", () => {
       fixture: fixtureAt(SPARE, {
         restart: () => service("restart"),
         kill,
-        waitTimeoutMs: 60_000,
-        timeoutMs: 180_000,
       }),
     },
   );

@@ -39,7 +39,7 @@ export class Capture {
     return new Capture(await definition.input!.open(config, context), log, session);
   }
 
-  receive(max = 1000, ms = 10_000): Promise<Delivery> {
+  receive(max = 1000, ms = 60_000): Promise<Delivery> {
     return within(this.consumer.receive(max, new AbortController().signal).catch(emptyAtEnd), "a batch", ms);
   }
 

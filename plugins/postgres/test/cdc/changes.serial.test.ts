@@ -21,7 +21,7 @@ afterEach(() => lab.drop());
 type Options = Readonly<Record<string, unknown>>;
 
 function config(more: Options = {}): Options {
-  return { url: lab.url, publication: "p", slot_name: lab.slot, status_interval_ms: 500, ...more };
+  return { url: lab.url, publication: "p", slot_name: lab.slot, status_interval_ms: 2000, ...more };
 }
 
 /** Makes the server stream a transaction in segments once it reaches 64 kB. */
@@ -193,7 +193,7 @@ describe("the slot", () => {
     await held.commit();
     await second.commit();
     await eventually(async () => (await confirmed()) > before + 1_000_000n, "the slot to move");
-    expect(capture.details()["lag_bytes"]).toBeLessThan(100_000);
+    await expect.poll(() => capture.details()["lag_bytes"]).toBeLessThan(100_000);
     await capture.close();
   });
 
@@ -264,7 +264,12 @@ it("names file parts by the positions of their changes", async () => {
   const path = dir.file("parts");
   const output = { file: { path, format: "raw", name_by: "source_position" } };
   for (let n = 0; n < 2; n++) {
-    const route = bridge.route(`r${n}`, { exit_on_empty: true, input: { postgres_cdc: config() }, output });
+    const route = bridge.route(`r${n}`, {
+      startup_timeout_ms: 60_000,
+      exit_on_empty: true,
+      input: { postgres_cdc: config() },
+      output,
+    });
     await route.start();
     expect((await route.done).outcome).toBe("completed");
   }
@@ -280,7 +285,12 @@ it("keeps all changes in order during a sink outage and a restart", async () => 
   const bridge = createBridge({
     registry: createRegistry([standard, plugin, fakePlugin({ sink: { publisher: () => sink } })]),
   });
-  const options = { reconnect_interval_ms: 20, input: { postgres_cdc: config() }, output: { sink: {} } };
+  const options = {
+    startup_timeout_ms: 60_000,
+    reconnect_interval_ms: 20,
+    input: { postgres_cdc: config() },
+    output: { sink: {} },
+  };
   const first = bridge.route("first", options);
   await first.start();
   sink.failWhen(() => new Error("503"));

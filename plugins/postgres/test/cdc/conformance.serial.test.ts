@@ -82,7 +82,7 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
           publication: name,
           slot_name: name,
           create_slot: false,
-          status_interval_ms: 500,
+          status_interval_ms: 2000,
         },
       });
       return {
@@ -130,7 +130,6 @@ testConnector(
     config: { input: { url: SPARE, publication: "p" } },
     subset: "restart",
     fixture: fixtureAt(SPARE, {
-      waitTimeoutMs: 30_000,
       restart: service("restart"),
       async kill() {
         await service("kill")();

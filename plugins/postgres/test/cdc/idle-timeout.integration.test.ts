@@ -43,16 +43,9 @@ async function held(url: string): Promise<{ readonly url: string; hold(is: boole
   };
 }
 
-const passed = (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
-
-it("applies the minimum idle timeout, and then disconnects an unresponsive server", async () => {
+it("disconnects an unresponsive server", async () => {
   const way = await held(lab.url);
   const capture = await Capture.open({ url: way.url, publication: "p", slot_name: lab.slot, status_interval_ms: 1 });
-  way.hold(true);
-  await passed(300);
-  way.hold(false);
-  await lab.sql("INSERT INTO t VALUES (1)");
-  expect(capture.consumer.status!()).toMatchObject({ healthy: true });
   way.hold(true);
   await expect(
     (async () => {

@@ -83,7 +83,7 @@ describe("a slot that is still being created", () => {
     );
     await eventually(beingMade, "the slot");
     context.abort();
-    expect(await within(ended, "the end", 2000)).toBe("aborted");
+    expect(await within(ended, "the end")).toBe("aborted");
   });
 });
 

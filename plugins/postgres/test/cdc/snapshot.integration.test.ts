@@ -20,7 +20,6 @@ function config(more: Readonly<Record<string, unknown>> = {}): Readonly<Record<s
     publication: "p",
     slot_name: lab.slot,
     consume: "capture_all",
-    status_interval_ms: 500,
     ...more,
   };
 }

@@ -29,7 +29,7 @@ it("an sqlx input with a publication reads changes with separate credentials", a
     },
   });
   await lab.sql("INSERT INTO other VALUES (1); INSERT INTO t VALUES (7)");
-  const { batch, commit } = await within(consumer.receive(10, new AbortController().signal), "the change", 10_000);
+  const { batch, commit } = await within(consumer.receive(10, new AbortController().signal), "the change");
   const [message] = [...batch];
   expect(message!.text()).toBe('{"id":7}');
   expect(message!.metadata.get("mqb.src.postgres_slot")).toBe(lab.slot);

@@ -58,7 +58,7 @@ async function opened(): Promise<StreamConsumer> {
 async function take(consumer: StreamConsumer, count: number): Promise<Message[]> {
   const messages: Message[] = [];
   while (messages.length < count) {
-    const delivery = await within(consumer.receive(100, new AbortController().signal), "changes", 5000);
+    const delivery = await within(consumer.receive(100, new AbortController().signal), "changes");
     messages.push(...delivery.batch);
     await delivery.commit();
   }

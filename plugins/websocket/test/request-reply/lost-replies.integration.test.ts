@@ -9,7 +9,7 @@ await withNats("a request over NATS", () => {
     const core = { url: NATS_URL, subject, no_jetstream: true };
     return {
       subject,
-      to: { nats: { ...core, ...TIMEOUT, request_reply: true } },
+      to: { nats: { ...core, request_timeout_ms: 6000, request_reply: true } },
       input: { nats: { ...core, stream: "repliers" } },
     };
   };

@@ -39,7 +39,7 @@ export class Routes implements AsyncDisposable {
   private readonly routes: Route[] = [];
 
   async start(name: string, config: object, handler?: Handler): Promise<Route> {
-    const route = this.bridge.route(name, config, handler ? { handler } : {});
+    const route = this.bridge.route(name, { startup_timeout_ms: 60_000, ...config }, handler ? { handler } : {});
     this.routes.push(route);
     await within(route.start(), `the start of ${name}`);
     return route;
