@@ -11,7 +11,7 @@ import type { PartialProgress, Progress } from "./positions.ts";
 import { connectCdc, Resources } from "./resources.ts";
 import { checkServer, type Server } from "./server.ts";
 import { openSnapshot } from "./snapshot.ts";
-import { ACKED, PART } from "./stream/stream-consumer.ts";
+import { ACKED, PARTIAL_TRANSACTION } from "./stream/stream-consumer.ts";
 import { describeTables, findSelectedTables, type SelectedTable, tablePatterns } from "./tables.ts";
 
 // Keys of `context.session`.
@@ -22,7 +22,8 @@ export async function openCdc(config: CdcConfig, context: OpenContext): Promise<
   const resources = new Resources(config, context, await connectCdc(config, context));
   try {
     await resources.openCheckpoint();
-    if (consumeOf(config) !== "snapshot") await resources.checkpoint?.acquire(context, [ACKED, PART, PROGRESS]);
+    if (consumeOf(config) !== "snapshot")
+      await resources.checkpoint?.acquire(context, [ACKED, PARTIAL_TRANSACTION, PROGRESS]);
     const patterns = await resources.withSession((session) => tablePatterns(session, config));
     const consumer = await open(resources, patterns);
     resources.checkpoint?.guard(consumer);

@@ -14,7 +14,7 @@ import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import { readSnapshot, readThenStream } from "./open-tables.ts";
 import { Resources } from "./resources.ts";
-import { ACKED, PART, PINNED, PROGRESS } from "./session.ts";
+import { ACKED, PARTIAL_TRANSACTION, PINNED, PROGRESS } from "./session.ts";
 
 /** @param table The `table` option of an `sqlx` input, to warn if the publication has other tables. */
 export function openCdc(config: CdcConfig, context: OpenContext, table?: string): Promise<Consumer> {
@@ -69,7 +69,7 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   if (consume !== "snapshot") await checkServer(admin, target);
   await resources.openCheckpoint();
   if (consume !== "snapshot" && !config.temporary_slot) {
-    await resources.checkpoint?.acquire(resources.context, [ACKED, PART, PROGRESS]);
+    await resources.checkpoint?.acquire(resources.context, [ACKED, PARTIAL_TRANSACTION, PROGRESS]);
     await waitForSlot(admin, config, resources.context);
   }
   if (consume === "mirror") return openMirror(resources, admin);
