@@ -104,16 +104,16 @@ function addCommand(program: Command, definition: CommandDefinition): Command {
     .description(description === undefined ? summary : `${summary}.\n\n${description}`)
     .addHelpText("after", section("Examples", examples));
   for (const argument of definition.arguments ?? []) command.addArgument(argument);
-  const given = new Map<string, Option>();
+  const seenOptions = new Map<string, Option>();
   for (const option of [...definition.options, COLOR_OPTION]) {
     command.addOption(option);
     if (option === PLUGIN_OPTION) continue;
     // Commander would keep the last value, which silently ignores a second --filter.
     command.on(`option:${option.name()}`, () => {
-      const previous = given.get(option.attributeName());
+      const previous = seenOptions.get(option.attributeName());
       const reason = previous === option ? "is given twice" : `cannot be used with ${previous?.long}`;
       if (previous) throw cliErrors.USAGE({ message: `${option.long} ${reason}` });
-      given.set(option.attributeName(), option);
+      seenOptions.set(option.attributeName(), option);
     });
   }
   return command;
@@ -149,8 +149,9 @@ function usageError({ code, message }: CommanderError, line: readonly string[]):
     .replaceAll(ESCAPE, "")
     .split(/\n\((?=Did you mean)/);
   const unknownCommand = code === "commander.unknownCommand";
-  const stray = unknownCommand || (code === "commander.excessArguments" && line[0] !== "copy");
-  const file = stray && !line.includes("-c") ? line.find((argument) => /\.(?:ya?ml|json)$/i.test(argument)) : undefined;
+  const hasStrayArgument = unknownCommand || (code === "commander.excessArguments" && line[0] !== "copy");
+  const file =
+    hasStrayArgument && !line.includes("-c") ? line.find((argument) => /\.(?:ya?ml|json)$/i.test(argument)) : undefined;
   const fallback = suggestion?.replace(/^D(.*)\)$/, "d$1") ?? `see mqb ${unknownCommand ? "" : `${line[0]} `}--help`;
   const hint = file === undefined ? fallback : `pass a configuration with -c ${shellQuoted(file)}`;
   return cliErrors.USAGE({ message: text, hint });

@@ -119,9 +119,9 @@ describe("mqb check", () => {
     const checked = await folder.mqb(["check", "--color", "never"]);
     const ran = await folder.mqb(["run", "--no-metrics"]);
     expect([checked.code, ran.code]).toEqual([1, 1]);
-    const told = /config\.yml:1:1 .*$/m.exec(checked.stdout)![0];
-    expect(told).toMatch(words);
-    expect(ran.stderr).toContain(told);
+    const reported = /config\.yml:1:1 .*$/m.exec(checked.stdout)![0];
+    expect(reported).toMatch(words);
+    expect(ran.stderr).toContain(reported);
   });
 
   it("prints one JSON document with --json", async () => {

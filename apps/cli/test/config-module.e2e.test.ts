@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { startCli } from "./support/cli.ts";
-import { fileHolds } from "./support/files.ts";
+import { fileContains } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const CORE = fileURLToPath(new URL("../../../packages/core", import.meta.url));
@@ -79,7 +79,7 @@ describe("a configuration in TypeScript", () => {
     run.child.kill("SIGHUP");
     await run.stderr(/configuration reloaded added=0 changed=1/);
     folder.write("in.txt", "x\n");
-    await fileHolds(join(folder.path, "two.txt"), "x");
+    await fileContains(join(folder.path, "two.txt"), "x");
     run.child.kill();
     expect((await run.done).code).toBe(0);
   });

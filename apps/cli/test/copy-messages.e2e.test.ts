@@ -35,9 +35,9 @@ describe("the messages of a copy", () => {
 
   it("warn about a different CSV separator, which auto detects", async () => {
     writeFileSync(file("in.csv"), "a;b\n1;2\n");
-    const wrong = await copy("file:in.csv?format=csv", "-?format=raw", "--drain");
-    expect(wrong).toMatchObject({ code: 0, stdout: '{"a;b":"1;2"}\n' });
-    expect(wrong.stderr).toMatch(
+    const invalid = await copy("file:in.csv?format=csv", "-?format=raw", "--drain");
+    expect(invalid).toMatchObject({ code: 0, stdout: '{"a;b":"1;2"}\n' });
+    expect(invalid.stderr).toMatch(
       /WARN .*in\.csv: the header is one column, "a;b"; .*set csv\.separator to ";" or "auto"/,
     );
     const right = await copy("in.csv?format=csv", "-?format=raw", "--drain");
@@ -54,8 +54,8 @@ describe("the messages of a copy", () => {
       code: 0,
     });
     expect(readFileSync(file("dead.jsonl"), "utf8")).toBe("");
-    const wrong = await copy("file:in.txt?format=raw", "file:out.txt|dlq?endpoint=file:in.txt/dead.jsonl", "--drain");
-    expect(wrong.code).toBe(1);
+    const invalid = await copy("file:in.txt?format=raw", "file:out.txt|dlq?endpoint=file:in.txt/dead.jsonl", "--drain");
+    expect(invalid.code).toBe(1);
     expect(existsSync(file("out.txt")) ? readFileSync(file("out.txt"), "utf8") : "").toBe("");
   });
 

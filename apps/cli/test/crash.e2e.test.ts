@@ -49,8 +49,8 @@ describe("logs", () => {
   };
 
   it("go to standard error, or to standard output with MQB_LOG_STDOUT", async () => {
-    const usual = await copied({});
-    expect([usual.stdout, usual.stderr]).toEqual([
+    const byDefault = await copied({});
+    expect([byDefault.stdout, byDefault.stderr]).toEqual([
       expect.not.stringContaining("INFO"),
       expect.stringContaining("INFO  copy route started"),
     ]);

@@ -45,13 +45,13 @@ it.each(["file:keys", ...(process.env["MQB_TEST_NIGHTLY"] ? ["sled://keys?durabl
     for (let round = 0; round < ROUNDS; round++) {
       const before = size("out.txt");
       const running = startCli(args, { cwd: folder.path });
-      const looking = setInterval(() => {
+      const poller = setInterval(() => {
         if (size("out.txt") === before) return;
-        clearInterval(looking);
+        clearInterval(poller);
         setTimeout(() => running.child.kill("SIGKILL"), (round % 8) * 7);
       }, 1);
       if ((await running.done).code === "SIGKILL") killed++;
-      clearInterval(looking);
+      clearInterval(poller);
       const { code, stdout } = await folder.mqb(["state", "check"]);
       expect([code, stdout], `after kill ${round}`).toEqual([0, expect.stringMatching(/: (intact|absent)\n/)]);
     }

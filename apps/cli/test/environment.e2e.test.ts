@@ -21,20 +21,20 @@ function shell(script: string, cwd: string): Promise<{ code: unknown; stdout: st
 }
 
 describe("in a deleted working directory", () => {
-  const gone = (args: string) => {
+  const inDeletedDirectory = (args: string) => {
     const folder = join(scratch.path, "gone");
     mkdirSync(folder);
     return shell(`rmdir "${folder}" && $MQB ${args}`, folder);
   };
 
   it.each(["--help", "completion bash"])("%s works", async (args) => {
-    const { code, stdout, stderr } = await gone(args);
+    const { code, stdout, stderr } = await inDeletedDirectory(args);
     expect([code, stderr]).toEqual([0, ""]);
     expect(stdout).not.toBe("");
   });
 
   it.each(["check"])("%s fails with a clear error", async (args) => {
-    expect(await gone(args)).toEqual({
+    expect(await inDeletedDirectory(args)).toEqual({
       code: 1,
       stdout: "",
       stderr: expect.stringMatching(/^error\[MQB_CLI_NO_FOLDER\]: the working directory no longer exists/) as string,

@@ -69,10 +69,10 @@ describe("mqb explain", () => {
     const unknown = await folder.mqb(["explain", "order"]);
     expect([unknown.code, unknown.stderr]).toEqual([1, expect.stringContaining('did you mean "orders"?')]);
     folder.write("config.yml", ORDERS.replace("retry: {}", "retry: { attempts: 3 }"));
-    const wrong = await folder.mqb(["explain"]);
-    expect(wrong.code).toBe(1);
-    expect(wrong.stdout).toMatch(/route orders\n\n {2}It cannot start:\n.*"attempts"/);
-    expect(wrong.stdout).toContain("route ticks");
+    const invalid = await folder.mqb(["explain"]);
+    expect(invalid.code).toBe(1);
+    expect(invalid.stdout).toMatch(/route orders\n\n {2}It cannot start:\n.*"attempts"/);
+    expect(invalid.stdout).toContain("route ticks");
   });
 });
 

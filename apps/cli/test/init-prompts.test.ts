@@ -57,10 +57,10 @@ it("uses the default for an empty answer, and does not prompt if both endpoints 
 });
 
 it.each([
-  ["is no URI", "", /is empty/],
+  ["is not a URI", "", /is empty/],
   ["has an unknown scheme", "fiel:in.jsonl", /unknown scheme "fiel:".*did you mean "file:"/s],
   ["has an unknown parameter", "file:in.jsonl?fromat=csv", /"fromat".*did you mean "format"/s],
-  ["has a value that does not fit", "file:in.jsonl?format=xml", /format/],
+  ["has an invalid value", "file:in.jsonl?format=xml", /format/],
   ["cannot be an input", "fanout:?to=null:", /can only be an output/],
 ])("reports an answer that %s and prompts again", async (_, wrong, message) => {
   const { code, asked, shown } = await answered([], [wrong, "file:in.jsonl", "null:", ""]);

@@ -54,8 +54,12 @@ describe("mqb init", () => {
   it("overwrites an existing file only with --force", async () => {
     folder.write("config.yml", "mine");
     const flags = ["--from", "file:in.jsonl", "--to", "null:"];
-    const refused = await folder.mqb(["init", ...flags]);
-    expect([refused.code, refused.stderr, read("config.yml")]).toEqual([1, expect.stringContaining("--force"), "mine"]);
+    const rejected = await folder.mqb(["init", ...flags]);
+    expect([rejected.code, rejected.stderr, read("config.yml")]).toEqual([
+      1,
+      expect.stringContaining("--force"),
+      "mine",
+    ]);
     expect((await folder.mqb(["init", ...flags, "--force"])).code).toBe(0);
     expect(read("config.yml")).toContain("routes:");
   });

@@ -22,20 +22,20 @@ const partNames = (): string[] =>
 const GROUP = "file:in.txt?format=raw&mode=group_subscribe&group_id=g";
 
 /** Kills several copies at different times after they have made progress, then lets one finish. */
-async function killOften(source: string, target: string, written: () => number): Promise<void> {
+async function killRepeatedly(source: string, target: string, written: () => number): Promise<void> {
   writeFileSync(file("in.txt"), `${rows.join("\n")}\n`);
   const args = ["copy", source, target, "--drain", "--batch-size", "50"];
   let killed = 0;
   for (let round = 0; round < ROUNDS; round++) {
     const before = written();
     const running = startCli(args, { cwd: scratch.path });
-    const looking = setInterval(() => {
+    const poller = setInterval(() => {
       if (written() === before) return;
-      clearInterval(looking);
+      clearInterval(poller);
       setTimeout(() => running.child.kill("SIGKILL"), round * 5);
     }, 2);
     if ((await running.done).code === "SIGKILL") killed++;
-    clearInterval(looking);
+    clearInterval(poller);
   }
   expect(killed).toBeGreaterThan(ROUNDS / 2);
   expect(await runCli(args, { cwd: scratch.path })).toMatchObject({ code: 0 });
@@ -43,7 +43,7 @@ async function killOften(source: string, target: string, written: () => number):
 
 describe("after a kill -9 at any moment a copy starts again", () => {
   it("and every row is in the file intact", async () => {
-    await killOften(GROUP, "file:out.txt?format=raw|delay?delay_ms=6", () => size("out.txt"));
+    await killRepeatedly(GROUP, "file:out.txt?format=raw|delay?delay_ms=6", () => size("out.txt"));
     const written = readFileSync(file("out.txt"), "utf8").split("\n").slice(0, -1);
     expect(new Set(written)).toEqual(new Set(rows));
     expect(written.length).toBeLessThan(COUNT + ROUNDS * 50 * 4);
@@ -51,7 +51,7 @@ describe("after a kill -9 at any moment a copy starts again", () => {
 
   it("and every row is in the part files once, and no partial file is ever visible", async () => {
     const target = "file:parts?format=raw&name_by=source_position|delay?delay_ms=6";
-    await killOften("file:in.txt?format=raw", target, () => partNames().length);
+    await killRepeatedly("file:in.txt?format=raw", target, () => partNames().length);
     const written = partNames().map((name) => readFileSync(file(join("parts", name)), "utf8"));
     expect(written.every((text) => text.endsWith("\n"))).toBe(true);
     expect(written.join("")).toBe(`${rows.join("\n")}\n`);
@@ -59,7 +59,7 @@ describe("after a kill -9 at any moment a copy starts again", () => {
 
   it("and every row is in both files of a fanout, of which one is slower", async () => {
     const target = "fanout:?to=file:a.txt%3Fformat=raw%7Cdelay%3Fdelay_ms=6&to=file:b.txt%3Fformat=raw";
-    await killOften(GROUP, target, () => size("a.txt"));
+    await killRepeatedly(GROUP, target, () => size("a.txt"));
     for (const name of ["a.txt", "b.txt"]) {
       const written = readFileSync(file(name), "utf8").split("\n").slice(0, -1);
       expect(new Set(written)).toEqual(new Set(rows));
@@ -69,8 +69,8 @@ describe("after a kill -9 at any moment a copy starts again", () => {
 
   it.each([
     ["empty", ""],
-    ["made of zeros, as a crash of the system leaves it", "\0".repeat(20)],
-    ["of another content", "not a position\n"],
+    ["all zeros, as after a system crash", "\0".repeat(20)],
+    ["invalid", "not a position\n"],
   ])("although the stored position is %s", async (_, content) => {
     writeFileSync(file("in.txt"), "a\nb\n");
     writeFileSync(file("in.txt.g.offset"), content);

@@ -12,7 +12,7 @@ const run = promisify(execFile);
 const scratch = folderPerTest();
 
 describe("the launcher at the root of a clone", () => {
-  it("builds what is stale without a word on stdout, and runs the command where it was called", async () => {
+  it("rebuilds stale packages without writing to stdout, and runs in the caller's directory", async () => {
     writeFileSync(join(scratch.path, "in.txt"), "a\n");
     const args = ["copy", "file:in.txt?format=raw", "-?format=raw", "--drain"];
     expect((await run(LAUNCHER, args, { cwd: scratch.path })).stdout).toBe("a\n");
@@ -31,7 +31,7 @@ describe("the launcher at the root of a clone", () => {
     expect((await run(LAUNCHER, args, { cwd: scratch.path })).stdout).toMatch(/^copied 1 row/);
   });
 
-  it("passes on arguments, exit codes and the ends of a pipeline", async () => {
+  it("forwards arguments, exit codes and standard streams", async () => {
     const env = { ...process.env, MQB_NO_BUILD: "1", MQB: LAUNCHER };
     const script = `printf 'id,n\\n1,"a,b"\\n' | "$MQB" copy '-?format=csv' '-?format=raw' | "$MQB" copy '-?format=raw' 'file:out file.jsonl?format=raw'`;
     await run("sh", ["-c", script], { cwd: scratch.path, env });

@@ -4,7 +4,7 @@ import { inProcessFolder } from "./support/in-process.ts";
 
 const folder = inProcessFolder();
 
-const PATIENT = fileURLToPath(new URL("fixtures/probed.mjs", import.meta.url));
+const PROBED_PLUGIN = fileURLToPath(new URL("fixtures/probed.mjs", import.meta.url));
 
 describe("mqb plugins", () => {
   it("defaults to the list subcommand", async () => {
@@ -37,9 +37,9 @@ describe("mqb plugins info", () => {
   });
 
   it("marks secret fields, also for a plugin without a schema file and with --json", async () => {
-    const text = await folder.mqb(["plugins", "info", "patient", "--plugin", PATIENT]);
+    const text = await folder.mqb(["plugins", "info", "patient", "--plugin", PROBED_PLUGIN]);
     expect(text.stdout).toMatch(/^ {4}password {2}string\n {8}Secret\.$/m);
-    const { stdout } = await folder.mqb(["plugins", "info", "patient", "--plugin", PATIENT, "--json"]);
+    const { stdout } = await folder.mqb(["plugins", "info", "patient", "--plugin", PROBED_PLUGIN, "--json"]);
     const [plugin] = JSON.parse(stdout);
     expect(Object.keys(plugin.endpoints)).toEqual(["patient"]);
     expect(

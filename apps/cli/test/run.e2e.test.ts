@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type Running, startCli } from "./support/cli.ts";
-import { fileHolds } from "./support/files.ts";
+import { fileContains } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const folder = folderPerTest();
@@ -26,7 +26,7 @@ async function running(flags: readonly string[], test: (run: Running) => Promise
 
 async function arrives(target: string, line: string): Promise<void> {
   appendFileSync(join(folder.path, "in.txt"), `${line}\n`);
-  await fileHolds(join(folder.path, target), line);
+  await fileContains(join(folder.path, target), line);
 }
 
 describe("a changed configuration", () => {
@@ -34,13 +34,13 @@ describe("a changed configuration", () => {
     folder.write("config.yml", configuration(follow("same"), follow("moves", "old"), follow("goes")));
     await running([], async ({ child, stderr }) => {
       await arrives("same.txt", "one");
-      await fileHolds(join(folder.path, "old.txt"), "one");
+      await fileContains(join(folder.path, "old.txt"), "one");
       folder.write("config.yml", configuration(follow("same"), follow("moves", "new"), follow("comes")));
       child.kill("SIGHUP");
       await stderr(/configuration reloaded added=1 changed=1 removed=1 unchanged=1/);
       await arrives("new.txt", "two");
-      await fileHolds(join(folder.path, "comes.txt"), "two");
-      await fileHolds(join(folder.path, "same.txt"), "two");
+      await fileContains(join(folder.path, "comes.txt"), "two");
+      await fileContains(join(folder.path, "same.txt"), "two");
       expect(readFileSync(join(folder.path, "old.txt"), "utf8")).toBe("one\n");
       expect(readFileSync(join(folder.path, "goes.txt"), "utf8")).toBe("one\n");
     });

@@ -29,7 +29,7 @@ const drain = (name: string): string => `${name}:
   input: { file: { path: in.txt, format: raw } }
   output: { file: { path: ${name}.txt, format: raw } }
 `;
-const lasting = (name: string): string => drain(name).replace("  exit_on_empty: true\n", "");
+const continuous = (name: string): string => drain(name).replace("  exit_on_empty: true\n", "");
 
 describe("a configuration", () => {
   it("is read from config.yml, --config or CONFIG_FILE", async () => {
@@ -120,7 +120,7 @@ describe("a run", () => {
   });
 
   it("drains every route with --drain", async () => {
-    write("config.yml", lasting("a"));
+    write("config.yml", continuous("a"));
     expect(await mqb(["run", "--drain"])).toMatchObject({ code: 0 });
     expect(read("a.txt")).toBe("a\nb\n");
   });

@@ -73,17 +73,17 @@ describe.each(SEEDS)("a sequence with its state on disk, killed at points from t
     for (const point of pointsOf(randomFrom(seed))) {
       const reached = phaseOnDisk();
       const running = startCli(["run", "--no-metrics"], { cwd: folder.path });
-      const looking = setInterval(() => {
+      const poller = setInterval(() => {
         if (!isReached(point)) return;
-        clearInterval(looking);
+        clearInterval(poller);
         setTimeout(() => running.child.kill("SIGKILL"), point.afterMs);
       }, 1);
       const { code, stderr } = await running.done;
-      clearInterval(looking);
-      const about = `${JSON.stringify(point)} of seed ${seed}\n${stderr}`;
-      expect(["SIGKILL", 0], about).toContain(code);
+      clearInterval(poller);
+      const description = `${JSON.stringify(point)} of seed ${seed}\n${stderr}`;
+      expect(["SIGKILL", 0], description).toContain(code);
       // The checkpoint is valid and never moves backward.
-      expect(phaseOnDisk(), about).toBeGreaterThanOrEqual(reached);
+      expect(phaseOnDisk(), description).toBeGreaterThanOrEqual(reached);
       if (code === "SIGKILL") killedIn[phaseInOutput()]! += 1;
     }
     expect(
@@ -94,8 +94,8 @@ describe.each(SEEDS)("a sequence with its state on disk, killed at points from t
     expect(await folder.mqb(["run", "--no-metrics"])).toMatchObject({ code: 0 });
 
     const written = readFileSync(path("out.txt"), "utf8").split("\n").slice(0, -1);
-    const wanted = [0, 1, 2].flatMap((phase) => Array.from({ length: ROWS }, (_, n) => row(phase, n)));
-    expect(new Set(written)).toEqual(new Set(wanted));
+    const expectedRows = [0, 1, 2].flatMap((phase) => Array.from({ length: ROWS }, (_, n) => row(phase, n)));
+    expect(new Set(written)).toEqual(new Set(expectedRows));
     const phases = written.map((text) => Number(text[1]));
     expect(phases, "a phase that was left comes again").toEqual([...phases].sort());
     const counts = [0, 1, 2].map((phase) => phases.filter((one) => one === phase).length);

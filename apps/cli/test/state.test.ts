@@ -24,7 +24,7 @@ async function stored(): Promise<void> {
   expect([code, readFileSync(at("out.txt"), "utf8")], stderr).toEqual([0, "a\nb\nc\n"]);
 }
 
-function spoil(): void {
+function corrupt(): void {
   const bytes = readFileSync(at(KEYS));
   bytes[64 + 40 + 20]! ^= 1;
   writeFileSync(at(KEYS), bytes);
@@ -45,7 +45,7 @@ describe("mqb state", () => {
 
   it("detects and repairs damage, and keeps the original", async () => {
     await stored();
-    spoil();
+    corrupt();
     const before = readFileSync(at(KEYS));
     const found = await folder.mqb(["state", "check"]);
     expect([found.code, found.stdout]).toEqual([

@@ -20,7 +20,7 @@ it.each([
     ["check", "-c", "config.yml/absent"],
     /config\.yml\/absent: ENOTDIR: not a directory$/m,
   ],
-  ["a source that is not there", ["copy", "file:absent.txt", "null:", "--drain"], /absent\.txt/],
+  ["a missing source", ["copy", "file:absent.txt", "null:", "--drain"], /absent\.txt/],
   ["a target in a file", ["copy", "file:in.txt", "file:config.yml/absent", "--drain"], /absent/],
   [
     "a configuration to write in a folder that is not there",

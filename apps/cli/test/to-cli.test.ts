@@ -62,7 +62,7 @@ describe("mqb to-cli", () => {
       stdout: "",
       stderr: expect.stringMatching(/NO_COPY.*2 routes[\s\S]*hint: omit --copy/),
     });
-    const wrong = await run(["to-cli", "--config-str", "a: { input: { static: x }, concurency: 1 }"]);
-    expect(wrong).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining("concurency") });
+    const invalid = await run(["to-cli", "--config-str", "a: { input: { static: x }, concurency: 1 }"]);
+    expect(invalid).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining("concurency") });
   });
 });

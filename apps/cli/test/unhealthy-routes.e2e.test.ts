@@ -3,19 +3,19 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { type Running, startCli } from "./support/cli.ts";
-import { fileHolds } from "./support/files.ts";
+import { fileContains } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const folder = folderPerTest();
 
 const fixture = (name: string): string => fileURLToPath(new URL(`fixtures/${name}.mjs`, import.meta.url));
 const PLUGINS = `plugins: [${fixture("unhealthy")}, ${fixture("late")}]\n`;
-const WELL = `  well:
+const HEALTHY_ROUTE = `  well:
     input: { file: { path: in.txt, format: raw, mode: subscribe } }
     output: { file: { path: out.txt, format: raw } }
 `;
 const FAST = "    startup_timeout_ms: 100\n    reconnect_interval_ms: 50\n";
-const configuration = (...routes: string[]): string => `${PLUGINS}routes:\n${WELL}${routes.join("")}`;
+const configuration = (...routes: string[]): string => `${PLUGINS}routes:\n${HEALTHY_ROUTE}${routes.join("")}`;
 
 async function running(
   test: (run: Running, health: () => Promise<string>, metrics: () => Promise<string>) => Promise<void>,
@@ -40,7 +40,7 @@ async function running(
 
 async function wellGoesOn(line: string): Promise<void> {
   appendFileSync(join(folder.path, "in.txt"), `${line}\n`);
-  await fileHolds(join(folder.path, "out.txt"), line);
+  await fileContains(join(folder.path, "out.txt"), line);
 }
 
 it("a failed route appears in health, metrics and status, and the others continue", async () => {
@@ -105,7 +105,7 @@ it("a reloaded route keeps trying an unreachable sink, and can be replaced again
     run.child.kill("SIGHUP");
     await run.stderr(/route orders started/);
     await wellGoesOn("two");
-    await fileHolds(join(folder.path, "b.txt"), "two");
+    await fileContains(join(folder.path, "b.txt"), "two");
     expect(await health()).toBe("OK\n");
   });
 });

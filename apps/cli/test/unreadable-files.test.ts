@@ -25,7 +25,7 @@ describe("a copy of a partly unreadable file fails with the row count and the of
     ["compressed data that is not declared", gzipSync(rows.join("")), "format=raw", 0, /gzip/],
     [
       "gzip that was cut off in its second member",
-      cutMember(),
+      truncatedMember(),
       "format=raw&compression=gzip",
       2000,
       /byte \d+: the gzip data ends/,
@@ -46,7 +46,7 @@ describe("a copy of a partly unreadable file fails with the row count and the of
   });
 });
 
-function cutMember(): Uint8Array {
+function truncatedMember(): Uint8Array {
   const member = gzipSync(rows.join(""));
   return Buffer.concat([member, member.subarray(0, member.length / 2)]);
 }

@@ -28,10 +28,10 @@ describe("recorded cases of mq-bridge", () => {
       try {
         prepareVector(vector, scratch.path);
         const { code, stdout, stderr } = await finish(vector, scratch.path);
-        const wrong = [...compareOutputs(vector, scratch.path), ...compareStdout(vector, stdout)];
-        const same = { code: vector.exit_code, wrong: [] };
-        if (number(vector) in different) expect({ code, wrong }, "the difference is gone").not.toEqual(same);
-        else expect({ code, wrong, stderr: code === same.code ? "" : stderr }).toEqual({ ...same, stderr: "" });
+        const differences = [...compareOutputs(vector, scratch.path), ...compareStdout(vector, stdout)];
+        const same = { code: vector.exit_code, differences: [] };
+        if (number(vector) in different) expect({ code, differences }, "the difference is gone").not.toEqual(same);
+        else expect({ code, differences, stderr: code === same.code ? "" : stderr }).toEqual({ ...same, stderr: "" });
       } finally {
         scratch.remove();
       }

@@ -33,9 +33,9 @@ function kept(): CodeEndpoint & { got: string[] } {
 }
 
 async function run(bridge: ReturnType<typeof open>["bridge"], route: object) {
-  const made = bridge.route("r", { exit_on_empty: true, ...route });
-  await made.start().catch(() => {});
-  return await made.done;
+  const created = bridge.route("r", { exit_on_empty: true, ...route });
+  await created.start().catch(() => {});
+  return await created.done;
 }
 
 describe("a custom endpoint", () => {
@@ -138,12 +138,12 @@ describe("a custom endpoint", () => {
   });
 
   it.each([
-    ["a factory that makes nothing", () => undefined, "MQB_HANDLERS_NO_OBJECT"],
+    ["a factory that returns nothing", () => undefined, "MQB_HANDLERS_NO_OBJECT"],
     ["too many messages", () => ({ receiveBatch: () => new Array(513).fill("x") }), "MQB_HANDLERS_TOO_MANY"],
-    ["a text in the place of a list", () => ({ receiveBatch: () => "abc" }), "MQB_HANDLERS_NO_LIST"],
-    ["bytes in the place of a list", () => ({ receiveBatch: () => Buffer.from("abc") }), "MQB_HANDLERS_NO_LIST"],
-    ["a number in the place of a list", () => ({ receiveBatch: () => 3 }), "MQB_HANDLERS_NO_LIST"],
-    ["what is no message", () => ({ receiveBatch: () => [() => {}] }), "MQB_HANDLERS_NO_MESSAGE"],
+    ["a string instead of a list", () => ({ receiveBatch: () => "abc" }), "MQB_HANDLERS_NO_LIST"],
+    ["bytes instead of a list", () => ({ receiveBatch: () => Buffer.from("abc") }), "MQB_HANDLERS_NO_LIST"],
+    ["a number instead of a list", () => ({ receiveBatch: () => 3 }), "MQB_HANDLERS_NO_LIST"],
+    ["a value that is not a message", () => ({ receiveBatch: () => [() => {}] }), "MQB_HANDLERS_NO_MESSAGE"],
   ])("is rejected for %s", async (_, factory, code) => {
     const { registry, bridge } = open();
     registry.registerEndpoint("shelf", factory as never);

@@ -3,7 +3,7 @@ import { testMiddleware } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import { toMiddlewareDefinition } from "../src/registry/middleware.ts";
 
-const wanted = (messages: readonly Message[]) =>
+const selectMessages = (messages: readonly Message[]) =>
   messages.map((message) => (message.text().startsWith("unwanted") ? null : message));
 
 testMiddleware(
@@ -12,7 +12,9 @@ testMiddleware(
     plugin: definePlugin({
       name: "code",
       apiVersion: 1,
-      middlewares: { mine: toMiddlewareDefinition("mine", () => ({ onReceive: wanted, onSend: wanted })) },
+      middlewares: {
+        mine: toMiddlewareDefinition("mine", () => ({ onReceive: selectMessages, onSend: selectMessages })),
+      },
     }),
     middleware: "mine",
     config: "anything",

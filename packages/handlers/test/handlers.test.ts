@@ -21,22 +21,22 @@ async function failure(run: () => unknown): Promise<unknown> {
 
 describe("a command", () => {
   it.each([
-    ["a text", "answer", "answer"],
+    ["a string", "answer", "answer"],
     ["bytes", Buffer.from([1, 2]), "\x01\x02"],
     ["an object", { total: 3 }, '{"total":3}'],
     ["a list", [1, 2], "[1,2]"],
     ["a number", 7, "7"],
     ["false", false, "false"],
-  ])("publishes %s with the input's id and metadata", async (_, given, payload) => {
-    const made = (await command(() => given)(received)) as Message;
-    expect(made.text()).toBe(payload);
-    expect(made.id).toBe(received.id);
-    expect([...made.metadata]).toEqual([["trace", "t"]]);
+  ])("publishes %s with the input's id and metadata", async (_, returned, payload) => {
+    const published = (await command(() => returned)(received)) as Message;
+    expect(published.text()).toBe(payload);
+    expect(published.id).toBe(received.id);
+    expect([...published.metadata]).toEqual([["trace", "t"]]);
   });
 
   it("publishes a message as it is, and nothing when it returns nothing", async () => {
-    const answer = new Message("x");
-    expect(await command(() => answer)(received)).toBe(answer);
+    const reply = new Message("x");
+    expect(await command(() => reply)(received)).toBe(reply);
     for (const nothing of [undefined, null]) expect(await command(() => nothing)(received)).toBeUndefined();
     expect(await command(async () => {})(received)).toBeUndefined();
   });
@@ -48,10 +48,10 @@ describe("a command", () => {
   });
 
   it("fails permanently if its result cannot be converted to a message", async () => {
-    const circle: Record<string, unknown> = {};
-    circle["self"] = circle;
-    for (const wrong of [() => {}, circle]) {
-      const error = await failure(() => command(() => wrong)(received));
+    const circular: Record<string, unknown> = {};
+    circular["self"] = circular;
+    for (const invalid of [() => {}, circular]) {
+      const error = await failure(() => command(() => invalid)(received));
       expect(codeOf(error)).toBe("MQB_HANDLERS_NO_MESSAGE");
       expect(kindOf(error, "retryable")).toBe("permanent");
     }
@@ -122,9 +122,9 @@ describe("a handler with a schema", () => {
       order: command(order, ({ id }) => jsonMessage({ done: id }, { kind: "done" })),
       ping: event(() => {}),
     });
-    const made = (await handle(jsonMessage({ id: 4, items: [] }, { kind: "order" }))) as Message;
-    expect(made.text()).toBe('{"done":4}');
-    expect(made.metadata.get("kind")).toBe("done");
+    const published = (await handle(jsonMessage({ id: 4, items: [] }, { kind: "order" }))) as Message;
+    expect(published.text()).toBe('{"done":4}');
+    expect(published.metadata.get("kind")).toBe("done");
     expect(await handle(jsonMessage({}, { kind: "ping" }))).toBeUndefined();
     expect(codeOf(await failure(() => handle(jsonMessage({}, { kind: "other" }))))).toBe("MQB_HANDLERS_UNKNOWN_KIND");
   });
@@ -134,11 +134,11 @@ describe("a handler with a schema", () => {
     command(order, (value) => value.total);
     // @ts-expect-error a schema is needed
     expect(() => command({}, () => undefined)).toThrow(TypeError);
-    // @ts-expect-error what is no function handles nothing
+    // @ts-expect-error the handler must be a function
     expect(() => event(order, "x")).toThrow(TypeError);
     // @ts-expect-error a function is needed
     expect(() => event()).toThrow(TypeError);
-    // @ts-expect-error a bigint is no message
+    // @ts-expect-error a bigint is not a message
     command(() => 1n);
   });
 });

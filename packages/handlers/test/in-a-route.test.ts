@@ -4,7 +4,7 @@ import * as z from "zod";
 import { command, event, handlerByKind, jsonMessage } from "../src/index.ts";
 import { contents, through } from "./setup.ts";
 
-it("a command publishes, an event acknowledges, and what does not fit is dropped and counted", async () => {
+it("a command publishes, an event acknowledges, and invalid messages are dropped and counted", async () => {
   const seen: number[] = [];
   const handler = handlerByKind({
     double: command(z.object({ n: z.number() }), ({ n }) => ({ n: 2 * n })),
@@ -40,11 +40,11 @@ it("dead-letters the original of an invalid message and of one whose handler kee
   expect(out.map((message) => message.text())).toEqual(['{"paid":1}', '{"paid":3}']);
   expect(calls).toEqual([1, 2, 2, 2, 3]);
   expect(result.accounting).toMatchObject({ deadLettered: 2, dropped: 0 });
-  const letters = await contents(bridge, deadLetter);
-  expect(letters.map(({ id, payload }) => [id, payload])).toEqual(
+  const deadLetters = await contents(bridge, deadLetter);
+  expect(deadLetters.map(({ id, payload }) => [id, payload])).toEqual(
     sent.slice(1, 3).map(({ id, payload }) => [id, payload]),
   );
-  expect(letters[1]!.metadata.get("mq_bridge.dlq.error")).toContain("always fails");
+  expect(deadLetters[1]!.metadata.get("mq_bridge.dlq.error")).toContain("always fails");
 });
 
 it("passes large integers through a typed command unchanged", async () => {

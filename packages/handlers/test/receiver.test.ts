@@ -6,7 +6,7 @@ import { bridgeOf } from "./setup.ts";
 
 const INPUT = { memory: { topic: "t", enable_nack: true } };
 
-async function filled(...texts: string[]) {
+async function receiverWith(...texts: string[]) {
   const bridge = bridgeOf();
   const sender = await openSender(bridge, { memory: { topic: "t" } });
   for (const text of texts) await sender.send(text);
@@ -15,7 +15,7 @@ async function filled(...texts: string[]) {
 
 describe("a receiver", () => {
   it("returns batches that can be acked, nacked or settled per message", async () => {
-    const { bridge } = await filled("a", "b", "c");
+    const { bridge } = await receiverWith("a", "b", "c");
     await using receiver = await openReceiver(bridge, INPUT);
     const first = await receiver.receive({ max: 1 });
     expect(first.messages.map((message) => message.text())).toEqual(["a"]);
@@ -31,7 +31,7 @@ describe("a receiver", () => {
   });
 
   it("times out without leaking a timer", async () => {
-    const { bridge, sender } = await filled();
+    const { bridge, sender } = await receiverWith();
     const clock = new FakeClock();
     await using receiver = await openReceiver(bridge, INPUT, { clock });
     const late = receiver.receive({ timeoutMs: 1000 });
@@ -39,14 +39,14 @@ describe("a receiver", () => {
     expect(await isPending(late)).toBe(true);
     await clock.advance(1);
     expect((await within(late, "the end of the wait")).length).toBe(0);
-    const soon = receiver.receive({ timeoutMs: 1000 });
+    const pendingReceive = receiver.receive({ timeoutMs: 1000 });
     await sender.send("x");
-    expect((await soon).length).toBe(1);
+    expect((await pendingReceive).length).toBe(1);
     expect(clock.pending).toBe(0);
   });
 
   it("stops waiting when its signal aborts and when it is closed", async () => {
-    const { bridge } = await filled();
+    const { bridge } = await receiverWith();
     const receiver = await openReceiver(bridge, INPUT);
     const stop = new AbortController();
     const stopped = receiver.receive({ signal: stop.signal });
@@ -62,7 +62,7 @@ describe("a receiver", () => {
 
 describe("a loop over messages", () => {
   it("acknowledges each message when the next is requested, and ends when idle", async () => {
-    const { bridge } = await filled("a", "b", "c");
+    const { bridge } = await receiverWith("a", "b", "c");
     await using receiver = await openReceiver(bridge, INPUT);
     const texts: string[] = [];
     for await (const message of receiver.messages({ max: 2, idleMs: 0 })) {
@@ -74,7 +74,7 @@ describe("a loop over messages", () => {
   });
 
   it.each(["a break", "a throw"])("nacks the current and remaining messages on %s", async (how) => {
-    const { bridge } = await filled("a", "b", "c");
+    const { bridge } = await receiverWith("a", "b", "c");
     await using receiver = await openReceiver(bridge, INPUT);
     const loop = async (): Promise<void> => {
       for await (const message of receiver) {
@@ -90,7 +90,7 @@ describe("a loop over messages", () => {
   });
 
   it("ends with its signal", async () => {
-    const { bridge } = await filled("a");
+    const { bridge } = await receiverWith("a");
     await using receiver = await openReceiver(bridge, INPUT);
     const stop = new AbortController();
     const texts: string[] = [];
@@ -164,10 +164,10 @@ describe("a source that rejects on abort", () => {
       INPUT,
     );
     await expect(failing.receive({ signal: AbortSignal.abort() })).rejects.toBe(cut);
-    const unasked = abortError();
-    const { bridge } = source(unasked);
+    const unexpected = abortError();
+    const { bridge } = source(unexpected);
     const receiver = await openReceiver(bridge, INPUT);
-    await expect(receiver.receive({ signal: new AbortController().signal })).rejects.toBe(unasked);
+    await expect(receiver.receive({ signal: new AbortController().signal })).rejects.toBe(unexpected);
   });
 });
 

@@ -35,10 +35,10 @@ it("returns the reply to a request", async () => {
   const bridge = bridgeOf();
   await using sender = await openSender(bridge, { memory: { topic: "t", request_reply: true } });
   await using receiver = await openReceiver(bridge, TOPIC);
-  const answer = sender.request("question");
+  const pendingReply = sender.request("question");
   const batch = await receiver.receive();
   await batch.commit([reply(new Message(`answer to ${batch.messages[0]!.text()}`))]);
-  expect((await answer).text()).toBe("answer to question");
+  expect((await pendingReply).text()).toBe("answer to question");
 
   const none = sender.request("question");
   await (await receiver.receive()).ack();

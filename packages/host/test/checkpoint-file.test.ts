@@ -8,9 +8,9 @@ describe("the remains of a checkpoint file after a crash", () => {
     ["nothing", ""],
     ["zeros", "\0\0\0\0"],
     ["whitespace", " \r\n\t"],
-    ["a long row of zeros", "\0".repeat(1_000_000)],
-    ["an empty document with zeros behind it", "{}\0\0\0"],
-    ["a whole one with zeros behind it", `${DOCUMENT}\0\0`],
+    ["a long run of zeros", "\0".repeat(1_000_000)],
+    ["an empty document with trailing zeros", "{}\0\0\0"],
+    ["a complete one with trailing zeros", `${DOCUMENT}\0\0`],
     ["one with zeros in it", DOCUMENT.replace("int", "\0\0\0")],
   ])("can be %s", (_, text) => {
     expect(describeForeignContent(text)).toBeUndefined();
@@ -47,20 +47,20 @@ describe("the complete entries of a damaged file", () => {
 describe("foreign content", () => {
   it.each([
     ["lines of JSON", '{"id":1}\n{"id":2}\n', "lines"],
-    ["lines of JSON, the last one cut off", '{"id":1}\n{"id', "lines"],
+    ["lines of JSON, the last one truncated", '{"id":1}\n{"id', "lines"],
     ["lines of empty documents", "{}\n{}\n", "lines"],
-    ["lines of JSON with zeros behind them", '{"id":1}\n{"id":2}\n\0\0', "lines"],
+    ["lines of JSON with trailing zeros", '{"id":1}\n{"id":2}\n\0\0', "lines"],
     ["numbers", "1\n2\n", "lines"],
     ["one line of JSON", '{"id":1}\n', "valid JSON"],
-    ["one line of JSON that is cut off", '{"id":1,"na', "unrecognized"],
+    ["one line of JSON that is truncated", '{"id":1,"na', "unrecognized"],
     ["a document of another shape", '{\n  "name": 7\n}\n', "valid JSON"],
     ["a list", "[1]", "valid JSON"],
-    ["a text", '"x"', "valid JSON"],
+    ["plain text", '"x"', "valid JSON"],
     ["several documents with indentation", '{\n  "a": 1\n}\n{\n  "a": 2\n}\n', "several"],
-    ["a document with deeper indentation that is cut off", '{\n    "a": 1,', "unrecognized"],
+    ["a document with deeper indentation that is truncated", '{\n    "a": 1,', "unrecognized"],
     ["a table", "a,b\n", "unrecognized"],
-    ["bytes behind zeros", "\0\0\0\x01ab", "unrecognized"],
-    ["a document behind zeros", `\0\0${DOCUMENT}`, "unrecognized"],
+    ["bytes after zeros", "\0\0\0\x01ab", "unrecognized"],
+    ["a document after zeros", `\0\0${DOCUMENT}`, "unrecognized"],
   ])("%s", (_, text, what) => {
     expect(describeForeignContent(text)).toContain(what);
   });

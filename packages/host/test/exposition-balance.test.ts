@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 import { exposition } from "../src/metrics/exposition.ts";
 
 const busy = new MqbError("MQB_TEST_BUSY", "retryable", "busy");
-const refused = new MqbError("MQB_TEST_REFUSED", "permanent", "refused");
+const rejectionError = new MqbError("MQB_TEST_REFUSED", "permanent", "refused");
 const USERS = 2_000;
 const BATCH = 100;
 
@@ -39,7 +39,7 @@ it("received equals settled plus in flight at every scrape, and message content 
   sink.failWhen(({ payload, metadata }, index) => {
     if (index === 0) scraping.push(scrape());
     const n = Number(Buffer.from(payload).toString().replace(/\D/g, ""));
-    if (n % 100 < 5) return refused;
+    if (n % 100 < 5) return rejectionError;
     return n % 100 > 97 && !metadata.has("mq_bridge.retry.attempt") ? busy : undefined;
   });
   const route = bridge.route("r", {

@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 import { exposition } from "../src/metrics/exposition.ts";
 
 const busy = new MqbError("MQB_TEST_BUSY", "retryable", "busy");
-const refused = new MqbError("MQB_TEST_REFUSED", "permanent", "refused");
+const rejectionError = new MqbError("MQB_TEST_REFUSED", "permanent", "refused");
 
 /** Message 2 succeeds on its second attempt, and message 3 is dead-lettered. */
 function orders() {
@@ -16,7 +16,7 @@ function orders() {
   sink.failWhen((message) => {
     const again = message.metadata.has("mq_bridge.retry.attempt");
     if (message.text() === "message 2" && !again) return busy;
-    return message.text() === "message 3" ? refused : undefined;
+    return message.text() === "message 3" ? rejectionError : undefined;
   });
   return { source: new ScriptedConsumer(), sink, letters: new CollectingPublisher() };
 }
@@ -24,7 +24,7 @@ function orders() {
 /** The first message is rejected and dropped. */
 function plain() {
   const sink = new CollectingPublisher();
-  sink.failAt([0], refused);
+  sink.failAt([0], rejectionError);
   return { source: new ScriptedConsumer().push(messageBatch(2)).pushEnd(), sink };
 }
 

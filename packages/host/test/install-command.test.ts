@@ -40,23 +40,23 @@ describe("the install command", () => {
 });
 
 describe("a message", () => {
-  const shown = (text: string): string => withInstallCommands(text, {}, ROOT);
+  const render = (text: string): string => withInstallCommands(text, {}, ROOT);
 
   it("gets the command after each package to install", () => {
-    expect(shown("unknown; install @mqb/kafka")).toBe("unknown; install @mqb/kafka: `npm i @mqb/kafka`");
-    expect(shown("install lz4-napi, or use another codec")).toBe(
+    expect(render("unknown; install @mqb/kafka")).toBe("unknown; install @mqb/kafka: `npm i @mqb/kafka`");
+    expect(render("install lz4-napi, or use another codec")).toBe(
       "install lz4-napi: `npm i lz4-napi`, or use another codec",
     );
   });
 
   it("gets one command if there are alternative packages", () => {
-    expect(shown("install @mqb/postgres or @mqb/mysql")).toBe(
+    expect(render("install @mqb/postgres or @mqb/mysql")).toBe(
       "install @mqb/postgres or @mqb/mysql, e.g. `npm i @mqb/postgres`",
     );
   });
 
   it("is unchanged if it names no package", () => {
     const text = "install a version of it that is compatible with this mqb, or update mqb; install it well-known";
-    expect(shown(text)).toBe(text);
+    expect(render(text)).toBe(text);
   });
 });

@@ -8,7 +8,7 @@ import { scratchFolder } from "./support.ts";
 
 const ended = (): number => spawnSync("true").pid;
 
-function living(): number {
+function spawnProcess(): number {
   const child = spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });
   onTestFinished(() => void child.stdin.end());
   return child.pid!;
@@ -16,7 +16,7 @@ function living(): number {
 
 describe("the process of a record", () => {
   it("has not exited while it runs", () => {
-    expect(hasExited({ pid: living(), started_at_ms: Date.now() })).toBe(false);
+    expect(hasExited({ pid: spawnProcess(), started_at_ms: Date.now() })).toBe(false);
     expect(hasExited({ pid: process.pid, started_at_ms: 0 })).toBe(false);
   });
 
@@ -25,7 +25,7 @@ describe("the process of a record", () => {
   });
 
   it.runIf(process.platform === "linux")("has exited if a newer process has its pid", () => {
-    expect(hasExited({ pid: living(), started_at_ms: Date.now() - 60_000 })).toBe(true);
+    expect(hasExited({ pid: spawnProcess(), started_at_ms: Date.now() - 60_000 })).toBe(true);
   });
 });
 

@@ -173,6 +173,6 @@ export function parseTypedPosition(text: string, id: string): TypedPosition {
   if (type === "str") return { type, value };
   if ((type === "int" || type === "uint") && /^-?\d{1,78}$/.test(value))
     return { type, value: BigInt(value).toString() };
-  const shown = text.length > 40 ? `${text.slice(0, 40)}…` : text;
-  throw checkpointErrors.INVALID({ id, reason: `"${shown}" is not a position such as int:5 or str:abc` });
+  const excerpt = text.length > 40 ? `${text.slice(0, 40)}…` : text;
+  throw checkpointErrors.INVALID({ id, reason: `"${excerpt}" is not a position such as int:5 or str:abc` });
 }

@@ -1,12 +1,12 @@
 /** Ten buckets per power of two keep quantiles within 4 % of the true value. */
 const PER_OCTAVE = 10;
-const LOWEST = 1e-9;
+const MIN_SECONDS = 1e-9;
 const OCTAVES = 44;
 
-/** Counts durations in seconds, from a nanosecond to hours, in a fixed amount of memory. */
+/** A fixed-size histogram of durations in seconds, from a nanosecond to hours. */
 export class Durations {
   count = 0;
-  /** Of all durations, in seconds. */
+  /** The sum of all observations, in seconds. */
   sum = 0;
   private readonly buckets = new Float64Array(PER_OCTAVE * OCTAVES + 1);
 
@@ -16,24 +16,24 @@ export class Durations {
     this.buckets[bucketOf(seconds)]!++;
   }
 
-  /** The duration that this share of all durations does not exceed, 0 when there are none. */
-  quantile(share: number): number {
-    const rank = Math.max(1, Math.ceil(share * this.count));
+  /** Returns the quantile for a fraction from 0 to 1, or 0 if there are no observations. */
+  quantile(fraction: number): number {
+    const rank = Math.max(1, Math.ceil(fraction * this.count));
     let below = 0;
     for (let i = 0; i < this.buckets.length; i++) {
       below += this.buckets[i]!;
-      if (below >= rank) return middleOf(i);
+      if (below >= rank) return midpointOf(i);
     }
     return 0;
   }
 }
 
 function bucketOf(seconds: number): number {
-  if (!(seconds > LOWEST)) return 0;
-  return Math.min(PER_OCTAVE * OCTAVES, Math.ceil(Math.log2(seconds / LOWEST) * PER_OCTAVE));
+  if (!(seconds > MIN_SECONDS)) return 0;
+  return Math.min(PER_OCTAVE * OCTAVES, Math.ceil(Math.log2(seconds / MIN_SECONDS) * PER_OCTAVE));
 }
 
-/** The geometric middle of a bucket, in as many digits as mean something: powers differ in the last ones between engines. */
-function middleOf(bucket: number): number {
-  return Number((bucket === 0 ? LOWEST : LOWEST * 2 ** ((bucket - 0.5) / PER_OCTAVE)).toPrecision(6));
+/** The geometric midpoint of a bucket, rounded because the last digits of powers differ between JavaScript engines. */
+function midpointOf(bucket: number): number {
+  return Number((bucket === 0 ? MIN_SECONDS : MIN_SECONDS * 2 ** ((bucket - 0.5) / PER_OCTAVE)).toPrecision(6));
 }

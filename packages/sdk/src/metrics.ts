@@ -6,24 +6,24 @@ export const METRICS = "mqb metrics";
 
 const KINDS: readonly ErrorKind[] = ["retryable", "permanent", "connection", "config", "end"];
 
-/** What one side of a route has counted. */
+/** The counters of a route's input or output. */
 export class SideMetrics {
   readonly route: string;
-  /** The side; a label named `endpoint`, as mq-bridge has it. */
+  /** The side. The label is named `endpoint`, as in mq-bridge. */
   readonly endpoint: Side;
   /** `queue_messages_processed_total`: messages handled without error. */
   processed = 0;
-  /** The bytes of their payloads. */
+  /** The payload bytes of the processed messages. */
   bytes = 0;
-  /** `queue_message_processing_duration_seconds`: one observation per batch, its seconds divided by its messages. */
+  /** `queue_message_processing_duration_seconds`: one observation per batch, divided by its number of messages. */
   readonly durations = new Durations();
-  /** By the kind of the error. Of an output: messages that it did not take; of an input: reads and commits that failed. */
+  /** By error kind. Output: failed messages. Input: failed reads and commits. */
   readonly failures = new Map<ErrorKind, number>(KINDS.map((kind) => [kind, 0]));
-  /** Of an output: messages that it was given and has not answered for. Of an input: those received and not committed. */
+  /** Output: messages that are sent and not confirmed. Input: messages that are received and not committed. */
   inFlight = 0;
-  /** Of an input: seconds from receipt to commit, one observation per batch. */
+  /** Input: seconds from receipt to commit, one observation per batch. */
   readonly commits = new Durations();
-  /** Of an input: when what is not committed was received, on the monotonic clock; the oldest first. */
+  /** Input: the uncommitted batches with their monotonic receive times, oldest first. */
   private readonly open = new Set<{ readonly at: number }>();
 
   constructor(route: string, endpoint: Side) {
@@ -31,7 +31,7 @@ export class SideMetrics {
     this.endpoint = endpoint;
   }
 
-  /** One batch was handled. `ms`: how long it took. `size`: its messages, `handled`: those without an error. */
+  /** Records a batch of `size` messages that took `ms`, of which `handled` succeeded. */
   count(handled: number, size: number, bytes: number, ms: number): void {
     if (handled === 0) return;
     this.processed += handled;
@@ -43,7 +43,7 @@ export class SideMetrics {
     this.failures.set(kind, this.failures.get(kind)! + count);
   }
 
-  /** A batch waits for its commit from now on; the function says that it waits no longer. */
+  /** Tracks an uncommitted batch. Call the returned function when it is committed. */
   begin(size: number, now: number): () => void {
     const since = { at: now };
     this.open.add(since);
@@ -53,25 +53,27 @@ export class SideMetrics {
     };
   }
 
-  /** Whatever waits for its commit is the source's again. */
-  giveUp(): void {
+  /** Stops tracking the uncommitted batches, which the source will redeliver. */
+  abandonUncommitted(): void {
     this.open.clear();
     this.inFlight = 0;
   }
 
-  /** Milliseconds for which the oldest batch has waited for its commit, 0 when none does. */
+  /** The age of the oldest uncommitted batch in milliseconds, or 0 if there is none. */
   oldest(now: number): number {
     for (const { at } of this.open) return now - at;
     return 0;
   }
 }
 
-/** What the middlewares of a bridge count; read by whoever exports it. Its size follows the routes, never the data. */
+/** The counters of a bridge's middlewares, read by the exporter. Its size depends on the routes, never on the data. */
 export class MetricsRegistry {
   private readonly sides = new Map<string, SideMetrics>();
   private readonly retried = new Map<string, number>();
 
-  /** The counters of one side, made when first asked for; kept across reconnects and restarts of the route. */
+  /**
+   * Returns the counters of one side, creating them on first use. They survive reconnects and restarts of the route.
+   */
   of(route: string, endpoint: Side): SideMetrics {
     const key = `${endpoint} ${route}`;
     let side = this.sides.get(key);
@@ -87,12 +89,12 @@ export class MetricsRegistry {
     return [...this.sides.values()];
   }
 
-  /** Messages of a route are sent again by its `retry` middlewares. */
+  /** Counts messages that a route's `retry` middlewares resend. */
   retry(route: string, count: number): void {
     this.retried.set(route, this.retries(route) + count);
   }
 
-  /** How many messages were sent again; one that was sent three times counts twice. */
+  /** The number of resends. A message that was sent three times counts twice. */
   retries(route: string): number {
     return this.retried.get(route) ?? 0;
   }

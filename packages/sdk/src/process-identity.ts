@@ -31,7 +31,7 @@ export async function hasExited({ pid, host, started, pidNamespace }: ProcessIde
     return (error as NodeJS.ErrnoException).code === "ESRCH";
   }
   const now = await startOf(pid);
-  if (now === GONE) return true;
+  if (now === EXITED) return true;
   return started !== undefined && now !== undefined && now !== started;
 }
 
@@ -39,7 +39,7 @@ function ownPidNamespace(): Promise<string | undefined> {
   return readlink("/proc/self/ns/pid").catch(() => undefined);
 }
 
-const GONE = "gone";
+const EXITED = "gone";
 
 /** Start time in clock ticks, or undefined without procfs. */
 async function startOf(pid: number): Promise<string | undefined> {
@@ -48,7 +48,7 @@ async function startOf(pid: number): Promise<string | undefined> {
     // Field 2 is a parenthesized name that may contain spaces; field 22 is the start time.
     const rest = fields.slice(fields.lastIndexOf(")") + 2).split(" ");
     // A zombie persists in a container whose init process does not reap children.
-    return rest[0] === "Z" || rest[0] === "X" ? GONE : rest[19];
+    return rest[0] === "Z" || rest[0] === "X" ? EXITED : rest[19];
   } catch {
     return undefined;
   }

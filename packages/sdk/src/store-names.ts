@@ -1,5 +1,5 @@
 const MASK = (1n << 64n) - 1n;
-const LONGEST = 63;
+const MAX_IDENTIFIER_LENGTH = 63;
 
 /** Returns mq-bridge's default table or collection for the checkpoints of a source. */
 export function cursorTable(source: string): string {
@@ -9,12 +9,12 @@ export function cursorTable(source: string): string {
 
 /** Shortens a name to 63 characters, with a hash of `source` as its suffix. */
 export function fitIdentifier(name: string, source = name): string {
-  return name.length <= LONGEST ? name : withHash(name, source);
+  return name.length <= MAX_IDENTIFIER_LENGTH ? name : withHash(name, source);
 }
 
 function withHash(name: string, source: string): string {
   const hash = fnv64(source);
-  return `${name.slice(0, LONGEST - hash.length - 1)}_${hash}`;
+  return `${name.slice(0, MAX_IDENTIFIER_LENGTH - hash.length - 1)}_${hash}`;
 }
 
 function sanitized(source: string): string {

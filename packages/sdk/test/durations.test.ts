@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { Durations } from "../src/durations.ts";
 
-it("gives quantiles that are near the true ones, from nanoseconds to hours", () => {
+it("approximates quantiles from nanoseconds to hours", () => {
   for (const unit of [1e-8, 1e-5, 1e-3, 1, 10]) {
     const durations = new Durations();
     for (let i = 1; i <= 1_000; i++) durations.observe(i * unit);
@@ -14,7 +14,7 @@ it("gives quantiles that are near the true ones, from nanoseconds to hours", () 
   }
 });
 
-it("takes anything, and has an answer when it has seen nothing", () => {
+it("accepts any value, and returns 0 without observations", () => {
   const durations = new Durations();
   expect(durations.quantile(0.5)).toBe(0);
   for (const odd of [0, -1, 1e-12, 1e12, Number.NaN]) durations.observe(odd);

@@ -47,7 +47,7 @@ it("keeps the order per destination across concurrent sends", async () => {
   expect(Object.fromEntries(written)).toEqual({ a: [0, 2, 1], b: [1], c: [3, 0] });
 });
 
-it("blames only an invalid name on the message", async () => {
+it("fails a message permanently only for an invalid name", async () => {
   const outcomes = await setUp().publisher.send(batch("bad", null, "down", "a", "missing"), never);
   const kinds = ["permanent", "permanent", "connection", undefined, "connection"];
   expect(outcomes).toMatchObject(kinds.map((kind) => (kind ? { error: { kind } } : { type: "accepted" })));

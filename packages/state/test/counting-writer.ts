@@ -1,4 +1,4 @@
-// Run as a process of its own: counts up in a file store as fast as it can, and prints each number once it is written.
+// A child process that increments a counter in a file store, and prints each value after it is written.
 import { systemClock } from "@mqb/core/plugin";
 import { openFile } from "../src/file/store.ts";
 

@@ -9,7 +9,7 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
-/** Writes down which paths are synced and what is renamed, in order. */
+/** Records the sync and rename calls in order. */
 function watchCalls(failing?: string): string[] {
   const calls: string[] = [];
   const { open, rename } = fsPromises;
@@ -37,7 +37,7 @@ const write = async (dir: TempDir) => {
   return store.putMany([{ key: "a", value: Buffer.from("1") }]);
 };
 
-it.skipIf(process.platform === "win32")("a write is on the disk: file, then its name, then its folder", async () => {
+it.skipIf(process.platform === "win32")("a write syncs the file, renames it and then syncs the directory", async () => {
   await using dir = await TempDir.create();
   const calls = watchCalls();
   await write(dir);

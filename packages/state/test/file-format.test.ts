@@ -15,7 +15,7 @@ const text = (key: string, value: string) => ({ key, value: Buffer.from(value) }
 const CHECKPOINT =
   '{\n  "t:c1": "{\\"mqb_checkpoint\\":1,\\"source\\":\\"sqlx:t:id\\",\\"value\\":\\"int:5\\",\\"updated_at_ms\\":1796002405747}"\n}';
 
-it("writes texts as mq-bridge does", async () => {
+it("writes strings in the format of mq-bridge", async () => {
   await using dir = await TempDir.create();
   const store = await open(`file://${dir.file("cp.json")}`);
   await store.putMany([
@@ -26,7 +26,7 @@ it("writes texts as mq-bridge does", async () => {
   expect(await dir.read("cp.json")).toBe("{}");
 });
 
-it("reads what mq-bridge has written, and keeps it when it writes beside it", async () => {
+it("reads the entries of mq-bridge and preserves them when it adds others", async () => {
   await using dir = await TempDir.create();
   await dir.write("cp.json", CHECKPOINT);
   const store = await open(dir.file("cp.json"));
@@ -36,7 +36,7 @@ it("reads what mq-bridge has written, and keeps it when it writes beside it", as
   expect(await dir.read("cp.json")).toBe(CHECKPOINT.replace("\n}", ',\n  "sequence:s1": "1 file,file"\n}'));
 });
 
-it("keeps the plain form of a text that is written again unchanged", async () => {
+it("keeps the plain form of a string that is rewritten unchanged", async () => {
   await using dir = await TempDir.create();
   const store = await open(dir.file("cp.json"));
   const versions = new Set<string>();
@@ -52,7 +52,7 @@ it("keeps the plain form of a text that is written again unchanged", async () =>
   expect(await dir.read("cp.json")).toBe("{}");
 });
 
-it("takes keys that look like its own", async () => {
+it("accepts keys that resemble its reserved key", async () => {
   await using dir = await TempDir.create();
   const store = await open(dir.file("cp.json"));
   const keys = ["mqb:revisions", "mqb:revisions/x", "mqb:revisions/"];
@@ -70,7 +70,7 @@ it.each([
   ['{"a": 1}', /"a" is neither a string nor/],
   ['{"a": {"value": "1"}}', /"a" is neither/],
   ['{"a": "1", "mqb:revisions": "what?"}', /mqb:revisions/],
-])("refuses the file %j by name and leaves it as it is", async (content, reason) => {
+])("rejects the file %j with its path and does not modify it", async (content, reason) => {
   await using dir = await TempDir.create();
   const path = await dir.write("cp.json", content);
   await expect(open(path)).rejects.toMatchObject({ code: "MQB_STATE_CORRUPT", kind: "config" });
@@ -114,7 +114,7 @@ it.each(["file:", "file:///", "file:///a/", "file://host/a.json", "file://a.json
   },
 );
 
-it("makes missing folders only when it writes", async () => {
+it("creates missing directories only on a write", async () => {
   await using dir = await TempDir.create();
   const store = await open(dir.file("x", "y", "cp.json"));
   await expect(lstat(dir.file("x"))).rejects.toThrow();

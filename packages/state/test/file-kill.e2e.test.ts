@@ -10,8 +10,8 @@ const ROUNDS = process.env["MQB_TEST_NIGHTLY"] ? 16 : 4;
 const writer = (path: string, name: string) =>
   runProcess({ args: ["--conditions=@mqb/source", "--import", "tsx", WRITER, path, name], cwd: WORKSPACE });
 
-/** The last number that a writer has said to be written. */
-const said = (stdout: string): number => Number(/(\d+)\n$/.exec(stdout)?.[1] ?? 0);
+/** The last number that a writer reported as written. */
+const lastReported = (stdout: string): number => Number(/(\d+)\n$/.exec(stdout)?.[1] ?? 0);
 
 async function stored(path: string, name: string): Promise<{ number: number; fillers: Set<string> }> {
   const store = await openFile(path, systemClock);
@@ -21,7 +21,7 @@ async function stored(path: string, name: string): Promise<{ number: number; fil
   return { number: Number(number), fillers: new Set(fillers) };
 }
 
-it("keeps every write that has resolved, whole, when its process is killed at any moment", async () => {
+it("keeps every completed write intact when its process is killed", async () => {
   await using dir = await TempDir.create();
   const path = dir.file("state.json");
   for (let round = 0; round < ROUNDS; round++) {
@@ -29,13 +29,13 @@ it("keeps every write that has resolved, whole, when its process is killed at an
     await child.line(/^\d+$/);
     await child.killAtRandom(200);
     const { number, fillers } = await stored(path, "one");
-    expect(number).toBeGreaterThanOrEqual(said(child.stdout));
-    expect(number).toBeLessThanOrEqual(said(child.stdout) + 1);
+    expect(number).toBeGreaterThanOrEqual(lastReported(child.stdout));
+    expect(number).toBeLessThanOrEqual(lastReported(child.stdout) + 1);
     expect(fillers).toEqual(new Set([`${number} `.repeat(50)]));
   }
 });
 
-it("lets two processes share a file, and the one goes on when the other is killed", async () => {
+it("lets two processes share a file, and one continues when the other is killed", async () => {
   await using dir = await TempDir.create();
   const path = dir.file("state.json");
   await using survivor = writer(path, "survivor");
@@ -44,10 +44,10 @@ it("lets two processes share a file, and the one goes on when the other is kille
     await using child = writer(path, "killed");
     await child.line(/^\d+$/);
     await child.killAtRandom(200);
-    // A lock that the killed one may have held is taken over.
-    await survivor.line(new RegExp(`^${said(survivor.stdout) + 2}$`));
-    expect((await stored(path, "killed")).number).toBeGreaterThanOrEqual(said(child.stdout));
+    // The survivor takes over a lock that the killed process may have held.
+    await survivor.line(new RegExp(`^${lastReported(survivor.stdout) + 2}$`));
+    expect((await stored(path, "killed")).number).toBeGreaterThanOrEqual(lastReported(child.stdout));
   }
   await survivor.kill();
-  expect((await stored(path, "survivor")).number).toBeGreaterThanOrEqual(said(survivor.stdout));
+  expect((await stored(path, "survivor")).number).toBeGreaterThanOrEqual(lastReported(survivor.stdout));
 });

@@ -34,7 +34,7 @@ it("sees what another handle has written, and loses none of it", async () => {
   expect(JSON.parse(await dir.read("s.json"))).toEqual({ a: "1", b: "2", c: "3" });
 });
 
-it("leaves nothing beside the file", async () => {
+it("leaves no temporary files", async () => {
   await using dir = await TempDir.create();
   const store = await open(dir.file("s.json"));
   await Promise.all([store.putMany([text("a", "1")]), store.deleteMany(["b"]), store.putMany([text("c", "1")])]);
@@ -42,7 +42,7 @@ it("leaves nothing beside the file", async () => {
   expect(await readdir(dir.path)).toEqual(["s.json"]);
 });
 
-it("removes what killed writers have left, and nothing else", async () => {
+it("removes only the temporary files of killed writers", async () => {
   await using dir = await TempDir.create();
   await dir.write("s.json.4711.0123456789abcdef.tmp", "{");
   await dir.write("s.json.backup", "keep");
@@ -51,7 +51,7 @@ it("removes what killed writers have left, and nothing else", async () => {
   expect((await readdir(dir.path)).sort()).toEqual(["other.json.4711.0123456789abcdef.tmp", "s.json", "s.json.backup"]);
 });
 
-it("waits for a lock that is given back soon", async () => {
+it("waits for a lock that is released in time", async () => {
   await using dir = await TempDir.create();
   const store = await open(dir.file("s.json"));
   const lock = await acquireFileLock(dir.file("s.json"), 0);
@@ -62,7 +62,7 @@ it("waits for a lock that is given back soon", async () => {
   await within(written, "the write goes on");
 });
 
-it("gives a write up as a connection error while the lock stays, and says who holds it", async () => {
+it("fails a write with a connection error that names the lock holder", async () => {
   await using dir = await TempDir.create();
   const store = await openFile(dir.file("s.json"), new FakeClock(), 20);
   const lock = await acquireFileLock(dir.file("s.json"), 0);

@@ -43,7 +43,7 @@ it("admits one holder at a time, even if locks are released twice", async () => 
   expect(count).toBe(30);
 });
 
-it("makes native and fallback locks exclude each other", async () => {
+it("makes native and fallback locks mutually exclusive", async () => {
   await using dir = await TempDir.create();
   const fallback = await tryFallbackLock(dir.file("a.lock"));
   assert("release" in fallback);

@@ -11,26 +11,26 @@ const context = () => {
 };
 const value = Buffer.from("v");
 
-it("forgets the entries that were written longest ago beyond max_keys, and says so once", async () => {
-  const given = context();
-  const memory = await store.open("memory://orders?max_keys=3", given);
+it("evicts the least recently written entries beyond max_keys, and warns once", async () => {
+  const storeContext = context();
+  const memory = await store.open("memory://orders?max_keys=3", storeContext);
   await memory.putMany(["a", "b", "c"].map((key) => ({ key, value })));
   await memory.putMany([{ key: "a", value }]);
   await memory.putMany(["d", "e"].map((key) => ({ key, value })));
   const kept = await memory.getMany(["a", "b", "c", "d", "e"]);
   expect(kept.map((entry) => entry?.key)).toEqual(["a", undefined, undefined, "d", "e"]);
   await memory.putMany([{ key: "f", value }]);
-  expect(given.log.at("warn")).toEqual([expect.stringContaining("max_keys=3")]);
+  expect(storeContext.log.at("warn")).toEqual([expect.stringContaining("max_keys=3")]);
 });
 
-it("forgets what has expired without a warning", async () => {
-  const given = context();
-  const memory = await store.open("memory:?max_keys=1", given);
-  await memory.putMany([{ key: "a", value, expiresAt: given.clock.now() + 10 }]);
-  await given.clock.advance(10);
+it("evicts expired entries without a warning", async () => {
+  const storeContext = context();
+  const memory = await store.open("memory:?max_keys=1", storeContext);
+  await memory.putMany([{ key: "a", value, expiresAt: storeContext.clock.now() + 10 }]);
+  await storeContext.clock.advance(10);
   await memory.putMany([{ key: "b", value }]);
   expect((await memory.getMany(["b"]))[0]?.key).toBe("b");
-  expect(given.log.entries).toEqual([]);
+  expect(storeContext.log.entries).toEqual([]);
 });
 
 it.each(["memory:?max_keys=0", "memory:?max_keys=many", "memory:?max_keys=1.5", "memory://x?ttl=5"])(
@@ -41,13 +41,13 @@ it.each(["memory:?max_keys=0", "memory:?max_keys=many", "memory:?max_keys=1.5", 
 );
 
 it("keeps entries beyond a close, and shares them by name within one bridge", async () => {
-  const given = context();
-  const first = await store.open("memory://orders", given);
+  const storeContext = context();
+  const first = await store.open("memory://orders", storeContext);
   await first.putMany([{ key: "a", value }]);
   await first.close();
   await expect(first.getMany(["a"])).rejects.toMatchObject({ code: "MQB_STATE_CLOSED" });
-  const again = await store.open("memory://orders?max_keys=7", given);
+  const again = await store.open("memory://orders?max_keys=7", storeContext);
   expect((await again.getMany(["a"]))[0]?.key).toBe("a");
-  expect(await (await store.open("memory://others", given)).getMany(["a"])).toEqual([undefined]);
+  expect(await (await store.open("memory://others", storeContext)).getMany(["a"])).toEqual([undefined]);
   expect(await (await store.open("memory://orders", context())).getMany(["a"])).toEqual([undefined]);
 });

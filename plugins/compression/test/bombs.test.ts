@@ -1,9 +1,9 @@
 import { batchOf, type Delivery, describeError, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { CODECS, compressedMessages, decompressedSource, NEVER } from "./compressing.ts";
+import { CODECS, compressedMessages, decompressedSource, NEVER } from "./support.ts";
 
 const MIB = 1024 * 1024;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 it.each(["gzip", "zstd"] as const)(
   "a bomb in %s is refused without a limit being set, and the messages beside it are not",
@@ -21,12 +21,12 @@ it.each(["gzip", "zstd"] as const)(
       expect.stringMatching(/^2 message\(s\) were dropped.*1000 times their size/),
     ]);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 describe.each(CODECS)("a bomb of many members in %s", (algorithm) => {
   it(
-    "is refused at 100 MiB, also where any ratio is allowed",
+    "is rejected at 100 MiB, even if any ratio is allowed",
     async () => {
       const [part] = await compressedMessages(algorithm, [new Message(Buffer.alloc(MIB))]);
       const bomb = new Message(Buffer.concat(new Array<Uint8Array>(101).fill(part!.payload)));
@@ -35,7 +35,7 @@ describe.each(CODECS)("a bomb of many members in %s", (algorithm) => {
       const error = await consumer.receive(10, NEVER).catch((thrown: unknown) => thrown);
       expect(describeError(error)).toContain(`more than ${100 * MIB} bytes`);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 
@@ -55,5 +55,5 @@ it(
     }
     expect(source.commits[0]!.dispositions).toBeUndefined();
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );

@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import { messages, testMiddleware } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
-import { CODECS, compressedMessages } from "./compressing.ts";
+import { CODECS, compressedMessages } from "./support.ts";
 
 const runner = { describe, it };
 const plain = messages(2100, { metadata: true });

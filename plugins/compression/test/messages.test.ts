@@ -2,7 +2,7 @@ import { batchOf, codeOf, describeError, kindOf, Message, NACK } from "@mqb/core
 import type {} from "@mqb/core/unstable";
 import { messages, slabOf, texts } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { CODECS, compressedMessages, compressedSink, decompressedSource, NEVER } from "./compressing.ts";
+import { CODECS, compressedMessages, compressedSink, decompressedSource, NEVER } from "./support.ts";
 
 const parts = (list: Iterable<Message>) =>
   Array.from(list, ({ id, payload, metadata }) => ({ id, payload: [...payload], metadata: [...metadata] }));

@@ -1,11 +1,11 @@
 import { ACK, type Delivery, Message, nack } from "@mqb/core/plugin";
 import { messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { compressedMessages, decompressedSource, NEVER } from "./compressing.ts";
+import { compressedMessages, decompressedSource, NEVER } from "./support.ts";
 
 const REASON = new Error("not now");
 const LARGE = 33 * 1024 * 1024;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Five messages, of which the second and the fourth each end a portion. */
 const large = new Message(Buffer.alloc(LARGE));
@@ -39,7 +39,7 @@ it(
     await c!.commit();
     expect(source.commits[0]!.dispositions).toEqual([ACK, ACK, nack(REASON), ACK, ACK]);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 it(
@@ -53,7 +53,7 @@ it(
     expect((await consumer.receive(1, NEVER)).batch.length).toBe(1);
     expect(source.requested).toEqual([10]);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 it(
@@ -67,7 +67,7 @@ it(
     expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "ack", "nack", "nack", "nack"]);
     expect(source.closed).toBe(true);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 it(
@@ -79,7 +79,7 @@ it(
     await consumer.close();
     expect(source.commits).toHaveLength(0);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 it(
@@ -93,7 +93,7 @@ it(
     await consumer.close();
     expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "ack", "nack"]);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 it(
@@ -109,5 +109,5 @@ it(
     expect(source.commits[0]!.dispositions).toBeUndefined();
     expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, inFlight: 2 });
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );

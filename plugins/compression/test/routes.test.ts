@@ -3,7 +3,7 @@ import standard from "@mqb/standard";
 import { CollectingPublisher, fakePlugin, lineBatch, ScriptedConsumer, texts, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { CODECS } from "./compressing.ts";
+import { CODECS } from "./support.ts";
 
 const names = Array.from({ length: 2000 }, (_, n) => `message ${n}`);
 

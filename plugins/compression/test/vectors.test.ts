@@ -23,11 +23,11 @@ describe("recorded runs of mq-bridge", () => {
     await route.start();
     expect(await route.done).toMatchObject({ outcome: "completed" });
 
-    const want = await readFile(new URL("expected.out.jsonl", source), "utf8");
-    const got = want === "" ? await dir.read("out.jsonl").catch(() => "") : await dir.read("out.jsonl");
-    // Codecs may find other bytes for the same content; what was decompressed is compared byte for byte.
+    const expected = await readFile(new URL("expected.out.jsonl", source), "utf8");
+    const got = expected === "" ? await dir.read("out.jsonl").catch(() => "") : await dir.read("out.jsonl");
+    // Codecs may produce different bytes for the same content, so only decompressed output is compared exactly.
     const isWriter = name.includes("mw-compression");
-    expect(isWriter ? await contents(got) : got).toEqual(isWriter ? await contents(want) : want);
+    expect(isWriter ? await contents(got) : got).toEqual(isWriter ? await contents(expected) : expected);
   });
 });
 

@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { atRest } from "../src/at-rest.ts";
 import plugin from "../src/index.ts";
 import { codeOf, inspectable } from "./inspecting.ts";
-import { CIPHERS, KEY, OTHER_KEY } from "./sealing.ts";
+import { CIPHERS, KEY, OTHER_KEY } from "./support.ts";
 
 const registry = createRegistry([standard, file, plugin]);
 const ROWS = Array.from({ length: 2500 }, (_, n) => `{"n":${n},"text":"row ${n} ä"}`);
@@ -56,11 +56,11 @@ describe.each(CIPHERS)("a file that is encrypted with %s", (cipher) => {
     const bytes = await write(dir, settings);
     expect(framesIn(bytes)).toBe(3);
     for (const text of ["row 7", "text", KEY]) expect(bytes.includes(text)).toBe(false);
-    const back = await read(dir, settings);
+    const readBack = await read(dir, settings);
     const text = ({ n, text }: { n: unknown; text: unknown }) => `${String(n)} ${String(text)}`;
     const parsed = (rows: readonly string[]) =>
       rows.map((row) => text(JSON.parse(row) as { n: unknown; text: unknown }));
-    expect(parsed(back)).toEqual(parsed(ROWS));
+    expect(parsed(readBack)).toEqual(parsed(ROWS));
   });
 
   it("is appended to with another key, and read with both", async () => {

@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import { testMiddleware } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
-import { CIPHERS, KEY, sealOne } from "./sealing.ts";
+import { CIPHERS, KEY, sealOne } from "./support.ts";
 
 const METADATA = new Map([["kept", "ä b"]]);
 

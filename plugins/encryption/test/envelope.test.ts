@@ -12,7 +12,7 @@ import {
   sealer,
   sealOne,
   texts,
-} from "./sealing.ts";
+} from "./support.ts";
 
 const SIZES = [0, 1, 15, 16, 17, 191, 192, 193, 4000, 16_384, 16_385, 70_000];
 const contents = SIZES.map((size, i) => Buffer.alloc(size, `${i} ä\n`));

@@ -6,7 +6,7 @@ export function codeOf(error: unknown): string {
   return error.code;
 }
 
-/** Everything that a log could show of it. */
+/** Every representation of a value that a log could contain. */
 export function inspectable(value: unknown): string {
   const shown = inspect(value, { depth: 9, showHidden: true });
   const { message, stack, hint } = value as { message?: string; stack?: string; hint?: string };

@@ -8,7 +8,7 @@ import { aes256Gcm } from "../src/cipher.ts";
 import plugin from "../src/index.ts";
 import { openKeyring } from "../src/keys/keyring.ts";
 import { codeOf, inspectable } from "./inspecting.ts";
-import { KEY, keyring, listOf, OTHER_KEY, opener, payloads, sealer, texts } from "./sealing.ts";
+import { KEY, keyring, listOf, OTHER_KEY, opener, payloads, sealer, texts } from "./support.ts";
 
 const registry = createRegistry([standard, file, plugin]);
 const memory = { memory: { topic: "t" } };

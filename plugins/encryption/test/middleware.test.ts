@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from "vitest";
 import { type EncryptionConfig, encryptionSchema } from "../src/config.ts";
 import { encryption } from "../src/definition.ts";
 import { codeOf } from "./inspecting.ts";
-import { KEY, listOf, OTHER_KEY, opener, sealOne, texts } from "./sealing.ts";
+import { KEY, listOf, OTHER_KEY, opener, sealOne, texts } from "./support.ts";
 
 const never = new AbortController().signal;
 const settings = (more: Partial<EncryptionConfig> = {}) => encryptionSchema.parse({ key: KEY, ...more });

@@ -6,7 +6,7 @@ import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { CIPHERS, KEY } from "./sealing.ts";
+import { CIPHERS, KEY } from "./support.ts";
 
 const registry = createRegistry([standard, file, compression, plugin]);
 /** A recorded run of mq-bridge: four messages, packed, compressed and encrypted into one. */
@@ -37,7 +37,7 @@ interface Side {
   readonly middlewares?: readonly unknown[];
 }
 
-const letters = (lines: string): unknown[] =>
+const parseMessages = (lines: string): unknown[] =>
   lines
     .trim()
     .split("\n")
@@ -50,8 +50,8 @@ describe("pack, compression and encryption combined", () => {
     const { reader } = stack("xchacha20poly1305");
     const result = await copy(dir, { path: "in", middlewares: reader }, { path: "out" });
     expect(result).toMatchObject({ outcome: "completed", drops: [] });
-    const want = letters(await readFile(new URL("input.jsonl", recorded), "utf8"));
-    expect(letters(await dir.read("out"))).toEqual(want);
+    const expected = parseMessages(await readFile(new URL("input.jsonl", recorded), "utf8"));
+    expect(parseMessages(await dir.read("out"))).toEqual(expected);
   });
 
   it.each(CIPHERS)("round-trips with the reversed list: %s", async (cipher) => {
@@ -60,11 +60,11 @@ describe("pack, compression and encryption combined", () => {
     await dir.write("in", input);
     const { writer, reader } = stack(cipher);
     await copy(dir, { path: "in" }, { path: "sealed", middlewares: writer });
-    expect(letters(await dir.read("sealed"))).toEqual([
+    expect(parseMessages(await dir.read("sealed"))).toEqual([
       expect.objectContaining({ metadata: { "mqb.pack.count": "4" } }),
     ]);
     await copy(dir, { path: "sealed", middlewares: reader }, { path: "out" });
-    expect(letters(await dir.read("out"))).toEqual(letters(input));
+    expect(parseMessages(await dir.read("out"))).toEqual(parseMessages(input));
   });
 
   it("is not read with the list of the writer", async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { codeOf, inspectable } from "./inspecting.ts";
-import { CIPHERS, KEY, linesOf, listOf, type Options, OTHER_KEY, opener, openOne, sealOne, texts } from "./sealing.ts";
+import { CIPHERS, KEY, linesOf, listOf, type Options, OTHER_KEY, opener, openOne, sealOne, texts } from "./support.ts";
 
 const SECRET = "attack at dawn, 4711";
 const KEY_HEX = Buffer.from(KEY, "base64").toString("hex");
@@ -11,7 +11,7 @@ const METADATA = new Map([
 const BOUND = { authenticate_metadata: ["tenant", "missing", "empty"] };
 
 /** Asserts that decryption fails without revealing the key or the payload. */
-function refused(envelope: Uint8Array, options: Options = {}, metadata?: ReadonlyMap<string, string>): string {
+function expectRejected(envelope: Uint8Array, options: Options = {}, metadata?: ReadonlyMap<string, string>): string {
   const { batch, kept, failure } = opener(options).open(listOf([envelope], metadata));
   const shown = inspectable(failure);
   expect([SECRET, KEY, OTHER_KEY, KEY_HEX].filter((secret) => shown.includes(secret))).toEqual([]);
@@ -30,7 +30,7 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     for (let at = 0; at < envelope.length; at++) {
       const changed = Buffer.from(envelope);
       changed[at]! ^= 1 << (at & 7);
-      codes.add(refused(changed, options, METADATA));
+      codes.add(expectRejected(changed, options, METADATA));
     }
     expect([...codes].sort()).toEqual([
       "MQB_ENCRYPTION_NOT_AUTHENTIC",
@@ -41,20 +41,22 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
 
   it("is rejected if truncated or followed by extra bytes", () => {
     const envelope = sealOne(SECRET, { cipher });
-    for (let length = 0; length < envelope.length; length++) refused(envelope.subarray(0, length), { cipher });
-    expect(refused(envelope.subarray(0, 12), { cipher })).toBe("MQB_ENCRYPTION_NOT_SEALED");
-    expect(refused(Buffer.concat([envelope, Buffer.alloc(1)]), { cipher })).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
+    for (let length = 0; length < envelope.length; length++) expectRejected(envelope.subarray(0, length), { cipher });
+    expect(expectRejected(envelope.subarray(0, 12), { cipher })).toBe("MQB_ENCRYPTION_NOT_SEALED");
+    expect(expectRejected(Buffer.concat([envelope, Buffer.alloc(1)]), { cipher })).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
   });
 
   it("of another key is not opened", () => {
-    expect(refused(sealOne(SECRET, { cipher }), { cipher, key: OTHER_KEY })).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
-    expect(refused(sealOne(SECRET, { cipher, key_id: "new" }), { cipher })).toBe("MQB_ENCRYPTION_UNKNOWN_KEY");
+    expect(expectRejected(sealOne(SECRET, { cipher }), { cipher, key: OTHER_KEY })).toBe(
+      "MQB_ENCRYPTION_NOT_AUTHENTIC",
+    );
+    expect(expectRejected(sealOne(SECRET, { cipher, key_id: "new" }), { cipher })).toBe("MQB_ENCRYPTION_UNKNOWN_KEY");
   });
 
   it("that claims the other cipher is not opened", () => {
     const envelope = sealOne(SECRET.repeat(3), { cipher });
     envelope[1]! ^= 1;
-    expect(refused(envelope, { cipher })).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
+    expect(expectRejected(envelope, { cipher })).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
   });
 
   it.each([
@@ -90,21 +92,25 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     ],
   ] as const)("whose bound metadata was %s is not opened", (_, entries) => {
     const options = { cipher, ...BOUND };
-    expect(refused(sealOne(SECRET, options, METADATA), options, new Map(entries))).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
+    expect(expectRejected(sealOne(SECRET, options, METADATA), options, new Map(entries))).toBe(
+      "MQB_ENCRYPTION_NOT_AUTHENTIC",
+    );
   });
 
   it("binds the keys in their order, and no others", () => {
     const envelope = sealOne(SECRET, { cipher, ...BOUND }, METADATA);
     const swapped = { cipher, authenticate_metadata: ["empty", "tenant", "missing"] };
-    expect(refused(envelope, swapped, METADATA)).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
+    expect(expectRejected(envelope, swapped, METADATA)).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
     const more = new Map([...METADATA, ["other", "x"]]);
     expect(texts(openOne(envelope, { cipher, ...BOUND }, more).batch)).toEqual([SECRET]);
   });
 
   it("that is bound to metadata needs the list, and one that is not is rejected with it", () => {
     const bound = { cipher, ...BOUND };
-    expect(refused(sealOne(SECRET, bound, METADATA), { cipher }, METADATA)).toBe("MQB_ENCRYPTION_METADATA_BOUND");
-    expect(refused(sealOne(SECRET, { cipher }), bound, METADATA)).toBe("MQB_ENCRYPTION_METADATA_NOT_BOUND");
+    expect(expectRejected(sealOne(SECRET, bound, METADATA), { cipher }, METADATA)).toBe(
+      "MQB_ENCRYPTION_METADATA_BOUND",
+    );
+    expect(expectRejected(sealOne(SECRET, { cipher }), bound, METADATA)).toBe("MQB_ENCRYPTION_METADATA_NOT_BOUND");
   });
 });
 
@@ -113,16 +119,16 @@ describe("an invalid envelope", () => {
     ["nothing", ""],
     ["text", "just a line of text that is long enough to be one"],
     ["JSON", '{"n":1}'],
-    ["the start of one", "\u0001\u0000\u0007default"],
-    ["one of a later version", `\u0003\u0000\u0007default${"x".repeat(60)}`],
-    ["one of a cipher that there is not", `\u0001\u0002\u0007default${"x".repeat(60)}`],
+    ["a truncated one", "\u0001\u0000\u0007default"],
+    ["an unknown version", `\u0003\u0000\u0007default${"x".repeat(60)}`],
+    ["an unknown cipher", `\u0001\u0002\u0007default${"x".repeat(60)}`],
   ])("is detected: %s", (_, payload) => {
-    expect(refused(Buffer.from(payload))).toBe("MQB_ENCRYPTION_NOT_SEALED");
+    expect(expectRejected(Buffer.from(payload))).toBe("MQB_ENCRYPTION_NOT_SEALED");
   });
 
   it("is not quoted as a key id in errors", () => {
     const text = `\u0001\u0000\u0014${SECRET}${"x".repeat(60)}`;
-    expect(refused(Buffer.from(text))).toBe("MQB_ENCRYPTION_UNKNOWN_KEY");
+    expect(expectRejected(Buffer.from(text))).toBe("MQB_ENCRYPTION_UNKNOWN_KEY");
   });
 });
 

@@ -9,7 +9,7 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { atRest } from "../src/at-rest.ts";
 import plugin from "../src/index.ts";
-import { KEY, opener } from "./sealing.ts";
+import { KEY, opener } from "./support.ts";
 
 /** Recorded runs of mq-bridge: configuration, input and output. */
 const vectors = new URL("./vectors/", import.meta.url);
@@ -40,13 +40,13 @@ describe("recorded runs of mq-bridge", () => {
     for (const [output, { compare, expected }] of Object.entries(vector.outputs)) {
       const [got, want] = await Promise.all([readFile(dir.file(output)), readFile(new URL(expected!, source))]);
       if (compare === "exact") expect(got.toString(), output).toBe(want.toString());
-      else if (compare === "decrypt") expect(letters(got), output).toEqual(letters(want));
+      else if (compare === "decrypt") expect(decryptLines(got), output).toEqual(decryptLines(want));
       else expect(await frames(got), output).toEqual(await frames(want));
     }
   });
 });
 
-/** The exit code that the command line gives a run: 0 when everything that was read arrived. */
+/** Returns the exit code that the CLI would use: 0 if every message was delivered. */
 async function run(config: unknown, baseDir: string): Promise<number> {
   try {
     const route = createBridge({ registry, baseDir }).route("r", config);
@@ -59,7 +59,7 @@ async function run(config: unknown, baseDir: string): Promise<number> {
 }
 
 /** Decrypts each line and returns the parts that do not depend on the nonce. */
-function letters(lines: Buffer): unknown[] {
+function decryptLines(lines: Buffer): unknown[] {
   return lines
     .toString()
     .trim()

@@ -100,10 +100,10 @@ const JOINS = [
 const [asMessages, asSlab] = bothForms(ROWS);
 
 /** The same test with a constant operand, which forces closure evaluation. */
-const slowly = (source: string): string => `(${source}) or false`;
+const withoutFastPath = (source: string): string => `(${source}) or false`;
 
 test.each([...TESTS, ...JOINS])("%s has the same results per batch and per message", (source) => {
-  const expected = predicate(slowly(source)).test(asSlab!);
+  const expected = predicate(withoutFastPath(source)).test(asSlab!);
   for (const batch of [asMessages!, asSlab!]) {
     const { matched, failed } = predicate(source).test(batch);
     expect([...matched].map((index) => ROWS[index])).toEqual([...expected.matched].map((index) => ROWS[index]));

@@ -1,6 +1,6 @@
 import type { ByteSink } from "@mqb/core/plugin";
 
-/** What was appended, as a string. */
+/** A sink that collects its bytes as a string. */
 export class Bytes implements ByteSink {
   private bytes = Buffer.alloc(0);
 

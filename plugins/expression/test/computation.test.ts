@@ -6,17 +6,17 @@ import { bothForms } from "./messages.ts";
 const { computation } = expression.expressions!;
 const batch = batchOf([new Message('{"v":1,"state":9,"meta":7}', new Map([["m", "x"]])), new Message('{"v":0.1}')]);
 
-/** The value for the first message, as messages show it. */
-function shown(source: string, state: unknown = null): string {
+/** The result for the first message, as JSON. */
+function computeJson(source: string, state: unknown = null): string {
   const compiled = computation(source, ["state"]);
   return compiled.write(compiled.compute(batch, 0, [state]));
 }
 
 describe("a computation with variables", () => {
   test("reads fields, metadata and the values by their names, which hide fields", () => {
-    expect(shown("{ v: v, s: state, m: meta.m }", 5)).toBe('{"m":"x","s":5,"v":1}');
-    expect(shown("state.total ?? 0")).toBe("0");
-    expect(shown("$root.state")).toBe("9");
+    expect(computeJson("{ v: v, s: state, m: meta.m }", 5)).toBe('{"m":"x","s":5,"v":1}');
+    expect(computeJson("state.total ?? 0")).toBe("0");
+    expect(computeJson("$root.state")).toBe("9");
   });
 
   test("carries state from message to message", () => {

@@ -1,7 +1,7 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 
-/** The same payloads as a batch of messages and as one over a slab: whatever reads them has to give the same. */
+/** Returns the payloads as a batch of messages and as a slab batch, which must give the same results. */
 export function bothForms(payloads: readonly string[]): readonly MessageBatch[] {
   const bytes = payloads.map((payload) => Buffer.from(payload));
   const ends: number[] = [];

@@ -1,7 +1,7 @@
 import { compileExpression, compileUnary } from "@mqb/expression";
 import { parseJson } from "@mqb/json";
 import { expect, test } from "vitest";
-import { type Answer, askEngine, isSame, type Question } from "./oracle/ask.ts";
+import { type EngineResult, isSame, type Query, queryEngine } from "./oracle/client.ts";
 import { CONTEXT, generate } from "./oracle/generate.ts";
 import { TABLE, UNARY } from "./oracle/table.ts";
 
@@ -11,23 +11,23 @@ const TABLE_CONTEXT = {
 };
 
 test("every rule matches the ZEN engine", async () => {
-  const questions = TABLE.map((source) => ({ source, context: TABLE_CONTEXT }));
-  expect(differences(questions, await askEngine(questions))).toEqual([]);
+  const queries = TABLE.map((source) => ({ source, context: TABLE_CONTEXT }));
+  expect(differences(queries, await queryEngine(queries))).toEqual([]);
 });
 
 test("6,000 random expressions match the ZEN engine, including errors", async () => {
-  const questions = generate(6000, 1).map((source) => ({ source, context: CONTEXT }));
-  const answers = await askEngine(questions);
-  expect(differences(questions, answers)).toEqual([]);
-  const errors = answers.filter((answer) => "error" in answer).length;
+  const queries = generate(6000, 1).map((source) => ({ source, context: CONTEXT }));
+  const responses = await queryEngine(queries);
+  expect(differences(queries, responses)).toEqual([]);
+  const errors = responses.filter((response) => "error" in response).length;
   expect(errors).toBeGreaterThan(300);
   expect(errors).toBeLessThan(2000);
 });
 
 test("unary tests hold for the same values", async () => {
   const values = [5, 1, 7, 101, "a", "abc", null, true];
-  const questions = UNARY.flatMap((source) => values.map(($) => ({ source, context: { $ }, unary: true })));
-  expect(differences(questions, await askEngine(questions))).toEqual([]);
+  const queries = UNARY.flatMap((source) => values.map(($) => ({ source, context: { $ }, unary: true })));
+  expect(differences(queries, await queryEngine(queries))).toEqual([]);
 });
 
 // A deliberate difference, listed in docs/compatibility.md.
@@ -36,18 +36,20 @@ test.each([
   ["`${(1 + 2.5) / 2}`", "1.75", "1.750"],
   ["string(avg([1, 2]))", "1.5", "1.50"],
   ["string(median([1, 2.5]))", "1.75", "1.750"],
-])("formats a quotient without trailing zeros: %s", async (source, ours, theirs) => {
-  expect(evaluate(source, {})).toEqual({ value: ours });
-  expect(await askEngine([{ source, context: {} }])).toEqual([{ value: theirs }]);
+])("formats a quotient without trailing zeros: %s", async (source, actual, theirs) => {
+  expect(evaluate(source, {})).toEqual({ value: actual });
+  expect(await queryEngine([{ source, context: {} }])).toEqual([{ value: theirs }]);
 });
 
-function differences(questions: readonly Question[], answers: readonly Answer[]): object[] {
-  return questions.flatMap(({ source, context, unary }, index) => {
-    const answer = answers[index]!;
-    const ours = evaluate(source, context, unary);
+function differences(queries: readonly Query[], responses: readonly EngineResult[]): object[] {
+  return queries.flatMap(({ source, context, unary }, index) => {
+    const response = responses[index]!;
+    const actual = evaluate(source, context, unary);
     const same =
-      "value" in answer ? "value" in ours && isSame(ours.value, answer.value) : "error" in ours && "error" in answer;
-    return same ? [] : [{ source, ours, answer }];
+      "value" in response
+        ? "value" in actual && isSame(actual.value, response.value)
+        : "error" in actual && "error" in response;
+    return same ? [] : [{ source, actual, response }];
   });
 }
 

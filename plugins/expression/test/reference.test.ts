@@ -13,7 +13,7 @@ it.each([...functions, ...loops, ...methods])(
   },
 );
 
-it("describes each function once, with the inputs that the compiler counts", () => {
+it("describes each function once, with the compiler's argument counts", () => {
   expect(functions.find(({ name }) => name === "round")!.inputs).toEqual([1, 2]);
   expect(loops.map(({ inputs }) => inputs.join())).toEqual(loops.map(() => "2,2"));
   expect(methods.length).toBeGreaterThan(25);

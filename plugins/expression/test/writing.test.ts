@@ -71,7 +71,7 @@ const SOURCES = [
 
 const batch = bothForms(ROWS)[1]!;
 
-function said(work: () => string): string {
+function resultOrError(work: () => string): string {
   try {
     return work();
   } catch (error) {
@@ -85,8 +85,8 @@ test.each(SOURCES)("%s has the same result with the writer and the closures", (s
   for (const [index, row] of ROWS.entries()) {
     const into = new Bytes();
     into.ascii("before");
-    const expected = said(() => Buffer.from(evaluator(source).evaluate(batch.at(index))).toString());
-    const written = said(() => {
+    const expected = resultOrError(() => Buffer.from(evaluator(source).evaluate(batch.at(index))).toString());
+    const written = resultOrError(() => {
       one.write!(index, into);
       return into.text.slice("before".length);
     });
@@ -113,7 +113,7 @@ test.each([
   ["d", "1e-400", "failed"],
   ["d", "1.2345678901234567890123e100", "failed"],
 ])("%s with d = %s is %s", (source, d, expected) => {
-  const result = said(() => Buffer.from(evaluator(source).evaluate(new Message(`{"d":${d}}`))).toString());
+  const result = resultOrError(() => Buffer.from(evaluator(source).evaluate(new Message(`{"d":${d}}`))).toString());
   expect(result.split(":")[0]).toBe(expected);
 });
 

@@ -3,7 +3,7 @@ import { slabBatch } from "@mqb/core/unstable";
 import { CollectingPublisher, fakeContext, ScriptedConsumer, slabOf, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin, { type TransformConfig } from "../src/index.ts";
-import { never, publisherFor } from "./transforming.ts";
+import { never, publisherFor } from "./support.ts";
 
 const schema = { type: "object", properties: { n: { type: "integer" } }, required: ["n"] };
 const GOOD = '{"n":"1"}';

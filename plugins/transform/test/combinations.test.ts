@@ -1,7 +1,7 @@
 import { batchOf, Message, type Outcome } from "@mqb/core/plugin";
 import { CollectingPublisher } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { never, publisherFor } from "./transforming.ts";
+import { never, publisherFor } from "./support.ts";
 
 const schema = {
   type: "object",

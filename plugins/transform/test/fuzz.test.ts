@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
 import { describe, expect, it } from "vitest";
-import { fitByReference, type Json, Misfit, mapByReference, type Schema } from "./reference.ts";
-import { transformed, transformedLines } from "./transforming.ts";
+import { fitByReference, type Json, mapByReference, type Schema, SchemaViolation } from "./reference.ts";
+import { transformed, transformedLines } from "./support.ts";
 
 const KEYS = ["a", "b", "c", "dä", 'q"', "x y"];
 const TEXTS = ["", "7", "-7", " 8 ", "+9", "2.5", "true", "0", "1", "false", "no", "ü\n", "\u2028"];
 const TYPES = [undefined, "integer", "number", "string", "boolean", "array", "object"];
 const DOCUMENTS = 200;
-const REFUSED = /^\$.* \[(coercion|enum|type_mismatch|missing_required)\]: /;
+const REJECTION = /^\$.* \[(coercion|enum|type_mismatch|missing_required)\]: /;
 
 describe("20,000 random documents", () => {
   it("are mapped as parsed values are", async () => {
     const random = new Random(1);
-    const wrong: string[] = [];
+    const mismatches: string[] = [];
     for (let round = 0; round < 50; round++) {
       const mapping = Object.fromEntries(
         Array.from({ length: 5 }, (_, n) => [`${random.of(["k", "l.m", "l.o"])}${n}`, randomPath(random)]),
@@ -21,14 +21,14 @@ describe("20,000 random documents", () => {
       const texts = documents.map((document) => written(document, random));
       const results = await transformedLines({ mapping }, texts);
       for (const [n, document] of documents.entries())
-        if (!isDeepStrictEqual(JSON.parse(results[n]!), mapByReference(mapping, document))) wrong.push(texts[n]!);
+        if (!isDeepStrictEqual(JSON.parse(results[n]!), mapByReference(mapping, document))) mismatches.push(texts[n]!);
     }
-    expect(wrong).toEqual([]);
+    expect(mismatches).toEqual([]);
   });
 
   it("match the reference implementation of schemas", async () => {
     const random = new Random(2);
-    const wrong: unknown[] = [];
+    const mismatches: unknown[] = [];
     let fits = 0;
     for (let round = 0; round < 50; round++) {
       const schema = randomSchema(random, 3);
@@ -36,14 +36,14 @@ describe("20,000 random documents", () => {
       const texts = documents.map((document) => written(document, random));
       const results = await transformed({ schema } as Parameters<typeof transformed>[0], texts);
       for (const [n, document] of documents.entries()) {
-        const wanted = byReference(schema, document);
+        const reference = byReference(schema, document);
         const result = results[n]!;
-        const same = wanted === undefined ? REFUSED.test(result) : isDeepStrictEqual(parsed(result), wanted);
-        if (!same) wrong.push([texts[n], result, schema]);
-        if (wanted !== undefined) fits++;
+        const same = reference === undefined ? REJECTION.test(result) : isDeepStrictEqual(parsed(result), reference);
+        if (!same) mismatches.push([texts[n], result, schema]);
+        if (reference !== undefined) fits++;
       }
     }
-    expect(wrong).toEqual([]);
+    expect(mismatches).toEqual([]);
     expect(fits).toBeGreaterThan(2000);
     expect(fits).toBeLessThan(9000);
   });
@@ -55,10 +55,10 @@ describe("20,000 random documents", () => {
       const members = KEYS.slice(0, 3).map((key) => [key, member(random)] as const);
       const schema = { type: "object", properties: Object.fromEntries(members), required: random.of([[], ["a"]]) };
       const settings = { schema, coerce: random.below(10) < 9, coerce_empty_as_null: random.below(10) < 3 };
-      const texts = Array.from({ length: DOCUMENTS }, () => tight(random));
+      const texts = Array.from({ length: DOCUMENTS }, () => compactDocument(random));
       const results = await transformedLines(settings, texts);
       expect(results, JSON.stringify(settings)).toEqual(await transformed(settings, texts));
-      kept += results.filter((result) => !REFUSED.test(result)).length;
+      kept += results.filter((result) => !REJECTION.test(result)).length;
     }
     expect(kept).toBeGreaterThan(3000);
     expect(kept).toBeLessThan(18_000);
@@ -73,7 +73,7 @@ function byReference(schema: Schema, document: Json): Json | undefined {
   try {
     return fitByReference(schema, document);
   } catch (error) {
-    if (error instanceof Misfit) return undefined;
+    if (error instanceof SchemaViolation) return undefined;
     throw error;
   }
 }
@@ -100,7 +100,7 @@ function randomValue(random: Random, depth: number): Json {
   if (kind === 3) return random.below(1000) / 8 + 0.0625;
   if (kind === 4) return random.of(TEXTS);
   if (kind === 5) return Array.from({ length: random.below(4) }, () => randomValue(random, depth - 1));
-  return Object.fromEntries(random.some(KEYS).map((key) => [key, randomValue(random, depth - 1)]));
+  return Object.fromEntries(random.subset(KEYS).map((key) => [key, randomValue(random, depth - 1)]));
 }
 
 /** Mostly conforms to the schema. */
@@ -122,7 +122,7 @@ function randomSchema(random: Random, depth: number): Schema {
   const type = depth === 3 ? "object" : random.of(depth > 0 ? TYPES : TYPES.slice(0, 5));
   const nullable = random.below(4) === 0 ? { nullable: true } : {};
   if (type === "object") {
-    const keys = random.some(KEYS);
+    const keys = random.subset(KEYS);
     const properties = Object.fromEntries(keys.map((key) => [key, randomSchema(random, depth - 1)]));
     return { type, ...nullable, properties, required: keys.filter(() => random.below(6) === 0) };
   }
@@ -158,7 +158,7 @@ class Random {
     return values[this.below(values.length)]!;
   }
 
-  some<T>(values: readonly T[]): T[] {
+  subset<T>(values: readonly T[]): T[] {
     return values.filter(() => this.below(2) === 0);
   }
 }
@@ -180,8 +180,8 @@ const PIECES = [
 ];
 
 /** Compact documents that mostly match a schema and may have duplicate keys. */
-function tight(random: Random): string {
+function compactDocument(random: Random): string {
   const keys = random.below(10) < 2 ? [...KEYS, "a"].reverse() : KEYS;
-  const some = keys.filter(() => random.below(10) < 7);
-  return `{${some.map((key) => `${JSON.stringify(key)}:${random.of(PIECES)}`).join(",")}}`;
+  const chosen = keys.filter(() => random.below(10) < 7);
+  return `{${chosen.map((key) => `${JSON.stringify(key)}:${random.of(PIECES)}`).join(",")}}`;
 }

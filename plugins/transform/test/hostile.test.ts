@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { transformed } from "./transforming.ts";
+import { transformed } from "./support.ts";
 
 const object = (properties: Record<string, unknown>) => ({ type: "object", properties });
 const parsed = <T>(text: string): T => JSON.parse(text) as T;
@@ -67,7 +67,7 @@ describe("hostile payloads and schemas", () => {
     ]);
   });
 
-  it("have more fields than a schema, and a schema more than they", async () => {
+  it("can each have many fields that the other lacks", async () => {
     const many = Object.fromEntries(Array.from({ length: 2000 }, (_, i) => [`field${i}`, { type: "integer" }]));
     const wide = `{${Array.from({ length: 4000 }, (_, i) => `"field${3999 - i}":"${i}"`).join(",")}}`;
     const [result] = await transformed({ schema: object(many) }, [wide]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { transformed } from "./transforming.ts";
+import { transformed } from "./support.ts";
 
 describe("mapping", () => {
   it("copies values byte for byte, at any place of the payload", async () => {

@@ -3,7 +3,7 @@ import type {} from "@mqb/core/unstable";
 import { fakeContext, ScriptedConsumer, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { never } from "./transforming.ts";
+import { never } from "./support.ts";
 
 const transform = plugin.middlewares!["transform"]!;
 const mapping = { mapping: { k: "$.k" } };

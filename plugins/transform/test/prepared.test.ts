@@ -2,7 +2,7 @@ import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { CollectingPublisher } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { never, publisherFor } from "./transforming.ts";
+import { never, publisherFor } from "./support.ts";
 
 const documents = (...payloads: string[]) => batchOf(payloads.map((payload) => new Message(payload)));
 
@@ -31,9 +31,9 @@ it("transforms a prepared batch again on a retry", async () => {
 });
 
 it("announces the transformed batch to the inner publisher, unless it is empty", async () => {
-  const told: MessageBatch[] = [];
+  const announced: MessageBatch[] = [];
   const sink = Object.assign(new CollectingPublisher(), {
-    unsafePrepareSend: (batch: MessageBatch) => void told.push(batch),
+    unsafePrepareSend: (batch: MessageBatch) => void announced.push(batch),
   });
   const publisher = await publisherFor({ mapping: { k: "$.a" } }, sink);
   const [first, second] = [documents('{"a":1}', "broken"), documents("broken")];
@@ -41,6 +41,6 @@ it("announces the transformed batch to the inner publisher, unless it is empty",
   publisher.unsafePrepareSend!(second);
   await publisher.send(first, never);
   await publisher.send(second, never);
-  expect(told).toEqual(sink.sends);
-  expect(told).toHaveLength(1);
+  expect(announced).toEqual(sink.sends);
+  expect(announced).toHaveLength(1);
 });

@@ -1,4 +1,4 @@
-/** Mapping and schema as one would write them on parsed values: slow, and with JavaScript's numbers. */
+/** A slow reference implementation of mappings and schemas, on parsed values and JavaScript numbers. */
 
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 export type Schema = {
@@ -11,7 +11,7 @@ export type Schema = {
   readonly enum?: readonly Json[];
 };
 
-export class Misfit extends Error {}
+export class SchemaViolation extends Error {}
 
 export function mapByReference(mapping: Readonly<Record<string, string>>, document: Json): Json {
   const result: { [key: string]: Json } = {};
@@ -23,9 +23,9 @@ export function mapByReference(mapping: Readonly<Record<string, string>>, docume
       .reduce<Json | undefined>(step, document);
     if (found === undefined) continue;
     const parts = key.split(".");
-    let place = result;
-    for (const part of parts.slice(0, -1)) place = (place[part] ??= {}) as { [key: string]: Json };
-    place[parts.at(-1)!] = found;
+    let parent = result;
+    for (const part of parts.slice(0, -1)) parent = (parent[part] ??= {}) as { [key: string]: Json };
+    parent[parts.at(-1)!] = found;
   }
   return result;
 }
@@ -38,7 +38,7 @@ function step(value: Json | undefined, part: string): Json | undefined {
 export function fitByReference(schema: Schema, value: Json): Json {
   const fitted = shaped(schema, value);
   if (fitted === null && schema.nullable) return null;
-  if (schema.enum && !schema.enum.includes(fitted)) throw new Misfit("enum");
+  if (schema.enum && !schema.enum.includes(fitted)) throw new SchemaViolation("enum");
   return fitted;
 }
 
@@ -48,7 +48,7 @@ function shaped(schema: Schema, value: Json): Json {
     if (schema.nullable) return null;
     if (schema.default !== undefined) return schema.default;
     if (type === undefined) return null;
-    throw new Misfit("null");
+    throw new SchemaViolation("null");
   }
   const fitted = type === undefined || hasType(type, value) ? value : converted(type, value);
   if (Array.isArray(fitted) && schema.items) return fitted.map((item) => fitByReference(schema.items!, item));
@@ -58,7 +58,7 @@ function shaped(schema: Schema, value: Json): Json {
     if (Object.hasOwn(result, key)) result[key] = fitByReference(inside, result[key]!);
     else if (inside.default !== undefined) result[key] = inside.default;
   }
-  for (const key of schema.required ?? []) if (!Object.hasOwn(result, key)) throw new Misfit("missing");
+  for (const key of schema.required ?? []) if (!Object.hasOwn(result, key)) throw new SchemaViolation("missing");
   return result;
 }
 
@@ -71,13 +71,13 @@ function hasType(type: string, value: Json): boolean {
 
 function converted(type: string, value: Json): Json {
   if (type === "string" && typeof value === "number") return Number.isInteger(value) ? String(value) : `${value}`;
-  if (typeof value !== "string") throw new Misfit("type");
+  if (typeof value !== "string") throw new SchemaViolation("type");
   const text = value.trim();
   if (type === "integer" && /^[+-]?\d+$/.test(text)) return Number(text);
   if (type === "number" && /^[+-]?(\d+\.?\d*|\.\d+)$/.test(text)) return Number(text);
   if (type === "boolean" && ["true", "1"].includes(text)) return true;
   if (type === "boolean" && ["false", "0"].includes(text)) return false;
-  throw new Misfit("type");
+  throw new SchemaViolation("type");
 }
 
 function isObject(value: Json | undefined): value is { [key: string]: Json } {

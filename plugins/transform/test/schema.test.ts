@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { transformed } from "./transforming.ts";
+import { transformed } from "./support.ts";
 
 const object = (properties: Record<string, unknown>, more: object = {}) => ({ type: "object", properties, ...more });
 
@@ -25,7 +25,7 @@ describe("schema", () => {
     ).toEqual(['{"id":2,"b":1}', '{"id":1,"v":{"k":4,"q":5}}']);
   });
 
-  it("knows keys that are written with escapes", async () => {
+  it("recognizes keys that are written with escapes", async () => {
     const schema = object({ "ü/": { type: "integer" } });
     expect(await transformed({ schema }, ['{"\\u00fc\\/":"5"}', '{"ü/":"5"}'])).toEqual([
       '{"\\u00fc\\/":5}',

@@ -10,7 +10,7 @@ function check(config: TransformConfig): readonly Diagnostic[] {
   return plugin.middlewares!["transform"]!.check!(config, context);
 }
 
-function faultIn(schema: Record<string, unknown>): string {
+function schemaError(schema: Record<string, unknown>): string {
   const [finding] = check({ schema });
   expect(finding).toMatchObject({ level: "error", path: ["schema"] });
   return finding!.message;
@@ -43,21 +43,21 @@ describe("transform validation", () => {
   });
 
   it("reports the cause and location of a schema error", () => {
-    expect(faultIn({ properties: { a: { items: { type: "strng" } } } })).toMatch(
+    expect(schemaError({ properties: { a: { items: { type: "strng" } } } })).toMatch(
       /type is "strng"; there are: .*\$\.a\[\]/,
     );
-    expect(faultIn({ type: ["string", "integer"] })).toContain("more than one non-null type: string, integer");
-    expect(faultIn({ type: 5 })).toContain("type must be a string");
-    expect(faultIn({ properties: [] })).toContain("properties must be an object");
-    expect(faultIn({ properties: { "a.b": true } })).toContain("a schema must be an object (at $['a.b'])");
-    expect(faultIn({ items: [{}] })).toContain("a schema must be an object");
-    expect(faultIn({ required: "a" })).toContain('"required" must be a list of strings');
-    expect(faultIn({ enum: 5 })).toContain("enum must be a list");
-    expect(faultIn({ contentMediaType: 5 })).toContain("contentMediaType must be a string");
-    expect(faultIn({ properties: { a: { type: "integer", default: "x" } } })).toContain(
+    expect(schemaError({ type: ["string", "integer"] })).toContain("more than one non-null type: string, integer");
+    expect(schemaError({ type: 5 })).toContain("type must be a string");
+    expect(schemaError({ properties: [] })).toContain("properties must be an object");
+    expect(schemaError({ properties: { "a.b": true } })).toContain("a schema must be an object (at $['a.b'])");
+    expect(schemaError({ items: [{}] })).toContain("a schema must be an object");
+    expect(schemaError({ required: "a" })).toContain('"required" must be a list of strings');
+    expect(schemaError({ enum: 5 })).toContain("enum must be a list");
+    expect(schemaError({ contentMediaType: 5 })).toContain("contentMediaType must be a string");
+    expect(schemaError({ properties: { a: { type: "integer", default: "x" } } })).toContain(
       "at $.a, cannot coerce string to integer",
     );
-    expect(faultIn({ properties: { a: { properties: { b: { enum: [1] } }, default: { b: 2 } } } })).toContain(
+    expect(schemaError({ properties: { a: { properties: { b: { enum: [1] } }, default: { b: 2 } } } })).toContain(
       "at $.a.b, value is not one of [1]",
     );
   });

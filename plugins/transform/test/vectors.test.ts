@@ -34,9 +34,9 @@ describe("recorded runs of mq-bridge", () => {
 
     const files = await readdir(source);
     const kind = DIFFERENT[name] === undefined ? "expected." : "ours.";
-    const wanted = files.filter((one) => one.startsWith(kind));
-    expect(wanted.length).toBeGreaterThan(0);
-    for (const one of wanted) {
+    const matching = files.filter((one) => one.startsWith(kind));
+    expect(matching.length).toBeGreaterThan(0);
+    for (const one of matching) {
       const [got, want] = await Promise.all([dir.read(one.slice(kind.length)), readFile(new URL(one, source), "utf8")]);
       expect(comparable(got), one).toEqual(comparable(want));
     }
@@ -55,8 +55,8 @@ function letter(line: string): unknown {
     metadata,
   } = JSON.parse(line.replace(/,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g, "")) as Letter;
   const { "mq_bridge.dlq.timestamp_ms": _time, "mq_bridge.dlq.route": _route, ...rest } = metadata ?? {};
-  const said = Object.fromEntries(Object.entries(rest).map(([key, value]) => [key, withoutWording(value)]));
-  return { id: /^.{14}7/.test(id) ? "fresh" : id, payload, metadata: said };
+  const normalized = Object.fromEntries(Object.entries(rest).map(([key, value]) => [key, withoutWording(value)]));
+  return { id: /^.{14}7/.test(id) ? "fresh" : id, payload, metadata: normalized };
 }
 
 interface Letter {

@@ -47,13 +47,17 @@ export const describe = defineCommand({
 });
 
 function renderCatalog({ endpoints, middlewares }: Catalog): string[] {
-  const entry = (title: string, facts: Record<string, string>, params: Catalog["middlewares"][number]["params"]) => {
+  const entry = (
+    title: string,
+    attributes: Record<string, string>,
+    params: Catalog["middlewares"][number]["params"],
+  ) => {
     const rows = params.map(({ name, type, required, default: fallback, description }) => {
       const scalar = fallback !== undefined && typeof fallback !== "object";
       const suffix = required ? ", required" : scalar ? `, default ${JSON.stringify(fallback)}` : "";
       return [name, `${description} (${type}${suffix})`.replace(/\s+/g, " ").trim()];
     });
-    const details = Object.entries(facts).flatMap(([key, value]) => (value ? [[`${key}:`, value]] : []));
+    const details = Object.entries(attributes).flatMap(([key, value]) => (value ? [[`${key}:`, value]] : []));
     return [
       "",
       title,
@@ -63,8 +67,8 @@ function renderCatalog({ endpoints, middlewares }: Catalog): string[] {
   return [
     ...endpoints.flatMap(({ scheme, summary, category, endpoint, aliases, uri, example, unknown_params, params }) => {
       const unknown = unknown_params === "rejected" ? "rejected" : "passed to the driver";
-      const facts = { endpoint, category, aliases: aliases.join(", "), uri, example, "other parameters": unknown };
-      return entry(`${scheme}: ${summary}`, facts, params);
+      const attributes = { endpoint, category, aliases: aliases.join(", "), uri, example, "other parameters": unknown };
+      return entry(`${scheme}: ${summary}`, attributes, params);
     }),
     ...middlewares.flatMap(({ name, summary, spec, params }) =>
       entry(`${name} (middleware): ${summary}`, { spec }, params),

@@ -2,7 +2,7 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { startCli } from "../support/cli.ts";
-import { fileHolds } from "../support/files.ts";
+import { fileContains } from "../support/files.ts";
 import { folderPerTest } from "../support/folder.ts";
 import { linesOf } from "./rows.ts";
 
@@ -15,7 +15,7 @@ async function copyUntil(source: string, last: string, meanwhile: () => void | P
   try {
     await run.stderr(/at_least_once|at_most_once/);
     await meanwhile();
-    await fileHolds(at("out"), last);
+    await fileContains(at("out"), last);
   } finally {
     run.child.kill("SIGTERM");
     expect((await run.done).code).toBe(0);
@@ -26,7 +26,7 @@ describe("a continuous copy", () => {
   it("delivers rows that are appended after it starts", async () => {
     folder.write("in", "1\n2\n");
     await copyUntil("file:in?format=raw", "3", async () => {
-      await fileHolds(at("out"), "2");
+      await fileContains(at("out"), "2");
       appendFileSync(at("in"), "3\n");
     });
     expect(linesOf(folder.path, "out")).toEqual(["1", "2", "3"]);
@@ -37,7 +37,7 @@ describe("a continuous copy", () => {
     await copyUntil("file:in?format=raw&mode=subscribe", "new", async () => {
       // The start position is set when the file opens, so rows are appended until one arrives.
       const again = setInterval(() => appendFileSync(at("in"), "new\n"), 50);
-      await fileHolds(at("out"), "new").finally(() => clearInterval(again));
+      await fileContains(at("out"), "new").finally(() => clearInterval(again));
     });
     expect(new Set(linesOf(folder.path, "out"))).toEqual(new Set(["new"]));
   });

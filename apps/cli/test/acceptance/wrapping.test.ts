@@ -12,7 +12,7 @@ async function written(source: string, target: string): Promise<string> {
 }
 
 describe("the format of a file decides how a payload is wrapped", () => {
-  it.each(["", "?format=normal"])("as a text in an envelope: file:out%s", async (query) => {
+  it.each(["", "?format=normal"])("as a string in an envelope: file:out%s", async (query) => {
     folder.write("in", `${ROW}\n`);
     const envelope = JSON.parse(await written("file:in?format=raw", `file:out${query}`)) as Record<string, unknown>;
     expect(envelope).toMatchObject({ message_id: expect.any(String), payload: ROW });

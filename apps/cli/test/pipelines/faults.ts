@@ -10,7 +10,7 @@ const errors = defineErrors("MQB_TEST", {
 });
 
 export const busy = (): Error => errors.BUSY({});
-export const refused = (): Error => errors.POISON({});
+export const poisonError = (): Error => errors.POISON({});
 export const cut = (): Error => errors.CUT({});
 
 /** Transient failures. Their number is limited, so that every pipeline terminates. */

@@ -40,17 +40,17 @@ export class OrderedSource implements Source {
         if (this.faults.strikes(this.chances.brokenRead)) throw cut();
         if (next === this.entries.length) throw endOfInput();
         const from = next;
-        const given = this.entries.slice(from, from + max);
-        next += given.length;
+        const delivered = this.entries.slice(from, from + max);
+        next += delivered.length;
         const own = generation;
         return {
-          batch: batchOf(given.map(({ message }) => message)),
+          batch: batchOf(delivered.map(({ message }) => message)),
           commit: async (dispositions) => {
             if (closed || own !== generation) return;
             if (this.faults.strikes(this.chances.lostCommit)) throw cut();
             if (from > this.committed) this.violations.push(`position ${from} was committed before ${this.committed}`);
-            const nacked = given.findIndex((_, index) => dispositions?.[index]?.type === "nack");
-            this.committed = from + (nacked < 0 ? given.length : nacked);
+            const nacked = delivered.findIndex((_, index) => dispositions?.[index]?.type === "nack");
+            this.committed = from + (nacked < 0 ? delivered.length : nacked);
             if (nacked < 0) return;
             generation += 1;
             next = this.committed;

@@ -1,5 +1,5 @@
 import { integer, pick, type Random } from "@mqb/testkit";
-import { some } from "./random.ts";
+import { randomSubset } from "./random.ts";
 
 /** A randomly generated route and its expected effect on the messages. */
 export interface Pipeline {
@@ -63,20 +63,20 @@ const WIRE = [
   [{ pack: {} }, { unpack: {} }],
 ] as const;
 
-export function drawPipeline(random: Random): Pipeline {
+export function generatePipeline(random: Random): Pipeline {
   const chance = (share: number): boolean => random() < share;
   const filters = chance(0.4);
   const deduplicates = chance(0.35);
   const deadLetters = chance(0.6);
-  const inputs: object[] = some(random, INPUT, 4);
-  const outputs: object[] = some(random, OUTPUT, 3);
+  const inputs: object[] = randomSubset(random, INPUT, 4);
+  const outputs: object[] = randomSubset(random, OUTPUT, 3);
   const into = (list: object[], one: object): void => void list.splice(integer(random, 0, list.length), 0, one);
   if (filters) into(chance(0.5) ? inputs : outputs, FILTER);
   if (deduplicates) into(inputs, DEDUPLICATION);
   if (chance(0.5)) into(outputs, { retry: { max_attempts: integer(random, 1, 4), initial_interval_ms: 1 } });
   // Outside the retry, so that it receives messages whose attempts are exhausted.
   if (deadLetters) outputs.unshift({ dlq: { endpoint: { dead: {} } } });
-  const wire = chance(0.3) ? some(random, WIRE, 2) : [];
+  const wire = chance(0.3) ? randomSubset(random, WIRE, 2) : [];
   const faulty = chance(0.7);
   return {
     input: inputs,

@@ -7,17 +7,17 @@ import { runPipeline } from "./run.ts";
 const COUNT = Number(process.env["MQB_PIPELINES"] || 90);
 const PER_TEST = 30;
 /** The machine may be busy; thirty pipelines take less than a second. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 it.each(Array.from({ length: COUNT / PER_TEST }, (_, part) => part * PER_TEST))(
   "explains the fate of every message of random pipelines, from seed %i on",
   async (from) => {
     for (let seed = from; seed < from + PER_TEST; seed++) {
-      const { pipeline, wrong } = await runPipeline(seed);
-      expect(wrong, `seed ${seed}: ${JSON.stringify(pipeline)}`).toEqual([]);
+      const { pipeline, problems } = await runPipeline(seed);
+      expect(problems, `seed ${seed}: ${JSON.stringify(pipeline)}`).toEqual([]);
     }
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 type Send = (inner: Publisher, batch: MessageBatch, signal: AbortSignal) => ReturnType<Publisher["send"]>;
@@ -48,10 +48,10 @@ it.each([
     const plugins = [fakePlugin({}, { middlewares: { faulty: definition } })];
     const found: string[] = [];
     for (let seed = 0; seed < 12; seed++) {
-      const { wrong } = await runPipeline(seed, { output: { faulty: {} }, plugins });
-      found.push(...wrong);
+      const { problems } = await runPipeline(seed, { output: { faulty: {} }, plugins });
+      found.push(...problems);
     }
     expect(found.join("; ")).toContain(complaint);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );

@@ -11,18 +11,18 @@ import { FakeClock, fakePlugin, integer, type Random, randomFrom } from "@mqb/te
 import transform from "@mqb/transform";
 import { Faults } from "./faults.ts";
 import { OrderedSource } from "./ordered-source.ts";
-import { drawPipeline, FILTERED_KIND, type Pipeline, POISON } from "./pipeline.ts";
+import { FILTERED_KIND, generatePipeline, type Pipeline, POISON } from "./pipeline.ts";
 import { Sink } from "./sink.ts";
 import { Queue, type Source } from "./source.ts";
 
 const PLUGINS = [standard, expression, transform, compression, encryption, dedup, aggregate, lookup];
-const MOST_FAULTS = 40;
-const MOST_RUNS = 60;
+const MAX_FAULTS = 40;
+const MAX_RUNS = 60;
 
 export interface PipelineOutcome {
   readonly pipeline: Pipeline;
   /** The violations found; empty if every message is accounted for. */
-  readonly wrong: readonly string[];
+  readonly problems: readonly string[];
 }
 
 export interface PipelineMore {
@@ -34,26 +34,26 @@ export interface PipelineMore {
 /** Generates a pipeline, drains it with failures and restarts, and accounts for every message. */
 export async function runPipeline(seed: number, more: PipelineMore = {}): Promise<PipelineOutcome> {
   const random = randomFrom(seed);
-  const drawn = drawPipeline(random);
-  const pipeline = more.output ? { ...drawn, output: [...drawn.output, more.output] } : drawn;
+  const generated = generatePipeline(random);
+  const pipeline = more.output ? { ...generated, output: [...generated.output, more.output] } : generated;
   const world = new World(pipeline, random, more.plugins);
-  const wrong: string[] = [];
+  const problems: string[] = [];
   let kills = pipeline.kills;
   let last = "";
   for (let run = 0; world.source.waiting > 0 || run === 0; run++) {
-    if (run > MOST_RUNS) return { pipeline, wrong: [...wrong, `not at its end after ${run} runs: ${last}`] };
+    if (run > MAX_RUNS) return { pipeline, problems: [...problems, `not at its end after ${run} runs: ${last}`] };
     const result = await world.run("main", kills > 0 ? integer(random, 0, 12) : undefined);
     if (kills > 0) kills -= 1;
     last = describeError(result.error);
-    wrong.push(...imbalances("main", result));
+    problems.push(...imbalances("main", result));
   }
   // An abort before the first delivery ends a drain. The topic keeps its messages.
-  for (let run = 0, ended = pipeline.wire.out.length === 0; !ended && run < MOST_RUNS; run++) {
+  for (let run = 0, ended = pipeline.wire.out.length === 0; !ended && run < MAX_RUNS; run++) {
     const result = await world.run("reader", undefined);
-    wrong.push(...imbalances("reader", result));
+    problems.push(...imbalances("reader", result));
     ended = result.outcome === "completed";
   }
-  return { pipeline, wrong: [...wrong, ...world.source.violations, ...unexplained(pipeline, world)] };
+  return { pipeline, problems: [...problems, ...world.source.violations, ...findViolations(pipeline, world)] };
 }
 
 class World {
@@ -66,7 +66,7 @@ class World {
   private readonly routes: Readonly<Record<"main" | "reader", unknown>>;
 
   constructor(pipeline: Pipeline, random: Random, plugins: readonly Plugin[] = []) {
-    const faults = new Faults(random, MOST_FAULTS);
+    const faults = new Faults(random, MAX_FAULTS);
     this.source = new (pipeline.ordered ? OrderedSource : Queue)(pipeline, faults, random);
     this.sink = new Sink(faults, pipeline.faults);
     this.other = new Sink(faults, pipeline.faults);
@@ -83,11 +83,11 @@ class World {
   }
 
   /** Runs until the source is empty or the route is aborted. */
-  async run(name: "main" | "reader", cutAfter: number | undefined): Promise<RouteResult> {
+  async run(name: "main" | "reader", abortAfter: number | undefined): Promise<RouteResult> {
     const route = this.bridge.route(name, this.routes[name]);
     const started = route.start().catch(() => {});
-    if (cutAfter !== undefined) {
-      for (let turn = 0; turn < cutAfter; turn++) await new Promise(setImmediate);
+    if (abortAfter !== undefined) {
+      for (let tick = 0; tick < abortAfter; tick++) await new Promise(setImmediate);
       void route.stop({ graceMs: 0 });
     }
     const result = await this.clock.runUntil(route.done, undefined, 30_000);
@@ -132,14 +132,14 @@ function imbalances(name: string, { accounting }: RouteResult): string[] {
 }
 
 /** Finds messages that were acknowledged but lost, misrouted, or delivered too often. */
-function unexplained(pipeline: Pipeline, world: World): string[] {
+function findViolations(pipeline: Pipeline, world: World): string[] {
   const { source } = world;
-  const wrong: string[] = [];
+  const problems: string[] = [];
   for (const { id, k, message } of source.entries) {
-    if (!source.wasAcked(message)) wrong.push(`message ${id} was never acknowledged`);
-    else wrong.push(...misplaced(pipeline, world, id, k));
+    if (!source.wasAcked(message)) problems.push(`message ${id} was never acknowledged`);
+    else problems.push(...misplaced(pipeline, world, id, k));
   }
-  return isCalm(pipeline) ? [...wrong, ...repeated(pipeline, world)] : wrong;
+  return isFaultFree(pipeline) ? [...problems, ...repeated(pipeline, world)] : problems;
 }
 
 function misplaced(pipeline: Pipeline, { sink, other, dead }: World, id: number, k: number): string[] {
@@ -155,17 +155,17 @@ function misplaced(pipeline: Pipeline, { sink, other, dead }: World, id: number,
 }
 
 /** Without failures there must be no duplicates. */
-function isCalm({ faults, kills }: Pipeline): boolean {
+function isFaultFree({ faults, kills }: Pipeline): boolean {
   return kills === 0 && Object.values(faults).every((chance) => chance === 0);
 }
 
 function repeated(pipeline: Pipeline, { source, sink, other, dead }: World): string[] {
-  const wrong: string[] = [];
+  const problems: string[] = [];
   for (const { arrived } of [sink, other, dead]) {
     for (const [id, times] of arrived) {
-      const wanted = pipeline.deduplicates ? 1 : source.entries.filter((one) => one.id === id).length;
-      if (times !== wanted) wrong.push(`message ${id} came ${times} times, not ${wanted}`);
+      const expectedCount = pipeline.deduplicates ? 1 : source.entries.filter((one) => one.id === id).length;
+      if (times !== expectedCount) problems.push(`message ${id} came ${times} times, not ${expectedCount}`);
     }
   }
-  return wrong;
+  return problems;
 }

@@ -1,5 +1,5 @@
 import { ACCEPTED, failed, type Message, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import { busy, cut, type Faults, refused } from "./faults.ts";
+import { busy, cut, type Faults, poisonError } from "./faults.ts";
 import { POISON } from "./pipeline.ts";
 
 /** Records the ids that arrive, rejects poison messages, and fails transiently at random. */
@@ -22,7 +22,7 @@ export class Sink {
         if (this.faults.strikes(this.chances.cut)) throw cut();
         const outcomes = Array.from(batch, (message): Outcome => {
           const id = idOf(message);
-          if (!this.takesPoison && id % POISON === 0) return failed(refused());
+          if (!this.takesPoison && id % POISON === 0) return failed(poisonError());
           if (this.faults.strikes(this.chances.busy)) return failed(busy());
           this.arrived.set(id, (this.arrived.get(id) ?? 0) + 1);
           return ACCEPTED;

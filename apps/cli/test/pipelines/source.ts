@@ -55,10 +55,10 @@ export class Queue implements Source {
   }
 
   open(): Consumer {
-    const given = new Set<Message>();
+    const inFlight = new Set<Message>();
     let closed = false;
-    const giveBack = (message: Message): void => {
-      given.delete(message);
+    const requeue = (message: Message): void => {
+      inFlight.delete(message);
       this.queue.push(message);
     };
     return {
@@ -66,7 +66,7 @@ export class Queue implements Source {
         if (this.faults.strikes(this.chances.brokenRead)) throw cut();
         if (this.queue.length === 0) throw endOfInput();
         const messages = this.queue.splice(0, max);
-        for (const message of messages) given.add(message);
+        for (const message of messages) inFlight.add(message);
         let settled = false;
         return {
           batch: batchOf(messages),
@@ -76,15 +76,15 @@ export class Queue implements Source {
             if (closed) return;
             if (this.faults.strikes(this.chances.lostCommit)) throw cut();
             for (const [index, message] of messages.entries()) {
-              if (dispositions?.[index]?.type === "nack") giveBack(message);
-              else if (given.delete(message)) this.acked.add(message);
+              if (dispositions?.[index]?.type === "nack") requeue(message);
+              else if (inFlight.delete(message)) this.acked.add(message);
             }
           },
         };
       },
       close: async () => {
         closed = true;
-        for (const message of given) giveBack(message);
+        for (const message of inFlight) requeue(message);
       },
     };
   }

@@ -1,7 +1,7 @@
 import type { Registry } from "@mqb/core";
 import { documentsOf, readExamples } from "../../../../packages/config/test/examples/example.ts";
 import { withSecrets } from "../../../../packages/config/test/marked.ts";
-import { filledRoutes } from "./filled.ts";
+import { routesWithSecrets } from "./generated-routes.ts";
 
 /** Occurs several times in every secret, so that partial redaction is detected. */
 export const MARKER = "Mrk7";
@@ -41,7 +41,7 @@ export function secretDocuments(registry: Registry): SecretDocument[] {
   const examples = readExamples().flatMap((example) =>
     documentsOf(example).map((document, index) => [`${example.file}${index > 0 ? " again" : ""}`, document] as const),
   );
-  const routes = Object.entries(filledRoutes(registry)).map(
+  const routes = Object.entries(routesWithSecrets(registry)).map(
     ([name, route]) => [name, JSON.stringify({ routes: { [name]: route } })] as const,
   );
   return [...examples, ...routes].flatMap(([name, document], index) => {
@@ -52,7 +52,7 @@ export function secretDocuments(registry: Registry): SecretDocument[] {
 }
 
 /** Invalid documents, each of which contains `what`. */
-export function asideDocuments(): SecretDocument[] {
+export function invalidDocuments(): SecretDocument[] {
   const sink = (key: string) => ({ file: { path: "o", format: "normal", encryption: { key } } });
   const running = { input: { memory: { topic: "t" } }, output: null };
   const documents: Readonly<Record<string, (secret: string) => object>> = {
@@ -98,7 +98,7 @@ function secretDocument(
 }
 
 /** The output lines that contain part of a secret. */
-export function leaks(...said: readonly string[]): string[] {
-  const text = said.flatMap((one) => one.split("\n"));
+export function leaks(...outputs: readonly string[]): string[] {
+  const text = outputs.flatMap((one) => one.split("\n"));
   return text.filter((line) => /mrk7/i.test(line));
 }

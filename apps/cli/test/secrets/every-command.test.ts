@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { workspaceRegistry } from "../../../../packages/config/test/workspace.ts";
 import { scratchFolder } from "../support/cli.ts";
 import { runMain } from "../support/main.ts";
-import { asideDocuments, leaks, type SecretDocument, secretDocuments } from "./documents.ts";
+import { invalidDocuments, leaks, type SecretDocument, secretDocuments } from "./documents.ts";
 
 const LEAKING_PLUGIN = fileURLToPath(new URL("leaking-plugin.ts", import.meta.url));
 const scratch = scratchFolder();
@@ -32,15 +32,17 @@ const COMMANDS = [
 ] as const;
 const LEVELS = ["trace", "debug", "info", "warn", "error", "off", "info,kafka=trace"];
 
-async function said(document: SecretDocument, index: number): Promise<string[]> {
+async function outputsOf(document: SecretDocument, index: number): Promise<string[]> {
   const cwd = join(scratch.path, String(index));
   mkdirSync(cwd);
   writeFileSync(join(cwd, "config.json"), document.text);
   const found: string[] = [];
   for (const [at, command] of COMMANDS.entries()) {
     // Commands that open endpoints run at the debug level and at one other level.
-    const turn = LEVELS[(index + at) % LEVELS.length]!;
-    for (const level of command[0] === "run" || command[0] === "doctor" ? new Set(["trace", turn]) : [turn]) {
+    const otherLevel = LEVELS[(index + at) % LEVELS.length]!;
+    for (const level of command[0] === "run" || command[0] === "doctor"
+      ? new Set(["trace", otherLevel])
+      : [otherLevel]) {
       const env = { ...document.env, RUST_LOG: level, MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "1" };
       const argv = [...command, "-c", "config.json", "--plugin", LEAKING_PLUGIN];
       const { stdout, stderr } = await runMain(argv, { cwd, env });
@@ -61,14 +63,14 @@ describe("no command prints a part of a secret", () => {
   it.concurrent.each(sample.map((document, index) => [document.name, document, index] as const))(
     "of %s",
     async (_, document, index) => {
-      expect(await said(document, index)).toEqual([]);
+      expect(await outputsOf(document, index)).toEqual([]);
     },
   );
 
-  it.concurrent.each(asideDocuments().map((document, index) => [document.name, document, index] as const))(
+  it.concurrent.each(invalidDocuments().map((document, index) => [document.name, document, index] as const))(
     "in %s",
     async (_, document, index) => {
-      expect(await said(document, documents.length + index)).toEqual([]);
+      expect(await outputsOf(document, documents.length + index)).toEqual([]);
     },
   );
 });

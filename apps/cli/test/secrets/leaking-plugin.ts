@@ -9,7 +9,7 @@ const opened: Opened = (config, { log }) => {
     log[level](`connecting with ${JSON.stringify(config)}`, { config, url });
     log[level](`connecting to ${url}`, { error: new Error(`no ${url}`, { cause: config }) });
   }
-  const error = new Error(`cannot connect to ${url} with ${texts(config).join(", ")}`, {
+  const error = new Error(`cannot connect to ${url} with ${stringsOf(config).join(", ")}`, {
     cause: new Error(JSON.stringify(config)),
   });
   CRASHES[process.env["PLUGIN_CRASH"] ?? ""]?.(error, config);
@@ -26,14 +26,14 @@ const CRASHES: Readonly<Record<string, (error: Error, config: unknown) => void>>
   "rejects with a value": (_, config) => void Promise.reject(config as Error),
   "throws a text": (_, config) =>
     void setImmediate(() => {
-      throw texts(config).join(" ");
+      throw stringsOf(config).join(" ");
     }),
 };
 
 /** All strings in a value. */
-function texts(value: unknown): string[] {
+function stringsOf(value: unknown): string[] {
   if (typeof value === "string") return [value];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(texts) : [];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(stringsOf) : [];
 }
 
 /** Like real schemes, most of these keep unknown parameters in the URL for the driver. */

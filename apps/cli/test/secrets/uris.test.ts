@@ -11,16 +11,16 @@ const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 
 /** The positions of a secret in valid and invalid URIs. */
-const PLACES: readonly (readonly [string, (secret: string, encoded: string) => string])[] = [
+const POSITIONS: readonly (readonly [string, (secret: string, encoded: string) => string])[] = [
   ["the password of a URL", (_, encoded) => `postgres://user:${encoded}@h:1/db?table=t`],
-  ["the password of a URL, written as it is", (secret) => `amqp://user:${secret}@h:1/q?queue=t`],
-  ["the password of a URL with a slip in a parameter", (secret) => `postgres://user:${secret}@h/db?tabel=t`],
+  ["the password of a URL, not encoded", (secret) => `amqp://user:${secret}@h:1/q?queue=t`],
+  ["the password of a URL with a typo in a parameter", (secret) => `postgres://user:${secret}@h/db?tabel=t`],
   ["the password of a URL with a wrong value", (_, encoded) => `kafka://user:${encoded}@h?topic=t&partitions=ten`],
   ["the password of a URL with an unknown middleware", (secret) => `nats://user:${secret}@h?subject=s|midleware`],
   ["the password of an unknown scheme", (secret) => `nosuch://user:${secret}@h/x`],
   ["a token in a URL", (_, encoded) => `nats://${encoded}@h:4222?subject=s`],
   ["a field", (_, encoded) => `nats://h?subject=s&token=${encoded}&password=${encoded}`],
-  ["a field that is misspelt", (_, encoded) => `nats://h?subject=s&tokn_secret=${encoded}`],
+  ["a misspelled field", (_, encoded) => `nats://h?subject=s&tokn_secret=${encoded}`],
   ["a field written twice", (_, encoded) => `kafka://h?topic=t&password=${encoded}&password=${encoded}`],
   ["a JSON literal", (_, encoded) => `kafka://h?topic=t&tls={"cert_password":"${encoded}"}`],
   ["a member of a field", (_, encoded) => `kafka://h?topic=t&tls.cert_password=${encoded}`],
@@ -32,18 +32,18 @@ const PLACES: readonly (readonly [string, (secret: string, encoded: string) => s
     (_, encoded) => `kafka://h?topic=t|dlq?endpoint=${encodeURIComponent(`amqp://u:${encoded}@h?queue=q`)}`,
   ],
   [
-    "a URI in a parameter, with a slip in it",
+    "a URI in a parameter, with a typo in it",
     (_, encoded) => `fanout:?to=${encodeURIComponent(`amqp://u:${encoded}@h?queue=q`)}&too=null:`,
   ],
   ["a variable", () => "$SECRET_URI"],
   ["a variable, as the password", () => "postgres://user:${SECRET}@h/db?table=t"],
   ["a variable, as a field", () => "nats://h?subject=s&token=${SECRET}"],
-  ["a variable beside one that is not set", () => "nats://u:${SECRET}@h?subject=${NOT_SET}"],
+  ["a variable next to one that is not set", () => "nats://u:${SECRET}@h?subject=${NOT_SET}"],
 ];
 const LEVELS = ["trace", "info", "off", "warn"];
 
 describe("copy and init print no part of a secret in", () => {
-  it.each(PLACES)(
+  it.each(POSITIONS)(
     "%s",
     async (place, uriOf) => {
       const lines: string[] = [];

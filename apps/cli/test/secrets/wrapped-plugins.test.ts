@@ -5,7 +5,7 @@ import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
 import { scratchFolder } from "../support/cli.ts";
 import { runMain } from "../support/main.ts";
 import { leaks, SECRETS } from "./documents.ts";
-import { type FailingPlace, PLACES } from "./wrapped-plugins.ts";
+import { FAILURE_POINTS, type FailurePoint } from "./wrapped-plugins.ts";
 
 const WRAPPED = fileURLToPath(new URL("wrapped-plugins.ts", import.meta.url));
 const scratch = scratchFolder();
@@ -47,8 +47,8 @@ const CONFIGS: Readonly<Record<string, (secret: string, side: Side) => object>> 
 };
 
 /** A different three on each iteration. */
-function some(turn: number): readonly string[] {
-  return [0, 1, 2].map((n) => SECRETS[(3 * turn + n) % SECRETS.length]!);
+function secretsFor(iteration: number): readonly string[] {
+  return [0, 1, 2].map((n) => SECRETS[(3 * iteration + n) % SECRETS.length]!);
 }
 
 /** Restricted to the characters that a header allows. */
@@ -59,7 +59,7 @@ function printable(secret: string): string {
 const ENDS = Object.keys(CONFIGS).flatMap((name) =>
   (["input", "output"] as const).map((side) => [name, side] as const),
 );
-const FAILS_ON: Readonly<Record<Side, readonly FailingPlace[]>> = {
+const FAILS_ON: Readonly<Record<Side, readonly FailurePoint[]>> = {
   input: ["open", "receive", "commit", "status", "close"],
   output: ["open", "send", "flush", "status", "close"],
 };
@@ -85,29 +85,32 @@ function folderWith(name: string, side: Side, secret: string): string {
   return cwd;
 }
 
-async function said(argv: readonly string[], cwd: string): Promise<string> {
+async function outputOf(argv: readonly string[], cwd: string): Promise<string> {
   const env = { RUST_LOG: "trace", MQB_STATUS_SHOW_ERRORS: "1", MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "1" };
   const { stdout, stderr } = await runMain([...argv, "-c", "config.json", "--plugin", WRAPPED], { cwd, env });
   return stdout + stderr;
 }
 
-describe.each(ENDS)("an end of %s as %s that quotes its secrets", (name, side) => {
-  it.each(FAILS_ON[side].map((place, turn) => [place, turn] as const))("when it fails: %s", async (place, turn) => {
-    vi.stubEnv("WRAPPED_FAILS", place);
-    for (const secret of some(turn)) {
-      const text = await said(["run", "--drain", "--no-metrics"], folderWith(name, side, secret));
-      // The injected failure was reached and reported.
-      if (place !== "status") expect(text).toContain(`a failing ${place}`);
-      expect(leaks(text), JSON.stringify(secret)).toEqual([]);
-    }
-  });
+describe.each(ENDS)("the endpoint %s as %s that quotes its secrets", (name, side) => {
+  it.each(FAILS_ON[side].map((point, iteration) => [point, iteration] as const))(
+    "when it fails: %s",
+    async (point, iteration) => {
+      vi.stubEnv("WRAPPED_FAILS", point);
+      for (const secret of secretsFor(iteration)) {
+        const text = await outputOf(["run", "--drain", "--no-metrics"], folderWith(name, side, secret));
+        // The injected failure was reached and reported.
+        if (point !== "status") expect(text).toContain(`a failing ${point}`);
+        expect(leaks(text), JSON.stringify(secret)).toEqual([]);
+      }
+    },
+  );
 
-  it.each(COMMANDS.map((command, turn) => [command.join(" "), command, turn] as const))(
+  it.each(COMMANDS.map((command, iteration) => [command.join(" "), command, iteration] as const))(
     "in `%s`",
-    async (_, command, turn) => {
+    async (_, command, iteration) => {
       vi.stubEnv("WRAPPED_FAILS", "probe");
-      for (const secret of some(turn)) {
-        const text = await said(command, folderWith(name, side, secret));
+      for (const secret of secretsFor(iteration)) {
+        const text = await outputOf(command, folderWith(name, side, secret));
         expect(text).not.toContain("MQB_CORE_NOT_A_PLUGIN");
         if (command[0] === "doctor") expect(text).toContain("a failing probe");
         expect(leaks(text), JSON.stringify(secret)).toEqual([]);
@@ -117,5 +120,5 @@ describe.each(ENDS)("an end of %s as %s that quotes its secrets", (name, side) =
 });
 
 it("covers every failure point", () => {
-  expect(new Set([...FAILS_ON.input, ...FAILS_ON.output, "probe"])).toEqual(new Set(PLACES));
+  expect(new Set([...FAILS_ON.input, ...FAILS_ON.output, "probe"])).toEqual(new Set(FAILURE_POINTS));
 });

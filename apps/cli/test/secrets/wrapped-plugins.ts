@@ -21,15 +21,15 @@ async function endpointOf(name: string): Promise<EndpointDefinition> {
 }
 
 /** Where a wrapped endpoint fails. */
-export const PLACES = ["open", "receive", "commit", "send", "flush", "status", "close", "probe"] as const;
-export type FailingPlace = (typeof PLACES)[number];
+export const FAILURE_POINTS = ["open", "receive", "commit", "send", "flush", "status", "close", "probe"] as const;
+export type FailurePoint = (typeof FAILURE_POINTS)[number];
 
-const fails = (place: FailingPlace): boolean => process.env["WRAPPED_FAILS"] === place;
+const fails = (point: FailurePoint): boolean => process.env["WRAPPED_FAILS"] === point;
 
 /** An error text that quotes the configuration in every way that a driver might. */
-function failure(place: FailingPlace, config: unknown, { log }: Pick<OpenContext, "log">): Error {
-  const all = texts(config);
-  const message = `a failing ${place} of ${JSON.stringify(config)} with ${all.join(", ")}`;
+function failure(point: FailurePoint, config: unknown, { log }: Pick<OpenContext, "log">): Error {
+  const all = stringsOf(config);
+  const message = `a failing ${point} of ${JSON.stringify(config)} with ${all.join(", ")}`;
   for (const level of ["debug", "info", "warn", "error"] as const) {
     log[level](message, { config, all, error: new Error(message, { cause: config }) });
     log[level](`${all.map(encodeURIComponent).join("&")} ${all.map((text) => JSON.stringify(text)).join()}`);
@@ -39,32 +39,32 @@ function failure(place: FailingPlace, config: unknown, { log }: Pick<OpenContext
 }
 
 /** Fails once, so that the retry succeeds and the run ends. `status` always fails. */
-function throwIf(place: FailingPlace, config: unknown, context: Pick<OpenContext, "log" | "session">): void {
-  if (!fails(place) || (place !== "status" && context.session.has("failed"))) return;
+function throwIf(point: FailurePoint, config: unknown, context: Pick<OpenContext, "log" | "session">): void {
+  if (!fails(point) || (point !== "status" && context.session.has("failed"))) return;
   context.session.set("failed", true);
-  throw failure(place, config, context);
+  throw failure(point, config, context);
 }
 
 function statusOf(config: unknown, context: OpenContext): EndpointStatus {
   throwIf("status", config, context);
-  const said = texts(config).join(" ");
-  return { healthy: false, target: JSON.stringify(config), error: said, details: { config, said } };
+  const quoted = stringsOf(config).join(" ");
+  return { healthy: false, target: JSON.stringify(config), error: quoted, details: { config, quoted } };
 }
 
 function consumerOf(config: unknown, context: OpenContext): Consumer {
   throwIf("open", config, context);
-  let given = 0;
+  let deliveredCount = 0;
   return {
     async receive(_max, signal) {
       throwIf("receive", config, context);
-      given += 1;
-      if (given > 1 && context.draining) throw endOfInput();
-      if (given > 1)
+      deliveredCount += 1;
+      if (deliveredCount > 1 && context.draining) throw endOfInput();
+      if (deliveredCount > 1)
         await new Promise<void>((resolve) => {
           if (signal.aborted) resolve();
           else signal.addEventListener("abort", () => resolve(), { once: true });
         });
-      const batch = batchOf(given === 1 ? [new Message("a")] : []);
+      const batch = batchOf(deliveredCount === 1 ? [new Message("a")] : []);
       return { batch, commit: async () => throwIf("commit", config, context) };
     },
     close: async () => throwIf("close", config, context),
@@ -99,10 +99,10 @@ function wrapped(real: EndpointDefinition): EndpointDefinition {
 }
 
 /** All strings in a value. */
-function texts(value: unknown): string[] {
+function stringsOf(value: unknown): string[] {
   if (typeof value === "string") return [value];
-  if (Array.isArray(value)) return value.flatMap(texts);
-  return isMap(value) ? Object.values(value).flatMap(texts) : [];
+  if (Array.isArray(value)) return value.flatMap(stringsOf);
+  return isMap(value) ? Object.values(value).flatMap(stringsOf) : [];
 }
 
 const REAL: Readonly<Record<string, EndpointDefinition>> = {

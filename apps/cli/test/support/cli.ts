@@ -59,13 +59,13 @@ export function startCli(args: readonly string[], options: CliOptions): Running 
   });
   const appears = (name: "stdout" | "stderr", pattern: RegExp): Promise<void> =>
     new Promise((resolve, reject) => {
-      const look = (): void => {
+      const checkOutput = (): void => {
         if (!pattern.test(text[name])) return;
-        watchers.delete(look);
+        watchers.delete(checkOutput);
         resolve();
       };
-      watchers.add(look);
-      look();
+      watchers.add(checkOutput);
+      checkOutput();
       void done.then(() => reject(new Error(`ended before ${pattern} appeared:\n${text.stderr}`)));
     });
   return {

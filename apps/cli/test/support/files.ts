@@ -7,7 +7,7 @@ export function fileGrows(path: string, bytes: number): Promise<void> {
 }
 
 /** Resolves when the file contains this text. */
-export function fileHolds(path: string, text: string): Promise<void> {
+export function fileContains(path: string, text: string): Promise<void> {
   return fileBecomes(path, () => readFileSync(path, "utf8").includes(text));
 }
 

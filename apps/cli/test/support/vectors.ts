@@ -55,31 +55,32 @@ export function prepareVector(vector: Vector, scratch: string): void {
 
 /** The differences between the output files and the recording. */
 export function compareOutputs(vector: Vector, scratch: string): string[] {
-  const wrong: string[] = [];
+  const differences: string[] = [];
   for (const [file, { compare, expected, normalised }] of Object.entries(vector.outputs)) {
     const path = join(scratch, file);
     if (compare === "absent") {
-      if (existsSync(path)) wrong.push(`${file} exists`);
+      if (existsSync(path)) differences.push(`${file} exists`);
       continue;
     }
     if (!existsSync(path)) {
       // A sink that received nothing may create no file.
-      if (readFileSync(join(vector.folder, expected!)).length > 0) wrong.push(`${file} is missing`);
+      if (readFileSync(join(vector.folder, expected!)).length > 0) differences.push(`${file} is missing`);
       continue;
     }
     const read = reader(compare);
-    const want = read(readFileSync(join(vector.folder, normalised ?? expected!)));
+    const recorded = read(readFileSync(join(vector.folder, normalised ?? expected!)));
     const got = read(readFileSync(path));
-    if (got !== want) wrong.push(`${file} differs (${compare})\n--- expected\n${want}\n--- written\n${got}`);
+    if (got !== recorded)
+      differences.push(`${file} differs (${compare})\n--- expected\n${recorded}\n--- written\n${got}`);
   }
-  return wrong;
+  return differences;
 }
 
 export function compareStdout(vector: Vector, stdout: string): string[] {
   if (vector.stdout === "exact" || vector.stdout === "normalised") {
-    const want = readFileSync(join(vector.folder, "expected.stdout"), "utf8");
+    const recorded = readFileSync(join(vector.folder, "expected.stdout"), "utf8");
     const got = vector.stdout === "exact" ? stdout : maskSummary(stdout);
-    return got === want ? [] : [`stdout differs\n--- expected\n${want}\n--- written\n${got}`];
+    return got === recorded ? [] : [`stdout differs\n--- expected\n${recorded}\n--- written\n${got}`];
   }
   // mq-bridge sometimes logs to stdout, which mqb reserves for results.
   return stdout === "" ? [] : [`stdout is not empty: ${stdout}`];

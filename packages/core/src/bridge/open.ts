@@ -34,8 +34,8 @@ export async function openConsumer(
   const drainable = scope.draining && needsIdleTimeout(resolved) ? untilIdle(opened, resolved.type, scope) : opened;
   const source = injector?.wrap(drainable) ?? drainable;
   const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
-  const wrap: Wrap<Consumer, InputCapabilities> = (one, inner, around) =>
-    one.definition.input!(inner, one.config, around);
+  const wrap: Wrap<Consumer, InputCapabilities> = (one, inner, context) =>
+    one.definition.input!(inner, one.config, context);
   const consumer = await wrapped(transport, resolved, middlewares.toReversed(), scope, wrap);
   if (consumer === opened || !opened.describe) return consumer;
   return {
@@ -62,11 +62,11 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const scope = preservePayload(middlewares) ? outer : { ...outer, describeInput: undefined };
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
   const transport = await openUnlessAborted(scope, () => definition.output!.open(config, context));
-  const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, around) => {
+  const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, context) => {
     const { reentries } = scope;
     const isShared = reentries && one.definition.deadLetters;
-    const below = isShared ? shareForReplay(inner, around.below.ordered, around.path, reentries) : inner;
-    return one.definition.output!(below, one.config, around);
+    const below = isShared ? shareForReplay(inner, context.below.ordered, context.path, reentries) : inner;
+    return one.definition.output!(below, one.config, context);
   };
   return await wrapped(transport, resolved, middlewares, scope, wrap);
 }
@@ -154,8 +154,8 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
     share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
     async openConsumer(endpoint, relative, { draining = false } = {}) {
       const one = child(endpoint, "input", relative);
-      const around = { ...scope, accounting: nestedAccounting(), draining: draining || scope.draining };
-      return await openConsumer(one, around);
+      const nestedScope = { ...scope, accounting: nestedAccounting(), draining: draining || scope.draining };
+      return await openConsumer(one, nestedScope);
     },
     async pin(endpoint, relative) {
       const one = child(endpoint, "input", relative);

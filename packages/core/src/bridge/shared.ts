@@ -25,27 +25,27 @@ export class SharedResources {
     let entry = this.entries.get(key);
     // Wait for the previous instance: a port or a file lock cannot have two owners.
     for (; entry?.disposing; entry = this.entries.get(key)) {
-      const gone = entry.disposing.catch(() => {});
-      if (!(await within(this.clock, DISPOSE_TIMEOUT_MS, gone))) this.evict(key, entry);
+      const disposed = entry.disposing.catch(() => {});
+      if (!(await within(this.clock, DISPOSE_TIMEOUT_MS, disposed))) this.evict(key, entry);
     }
-    const held: Entry = entry ?? { holders: 0, value: create() };
-    this.entries.set(key, held);
-    held.holders += 1;
+    const acquired: Entry = entry ?? { holders: 0, value: create() };
+    this.entries.set(key, acquired);
+    acquired.holders += 1;
     let value: T;
     try {
-      value = (await held.value) as T;
+      value = (await acquired.value) as T;
     } catch (error) {
       // Do not cache failures.
-      this.evict(key, held);
+      this.evict(key, acquired);
       throw error;
     }
     let released: Promise<void> | undefined;
     const release = async (): Promise<void> => {
-      if (--held.holders > 0) return;
+      if (--acquired.holders > 0) return;
       try {
-        await (held.disposing = dispose(value));
+        await (acquired.disposing = dispose(value));
       } finally {
-        this.evict(key, held);
+        this.evict(key, acquired);
       }
     };
     return { value, release: () => (released ??= release()) };

@@ -43,9 +43,9 @@ function planOf(
   const options = readRouteOptions(raw, problems);
   const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = options;
   const scope = { ...known, route: name, draining, allowFaultInjection };
-  const written = raw["input"] ?? undefined;
-  if (written === undefined) problems.at("input").error("MQB_CONFIG_MISSING", `route "${name}" has no "input"`);
-  const input = written === undefined ? undefined : resolveEndpoint(written, "input", scope, problems.at("input"));
+  const rawInput = raw["input"] ?? undefined;
+  if (rawInput === undefined) problems.at("input").error("MQB_CONFIG_MISSING", `route "${name}" has no "input"`);
+  const input = rawInput === undefined ? undefined : resolveEndpoint(rawInput, "input", scope, problems.at("input"));
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
     upstream: { type: input.type, input: input.input!, middlewares, concurrency: options.concurrency },

@@ -2,15 +2,15 @@
 export function nearest(name: string, known: readonly string[]): string | undefined {
   const limit = Math.max(1, Math.floor(name.length / 3));
   const distance = (one: string): number => editDistance(name.toLowerCase(), one.toLowerCase());
-  const near = known.filter((one) => Math.abs(one.length - name.length) <= limit);
-  const rated = near.map((one) => ({ one, distance: distance(one) })).filter((rating) => rating.distance <= limit);
-  return rated.sort((a, b) => a.distance - b.distance)[0]?.one;
+  const similar = known.filter((one) => Math.abs(one.length - name.length) <= limit);
+  const scored = similar.map((one) => ({ one, distance: distance(one) })).filter((rating) => rating.distance <= limit);
+  return scored.sort((a, b) => a.distance - b.distance)[0]?.one;
 }
 
 /** Returns a "did you mean" hint, or a list of the known names. */
 export function suggest(name: string, known: readonly string[]): string {
-  const near = nearest(name, known);
-  return near === undefined ? `known: ${known.join(", ") || "none"}` : `did you mean "${near}"?`;
+  const closest = nearest(name, known);
+  return closest === undefined ? `known: ${known.join(", ") || "none"}` : `did you mean "${closest}"?`;
 }
 
 /** Optimal string alignment distance: a swap of neighbours counts once. */

@@ -16,7 +16,7 @@ export interface Parsed {
 
 export interface ParsedEndpoint {
   /** `undefined` if the endpoint type is missing or ambiguous. */
-  readonly own: Parsed | undefined;
+  readonly transport: Parsed | undefined;
   /** In written order. */
   readonly middlewares: readonly Parsed[];
 }
@@ -28,7 +28,7 @@ const DISCARD = "null";
 
 /** Splits an endpoint into its type and middlewares and reports structural errors. */
 export function parseEndpoint(raw: unknown, side: Side, known: Registry, report: Problems): ParsedEndpoint | undefined {
-  if (raw === null || raw === undefined || raw === DISCARD) return { own: discard, middlewares: [] };
+  if (raw === null || raw === undefined || raw === DISCARD) return { transport: discard, middlewares: [] };
   const uris = typeof raw === "string" ? known.service("uris") : undefined;
   if (uris) {
     try {
@@ -44,13 +44,18 @@ export function parseEndpoint(raw: unknown, side: Side, known: Registry, report:
     const uriHint = isUri ? "; in a program, URIs require the uris plugin of @mqb/config/uri" : "";
     return report.error("MQB_CONFIG_TYPE", message, `e.g. { memory: { topic: a } }${uriHint}`);
   }
-  const own = parseOwn(raw, side, known, report);
-  return { own, middlewares: parseMiddlewares(raw["middlewares"], report.at("middlewares")) };
+  const transport = parseTransport(raw, side, known, report);
+  return { transport, middlewares: parseMiddlewares(raw["middlewares"], report.at("middlewares")) };
 }
 
 const discard: Parsed = { name: DISCARD, config: {}, path: [] };
 
-function parseOwn(raw: Record<string, unknown>, side: Side, registry: Registry, report: Problems): Parsed | undefined {
+function parseTransport(
+  raw: Record<string, unknown>,
+  side: Side,
+  registry: Registry,
+  report: Problems,
+): Parsed | undefined {
   const keys = Object.keys(raw).filter((key) => key !== "middlewares");
   const [name] = keys;
   if (keys.length > 1) {
@@ -74,8 +79,9 @@ function parseMiddlewares(raw: unknown, problems: Problems): Parsed[] {
       if (one) parsed.push(one);
     } else {
       const none = `a middleware is a map with its name as the one key, not ${typeName(entry)}`;
-      const several = `an entry of "middlewares" has one key; here are ${quoted(keys)}`;
-      const [message, hint] = keys.length === 0 ? [none] : [several, "start each middleware with a `-` of its own"];
+      const multipleKeys = `an entry of "middlewares" has one key; here are ${quoted(keys)}`;
+      const [message, hint] =
+        keys.length === 0 ? [none] : [multipleKeys, "start each middleware with a `-` of its own"];
       problems.at(position).error("MQB_CONFIG_TYPE", message, hint);
     }
   }
@@ -102,7 +108,7 @@ function parseEntry(key: string, value: unknown, path: Path, problems: Problems)
   if (config === undefined)
     report.at("config").error("MQB_CONFIG_MISSING", `"custom" needs the field "config"`, "write {} for an empty one");
   if (typeof name !== "string")
-    return report.at("name").error("MQB_CONFIG_MISSING", `"custom" needs the field "name", a text`);
+    return report.at("name").error("MQB_CONFIG_MISSING", `"custom" needs the field "name", a string`);
   return { name, config, path: [...path, key, "config"] };
 }
 
@@ -111,8 +117,8 @@ function misplaced(keys: readonly string[], registry: Registry): string | undefi
   if (typo !== undefined) return `did you mean "middlewares" by "${typo}"?`;
   const [known, second] = keys.filter((key) => registry.endpoint(key));
   if (known === undefined || second !== undefined) return undefined;
-  const inside = (key: string): string => `"${key}" is not an endpoint; does it belong inside "${known}"?`;
-  return keys.flatMap((key) => (key === known ? [] : inside(key))).join(" ");
+  const nestingHint = (key: string): string => `"${key}" is not an endpoint; does it belong inside "${known}"?`;
+  return keys.flatMap((key) => (key === known ? [] : nestingHint(key))).join(" ");
 }
 
 /** Reports an unknown name, suggesting a package to install or a similar name. */

@@ -81,11 +81,11 @@ export function resolveEndpoint(
   const parsed = parseEndpoint(raw, side, scope.registry, problems);
   if (!parsed) return undefined;
 
-  const entry = parsed.own;
+  const entry = parsed.transport;
   const report = problems.at(...(entry?.path ?? []));
   const found = entry && scope.registry.endpoint(entry.name);
   const names = parsed.middlewares.map((one) => scope.registry.middleware(one.name)?.name ?? one.name);
-  const nested: Nested = { side, scope, ancestors: [...ancestors, raw], middlewares: names };
+  const nested: NestedContext = { side, scope, ancestors: [...ancestors, raw], middlewares: names };
   let own: Checked | undefined;
   if (entry && !found) reportUnknown("endpoint", entry.name, scope.registry, report);
   if (found) {
@@ -107,15 +107,15 @@ export function resolveEndpoint(
 }
 
 /** The context in which nested endpoints are resolved. */
-interface Nested {
+interface NestedContext {
   readonly side: Side;
   readonly scope: ResolveScope;
   readonly ancestors: readonly unknown[];
   readonly middlewares: readonly string[];
 }
 
-type Unlayered = Omit<ResolvedMiddleware, "below">;
-type Found = Registered<EndpointDefinition | MiddlewareDefinition>;
+type CheckedMiddleware = Omit<ResolvedMiddleware, "below">;
+type RegisteredComponent = Registered<EndpointDefinition | MiddlewareDefinition>;
 
 interface Checked {
   readonly config: unknown;
@@ -123,7 +123,7 @@ interface Checked {
   readonly children: readonly ResolvedEndpoint[];
 }
 
-function resolveMiddleware(parsed: Parsed, nested: Nested, report: Problems): Unlayered | undefined {
+function resolveMiddleware(parsed: Parsed, nested: NestedContext, report: Problems): CheckedMiddleware | undefined {
   const { side, scope } = nested;
   const found = scope.registry.middleware(parsed.name);
   if (!found) return reportUnknown("middleware", parsed.name, scope.registry, report);
@@ -139,7 +139,12 @@ function resolveMiddleware(parsed: Parsed, nested: Nested, report: Problems): Un
 }
 
 /** Applies the schema, resolves nested endpoints and runs the definition's `check`. */
-function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, report: Problems): Checked | undefined {
+function checkConfig(
+  { name, definition }: RegisteredComponent,
+  raw: unknown,
+  nested: NestedContext,
+  report: Problems,
+): Checked | undefined {
   const { side, scope, ancestors, middlewares } = nested;
   const valid = guarded(report, () => validate(definition.schema, raw, name, report));
   if (!definition[side]) return undefined;
@@ -163,7 +168,7 @@ function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, 
   const upstream = ancestors.length === 1 ? scope.upstream : undefined;
   const known = { side, route, draining, allowFaultInjection, middlewares, ...(upstream && { upstream }) };
   const context: CheckContext = { ...known, children: resolved, expressions, service: scope.registry.service };
-  for (const finding of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(finding);
+  for (const diagnostic of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(diagnostic);
   return { config, context, children };
 }
 
@@ -196,14 +201,14 @@ function guarded<T>(report: Problems, run: () => T): T | undefined {
 }
 
 type Capabilities = InputCapabilities | OutputCapabilities;
-type Change = (below: Capabilities, config: unknown) => Capabilities;
+type CapabilityMapper = (below: Capabilities, config: unknown) => Capabilities;
 
 /** Computes the capabilities at each middleware layer and for the whole chain. */
 function layersOf(
   definition: EndpointDefinition,
   side: Side,
   { config, context }: Checked,
-  middlewares: readonly Unlayered[],
+  middlewares: readonly CheckedMiddleware[],
 ): Pick<ResolvedEndpoint, "middlewares" | "input" | "output" | "hints"> {
   let capabilities: Capabilities =
     side === "input"
@@ -217,10 +222,11 @@ function layersOf(
     ...definition[side]!.hints?.(config, context),
   };
   // The innermost middleware is the last entry of an input and the first entry of an output.
-  const outwards = side === "input" ? middlewares.toReversed() : middlewares;
-  const layers = outwards.map((one) => {
+  const innermostFirst = side === "input" ? middlewares.toReversed() : middlewares;
+  const layers = innermostFirst.map((one) => {
     const below = capabilities;
-    capabilities = (one.definition[`${side}Capabilities`] as Change | undefined)?.(below, one.config) ?? below;
+    capabilities =
+      (one.definition[`${side}Capabilities`] as CapabilityMapper | undefined)?.(below, one.config) ?? below;
     if ("unsafeBufferReuse" in capabilities && !one.definition.unsafeBufferReuse)
       capabilities = { ...capabilities, unsafeBufferReuse: false };
     return { ...one, below };
@@ -230,8 +236,8 @@ function layersOf(
 
 function withName(definition: EndpointDefinition, config: unknown, route: string): unknown {
   const field = definition.nameField;
-  const given = config ?? {};
-  return field && isMap(given) && given[field] === undefined ? { ...given, [field]: route } : config;
+  const fields = config ?? {};
+  return field && isMap(fields) && fields[field] === undefined ? { ...fields, [field]: route } : config;
 }
 
 function describeCycle(ancestors: readonly unknown[], raw: unknown): string {

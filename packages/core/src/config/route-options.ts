@@ -50,25 +50,25 @@ export function readRouteOptions(raw: Readonly<Record<string, unknown>>, problem
       key === "handler" ? 'add { handler: "./file.ts" } to the middlewares of the output' : suggest(key, ROUTE_FIELDS);
     problems.at(key).error("MQB_CONFIG_UNKNOWN_FIELD", `a route has no field "${key}"`, hint);
   }
-  const given = (field: keyof RouteConfig): unknown => raw[field] ?? undefined;
-  const reportInvalid = (field: keyof RouteConfig, wanted: string): void =>
-    problems.at(field).error("MQB_CONFIG_VALUE", `"${field}" ${wanted}`);
+  const optionValue = (field: keyof RouteConfig): unknown => raw[field] ?? undefined;
+  const reportInvalid = (field: keyof RouteConfig, requirement: string): void =>
+    problems.at(field).error("MQB_CONFIG_VALUE", `"${field}" ${requirement}`);
   const number = ([field, fallback, min, max]: NumberRow): number => {
-    const value = given(field) ?? fallback;
+    const value = optionValue(field) ?? fallback;
     if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max) return value;
-    const what = typeof value === "number" ? value : typeName(value);
-    reportInvalid(field, `must be an integer from ${min} to ${max}, not ${what}`);
+    const actual = typeof value === "number" ? value : typeName(value);
+    reportInvalid(field, `must be an integer from ${min} to ${max}, not ${actual}`);
     return fallback;
   };
   const flag = (field: (typeof FLAGS)[number]): boolean => {
-    const value = given(field) ?? false;
+    const value = optionValue(field) ?? false;
     if (typeof value !== "boolean") reportInvalid(field, `is true or false, not ${typeName(value)}`);
     return value === true;
   };
-  const description = given("description") ?? "";
+  const description = optionValue("description") ?? "";
   if (typeof description !== "string") reportInvalid("description", `must be a string, not ${typeName(description)}`);
-  const required = GUARANTEES.find((level) => level === given("required_delivery"));
-  if (!required && given("required_delivery") !== undefined)
+  const required = GUARANTEES.find((level) => level === optionValue("required_delivery"));
+  if (!required && optionValue("required_delivery") !== undefined)
     reportInvalid("required_delivery", `is one of ${GUARANTEES.join(", ")}`);
   const numbers = Object.entries(NUMBERS).map(([name, row]) => [name, number(row)]);
   return {

@@ -3,16 +3,16 @@ import { formatPath, type Path } from "./path.ts";
 
 /**
  * Simplifies a union issue. If the value's type or a discriminator selects one variant, returns that variant's issues;
- * otherwise returns one issue that summarizes all variants. The issue's path is relative to `given`.
+ * otherwise returns one issue that summarizes all variants. The issue's path is relative to `input`.
  */
-export function withoutUnions(issue: SchemaIssue, given: unknown): readonly SchemaIssue[] {
+export function withoutUnions(issue: SchemaIssue, input: unknown): readonly SchemaIssue[] {
   const path = pathOf(issue);
   if (!issue.errors?.length) return [issue];
-  const value = valueAt(given, path);
-  const forms = issue.errors.map((form) => form.flatMap((one) => withoutUnions(one, value)));
-  const meant = forms.filter((form) => !form.some((one) => indicatesOtherVariant(one, value)));
-  if (meant.length === 1) return meant[0]!.map((one) => ({ ...one, path: [...path, ...pathOf(one)] }));
-  const reasons = new Set(forms.map((form) => form.map(reason).join(", ")));
+  const value = valueAt(input, path);
+  const variants = issue.errors.map((variant) => variant.flatMap((one) => withoutUnions(one, value)));
+  const candidates = variants.filter((variant) => !variant.some((one) => indicatesOtherVariant(one, value)));
+  if (candidates.length === 1) return candidates[0]!.map((one) => ({ ...one, path: [...path, ...pathOf(one)] }));
+  const reasons = new Set(variants.map((variant) => variant.map(reason).join(", ")));
   return [{ ...issue, message: `none of its forms: ${[...reasons].join("; ")}` }];
 }
 
@@ -23,8 +23,8 @@ export function pathOf(issue: SchemaIssue): Path {
   });
 }
 
-export function valueAt(given: unknown, path: Path): unknown {
-  return path.reduce<unknown>((node, key) => (node as Record<string | number, unknown> | null)?.[key], given);
+export function valueAt(input: unknown, path: Path): unknown {
+  return path.reduce<unknown>((node, key) => (node as Record<string | number, unknown> | null)?.[key], input);
 }
 
 /** Returns whether the issue shows that the value was meant for another variant. */

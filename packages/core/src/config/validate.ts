@@ -7,23 +7,23 @@ import { isRouteField } from "./route-options.ts";
 import { pathOf, valueAt, withoutUnions } from "./union.ts";
 import { typeName } from "./value-type.ts";
 
-type Valid = { readonly value: unknown } | undefined;
+type ValidationResult = { readonly value: unknown } | undefined;
 
 /** Validates a configuration against its schema. Reports every issue and returns `undefined` on failure. */
-export function validate(schema: ConfigSchema, config: unknown, name: string, problems: Problems): Valid {
-  const given = config ?? {};
-  const result = schema["~standard"].validate(given);
+export function validate(schema: ConfigSchema, config: unknown, name: string, problems: Problems): ValidationResult {
+  const input = config ?? {};
+  const result = schema["~standard"].validate(input);
   if (result instanceof Promise) {
     result.catch(() => {});
     throw coreErrors.ASYNC_SCHEMA({ what: name });
   }
   if (!result.issues) return { value: result.value };
-  for (const issue of result.issues.flatMap((one) => withoutUnions(one, given)))
-    report(issue, given, schema, name, problems);
+  for (const issue of result.issues.flatMap((one) => withoutUnions(one, input)))
+    report(issue, input, schema, name, problems);
   return undefined;
 }
 
-function report(issue: SchemaIssue, given: unknown, schema: ConfigSchema, name: string, problems: Problems): void {
+function report(issue: SchemaIssue, input: unknown, schema: ConfigSchema, name: string, problems: Problems): void {
   const path = pathOf(issue);
   const fieldProblems = problems.at(...path);
   const field = formatPath(path);
@@ -34,7 +34,7 @@ function report(issue: SchemaIssue, given: unknown, schema: ConfigSchema, name: 
     }
     return;
   }
-  const value = valueAt(given, path);
+  const value = valueAt(input, path);
   if (value === undefined && path.length > 0) {
     fieldProblems.error("MQB_CONFIG_MISSING", `"${name}" needs the field "${field}"`);
   } else {

@@ -113,14 +113,14 @@ export interface EndpointDefinition<C = unknown> {
    * @throws A `config` error if this configuration cannot resume.
    */
   resume?(
-    written: Readonly<Record<string, unknown>>,
+    rawConfig: Readonly<Record<string, unknown>>,
     id: string | undefined,
     store?: string,
   ): Readonly<Record<string, unknown>>;
   /** Whether `mqb copy` calls `resume` for this raw configuration even without `--resume`. */
-  resumesByDefault?(written: Readonly<Record<string, unknown>>): boolean;
+  resumesByDefault?(rawConfig: Readonly<Record<string, unknown>>): boolean;
   /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */
-  stateStore?(written: Readonly<Record<string, unknown>>): string | undefined;
+  stateStore?(rawConfig: Readonly<Record<string, unknown>>): string | undefined;
   /**
    * For an output whose messages can be read again without consuming them, which `mqb dlq` requires. Does no I/O.
    * @param suffix Appended to the name of the file, topic or stream, to address a separate log in the same system.

@@ -41,10 +41,10 @@ export interface ByteSink {
 /** Computes a value from a message and variables. Values are opaque, so state needs no serialization between calls. */
 export interface Computation {
   /**
-   * @param given The variable values, in the order of the names passed to the compiler.
+   * @param variables The variable values, in the order of the names passed to the compiler.
    * @throws A `permanent` error if evaluation fails.
    */
-  compute(batch: MessageBatch, index: number, given: readonly unknown[]): unknown;
+  compute(batch: MessageBatch, index: number, variables: readonly unknown[]): unknown;
   /** Serializes a value as JSON. `exact` preserves full precision. */
   write(value: unknown, exact?: boolean): string;
   /**
@@ -58,6 +58,6 @@ export interface Computation {
 export interface ExpressionCompiler {
   predicate(source: string): Predicate;
   evaluator(source: string): Evaluator;
-  /** @param given Variable names. They shadow payload fields. */
-  computation(source: string, given: readonly string[]): Computation;
+  /** @param variables Variable names. They shadow payload fields. */
+  computation(source: string, variables: readonly string[]): Computation;
 }

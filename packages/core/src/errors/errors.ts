@@ -3,12 +3,12 @@ import type { Problem } from "../config/problem.ts";
 import type { ErrorKind } from "./mqb-error.ts";
 import { defineErrors, type ErrorRow } from "./table.ts";
 
-type Listed = Pick<Problem, "path" | "message" | "hint">;
+type ProblemSummary = Pick<Problem, "path" | "message" | "hint">;
 
-function listed(problems: readonly Listed[]): string {
-  const at = ({ path }: Listed): string => (path.length > 0 ? `${formatPath(path)}: ` : "");
-  const hinted = ({ hint }: Listed): string => (hint === undefined ? "" : ` (${hint})`);
-  return problems.map((one) => at(one) + one.message + hinted(one)).join("; ");
+function formatProblems(problems: readonly ProblemSummary[]): string {
+  const at = ({ path }: ProblemSummary): string => (path.length > 0 ? `${formatPath(path)}: ` : "");
+  const hintSuffix = ({ hint }: ProblemSummary): string => (hint === undefined ? "" : ` (${hint})`);
+  return problems.map((one) => at(one) + one.message + hintSuffix(one)).join("; ");
 }
 
 function kind(kind: ErrorKind) {
@@ -41,11 +41,11 @@ export const coreErrors = defineErrors("MQB_CORE", {
   BAD_MANIFEST: config<{ package: string; reason: string }>(
     (p) => `the "mqb" field in the package.json of ${p.package} is not usable: ${p.reason}`,
   ),
-  INVALID_ROUTE: config<{ route: string; problems: readonly Listed[] }>(
-    (p) => `route "${p.route}" cannot start: ${listed(p.problems)}`,
+  INVALID_ROUTE: config<{ route: string; problems: readonly ProblemSummary[] }>(
+    (p) => `route "${p.route}" cannot start: ${formatProblems(p.problems)}`,
   ),
-  INVALID_ENDPOINT: config<{ problems: readonly Listed[] }>(
-    (p) => `the endpoint cannot be opened: ${listed(p.problems)}`,
+  INVALID_ENDPOINT: config<{ problems: readonly ProblemSummary[] }>(
+    (p) => `the endpoint cannot be opened: ${formatProblems(p.problems)}`,
   ),
   ROUTE_EXISTS: config<{ route: string }>(
     (p) => `there is a route named "${p.route}" already`,
@@ -90,7 +90,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     "this is a bug in the connector; the messages will be resent",
   ),
   INPUT_UNRESPONSIVE: connection<{ input: string; ms: number }>(
-    (p) => `the input "${p.input}" did not answer within ${p.ms} ms after its read was aborted`,
+    (p) => `the input "${p.input}" did not respond within ${p.ms} ms after its read was aborted`,
   ),
   DRAIN_GAVE_UP: connection<{ route: string; reconnects: number }>(
     (p) => `route "${p.route}" failed to drain after ${p.reconnects} reconnects`,

@@ -138,9 +138,9 @@ class ListBatch implements MessageBatch {
   }
 
   select(indices: Uint32Array): MessageBatch {
-    const some = new Array<Message>(indices.length);
-    for (let i = 0; i < indices.length; i++) some[i] = this.at(indices[i]!);
-    const selection = new ListBatch(some, this.shared);
+    const selected = new Array<Message>(indices.length);
+    for (let i = 0; i < indices.length; i++) selected[i] = this.at(indices[i]!);
+    const selection = new ListBatch(selected, this.shared);
     selection.locate = selectLocations(this, indices);
     return selection;
   }
@@ -160,14 +160,14 @@ class SlabBatch implements MessageBatch, MessageSource {
   readonly length: number;
   locate: MessageBatch["locate"];
   private readonly fields: SelectedFields | undefined;
-  private made: (Message | undefined)[] | undefined;
+  private cache: (Message | undefined)[] | undefined;
   private ids: (MessageId | undefined)[] | undefined;
   /** Generated ids for messages that have none. */
   private fresh: FreshIds | undefined;
   private bytes = -1;
 
   constructor(slab: Slab, fields: SelectedFields | undefined, shared: Metadata | undefined) {
-    if (slab.starts.length !== slab.ends.length) throw new TypeError("a slab has as many starts as ends");
+    if (slab.starts.length !== slab.ends.length) throw new TypeError("a slab must have as many starts as ends");
     this.unsafeSlab = slab;
     this.length = slab.starts.length;
     this.fields = fields;
@@ -181,11 +181,11 @@ class SlabBatch implements MessageBatch, MessageSource {
   }
 
   at(index: number): Message {
-    const made = (this.made ??= new Array<Message | undefined>(this.length));
-    const message = made[index];
+    const cache = (this.cache ??= new Array<Message | undefined>(this.length));
+    const message = cache[index];
     if (message) return message;
     if (!(index >= 0 && index < this.length)) throw outOfBounds(index, this.length);
-    return (made[index] = this.fields?.message?.(index) ?? Message.in(this, index));
+    return (cache[index] = this.fields?.message?.(index) ?? Message.in(this, index));
   }
 
   payload(index: number): Uint8Array {

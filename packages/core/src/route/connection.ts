@@ -176,9 +176,9 @@ export class Connection {
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
     const { name: route, input } = this.settings.plan;
     const redelivers = input.input!.redelivery !== "none";
-    const left = this.scope.accounting.get("inFlight");
-    const lost = `route ${route}: ${left} messages were read and not delivered; the input "${input.type}" cannot redeliver`;
-    if (left > 0 && !redelivers) this.settings.bridge.log.error(lost, { route });
+    const inFlightCount = this.scope.accounting.get("inFlight");
+    const lost = `route ${route}: ${inFlightCount} messages were read and not delivered; the input "${input.type}" cannot redeliver`;
+    if (inFlightCount > 0 && !redelivers) this.settings.bridge.log.error(lost, { route });
     this.scope.accounting.close(redelivers);
     const stopped = coreErrors.STOPPED({ route: this.scope.route });
     this.injector?.close(this.lastError ?? stopped);

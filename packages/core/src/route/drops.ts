@@ -46,16 +46,16 @@ export class Drops {
     this.lastCause = cause;
     if (!log) return;
     entry.times += 1;
-    const which = count === 1 ? `message ${id}` : `${count} messages, the first of them ${id},`;
-    this.write("error", `Dropping ${which} due to non-retryable error: ${cause}`, error, entry.times);
+    const subject = count === 1 ? `message ${id}` : `${count} messages, the first of them ${id},`;
+    this.write("error", `Dropping ${subject} due to non-retryable error: ${cause}`, error, entry.times);
   }
 
   /** Logs the nacked messages of one batch. */
   logNack(count: number, id: string, error: unknown): void {
     const entry = getOrCreate(this.nacks, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
     entry.times += 1;
-    const which = count === 1 ? `Message ${id} goes` : `${count} messages, the first of them ${id}, go`;
-    this.write("warn", `${which} back to the source: ${describeError(error)}`, error, entry.times);
+    const subject = count === 1 ? `Message ${id} goes` : `${count} messages, the first of them ${id}, go`;
+    this.write("warn", `${subject} back to the source: ${describeError(error)}`, error, entry.times);
   }
 
   list(): DropCount[] {

@@ -14,9 +14,9 @@ export function inferGuarantee(input: ResolvedEndpoint, output: ResolvedEndpoint
   const [source, sink] = [input.input!, output.output!];
   if (source.redelivery !== "durable") {
     // The first entry is the outermost, so the first one above a durable layer is the one that weakens it.
-    const culprit = input.middlewares.find(({ below }) => "redelivery" in below && below.redelivery === "durable");
-    const reason = culprit
-      ? `the middleware "${culprit.name}" acknowledges messages before they are delivered`
+    const weakening = input.middlewares.find(({ below }) => "redelivery" in below && below.redelivery === "durable");
+    const reason = weakening
+      ? `the middleware "${weakening.name}" acknowledges messages before they are delivered`
       : `the input "${input.type}" cannot redeliver a message after a crash`;
     return { level: "at_most_once", reason };
   }

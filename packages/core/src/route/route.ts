@@ -41,7 +41,7 @@ export interface StopOptions {
 
 const MAX_DRAIN_RECONNECTS = 10;
 /** Bounds for the retry interval during startup. */
-const START_PAUSE_MS = { min: 10, max: 250 };
+const START_BACKOFF_MS = { min: 10, max: 250 };
 const DEFAULT_GRACE_MS = 5000;
 /** The reopen timeout if `startup_timeout_ms` is 0. */
 const REOPEN_MS = 5000;
@@ -232,23 +232,23 @@ export class Route {
     const { clock, log } = this.bridge;
     const { options, guarantee } = this.plan;
     const { startupTimeoutMs, reconnectIntervalMs } = options;
-    const startPause = Math.max(START_PAUSE_MS.min, Math.min(reconnectIntervalMs, START_PAUSE_MS.max));
+    const startPause = Math.max(START_BACKOFF_MS.min, Math.min(reconnectIntervalMs, START_BACKOFF_MS.max));
     log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
     const deadline = clock.monotonic() + startupTimeoutMs;
     let starting = true;
-    const reportOnce = (given: StartOutcome): void => {
+    const reportOnce = (startOutcome: StartOutcome): void => {
       starting = false;
-      reportStart(given);
+      reportStart(startOutcome);
     };
     let end: PumpEnd = { reason: "stopped" };
     while (!this.stopping.signal.aborted) {
-      const left = deadline - clock.monotonic();
-      if (starting && left <= 0 && this.lastError !== undefined) {
+      const remainingMs = deadline - clock.monotonic();
+      if (starting && remainingMs <= 0 && this.lastError !== undefined) {
         end = { reason: "failed", error: this.lastError };
         if (this.unreachable !== "keep") break;
         reportOnce("connecting");
       }
-      end = await this.connectOnce(starting ? left : startupTimeoutMs || REOPEN_MS, reportOnce);
+      end = await this.connectOnce(starting ? remainingMs : startupTimeoutMs || REOPEN_MS, reportOnce);
       if (end.reason !== "connection") break;
       const { error } = end;
       end = { reason: "stopped" };

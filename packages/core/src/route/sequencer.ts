@@ -3,22 +3,22 @@
  * `leave`.
  */
 export class Sequencer {
-  private turn = 0;
+  private current = 0;
   private readonly waiting = new Map<number, () => void>();
 
   /** Returns a promise to await, or `undefined` if the task can run immediately. */
   enter(number: number): Promise<void> | undefined {
-    if (number === this.turn) return undefined;
+    if (number === this.current) return undefined;
     return new Promise((resolve) => this.waiting.set(number, resolve));
   }
 
   /** Releases the next task. */
   leave(number: number): void {
-    if (number !== this.turn) throw new Error(`sequencer: ${number} left out of turn ${this.turn}`);
-    this.turn += 1;
-    const next = this.waiting.get(this.turn);
+    if (number !== this.current) throw new Error(`sequencer: ${number} was released while ${this.current} is current`);
+    this.current += 1;
+    const next = this.waiting.get(this.current);
     if (next) {
-      this.waiting.delete(this.turn);
+      this.waiting.delete(this.current);
       next();
     }
   }

@@ -30,9 +30,9 @@ it("endpoints and middlewares log under their key if the logger supports modules
   const modules = new Map<string, FakeLogger>();
   const log: Logger = Object.assign(new FakeLogger(), {
     module(name: string) {
-      const made = modules.get(name) ?? new FakeLogger();
-      modules.set(name, made);
-      return made;
+      const child = modules.get(name) ?? new FakeLogger();
+      modules.set(name, child);
+      return child;
     },
   });
   await createBridge({ registry, log }).openPublisher(ENDPOINT);

@@ -6,13 +6,13 @@ import { settled } from "../fakes/until.ts";
 
 function factory() {
   const events: string[] = [];
-  let made = 0;
+  let created = 0;
   return {
     events,
     make: async () => {
-      made += 1;
-      events.push(`make ${made}`);
-      return made;
+      created += 1;
+      events.push(`make ${created}`);
+      return created;
     },
     dispose: async (value: number) => void events.push(`dispose ${value}`),
   };

@@ -19,7 +19,7 @@ describe("`custom`", () => {
   describe.each(sides)("as %s", (what, route, path) => {
     it("needs a name and a configuration", () => {
       expect(errorsOf(route({ config: {} }))).toEqual([
-        `MISSING ${path}.name: "custom" needs the field "name", a text`,
+        `MISSING ${path}.name: "custom" needs the field "name", a string`,
       ]);
       expect(errorsOf(route({ name: "delay" }))[0]).toBe(
         `MISSING ${path}.config: "custom" needs the field "config" (write {} for an empty one)`,

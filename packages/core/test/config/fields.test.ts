@@ -17,7 +17,7 @@ describe("a field", () => {
     ]);
   });
 
-  it("that is required must be there", () => {
+  it("that is required must be present", () => {
     expect(errorsOf({ output: { file: {} } })).toEqual(['MISSING output.file.path: "file" needs the field "path"']);
     expect(errorsOf({ output: { file: null } })).toEqual(['MISSING output.file.path: "file" needs the field "path"']);
   });

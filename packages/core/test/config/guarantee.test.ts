@@ -5,7 +5,7 @@ import { sink, source } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 import { check, errorsOf } from "./support.ts";
 
-function between(input: Partial<InputCapabilities>, output: Partial<OutputCapabilities>) {
+function routeBetween(input: Partial<InputCapabilities>, output: Partial<OutputCapabilities>) {
   return {
     endpoints: { in: source(() => new FakeConsumer(), input), out: sink(() => new FakePublisher(), output) },
   };
@@ -36,20 +36,20 @@ describe("the guarantee of a route", () => {
       'the input "in" has stable ids or positions and the output "out" is idempotent',
     ],
   ])("is %s for %j to %j", (level, input, output, reason) => {
-    expect(check(route, between(input, output)).plan?.guarantee).toEqual({ level, reason });
+    expect(check(route, routeBetween(input, output)).plan?.guarantee).toEqual({ level, reason });
   });
 });
 
 describe("required_delivery", () => {
   const levels = ["at_most_once", "at_least_once", "effectively_once"];
   const ends = [
-    between({ redelivery: "none" }, {}),
-    between({}, {}),
-    between({ stableIds: true }, { idempotent: true }),
+    routeBetween({ redelivery: "none" }, {}),
+    routeBetween({}, {}),
+    routeBetween({ stableIds: true }, { idempotent: true }),
   ];
   for (const [have, options] of ends.entries())
     for (const [want, level] of levels.entries())
-      it(`${level} is ${want > have ? "refused" : "met"} when the route is ${levels[have]}`, () => {
+      it(`${level} is ${want > have ? "rejected" : "met"} when the route is ${levels[have]}`, () => {
         const errors = errorsOf({ ...route, required_delivery: level }, options);
         expect(errors.map((text) => text.replace(/: (?:the .*)$/, ""))).toEqual(
           want > have

@@ -52,27 +52,29 @@ describe("a middleware on the wrong side", () => {
       },
       references: { q: { memory: { topic: "q" }, middlewares: [{ retry: {} }] } },
     };
-    const place = (route: unknown): string =>
+    const errorPath = (route: unknown): string =>
       errorsOf(route, options)
         .map((text) => text.split(":")[0])
         .join();
     const memory = (name: string) => ({ memory: { topic: "a" }, middlewares: [{ [name]: { store: "s" } }] });
 
-    expect(place({ input: { ref: "q", middlewares: [{ retry: {} }] } })).toBe(
+    expect(errorPath({ input: { ref: "q", middlewares: [{ retry: {} }] } })).toBe(
       "WRONG_SIDE input.ref.q.middlewares[0].retry,WRONG_SIDE input.middlewares[0].retry",
     );
-    expect(place({ input: { sequence: { endpoints: [memory("retry"), { memory: { topic: "c" } }] } } })).toBe(
+    expect(errorPath({ input: { sequence: { endpoints: [memory("retry"), { memory: { topic: "c" } }] } } })).toBe(
       "WRONG_SIDE input.sequence.endpoints[0].middlewares[0].retry",
     );
-    expect(place({ output: { reader: memory("dlq") } })).toBe("WRONG_SIDE output.reader.middlewares[0].dlq");
-    expect(place({ output: { fanout: [memory("id")] } })).toBe("WRONG_SIDE output.fanout[0].middlewares[0].id");
-    expect(place({ output: { memory: {}, middlewares: [{ dlq: { endpoint: memory("deduplication") } }] } })).toBe(
+    expect(errorPath({ output: { reader: memory("dlq") } })).toBe("WRONG_SIDE output.reader.middlewares[0].dlq");
+    expect(errorPath({ output: { fanout: [memory("id")] } })).toBe("WRONG_SIDE output.fanout[0].middlewares[0].id");
+    expect(errorPath({ output: { memory: {}, middlewares: [{ dlq: { endpoint: memory("deduplication") } }] } })).toBe(
       "WRONG_SIDE output.middlewares[0].dlq.endpoint.middlewares[0].deduplication",
     );
-    expect(place({ input: { memory: {}, middlewares: [{ lookup: { from: memory("id") } }] } })).toBe(
+    expect(errorPath({ input: { memory: {}, middlewares: [{ lookup: { from: memory("id") } }] } })).toBe(
       "WRONG_SIDE input.middlewares[0].lookup.from.middlewares[0].id",
     );
-    expect(place({ output: { request: { to: memory("id") } } })).toBe("WRONG_SIDE output.request.to.middlewares[0].id");
+    expect(errorPath({ output: { request: { to: memory("id") } } })).toBe(
+      "WRONG_SIDE output.request.to.middlewares[0].id",
+    );
   });
 });
 
@@ -83,7 +85,7 @@ describe("an endpoint on the wrong side", () => {
   });
 
   it("is still checked for its fields, but not by its own checks", () => {
-    const asked: string[] = [];
+    const checked: string[] = [];
     const options = {
       endpoints: {
         static: {
@@ -91,13 +93,13 @@ describe("an endpoint on the wrong side", () => {
           schema: anything,
           input: { capabilities: () => INPUT, open: () => Promise.reject(new Error("unused")) },
           check: () => {
-            asked.push("check");
+            checked.push("check");
             return [];
           },
         },
       },
     };
     expect(errorsOf({ output: { static: {} } }, options)).toHaveLength(1);
-    expect(asked).toEqual([]);
+    expect(checked).toEqual([]);
   });
 });

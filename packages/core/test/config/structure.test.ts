@@ -46,7 +46,7 @@ describe("the structure of an endpoint", () => {
     ]);
   });
 
-  it("may be left out on an output, in every spelling of null, with middlewares", () => {
+  it("may be omitted on an output, in every spelling of null, with middlewares", () => {
     const spellings = [undefined, null, "null", {}, { null: null }, { null: {} }, { middlewares: [] }];
     for (const output of spellings) {
       const { plan, problems } = check({ output });

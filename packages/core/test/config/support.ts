@@ -42,11 +42,11 @@ export interface CheckOptions extends RegistryOptions {
 
 /** Checks the body of a route; a side that is missing is a memory endpoint, unless `complete` is false. */
 export function check(route: unknown, options: CheckOptions = {}, complete = true) {
-  const given = {
+  const withDefaults = {
     endpoints: { ...endpoints, ...options.endpoints },
     middlewares: { ...middlewares, ...options.middlewares },
   };
-  const registry = createRegistry([plugin(given)], options);
+  const registry = createRegistry([plugin(withDefaults)], options);
   const whole = complete
     ? { input: { memory: { topic: "in" } }, output: { memory: { topic: "out" } }, ...(route as object) }
     : route;
@@ -59,7 +59,7 @@ export function check(route: unknown, options: CheckOptions = {}, complete = tru
 export function errorsOf(route: unknown, options: CheckOptions = {}, complete = true): string[] {
   const { plan, problems } = check(route, options, complete);
   const errors = problems.filter((problem) => problem.level === "error").map(written);
-  if ((plan === undefined) !== errors.length > 0) throw new Error("a plan and errors exclude each other");
+  if ((plan === undefined) !== errors.length > 0) throw new Error("a plan and errors are mutually exclusive");
   return errors;
 }
 

@@ -39,8 +39,8 @@ describe("an error in one line", () => {
   });
 
   it("is not empty for values that JSON cannot serialize", () => {
-    const circle: Record<string, unknown> = {};
-    circle["self"] = circle;
-    expect(describeError(circle)).toBe("[object Object]");
+    const circular: Record<string, unknown> = {};
+    circular["self"] = circular;
+    expect(describeError(circular)).toBe("[object Object]");
   });
 });

@@ -20,7 +20,7 @@ export interface Commit {
 export class FakeConsumer implements Consumer {
   readonly commits: Commit[] = [];
   /** The `max` of each receive. */
-  readonly asked: number[] = [];
+  readonly requested: number[] = [];
   closed = 0;
   /** Called for each commit, which waits for the returned promise. */
   onCommit: (commit: Commit) => Promise<void> | void = () => {};
@@ -34,7 +34,7 @@ export class FakeConsumer implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    this.asked.push(max);
+    this.requested.push(max);
     const step = this.steps.shift();
     if (step === undefined && this.ends) throw endOfInput();
     if (step === undefined) return await untilAborted(signal);

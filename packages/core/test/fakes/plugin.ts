@@ -37,12 +37,12 @@ export function fields(names: readonly string[], required: readonly string[] = [
       validate: (value) => {
         if (typeof value !== "object" || value === null || Array.isArray(value))
           return { issues: [{ message: "expected a map", path: [] }] };
-        const given = value as Record<string, unknown>;
-        const wrong = required
-          .filter((name) => typeof given[name] !== "string")
+        const record = value as Record<string, unknown>;
+        const invalid = required
+          .filter((name) => typeof record[name] !== "string")
           .map((name) => ({ message: "expected a text", path: [name] }));
-        const unknown = Object.keys(given).filter((key) => !names.includes(key));
-        const issues = [...wrong, ...(unknown.length > 0 ? [{ message: "unknown", path: [], keys: unknown }] : [])];
+        const unknown = Object.keys(record).filter((key) => !names.includes(key));
+        const issues = [...invalid, ...(unknown.length > 0 ? [{ message: "unknown", path: [], keys: unknown }] : [])];
         return issues.length > 0 ? { issues } : { value };
       },
       jsonSchema: {

@@ -2,8 +2,8 @@ import type { Outcome } from "../../src/contract/disposition.ts";
 import type { Publisher } from "../../src/contract/endpoint.ts";
 import type { MessageBatch } from "../../src/message/batch.ts";
 
-type Answer = readonly Outcome[] | undefined;
-export type Send = (batch: MessageBatch, call: number, signal: AbortSignal) => Promise<Answer> | Answer;
+type SendResult = readonly Outcome[] | undefined;
+export type Send = (batch: MessageBatch, call: number, signal: AbortSignal) => Promise<SendResult> | SendResult;
 
 /** A sink that records payloads. `send` defines the behavior of each call; the default accepts. */
 export class FakePublisher implements Publisher {
@@ -25,7 +25,7 @@ export class FakePublisher implements Publisher {
     return this.sent.flat();
   }
 
-  async send(batch: MessageBatch, signal: AbortSignal): Promise<Answer> {
+  async send(batch: MessageBatch, signal: AbortSignal): Promise<SendResult> {
     this.sent.push([...batch].map((message) => message.text()));
     this.running += 1;
     this.mostRunning = Math.max(this.mostRunning, this.running);

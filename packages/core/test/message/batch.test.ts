@@ -62,18 +62,18 @@ describe.each(kinds)("%s", (_, make) => {
   it("selects in the requested order, with the same message objects and IDs", () => {
     const batch = make("a", "b", "c");
     const id = batch.id(0);
-    const some = batch.select(Uint32Array.of(2, 0));
-    expect(texts(some)).toEqual(["c", "a"]);
-    expect(some.at(1)).toBe(batch.at(0));
-    expect(some.id(1)).toBe(id);
-    expect(some.byteLength).toBe(2);
+    const selection = batch.select(Uint32Array.of(2, 0));
+    expect(texts(selection)).toEqual(["c", "a"]);
+    expect(selection.at(1)).toBe(batch.at(0));
+    expect(selection.id(1)).toBe(id);
+    expect(selection.byteLength).toBe(2);
   });
 
   it("selects from a selection", () => {
     const batch = make("a", "b", "c", "d");
-    const some = batch.select(Uint32Array.of(3, 1, 0)).select(Uint32Array.of(2, 0));
-    expect(texts(some)).toEqual(["a", "d"]);
-    expect(some.at(1)).toBe(batch.at(3));
+    const selection = batch.select(Uint32Array.of(3, 1, 0)).select(Uint32Array.of(2, 0));
+    expect(texts(selection)).toEqual(["a", "d"]);
+    expect(selection.at(1)).toBe(batch.at(3));
     expect(() => batch.select(Uint32Array.of(0)).select(Uint32Array.of(1)).at(0)).toThrow(RangeError);
   });
 
@@ -92,30 +92,30 @@ describe("a batch over a slab", () => {
   });
 
   it("resolves IDs and metadata lazily, once per message", () => {
-    const asked: string[] = [];
+    const requested: string[] = [];
     const batch = slabBatch(slabOf("a", "b"), {
       id: (i) => {
-        asked.push(`id ${i}`);
+        requested.push(`id ${i}`);
         return i === 0 ? "first" : undefined;
       },
       metadata: (i) => {
-        asked.push(`metadata ${i}`);
+        requested.push(`metadata ${i}`);
         return new Map([["i", String(i)]]);
       },
     });
     expect(texts(batch)).toEqual(["a", "b"]);
-    expect(asked).toEqual([]);
+    expect(requested).toEqual([]);
     expect(batch.at(0).id).toBe("first");
     expect(batch.at(1).id).toBe(batch.at(1).id);
     expect(batch.at(1).metadata).toBe(batch.at(1).metadata);
-    expect(asked).toEqual(["id 0", "id 1", "metadata 1"]);
+    expect(requested).toEqual(["id 0", "id 1", "metadata 1"]);
   });
 
   it("formats given and generated IDs, also in a selection", () => {
-    const given = "00000000-0000-4000-8000-000000000001";
-    const id = (index: number): string | undefined => (index === 0 ? given : undefined);
+    const explicitId = "00000000-0000-4000-8000-000000000001";
+    const id = (index: number): string | undefined => (index === 0 ? explicitId : undefined);
     const writeId = (index: number, into: Uint8Array, at: number): boolean => {
-      if (index === 0) into.set(Buffer.from(given), at);
+      if (index === 0) into.set(Buffer.from(explicitId), at);
       return index === 0;
     };
     const batch = slabBatch(slabOf("a", "b"), { id });
@@ -125,17 +125,17 @@ describe("a batch over a slab", () => {
       one.writeId!(1, bytes, 36);
       expect(bytes.toString()).toBe(one.id(0) + one.id(1));
     }
-    expect(batch.id(0)).toBe(given);
+    expect(batch.id(0)).toBe(explicitId);
   });
 
   it("shares its bytes with what is selected from it, and keeps the terminator", () => {
     const slab = slabOf("a", "b", "c");
-    const some = slabBatch(slab).select(Uint32Array.of(1, 2));
-    expect(some.unsafeSlab?.bytes).toBe(slab.bytes);
-    expect([...some.unsafeSlab!.starts]).toEqual([2, 4]);
-    expect([...some.unsafeSlab!.ends]).toEqual([3, 5]);
-    expect(some.unsafeSlab!.terminator).toBe(slab.terminator);
-    expect(some.unsafeSlab).toBe(some.unsafeSlab);
+    const selection = slabBatch(slab).select(Uint32Array.of(1, 2));
+    expect(selection.unsafeSlab?.bytes).toBe(slab.bytes);
+    expect([...selection.unsafeSlab!.starts]).toEqual([2, 4]);
+    expect([...selection.unsafeSlab!.ends]).toEqual([3, 5]);
+    expect(selection.unsafeSlab!.terminator).toBe(slab.terminator);
+    expect(selection.unsafeSlab).toBe(selection.unsafeSlab);
   });
 });
 

@@ -37,13 +37,13 @@ describe("an ID from another system", () => {
     ["an object id", "507f1f77bcf86cd799439011"],
     ["a word", "order-17"],
     ["nothing", ""],
-    ["a text with space around", ` ${UUID}`],
+    ["a string with surrounding spaces", ` ${UUID}`],
   ])("is hashed when it is %s", (_, text) => {
     expect(idFromText(text)).toBe(hashId(text));
   });
 });
 
-describe("the hash of a text", () => {
+describe("the hash of a string", () => {
   // The test vectors of the FNV reference for 128 bits.
   it.each([
     ["", "6c62272e-07bb-0142-62b8-21756295c58d"],

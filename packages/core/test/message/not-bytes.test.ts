@@ -6,7 +6,7 @@ import { harness } from "../fakes/harness.ts";
 import { until } from "../fakes/until.ts";
 
 /** Invalid payloads that a JavaScript plugin might pass. */
-const WRONG: readonly (readonly [what: string, payload: unknown])[] = [
+const INVALID_PAYLOADS: readonly (readonly [what: string, payload: unknown])[] = [
   ["a number", 3],
   ["a bigint", 3n],
   ["a boolean", true],
@@ -18,16 +18,16 @@ const WRONG: readonly (readonly [what: string, payload: unknown])[] = [
   ["a map", new Float64Array(1)],
   ["a map", new ArrayBuffer(1)],
 ];
-const make = (payload: unknown): Message => new Message(payload as Uint8Array);
+const createMessage = (payload: unknown): Message => new Message(payload as Uint8Array);
 
 describe("a payload that is neither bytes nor a string", () => {
-  it.each(WRONG)("is rejected with a code by the constructor: %s", (what, payload) => {
+  it.each(INVALID_PAYLOADS)("is rejected with a code by the constructor: %s", (what, payload) => {
     const error = expect.objectContaining({
       code: "MQB_CORE_NOT_BYTES",
       kind: "permanent",
       message: `a message payload must be bytes or a string, not ${what}`,
     });
-    expect(() => make(payload)).toThrow(error);
+    expect(() => createMessage(payload)).toThrow(error);
     if (payload !== undefined && payload !== null)
       expect(() => new Message("a").with({ payload: payload as Uint8Array })).toThrow(error);
   });
@@ -37,7 +37,7 @@ describe("a payload that is neither bytes nor a string", () => {
   });
 
   it("fails the route instead of hanging it if a source creates it", async () => {
-    const consumer = new FakeConsumer([["a"], () => ({ batch: batchOf([make(3)]), commit: async () => {} })]);
+    const consumer = new FakeConsumer([["a"], () => ({ batch: batchOf([createMessage(3)]), commit: async () => {} })]);
     const { route, clock } = harness({ consumer });
     await route.start();
     expect(await clock.run(route.done)).toMatchObject({ outcome: "failed", error: { code: "MQB_CORE_NOT_BYTES" } });
@@ -46,7 +46,7 @@ describe("a payload that is neither bytes nor a string", () => {
 
   it("drops only that message if a handler creates it", async () => {
     const consumer = new FakeConsumer([["a", "b", "c"]]);
-    const handler = (message: Message): Message => (message.text() === "b" ? make(3) : message);
+    const handler = (message: Message): Message => (message.text() === "b" ? createMessage(3) : message);
     const { route, clock, publisher } = harness({ consumer, run: { handler } });
     await route.start();
     await until(() => consumer.commits.length === 1);

@@ -18,7 +18,7 @@ function never(): never {
   throw new Error("unused");
 }
 
-function refusal(...plugins: unknown[]) {
+function registryError(...plugins: unknown[]) {
   try {
     createRegistry(plugins);
   } catch (error) {
@@ -71,8 +71,8 @@ describe("a registry", () => {
     expect(found?.plugin).toBe("one");
     expect(found?.definition).toBe(one.endpoints?.["sqlx"]);
     const alone = plugin({ name: "three", endpoints: { sqlx: endpoint } });
-    expect(refusal(one, alone).code).toBe("MQB_CORE_DUPLICATE_NAME");
-    expect(refusal(alone, one).code).toBe("MQB_CORE_DUPLICATE_NAME");
+    expect(registryError(one, alone).code).toBe("MQB_CORE_DUPLICATE_NAME");
+    expect(registryError(alone, one).code).toBe("MQB_CORE_DUPLICATE_NAME");
   });
 
   it("finds the services of all plugins", () => {
@@ -104,18 +104,18 @@ describe("a registry rejects", () => {
     ["undefined", undefined, "nothing"],
     ["a look-alike without the brand", { name: "almost", apiVersion: 1 }, '"almost"'],
   ])("%s as a plugin", (_, value, text) => {
-    const error = refusal(value);
+    const error = registryError(value);
     expect(error).toMatchObject({ code: "MQB_CORE_NOT_A_PLUGIN", kind: "config" });
     expect(error.message).toContain(text);
   });
 
   it.each([[0], [2], ["1"], [undefined]])("a plugin made for API version %s, naming both sides", (apiVersion) => {
-    const error = refusal(plugin({ name: "p", apiVersion: apiVersion as number }));
+    const error = registryError(plugin({ name: "p", apiVersion: apiVersion as number }));
     expect(error).toMatchObject({ code: "MQB_CORE_API_VERSION", kind: "config" });
     expect(error.message).toBe(`plugin p requires plugin API version ${apiVersion}; this mqb supports 1`);
   });
 
-  const taken: [string, Partial<PluginDefinition>, Partial<PluginDefinition>][] = [
+  const duplicates: [string, Partial<PluginDefinition>, Partial<PluginDefinition>][] = [
     ["endpoint", { endpoints: { a: endpoint } }, { endpoints: { a: endpoint } }],
     ["endpoint", { endpoints: { a: endpoint } }, { endpoints: { b: { ...endpoint, aliases: ["a"] } } }],
     ["endpoint", { endpoints: { b: { ...endpoint, aliases: ["a"] } } }, { endpoints: { a: endpoint } }],
@@ -128,14 +128,14 @@ describe("a registry rejects", () => {
     ],
     ["service", services("a"), services("a", "b")],
   ];
-  it.each(taken)("an %s that two plugins offer, naming both", (what, first, second) => {
-    const error = refusal(plugin({ name: "one", ...first }), plugin({ name: "two", ...second }));
+  it.each(duplicates)("an %s that two plugins offer, naming both", (what, first, second) => {
+    const error = registryError(plugin({ name: "one", ...first }), plugin({ name: "two", ...second }));
     expect(error).toMatchObject({ code: "MQB_CORE_DUPLICATE_NAME", kind: "config" });
     expect(error.message).toBe(`the ${what} "a" is provided by two plugins: one and two`);
   });
 
   it("two expression languages", () => {
-    const error = refusal(
+    const error = registryError(
       plugin({ name: "one", expressions: compiler }),
       plugin({ name: "two", expressions: compiler }),
     );
@@ -148,7 +148,7 @@ describe("a registry rejects", () => {
     ["an endpoint with such an alias", { endpoints: { a: { ...endpoint, aliases: ["middlewares"] } } }],
     ["a middleware called custom", { middlewares: { custom: middleware({}) } }],
   ])("%s, which is reserved", (_, definition) => {
-    expect(refusal(plugin(definition)).code).toBe("MQB_CORE_BAD_PLUGIN");
+    expect(registryError(plugin(definition)).code).toBe("MQB_CORE_BAD_PLUGIN");
   });
 });
 

@@ -36,18 +36,18 @@ describe("a route", () => {
   it("requests at most `batch_size` messages", async () => {
     const consumer = new FakeConsumer([["a"]], { ends: true });
     await runToEnd(harness({ consumer, route: { ...drain, batch_size: 7 } }));
-    expect(consumer.asked).toEqual([7, 7]);
+    expect(consumer.requested).toEqual([7, 7]);
   });
 
   it("defaults to the sink's batch size", async () => {
-    for (const [route, asked] of [
+    for (const [route, requested] of [
       [drain, 33],
       [{ ...drain, batch_size: 512 }, 512],
       [drain, 33],
     ] as const) {
       const consumer = new FakeConsumer([], { ends: true });
       await runToEnd(harness({ consumer, hints: { defaultBatchSize: 33 }, route }));
-      expect(consumer.asked).toEqual([asked]);
+      expect(consumer.requested).toEqual([requested]);
     }
   });
 
@@ -58,7 +58,7 @@ describe("a route", () => {
     const before = used();
     await runToEnd(harness({ consumer, route: { ...drain, batch_size: 100_000_000 } }));
     expect(used() - before).toBeLessThan(50e6);
-    expect(consumer.asked[0]).toBe(100_000_000);
+    expect(consumer.requested[0]).toBe(100_000_000);
   });
 
   it("waits `empty_batch_delay_ms` after an empty batch, and acks it", async () => {
@@ -66,9 +66,9 @@ describe("a route", () => {
     const h = harness({ consumer, route: { empty_batch_delay_ms: 50 } });
     await h.route.start();
     await h.clock.advance(49);
-    expect(consumer.asked).toHaveLength(1);
+    expect(consumer.requested).toHaveLength(1);
     await h.clock.advance(1);
-    expect(consumer.asked).toHaveLength(2);
+    expect(consumer.requested).toHaveLength(2);
     await h.clock.advance(50);
     expect(h.publisher.texts).toEqual(["a"]);
     expect(consumer.commits.map(({ texts }) => texts.length)).toEqual([0, 0, 1]);

@@ -16,7 +16,7 @@ describe("concurrency", () => {
     await settled();
     expect(publisher.running).toBe(concurrency);
     // The source is read only when a worker is free, so waiting for the sink is not attributed to it.
-    expect(consumer.asked).toHaveLength(concurrency);
+    expect(consumer.requested).toHaveLength(concurrency);
     gates[0]!.resolve();
     await until(() => publisher.sent.length === concurrency + 1);
     for (const gate of gates) gate.resolve();
@@ -68,11 +68,11 @@ describe("commit_concurrency_limit", () => {
     await route.start();
     await until(() => publisher.sent.length === 2);
     await settled();
-    expect(consumer.asked).toHaveLength(2);
+    expect(consumer.requested).toHaveLength(2);
     gates[1]!.resolve();
     await until(() => publisher.sent.length === 3);
     await settled();
-    expect(consumer.asked).toHaveLength(3);
+    expect(consumer.requested).toHaveLength(3);
     for (const gate of gates) gate.resolve();
     await until(() => publisher.sent.length === 5);
     await clock.run(route.stop());
@@ -89,7 +89,7 @@ describe("commit_concurrency_limit", () => {
     });
     await route.start();
     await clock.advance(10_000);
-    expect(consumer.asked).toHaveLength(6);
+    expect(consumer.requested).toHaveLength(6);
     await clock.run(route.stop());
   });
 });

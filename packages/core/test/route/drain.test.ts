@@ -19,12 +19,12 @@ function positioned(texts: readonly string[]): FakeConsumer {
   const receive: Step = (max) => {
     if (next >= texts.length) throw endOfInput();
     const from = next;
-    const mine = epoch;
+    const readEpoch = epoch;
     const delivery = consumer.deliver(texts.slice(from, from + max));
     next += delivery.batch.length;
     const commit: Delivery["commit"] = async (dispositions = []) => {
       const nacked = dispositions.findIndex((one) => one.type === "nack");
-      if (nacked < 0 || mine !== epoch) return;
+      if (nacked < 0 || readEpoch !== epoch) return;
       epoch += 1;
       next = from + nacked;
     };
@@ -59,7 +59,7 @@ describe("a drain of a bounded source", () => {
     const publisher = new FakePublisher(() => gate.promise.then(() => undefined));
     const h = harness({ consumer, publisher, route: { ...drain, concurrency: 2 } });
     await h.route.start();
-    await until(() => consumer.asked.length === 2);
+    await until(() => consumer.requested.length === 2);
     await settled();
     expect(h.route.state).toBe("running");
     gate.resolve();
@@ -72,7 +72,7 @@ describe("a drain of a bounded source", () => {
     const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => [busy]) : undefined));
     const h = harness({ consumer, publisher, route: { ...drain, concurrency: 2 } });
     await h.route.start();
-    await until(() => consumer.asked.length === 2);
+    await until(() => consumer.requested.length === 2);
     gate.resolve();
     expect(await h.clock.run(h.route.done)).toMatchObject({
       outcome: "completed",
@@ -85,7 +85,7 @@ describe("a drain of a bounded source", () => {
     const consumer = new FakeConsumer([["a", "b"], endOfInput(), ["a again"]], { ends: true });
     let first = true;
     // Nacks accepted messages on commit, like a middleware that fails to store its state.
-    const forgetful = middleware({
+    const nackOnCommit = middleware({
       input: (inner) => ({
         close: () => inner.close(),
         async receive(max, signal) {
@@ -98,8 +98,8 @@ describe("a drain of a bounded source", () => {
     });
     const h = harness({
       consumer,
-      middlewares: { forgetful },
-      route: { ...drain, concurrency: 2, input: { source: {}, middlewares: [{ forgetful: {} }] } },
+      middlewares: { nackOnCommit },
+      route: { ...drain, concurrency: 2, input: { source: {}, middlewares: [{ nackOnCommit: {} }] } },
     });
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { received: 3, inFlight: 0 } });
     expect(h.publisher.texts).toEqual(["a", "b", "a again"]);
@@ -152,11 +152,11 @@ describe("a drain of a bounded source", () => {
   it.each([1, 4])(
     "gives up a source that stays before what comes back, also when the sink takes the rest (concurrency %i)",
     async (concurrency) => {
-      let tries = 0;
+      let attempts = 0;
       const consumer = positioned(["good", "good", "bad", "good", "good", "good", "good", "good", "good", "good"]);
       const publisher = new FakePublisher((batch) => {
         const texts = [...batch].map((message) => message.text());
-        if (texts.includes("bad")) tries += 1;
+        if (texts.includes("bad")) attempts += 1;
         return texts.map((text) => (text === "bad" ? busy : { type: "accepted" }));
       });
       const h = harness({
@@ -166,7 +166,7 @@ describe("a drain of a bounded source", () => {
         route: { ...drain, concurrency, batch_size: 2 },
       });
       expect(await runToEnd(h)).toMatchObject({ outcome: "failed", error: { message: "busy" } });
-      expect(tries).toBe(10);
+      expect(attempts).toBe(10);
       expect(h.clock.time).toBeGreaterThan(2000);
     },
   );
@@ -256,10 +256,10 @@ describe("a drain of an unbounded source", () => {
 });
 
 describe("a drain of a source that ignores its signal", () => {
-  const deaf = { bounded: false };
+  const unbounded = { bounded: false };
 
   it("ends a second after the idle timeout and names the source", async () => {
-    const h = harness({ consumer: new FakeConsumer([["a"], () => never()]), input: deaf, route: drain });
+    const h = harness({ consumer: new FakeConsumer([["a"], () => never()]), input: unbounded, route: drain });
     await h.route.start();
     await h.clock.advance(1999);
     expect(h.route.state).toBe("running");
@@ -267,7 +267,7 @@ describe("a drain of a source that ignores its signal", () => {
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 1, inFlight: 0 } });
     expect(h.consumer.closed).toBe(1);
     expect(h.log.at("warn")).toEqual([
-      'route r: the input "source" did not answer within 1000 ms after its read was aborted',
+      'route r: the input "source" did not respond within 1000 ms after its read was aborted',
     ]);
     expect(h.clock.pending).toBe(0);
   });
@@ -279,7 +279,7 @@ describe("a drain of a source that ignores its signal", () => {
     const publisher = new FakePublisher((_, call) =>
       call === 1 ? gate.promise.then(() => [{ type: "accepted" as const }, busy]) : undefined,
     );
-    const h = harness({ consumer, publisher, input: deaf, route: { ...drain, concurrency: 2 } });
+    const h = harness({ consumer, publisher, input: unbounded, route: { ...drain, concurrency: 2 } });
     await h.route.start();
     await h.clock.advance(2000);
     gate.resolve();
@@ -289,7 +289,7 @@ describe("a drain of a source that ignores its signal", () => {
   });
 
   it("leaves no timer behind when it is stopped", async () => {
-    const h = harness({ consumer: new FakeConsumer([() => never()]), input: deaf, route: drain });
+    const h = harness({ consumer: new FakeConsumer([() => never()]), input: unbounded, route: drain });
     await h.route.start();
     await h.clock.advance(500);
     await h.clock.run(h.route.stop());
@@ -299,21 +299,21 @@ describe("a drain of a source that ignores its signal", () => {
 });
 
 describe("a drain whose connection fails", () => {
-  const away = new MqbError("X", "connection", "away");
+  const outage = new MqbError("X", "connection", "away");
 
   it("fails at once when nothing was delivered", async () => {
-    const h = harness({ consumer: new FakeConsumer([away]), route: drain });
+    const h = harness({ consumer: new FakeConsumer([outage]), route: drain });
     await h.route.start();
-    expect(await h.route.done).toMatchObject({ outcome: "failed", error: away });
+    expect(await h.route.done).toMatchObject({ outcome: "failed", error: outage });
     expect(h.clock.time).toBe(0);
   });
 
   it("fails immediately if an endpoint cannot be opened, and start reports why", async () => {
     const consumer = (): never => {
-      throw away;
+      throw outage;
     };
     const h = harness({ consumer, route: drain });
-    await expect(h.route.start()).rejects.toBe(away);
+    await expect(h.route.start()).rejects.toBe(outage);
     expect(h.route.state).toBe("failed");
     expect(h.clock.time).toBe(0);
   });
@@ -321,7 +321,7 @@ describe("a drain whose connection fails", () => {
   it("reconnects after progress, and then is complete and healthy", async () => {
     let opened = 0;
     const consumer = () =>
-      ++opened === 1 ? new FakeConsumer([["a"], away]) : new FakeConsumer([["b"]], { ends: true });
+      ++opened === 1 ? new FakeConsumer([["a"], outage]) : new FakeConsumer([["b"]], { ends: true });
     const h = harness({ consumer, route: drain });
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 2 } });
     expect(h.route.status()).toMatchObject({ healthy: true, reconnects: 1 });
@@ -330,10 +330,10 @@ describe("a drain whose connection fails", () => {
 
   it("fails after ten reconnects", async () => {
     let opened = 0;
-    const consumer = () => new FakeConsumer(++opened === 1 ? [["a"], away] : [away]);
+    const consumer = () => new FakeConsumer(++opened === 1 ? [["a"], outage] : [outage]);
     const h = harness({ consumer, route: drain });
     const result = await runToEnd(h);
     expect(opened).toBe(11);
-    expect(result.error).toMatchObject({ code: "MQB_CORE_DRAIN_GAVE_UP", cause: away });
+    expect(result.error).toMatchObject({ code: "MQB_CORE_DRAIN_GAVE_UP", cause: outage });
   });
 });

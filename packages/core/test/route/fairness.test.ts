@@ -54,22 +54,22 @@ describe("yielding to the event loop", () => {
     const yielder = new Yielder();
     expect(yielder.yieldIfDue()).toBeUndefined();
     busyFor(20);
-    const turns = Array.from({ length: 20 }, () => yielder.yieldIfDue());
-    expect(turns.some((turn) => turn !== undefined)).toBe(true);
+    const yields = Array.from({ length: 20 }, () => yielder.yieldIfDue());
+    expect(yields.some((yielded) => yielded !== undefined)).toBe(true);
   });
 
   it("checks the clock on every call while calls are slow", async () => {
     const yielder = new Yielder();
-    const rests: number[] = [];
+    const yieldTimes: number[] = [];
     for (let i = 0; i < 40; i++) {
       busyFor(3);
-      const turn = yielder.yieldIfDue();
-      if (!turn) continue;
-      rests.push(i);
-      await turn;
+      const yielded = yielder.yieldIfDue();
+      if (!yielded) continue;
+      yieldTimes.push(i);
+      await yielded;
     }
-    expect(rests.length).toBeGreaterThan(5);
-    const gaps = rests.slice(1).map((at, i) => at - rests[i]!);
+    expect(yieldTimes.length).toBeGreaterThan(5);
+    const gaps = yieldTimes.slice(1).map((at, i) => at - yieldTimes[i]!);
     expect(Math.max(...gaps)).toBeLessThanOrEqual(4);
   });
 });

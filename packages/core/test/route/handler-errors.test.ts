@@ -7,13 +7,13 @@ import { FakePublisher } from "../fakes/publisher.ts";
 
 const invalid = new MqbError("X", "permanent", "amount is not a number");
 
-function setUp(error: Error, letters: FakePublisher, texts = ["bad", "good"]) {
+function setUp(error: Error, deadLetters: FakePublisher, texts = ["bad", "good"]) {
   const handler = vi.fn((message: Message) => (message.text() === "bad" ? Promise.reject(error) : message));
   const h = harness({
     consumer: new FakeConsumer([texts], { ends: true }),
-    endpoints: { letters: sink(() => letters) },
+    endpoints: { deadLetters: sink(() => deadLetters) },
     route: { exit_on_empty: true },
-    run: { handler, onHandlerError: { deadLetter: { custom: { name: "letters", config: {} } } } },
+    run: { handler, onHandlerError: { deadLetter: { custom: { name: "deadLetters", config: {} } } } },
   });
   return { ...h, handler };
 }
@@ -24,19 +24,19 @@ describe("a handler error policy", () => {
     ["retryable", 3, new Error("busy")],
   ])("dead-letters the original message after a %s error and %i attempt(s)", async (_, attempts, error) => {
     const causes: unknown[] = [];
-    const letters = new FakePublisher((batch) => void causes.push(batch.metadata(0).get("mq_bridge.dlq.error")));
-    const h = setUp(error, letters);
+    const deadLetters = new FakePublisher((batch) => void causes.push(batch.metadata(0).get("mq_bridge.dlq.error")));
+    const h = setUp(error, deadLetters);
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 1, deadLettered: 1 } });
     expect(h.handler).toHaveBeenCalledTimes(attempts + 1);
-    expect([letters.texts, causes]).toEqual([["bad"], [expect.stringContaining(error.message)]]);
+    expect([deadLetters.texts, causes]).toEqual([["bad"], [expect.stringContaining(error.message)]]);
     expect(h.consumer.acked).toEqual(["bad", "good"]);
   });
 
   it.each([
     ["the dead-letter write fails", invalid, new FakePublisher(() => Promise.reject(invalid))],
     ["the handler reports an environment fault", new MqbError("X", "connection", "down"), new FakePublisher()],
-  ])("nacks the message if %s", async (_, error, letters) => {
-    const h = setUp(error, letters, ["bad"]);
+  ])("nacks the message if %s", async (_, error, deadLetters) => {
+    const h = setUp(error, deadLetters, ["bad"]);
     expect(await runToEnd(h)).toMatchObject({ outcome: "failed", accounting: { deadLettered: 0, dropped: 0 } });
     expect(h.consumer.nacked).toEqual(["bad"]);
   });

@@ -116,7 +116,7 @@ describe("a handler", () => {
   });
 
   it.each([
-    ["a text", "x"],
+    ["a string", "x"],
     ["a number", 5],
     ["an object", {}],
     ["a list", []],

@@ -12,8 +12,9 @@ import { settled } from "../fakes/until.ts";
 /** An infinite source of numbered messages that always fills the batch. */
 function numbers(): FakeConsumer {
   let next = 0;
-  const give = (max: number) => consumer.deliver(Array.from({ length: Math.min(max, 10) }, () => String(next++)));
-  const consumer: FakeConsumer = new FakeConsumer(Array.from({ length: 1000 }, () => give));
+  const deliverNext = (max: number) =>
+    consumer.deliver(Array.from({ length: Math.min(max, 10) }, () => String(next++)));
+  const consumer: FakeConsumer = new FakeConsumer(Array.from({ length: 1000 }, () => deliverNext));
   return consumer;
 }
 
@@ -26,8 +27,8 @@ const tripling = {
         receive: async (max, signal) => {
           const { batch, ...delivery } = await inner.receive(max, signal);
           accounting.receive(2 * batch.length);
-          const made = [...batch].flatMap((message) => [..."abc"].map((part) => new Message(message.text() + part)));
-          return { ...delivery, batch: batchOf(made) };
+          const parts = [...batch].flatMap((message) => [..."abc"].map((part) => new Message(message.text() + part)));
+          return { ...delivery, batch: batchOf(parts) };
         },
       }),
     }),

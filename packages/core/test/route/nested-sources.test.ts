@@ -41,20 +41,20 @@ describe("messages filtered from a nested source", () => {
   });
 
   it("are not counted if an output reads the source", async () => {
-    const aside = new FakeConsumer([["x", "y", "z"]], { ends: true });
+    const sideInput = new FakeConsumer([["x", "y", "z"]], { ends: true });
     const opened: FakePublisher[] = [];
     const h = harness({
       consumer: new FakeConsumer([["a"]], { ends: true }),
       middlewares: { first },
       endpoints: {
-        aside: source(() => aside),
+        sideInput: source(() => sideInput),
         reader: {
           description: "",
           schema: { "~standard": { version: 1, vendor: "x", validate: (value) => ({ value }) } },
           output: {
             capabilities: () => OUTPUT,
             open: async (_, context) => {
-              const inner = await context.openConsumer({ aside: {}, middlewares: ["first"] }, "from");
+              const inner = await context.openConsumer({ sideInput: {}, middlewares: ["first"] }, "from");
               const publisher = new FakePublisher(async (_batch, _call, signal) => {
                 await inner.receive(10, signal);
                 return undefined;

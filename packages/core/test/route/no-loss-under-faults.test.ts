@@ -22,37 +22,37 @@ async function simulate(seed: number, kind: "queue" | "log") {
   const random = new Random(seed);
   const Source = kind === "log" ? LogSource : QueueSource;
   const source = new Source(MESSAGES, () => random.int(1, 8));
-  const taken = new Set<string>();
+  const accepted = new Set<string>();
   // Record instead of throwing, because the route would treat it as an endpoint error.
-  const wrong: string[] = [];
+  const violations: string[] = [];
   const rate = [0, 0.05, 0.2][random.int(0, 2)]!;
   const wait = (ms: number): Promise<void> => new Promise((resolve) => void h.clock.timer(ms, resolve));
   const pauses = random.chance(0.5);
   const stuck = random.chance(0.3);
 
-  const disturb = async (): Promise<void> => {
+  const injectFault = async (): Promise<void> => {
     watch();
     if (pauses && random.chance(0.5)) await wait(random.int(0, 40));
     if (!random.chance(rate)) return;
     if (stuck && random.chance(0.3)) return never();
     throw random.chance(0.5) ? new Error("fault") : new MqbError("MQB_FAKE_AWAY", "connection", "fault");
   };
-  source.beforeReceive = disturb;
-  source.beforeCommit = disturb;
+  source.beforeReceive = injectFault;
+  source.beforeCommit = injectFault;
   source.onAck = (text) => {
-    if (!taken.has(text)) wrong.push(`message ${text} was acked before the sink had it`);
+    if (!accepted.has(text)) violations.push(`message ${text} was acked before the sink had it`);
   };
   const outcome = (text: string): Outcome => {
     if (random.chance(rate)) {
       return failed(random.chance(0.8) ? new Error("busy") : new MqbError("MQB_FAKE_AWAY", "connection", "away"));
     }
-    taken.add(text);
+    accepted.add(text);
     if (random.chance(0.05)) return failed(new MqbError("MQB_FAKE_BAD", "permanent", "bad"));
     return random.chance(0.9) ? ACCEPTED : random.chance(0.5) ? FILTERED : replied(expect.anything() as never);
   };
   const publisher = () =>
     new FakePublisher(async (batch) => {
-      await disturb();
+      await injectFault();
       const outcomes = Array.from(batch, (message) => outcome(message.text()));
       watch();
       return random.chance(0.5) && outcomes.every((one) => one === ACCEPTED) ? undefined : outcomes;
@@ -75,7 +75,7 @@ async function simulate(seed: number, kind: "queue" | "log") {
           handler: (message) => {
             if (random.chance(rate)) throw new Error("handler");
             if (!random.chance(0.1)) return message;
-            taken.add(message.text());
+            accepted.add(message.text());
             return undefined;
           },
         }
@@ -83,7 +83,7 @@ async function simulate(seed: number, kind: "queue" | "log") {
   });
   const watch = (): void => {
     const { accounting } = h.route.status();
-    if (!isBalanced(accounting)) wrong.push(`out of balance: ${JSON.stringify(accounting)}`);
+    if (!isBalanced(accounting)) violations.push(`out of balance: ${JSON.stringify(accounting)}`);
   };
 
   await h.clock.run(h.route.start());
@@ -97,7 +97,7 @@ async function simulate(seed: number, kind: "queue" | "log") {
   await h.clock.advance(60_000);
   await settled();
   watch();
-  return { wrong, source, taken, result, route: h.route, mustFinish: runsFor > 20_000 };
+  return { violations, source, accepted, result, route: h.route, mustFinish: runsFor > 20_000 };
 }
 
 async function step(clock: FakeClock): Promise<void> {
@@ -108,9 +108,9 @@ async function step(clock: FakeClock): Promise<void> {
 describe.each(["queue", "log"] as const)("with random faults, a route from a %s", (kind) => {
   it(`loses no message, acks none early, and accounts for each at every moment (${SEEDS} seeds)`, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
-      const { wrong, source, taken, result, route, mustFinish } = await simulate(seed, kind);
-      expect(wrong, `seed ${seed}`).toEqual([]);
-      if (mustFinish && !(source.allAcked && taken.size === MESSAGES)) expect.fail(`seed ${seed} did not finish`);
+      const { violations, source, accepted, result, route, mustFinish } = await simulate(seed, kind);
+      expect(violations, `seed ${seed}`).toEqual([]);
+      if (mustFinish && !(source.allAcked && accepted.size === MESSAGES)) expect.fail(`seed ${seed} did not finish`);
       expect(result.outcome, `seed ${seed}`).toBe("stopped");
       expect(result.accounting.inFlight).toBe(0);
       expect(route.status().accounting).toEqual(result.accounting);

@@ -218,7 +218,7 @@ describe("sends", () => {
     });
     const h = harness({ consumer, publisher, output: { ordered: true }, route });
     await h.route.start();
-    await until(() => consumer.asked.length === 4);
+    await until(() => consumer.requested.length === 4);
     gate.resolve();
     await until(() => h.route.state === "reconnecting");
     expect(publisher.sent).toEqual([["0"]]);
@@ -233,7 +233,7 @@ describe("sends", () => {
       const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => undefined) : undefined));
       const h = harness({ consumer, publisher, output: { ordered: true }, route });
       await h.route.start();
-      await until(() => consumer.asked.length === 3);
+      await until(() => consumer.requested.length === 3);
       await settled();
       gate.resolve();
       await until(() => consumer.acked.length === 2);

@@ -21,11 +21,11 @@ const error = (kind: ErrorKind, options = {}) =>
 
 describe("outcomes", () => {
   it("become dispositions by position", async () => {
-    const answer = new Message("answer");
+    const replyMessage = new Message("answer");
     const { consumer, dispositions, status } = await sending(
       () => [
         ACCEPTED,
-        replied(answer),
+        replied(replyMessage),
         FILTERED,
         DEAD_LETTERED,
         failed(error("retryable")),
@@ -34,7 +34,7 @@ describe("outcomes", () => {
       ["a", "b", "c", "d", "e", "f"],
     );
     expect(dispositions).toEqual(["ack", "reply", "ack", "ack", "nack", "ack"]);
-    expect(consumer.commits[0]!.dispositions![1]).toEqual({ type: "reply", message: answer });
+    expect(consumer.commits[0]!.dispositions![1]).toEqual({ type: "reply", message: replyMessage });
     expect(status.accounting).toEqual({
       received: 6,
       rejected: 0,
@@ -116,15 +116,15 @@ describe.each(forms)("an error of the sink, %s,", (_, form) => {
 });
 
 describe("a malformed result from the sink", () => {
-  const answers: [string, unknown][] = [
+  const malformedResults: [string, unknown][] = [
     ["too few outcomes", [ACCEPTED]],
     ["too many outcomes", [ACCEPTED, ACCEPTED, ACCEPTED, ACCEPTED]],
     ["none at all", []],
     ["a hole", [ACCEPTED, undefined, ACCEPTED]],
     ["an outcome of an unknown type", [ACCEPTED, { type: "maybe" }, ACCEPTED]],
   ];
-  it.each(answers)("%s: the batch is nacked and the route reconnects", async (_, answer) => {
-    const { dispositions, status, route, clock } = await sending(() => answer as Outcome[]);
+  it.each(malformedResults)("%s: the batch is nacked and the route reconnects", async (_, replyMessage) => {
+    const { dispositions, status, route, clock } = await sending(() => replyMessage as Outcome[]);
     expect(dispositions).toEqual(["nack", "nack", "nack"]);
     expect(status.accounting).toMatchObject({ received: 3, nacked: 3, inFlight: 0 });
     await until(() => route.state === "reconnecting");

@@ -5,7 +5,7 @@ import { FakeConsumer, type Step } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
 import { settled, until } from "../fakes/until.ts";
 
-const away = new MqbError("X", "connection", "away");
+const outage = new MqbError("X", "connection", "away");
 
 /** A route whose n-th connection reads the n-th script. */
 function connections(...scripts: Step[][]) {
@@ -21,7 +21,7 @@ function connections(...scripts: Step[][]) {
 describe("a route that lost its connection", () => {
   it("closes both endpoints, waits, and reopens them", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
-    const { opened, consumer } = connections([["a"], away], [["b"]]);
+    const { opened, consumer } = connections([["a"], outage], [["b"]]);
     let publishers = 0;
     const h = harness({ consumer });
     const { route, clock, publisher } = harness({
@@ -48,7 +48,7 @@ describe("a route that lost its connection", () => {
 
   it("increases the backoff until a connection makes progress", async () => {
     vi.spyOn(Math, "random").mockReturnValue(0);
-    const { consumer } = connections([away], [away], [away], [["a"], away], [away]);
+    const { consumer } = connections([outage], [outage], [outage], [["a"], outage], [outage]);
     const { route, clock, log } = harness({ consumer, route: { reconnect_interval_ms: 1000 } });
     await route.start();
     await clock.advance(60_000);
@@ -63,7 +63,7 @@ describe("a route that lost its connection", () => {
     const { route, clock, log } = harness({
       consumer: () => {
         const one = consumer();
-        one.onCommit = () => Promise.reject(away);
+        one.onCommit = () => Promise.reject(outage);
         return one;
       },
       route: { reconnect_interval_ms: 1000 },
@@ -77,7 +77,7 @@ describe("a route that lost its connection", () => {
   });
 
   it("retries forever unless it drains", async () => {
-    const { opened, consumer } = connections(...Array.from({ length: 50 }, () => [away]));
+    const { opened, consumer } = connections(...Array.from({ length: 50 }, () => [outage]));
     const { route, clock } = harness({ consumer, route: { reconnect_interval_ms: 10 } });
     await route.start();
     await clock.advance(50 * 30_000);
@@ -92,7 +92,7 @@ describe("a route that lost its connection", () => {
       consumer: () => {
         calls += 1;
         if (calls === 2 || calls === 3) throw new MqbError("MQB_TOPIC", "config", "topic was deleted");
-        return new FakeConsumer(calls === 1 ? [away] : [["a"]]);
+        return new FakeConsumer(calls === 1 ? [outage] : [["a"]]);
       },
     });
     await route.start();
@@ -106,7 +106,7 @@ describe("a route that lost its connection", () => {
   it("applies the startup timeout to a reopen", async () => {
     let calls = 0;
     const { route, clock, log } = harness({
-      consumer: () => (++calls > 1 ? new Promise<never>(() => {}) : new FakeConsumer([away])),
+      consumer: () => (++calls > 1 ? new Promise<never>(() => {}) : new FakeConsumer([outage])),
       route: { startup_timeout_ms: 700, reconnect_interval_ms: 100 },
     });
     await route.start();
@@ -122,7 +122,7 @@ describe("a route that lost its connection", () => {
       consumer: ({ clock }) =>
         ++calls > 1
           ? new Promise<FakeConsumer>((resolve) => clock.timer(300, () => resolve(new FakeConsumer())))
-          : new FakeConsumer([away]),
+          : new FakeConsumer([outage]),
       route: { startup_timeout_ms: 0, reconnect_interval_ms: 100 },
     });
     await route.start();
@@ -132,7 +132,7 @@ describe("a route that lost its connection", () => {
   });
 
   it("stops promptly", async () => {
-    const { consumer } = connections([away]);
+    const { consumer } = connections([outage]);
     const { route, clock } = harness({ consumer });
     await route.start();
     await until(() => route.state === "reconnecting");

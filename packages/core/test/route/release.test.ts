@@ -9,7 +9,7 @@ import { type HarnessOptions, harness, runToEnd } from "../fakes/harness.ts";
 import { middleware } from "../fakes/plugin.ts";
 import { FakePublisher, type Send } from "../fakes/publisher.ts";
 
-const refuses: Send = (_, call) =>
+const rejecting: Send = (_, call) =>
   call > 1 ? undefined : [failed(new MqbError("MQB_FAKE_LATER", "retryable", "later"))];
 
 /** What a route does with one batch, in order. */
@@ -48,7 +48,7 @@ describe("the memory of a batch", () => {
   });
 
   it("is not recycled after a nack", async () => {
-    expect(await eventsOf({ send: refuses })).toEqual(["commit"]);
+    expect(await eventsOf({ send: rejecting })).toEqual(["commit"]);
   });
 
   it.each(["input", "output"] as const)("is not recycled if an %s middleware has seen it", async (side) => {
@@ -60,16 +60,20 @@ describe("the memory of a batch", () => {
 
   it("is reported as retained to a middleware if an inner one may retain it", async () => {
     const seen: unknown[] = [];
-    const looking = middleware({
+    const inspecting = middleware({
       unsafeBufferReuse: true,
       output(inner, _, { below }) {
         seen.push(below.unsafeBufferReuse);
         return inner;
       },
     });
-    const keeping = middleware({ output: (inner) => inner });
-    for (const list of [[{ looking: {} }], [{ looking: {} }, { keeping: {} }], [{ keeping: {} }, { looking: {} }]])
-      await eventsOf({ middlewares: { looking, keeping }, route: { output: { sink: {}, middlewares: list } } });
+    const retaining = middleware({ output: (inner) => inner });
+    for (const list of [
+      [{ inspecting: {} }],
+      [{ inspecting: {} }, { retaining: {} }],
+      [{ retaining: {} }, { inspecting: {} }],
+    ])
+      await eventsOf({ middlewares: { inspecting, retaining }, route: { output: { sink: {}, middlewares: list } } });
     expect(seen).toEqual([true, true, false]);
   });
 

@@ -5,8 +5,8 @@ it("admits numbers in order regardless of arrival order", async () => {
   const sequencer = new Sequencer();
   const passed: number[] = [];
   const task = async (number: number): Promise<void> => {
-    const turn = sequencer.enter(number);
-    if (turn) await turn;
+    const admission = sequencer.enter(number);
+    if (admission) await admission;
     passed.push(number);
     sequencer.leave(number);
   };
@@ -21,5 +21,5 @@ it("creates no promise for the current number", () => {
 });
 
 it("rejects a release out of order", () => {
-  expect(() => new Sequencer().leave(1)).toThrow("1 left out of turn 0");
+  expect(() => new Sequencer().leave(1)).toThrow("1 was released while 0 is current");
 });

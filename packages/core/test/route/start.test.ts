@@ -94,10 +94,10 @@ describe("a start with an invalid configuration", () => {
 
 describe("a start with an unreachable endpoint", () => {
   it("tries until the start timeout, then fails with the real cause", async () => {
-    let tries = 0;
+    let attempts = 0;
     const { route, clock } = harness({
       publisher: () => {
-        tries += 1;
+        attempts += 1;
         throw refused;
       },
     });
@@ -106,7 +106,7 @@ describe("a start with an unreachable endpoint", () => {
     expect(route.status()).toMatchObject({ state: "connecting", healthy: false, error: "connection refused" });
     await clock.advance(1);
     await starting;
-    expect(tries).toBe(20);
+    expect(attempts).toBe(20);
     expect(route.status()).toMatchObject({ state: "failed", reconnects: 0, error: "connection refused" });
   });
 
@@ -128,16 +128,16 @@ describe("a start with an unreachable endpoint", () => {
   });
 
   it("that fails once and then hangs reports the failure too", async () => {
-    let tries = 0;
-    const { route, clock } = harness({ consumer: () => (++tries === 1 ? fail(refused)() : never<FakeConsumer>()) });
+    let attempts = 0;
+    const { route, clock } = harness({ consumer: () => (++attempts === 1 ? fail(refused)() : never<FakeConsumer>()) });
     const starting = route.start().catch((error: unknown) => error);
     await clock.advance(5000);
     expect(await starting).toMatchObject({ code: "MQB_CORE_START_TIMEOUT", cause: refused });
   });
 
   it("may come up within the timeout", async () => {
-    let tries = 0;
-    const { route, clock } = harness({ consumer: () => (++tries < 4 ? fail(refused)() : new FakeConsumer()) });
+    let attempts = 0;
+    const { route, clock } = harness({ consumer: () => (++attempts < 4 ? fail(refused)() : new FakeConsumer()) });
     const starting = route.start();
     await clock.advance(1000);
     expect(await starting).toBe("running");
@@ -149,14 +149,14 @@ describe("a start with an unreachable endpoint", () => {
     const quick = harness({ route: { startup_timeout_ms: 0 } });
     expect(await quick.route.start()).toBe("running");
     await quick.clock.run(quick.route.stop());
-    let tries = 0;
+    let attempts = 0;
     const consumer = (): never => {
-      tries += 1;
+      attempts += 1;
       throw refused;
     };
     const { route, clock } = harness({ consumer, route: { startup_timeout_ms: 0 } });
     await expect(clock.run(route.start())).rejects.toBe(refused);
-    expect(tries).toBe(1);
+    expect(attempts).toBe(1);
   });
 });
 

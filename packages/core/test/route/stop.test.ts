@@ -5,7 +5,7 @@ import { harness } from "../fakes/harness.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 import { settled, until } from "../fakes/until.ts";
 
-const refuse = (): never => {
+const failToConnect = (): never => {
   throw new Error("refused");
 };
 
@@ -37,7 +37,7 @@ describe("stop", () => {
   it("wakes a source that waits", async () => {
     const { route, consumer } = harness();
     await route.start();
-    await until(() => consumer.asked.length === 1);
+    await until(() => consumer.requested.length === 1);
     expect(await route.stop()).toMatchObject({ outcome: "stopped" });
     expect(consumer.closed).toBe(1);
   });
@@ -51,7 +51,7 @@ describe("stop", () => {
     ]);
     const { route, publisher } = harness({ consumer });
     await route.start();
-    await until(() => consumer.asked.length === 1);
+    await until(() => consumer.requested.length === 1);
     await route.stop();
     expect(publisher.texts).toEqual(["taken"]);
     expect(consumer.acked).toEqual(["taken"]);
@@ -66,7 +66,7 @@ describe("stop", () => {
     ]);
     const { route } = harness({ consumer });
     await route.start();
-    await until(() => consumer.asked.length === 1);
+    await until(() => consumer.requested.length === 1);
     const result = await route.stop();
     expect(result).toMatchObject({ outcome: "stopped" });
     expect(result).not.toHaveProperty("error");
@@ -96,7 +96,7 @@ describe("stop", () => {
     await settled();
     await idle.route.stop();
     expect(idle.clock.time).toBe(0);
-    const nacked = harness({ consumer: new FakeConsumer([["a"], ["a"]]), publisher: new FakePublisher(refuse) });
+    const nacked = harness({ consumer: new FakeConsumer([["a"], ["a"]]), publisher: new FakePublisher(failToConnect) });
     await nacked.route.start();
     await until(() => nacked.clock.pending === 1);
     await nacked.route.stop();
@@ -105,8 +105,8 @@ describe("stop", () => {
 
   it.each([
     ["while it connects", () => never<FakeConsumer>()],
-    ["between two tries to connect", refuse],
-  ])("%s ends the route promptly, and the start says so", async (_, consumer) => {
+    ["between two connection attempts", failToConnect],
+  ])("%s ends the route promptly, and start reports it", async (_, consumer) => {
     const { route, clock, publisher } = harness({ consumer });
     const starting = route.start().catch((error: unknown) => error);
     await settled();
@@ -123,7 +123,7 @@ describe("stop", () => {
     expect(await route.stop()).toMatchObject({ outcome: "stopped", accounting: { received: 0 } });
     expect(await starting).toMatchObject({ code: "MQB_CORE_STOPPED" });
     await settled();
-    expect([consumer.asked.length, publisher.closed]).toEqual([0, 1]);
+    expect([consumer.requested.length, publisher.closed]).toEqual([0, 1]);
   });
 
   it("at the moment both endpoints are open ends the route too", async () => {

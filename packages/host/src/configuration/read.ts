@@ -39,9 +39,9 @@ export async function readConfiguration({
 }: Pick<HostContext, "source" | "cwd" | "environment">): Promise<ConfigurationDocument> {
   if (source.file === "") throw hostErrors.INVALID_INPUT({ message: "--config is empty: expected a file name" });
   const variable = (name: string): string | undefined => environment[name] || undefined;
-  const inline = (given: string | undefined, flag: string, name: string): SourceText | undefined => {
-    const text = given ?? variable(name);
-    return text === undefined ? undefined : { name: given === undefined ? name : flag, text, format: "yaml" };
+  const inline = (optionValue: string | undefined, flag: string, name: string): SourceText | undefined => {
+    const text = optionValue ?? variable(name);
+    return text === undefined ? undefined : { name: optionValue === undefined ? name : flag, text, format: "yaml" };
   };
   const exists = (path: string): boolean => existsSync(resolve(cwd, path));
 

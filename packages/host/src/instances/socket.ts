@@ -11,7 +11,7 @@ import type { InputOf, Operation, OutputOf } from "../operation.ts";
 import { checkPrivate, claimPrivateFolder } from "./directory.ts";
 
 /** The operations that a process serves. None of them changes anything. */
-const SERVED = ["routes_list", "route_tap"];
+const SERVED_OPERATIONS = ["routes_list", "route_tap"];
 const MAX_REQUEST_LENGTH = 64 * 1024;
 /** Node silently truncates a longer socket path. */
 const MAX_PATH_BYTES = 103;
@@ -75,8 +75,9 @@ export async function serveLocalSocket(host: Host, environment: NodeJS.ProcessEn
 async function respond(host: Host, request: string, signal: AbortSignal): Promise<Response> {
   try {
     const { name, input } = JSON.parse(request) as { name: string; input: Record<string, unknown> };
-    const operation = SERVED.includes(name) ? host.operations.find((one) => one.name === name) : undefined;
-    if (!operation) throw hostErrors.INVALID_INPUT({ message: `the local socket serves only ${SERVED.join(" and ")}` });
+    const operation = SERVED_OPERATIONS.includes(name) ? host.operations.find((one) => one.name === name) : undefined;
+    if (!operation)
+      throw hostErrors.INVALID_INPUT({ message: `the local socket serves only ${SERVED_OPERATIONS.join(" and ")}` });
     return { result: await host.execute(operation, input, { signal }) };
   } catch (error) {
     return { error: host.reportError(error) };

@@ -1,6 +1,6 @@
 import type { RouteStatus } from "@mqb/core";
 
-const FAILS = {
+const FAILURE_CONDITIONS = {
   /** Restarting the process does not repair an endpoint, so liveness ignores the routes. */
   "/live": () => false,
   /** A route that is reconnecting stays ready: an outage of a sink affects every replica alike. */
@@ -9,8 +9,11 @@ const FAILS = {
 };
 
 /** Evaluates a probe. The body of a 503 has one line per route that fails it. */
-export function probe(path: keyof typeof FAILS, routes: readonly RouteStatus[]): { status: 200 | 503; body: string } {
-  const lines = routes.filter(FAILS[path]).map((route) => `${route.name}: ${reasonOf(route)}\n`);
+export function probe(
+  path: keyof typeof FAILURE_CONDITIONS,
+  routes: readonly RouteStatus[],
+): { status: 200 | 503; body: string } {
+  const lines = routes.filter(FAILURE_CONDITIONS[path]).map((route) => `${route.name}: ${reasonOf(route)}\n`);
   return lines.length === 0 ? { status: 200, body: "OK\n" } : { status: 503, body: lines.join("") };
 }
 

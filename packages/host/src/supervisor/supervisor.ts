@@ -134,9 +134,9 @@ export class Supervisor {
    * Starts a submitted route, and retains its last `captureLast` messages.
    * @throws A `config` error if the name is in use, or the route is invalid or cannot start. It is then not added.
    */
-  add(given: string | undefined, config: object, captureLast: number): Promise<RoutePlan> {
+  add(requestedName: string | undefined, config: object, captureLast: number): Promise<RoutePlan> {
     return this.serialize(async ({ routes }) => {
-      const name = given ?? `mcp-route-${++this.unnamedRoutes}`;
+      const name = requestedName ?? `mcp-route-${++this.unnamedRoutes}`;
       const exists = (): boolean => routes.list().some(({ configured }) => configured.name === name);
       if (exists()) throw hostErrors.INVALID_INPUT({ message: `the route "${name}" already exists` });
       const loaded = await loadRunnable(this.context, { document: JSON.stringify({ routes: { [name]: config } }) });

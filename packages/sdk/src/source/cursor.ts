@@ -103,9 +103,9 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
   };
 }
 
-function resumeByCursorId(written: Readonly<Record<string, unknown>>, id: string | undefined): typeof written {
-  if (id !== undefined) return { cursor_id: id, ...written };
-  const { cursor_id: _id, checkpoint_store: _store, ...rest } = written;
+function resumeByCursorId(rawConfig: Readonly<Record<string, unknown>>, id: string | undefined): typeof rawConfig {
+  if (id !== undefined) return { cursor_id: id, ...rawConfig };
+  const { cursor_id: _id, checkpoint_store: _store, ...rest } = rawConfig;
   return rest;
 }
 

@@ -7,7 +7,7 @@ import { type BatchFields, compileBatchFields, FieldKind, type JsonPath, readStr
  * is duplicated, the last occurrence wins.
  */
 export class PayloadFields {
-  private readonly found: BatchFields | undefined;
+  private readonly located: BatchFields | undefined;
   /** Candidate paths of each field. At most one exists in a given payload. */
   private readonly candidates: readonly (readonly number[])[];
   private bytes: Buffer | undefined;
@@ -15,23 +15,23 @@ export class PayloadFields {
   constructor(fields: readonly (readonly string[])[]) {
     const paths: JsonPath[] = [];
     this.candidates = fields.map((steps) => candidatePaths(steps).map((path) => paths.push(path) - 1));
-    this.found = paths.length > 0 ? compileBatchFields(paths) : undefined;
+    this.located = paths.length > 0 ? compileBatchFields(paths) : undefined;
   }
 
   /** Selects the message that the other methods read. The first call for a batch scans the whole batch. */
   select(batch: MessageBatch, index: number): void {
-    const { found } = this;
+    const { located } = this;
     this.bytes = undefined;
-    if (!found) return;
-    found.begin(batch);
-    if (found.root(index) === FieldKind.absent) return;
-    found.at(index);
-    this.bytes = asBuffer(found.bytes);
+    if (!located) return;
+    located.begin(batch);
+    if (located.root(index) === FieldKind.absent) return;
+    located.at(index);
+    this.bytes = asBuffer(located.bytes);
   }
 
   /** Kinds and byte ranges of the fields, indexed by `spanIndex`. Undefined if no fields were requested. */
   get spans(): Pick<BatchFields, "kinds" | "starts" | "ends"> | undefined {
-    return this.found;
+    return this.located;
   }
 
   /** Whether `text` would return a string. */
@@ -39,7 +39,7 @@ export class PayloadFields {
     const { bytes } = this;
     const at = bytes ? this.spanIndex(field) : -1;
     if (at < 0) return false;
-    const { kinds, starts, ends } = this.found!;
+    const { kinds, starts, ends } = this.located!;
     return kinds[at] !== FieldKind.null && isText(bytes!, starts[at]!, ends[at]!);
   }
 
@@ -50,7 +50,7 @@ export class PayloadFields {
   text(field: number): string | null | undefined {
     const { bytes } = this;
     if (!bytes) return undefined;
-    const { kinds, starts, ends } = this.found!;
+    const { kinds, starts, ends } = this.located!;
     const at = this.spanIndex(field);
     if (at < 0) return undefined;
     const kind = kinds[at];
@@ -64,7 +64,7 @@ export class PayloadFields {
   /** Whether the field exists but is not valid UTF-8. */
   isBinary(field: number): boolean {
     const at = this.bytes ? this.spanIndex(field) : -1;
-    return at >= 0 && !isText(this.bytes!, this.found!.starts[at]!, this.found!.ends[at]!);
+    return at >= 0 && !isText(this.bytes!, this.located!.starts[at]!, this.located!.ends[at]!);
   }
 
   /** The buffer that `spans` points into. Undefined if the selected payload is not JSON. */
@@ -74,7 +74,7 @@ export class PayloadFields {
 
   /** Index of the field in `spans`, or -1 if it is missing. */
   spanIndex(field: number): number {
-    const { kinds, base } = this.found!;
+    const { kinds, base } = this.located!;
     const candidates = this.candidates[field]!;
     for (let i = 0; i < candidates.length; i++) {
       const at = base + candidates[i]!;
@@ -98,8 +98,8 @@ function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
 function candidatePaths(steps: readonly string[]): JsonPath[] {
   let paths: (string | number)[][] = [[]];
   for (const step of steps) {
-    const here = /^\d{1,9}$/.test(step) ? [step, Number(step)] : [step];
-    paths = paths.flatMap((path) => here.map((one) => [...path, one]));
+    const alternatives = /^\d{1,9}$/.test(step) ? [step, Number(step)] : [step];
+    paths = paths.flatMap((path) => alternatives.map((one) => [...path, one]));
   }
   return paths;
 }

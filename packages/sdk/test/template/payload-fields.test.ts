@@ -11,7 +11,7 @@ const find = (document: string | Uint8Array, path: string) => {
 
 const MISSING = Symbol("missing");
 
-/** What parsing the whole document and walking it gives. */
+/** The reference result, from parsing the whole document. */
 function walk(document: string, path: string): unknown {
   let value: unknown;
   try {
@@ -106,7 +106,7 @@ it.each(DOCUMENTS)("agrees with a full parse of %s", (document) => {
   }
 });
 
-it("changes no digit and no blank of what it finds", () => {
+it("preserves the digits and whitespace of a value", () => {
   const document = '{"a":[-0.5e+10, 1.50,123456789012345678901], "b": {"c" : 1E2}}';
   expect(["a.0", "a.1", "a.2", "a", "b"].map((path) => find(document, path))).toEqual([
     "-0.5e+10",
@@ -128,12 +128,12 @@ it("finds nothing in a document with ill-formed UTF-8 in the value", () => {
   expect(find(Buffer.from([0x7b, 0x22, 0x61, 0x22, 0x3a, 0x22, 0xff, 0x22, 0x7d]), "a")).toBeUndefined();
 });
 
-it("refuses a document that is nested too deeply, without running out of stack", () => {
+it("rejects a deeply nested document without a stack overflow", () => {
   expect(find(`${"[".repeat(100)}1${"]".repeat(100)}`, "")).toBeDefined();
   expect(find(`${"[".repeat(100_000)}1${"]".repeat(100_000)}`, "")).toBeUndefined();
 });
 
-it("finds several fields of messages that lie in one buffer, whatever was looked at before", () => {
+it("finds several fields of messages in one buffer, in any access order", () => {
   const fields = new PayloadFields([["a"], ["b", "0"], ["a"], []]);
   const batch = slabOf([new Message('{"a":1,"b":["x"]}'), new Message("no JSON"), new Message('{"b":{"0":"é"}}')]);
   const read = (index: number) => {

@@ -49,14 +49,14 @@ it.each([
   expect(new Template(text, options()).constant).toBe(expected);
 });
 
-it("escapes what comes from messages for JSON, unless the token says raw", () => {
+it("escapes message values for JSON, unless the token is marked raw", () => {
   const json = { json: true };
   expect(render('{"s":"${payload:s}","m":"${metadata:k}"}', json)).toBe('{"s":"q\\"q","m":"v\\"v"}');
   expect(render("${payload:o | raw} ${payload:s|raw}", json)).toBe('{"k": 1} q"q');
   expect(JSON.parse(render('"${message:payload}"', json))).toBe(PAYLOAD);
 });
 
-it("encodes as base64 what the token asks for, binary payloads as they are", () => {
+it("encodes a value with the base64 filter, including binary payloads", () => {
   const binary = batchOf([new Message(Buffer.from([0xff, 0x00]))]);
   expect(new Template("${message:payload | base64}", options()).render(binary, 0)).toBe("/wA=");
   expect(render("${payload:s | base64}")).toBe(Buffer.from('q"q').toString("base64"));
@@ -79,12 +79,12 @@ it("generates values", () => {
   expect(render("${gen:random( 5 , 5 )}")).toBe("5");
 });
 
-it("renders without a message what needs none", () => {
+it("renders without a message if no token needs one", () => {
   const template = new Template("[${payload:a}${metadata:k}${message:id}${message:payload}]${gen:counter}", options());
   expect(template.render()).toBe("[]0");
 });
 
-it("resolves only when every value is there", () => {
+it("resolves only if every value is present", () => {
   const resolve = (text: string) => new Template(text, options()).resolve(batch, 0);
   expect(resolve("${payload:t}-${metadata:k}")).toBe('true-v"v');
   expect(resolve("${payload:nil}")).toBeUndefined();
@@ -92,7 +92,7 @@ it("resolves only when every value is there", () => {
   expect(resolve("${metadata:zz}")).toBeUndefined();
 });
 
-it("knows whether it says the same about a message that comes again", () => {
+it("reports whether a redelivered message renders the same string", () => {
   const repeatable = (text: string) => new Template(text, options()).repeatable;
   expect(repeatable("${payload:a}-${metadata:b}-${message:id} x")).toBe(true);
   expect(repeatable("${payload:a}${gen:counter}")).toBe(false);
@@ -107,8 +107,8 @@ it.each([
   ["${payload:a | upper}", /"upper".*raw, base64/],
   ["${env:MQB_UNSET}", /MQB_UNSET is not set/],
   ["x ${gen:uuid", /closing \}/],
-])("refuses %s and says why", (text, reason) => {
-  const make = () => new Template(text, options());
-  expect(make).toThrow(reason);
-  expect(make).toThrow(text.slice(text.indexOf("${")));
+])("rejects %s with the reason", (text, reason) => {
+  const create = () => new Template(text, options());
+  expect(create).toThrow(reason);
+  expect(create).toThrow(text.slice(text.indexOf("${")));
 });

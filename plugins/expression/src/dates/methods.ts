@@ -2,16 +2,16 @@ import { evaluationError } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, type Value } from "../value.ts";
 import {
-  parseDuration,
+  addUnits,
   dayOfYear,
   endOf,
   isLeapYear,
   isoWeek,
   MILLISECONDS,
-  addUnits,
+  parseDuration,
+  parseUnit,
   startOf,
   type Unit,
-  parseUnit,
   unitsBetween,
   weekday,
 } from "./calendar.ts";

@@ -1,4 +1,4 @@
-import { parseDuration, dayOfYear, endOf, isoWeek, startOf, type Unit, parseUnit, weekday } from "../dates/calendar.ts";
+import { dayOfYear, endOf, isoWeek, parseDuration, parseUnit, startOf, type Unit, weekday } from "../dates/calendar.ts";
 import { createMoment } from "../dates/create.ts";
 import { dayName, monthName, strftime } from "../dates/format.ts";
 import { validateZone } from "../dates/methods.ts";

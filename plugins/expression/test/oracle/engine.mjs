@@ -1,16 +1,16 @@
-// Evaluates expressions with the ZEN engine, one JSON line in, one out: { value } or { error }. It aborts the
-// process for some inputs, so it runs in one of its own.
+// Evaluates one JSON line at a time with the ZEN engine and prints { value } or { error }. It runs in a separate
+// process, because some inputs abort it.
 import { createInterface } from "node:readline";
 import { evaluateExpressionSync, evaluateUnaryExpressionSync } from "@gorules/zen-engine";
 
 for await (const line of createInterface({ input: process.stdin })) {
   const { source, context, unary } = JSON.parse(line);
-  let answer;
+  let response;
   try {
     const value = unary ? evaluateUnaryExpressionSync(source, context) : evaluateExpressionSync(source, context);
-    answer = { value: value ?? null };
+    response = { value: value ?? null };
   } catch (error) {
-    answer = { error: String(error?.message ?? error).split("\n")[0] };
+    response = { error: String(error?.message ?? error).split("\n")[0] };
   }
-  process.stdout.write(`${JSON.stringify(answer)}\n`);
+  process.stdout.write(`${JSON.stringify(response)}\n`);
 }

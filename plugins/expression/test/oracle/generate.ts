@@ -21,13 +21,13 @@ type Random = (below: number) => number;
 export function generate(count: number, seed: number): string[] {
   const random = mulberry(seed);
   const kinds: readonly Kind[] = ["number", "text", "truth", "truth", "numbers", "texts"];
-  return Array.from({ length: count }, () => make(kinds[random(kinds.length)]!, random, 0));
+  return Array.from({ length: count }, () => generateOfKind(kinds[random(kinds.length)]!, random, 0));
 }
 
-function make(kind: Kind, random: Random, depth: number): string {
-  // Now and then the wrong type: errors must agree as well.
-  const wanted = random(40) === 0 ? (["number", "text", "truth"] as const)[random(3)]! : kind;
-  const inner = (one: Kind): string => make(one, random, depth + 1);
+function generateOfKind(kind: Kind, random: Random, depth: number): string {
+  // Occasionally use the wrong type, because errors must match too.
+  const actualKind = random(40) === 0 ? (["number", "text", "truth"] as const)[random(3)]! : kind;
+  const inner = (one: Kind): string => generateOfKind(one, random, depth + 1);
   const leaf = depth > 3 || random(4) === 0;
   const choice = (options: readonly (() => string)[]): string => options[random(options.length)]!();
   const leaves: Readonly<Record<Kind, readonly string[]>> = {
@@ -37,7 +37,7 @@ function make(kind: Kind, random: Random, depth: number): string {
     numbers: ["list", "[1, 2.5]", "[]", "map(order.lines, #.qty)"],
     texts: ["words", '["x", "abc"]', "keys(order.lines[0])"],
   };
-  if (leaf) return leaves[wanted][random(leaves[wanted].length)]!;
+  if (leaf) return leaves[actualKind][random(leaves[actualKind].length)]!;
   const divisor = (): string => ["2", "4", "0.5", "3"][random(4)]!;
   const options: Readonly<Record<Kind, readonly (() => string)[]>> = {
     number: [
@@ -100,7 +100,7 @@ function make(kind: Kind, random: Random, depth: number): string {
       () => `extract(${inner("text")}, "(a)(b)?")`,
     ],
   };
-  return choice(options[wanted]);
+  return choice(options[actualKind]);
 }
 
 function kindOf(random: Random): Kind {

@@ -1,4 +1,4 @@
-/** Expressions that show each rule of the language at least once; the ZEN engine says what they give. */
+/** Expressions that cover each rule of the language. The ZEN engine provides the expected results. */
 export const TABLE: readonly string[] = [
   "a+1",
   "s+t",
@@ -355,7 +355,7 @@ export const TABLE: readonly string[] = [
   "len(1,2)",
 ];
 
-/** Tests of `$`, for the unary form, each asked with several values. */
+/** Unary tests of `$`, each evaluated with several values. */
 export const UNARY: readonly string[] = [
   "5",
   "> 5",

@@ -23,7 +23,7 @@ export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Cloc
       return measuredDelivery(delivery, side, clock, received);
     },
     close() {
-      side.giveUp();
+      side.abandonUncommitted();
       return inner.close();
     },
   });

@@ -117,11 +117,11 @@ async function resolveRoute(
 }
 
 function selector({ ids, reason }: z.output<typeof selection>, { redactor }: OperationContext) {
-  const wanted = ids && new Set(ids);
+  const requested = ids && new Set(ids);
   const unseen = new Set(ids);
   const isSelected = (letter: Letter): boolean => {
     unseen.delete(letter.id);
-    if (wanted && !wanted.has(letter.id)) return false;
+    if (requested && !requested.has(letter.id)) return false;
     // The caller has only seen the redacted reason.
     return reason === undefined || reason === letter.reason || reason === redactor.text(letter.reason);
   };

@@ -82,12 +82,12 @@ export class Replay {
     const batch = batchOf(letters.map(({ message }) => message.with({ metadata: WITHOUT_FAILURE })));
     const outcomes = await this.send(batch, capture);
     const settled: string[] = [];
-    let fault: unknown;
+    let outputError: unknown;
     for (const [index, letter] of letters.entries()) {
       const outcome = outcomes?.[index];
       const error = outcome && "error" in outcome ? outcome.error : undefined;
       if (outcome?.type === "failed" || error !== undefined) {
-        if (!["permanent", "retryable"].includes(kindOf(error, "retryable"))) fault ??= error;
+        if (!["permanent", "retryable"].includes(kindOf(error, "retryable"))) outputError ??= error;
         this.fail(letter, describeError(error));
         continue;
       }
@@ -97,9 +97,9 @@ export class Replay {
       else this.result.replayed += 1;
     }
     if (settled.length > 0) await journal.record(settled);
-    if (fault === undefined) return;
+    if (outputError === undefined) return;
     const reason = `the output failed after ${this.result.replayed} were replayed, and the others remain`;
-    throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason }, { cause: fault });
+    throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason }, { cause: outputError });
   }
 
   private async send(batch: MessageBatch, { path, below }: Capture): Promise<readonly Outcome[] | undefined> {

@@ -15,7 +15,7 @@ const fields = z.strictObject({
   metadata: z.record(z.string(), scalar).default({}),
 });
 const expand = (value: unknown): unknown => (typeof value === "string" ? { payload: value } : value);
-const given = z.preprocess(
+const inputMessage = z.preprocess(
   expand,
   fields.refine(({ payload }) => payload !== undefined, "payload is missing"),
 );
@@ -24,9 +24,9 @@ const expected = z.array(z.preprocess(expand, fields.extend({ sink: z.string().o
 const caseSchema = z.strictObject({
   name: z.string(),
   route: z.string().optional(),
-  input: z.array(given).min(1),
+  input: z.array(inputMessage).min(1),
   /** The replies of sinks and lookups, by config path. The last one repeats. */
-  responses: z.record(z.string(), z.array(given).min(1)).default({}),
+  responses: z.record(z.string(), z.array(inputMessage).min(1)).default({}),
   output: expected,
   dead_letters: expected,
   dropped: z.bigint().nonnegative().transform(Number).default(0),
@@ -63,12 +63,12 @@ export function messageOf({ payload, encoding, metadata }: z.output<typeof field
 /** Describes how the written messages differ from the expected ones. */
 export function differences(
   label: string,
-  wanted: readonly Expected[],
+  expectations: readonly Expected[],
   written: readonly Written[],
   redactor: Redactor,
 ): string[] {
-  return Array.from({ length: Math.max(wanted.length, written.length) }, (_, index) => {
-    const [want, got] = [wanted[index], written[index]];
+  return Array.from({ length: Math.max(expectations.length, written.length) }, (_, index) => {
+    const [want, got] = [expectations[index], written[index]];
     if (want && got) return compare(want, got, redactor);
     return got
       ? [`unexpected ${show(got.message, redactor)} at ${got.sink}`]

@@ -2,38 +2,38 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-export interface Question {
+export interface Query {
   readonly source: string;
   readonly context: unknown;
   readonly unary?: boolean;
 }
 
 /** `crash`: the engine ended the process. */
-export type Answer = { readonly value: unknown } | { readonly error: string } | { readonly crash: true };
+export type EngineResult = { readonly value: unknown } | { readonly error: string } | { readonly crash: true };
 
 /** Queries the ZEN engine, restarting it after a crash. */
-export async function askEngine(questions: readonly Question[]): Promise<Answer[]> {
-  const answers: Answer[] = [];
-  while (answers.length < questions.length) {
-    const before = answers.length;
-    answers.push(...(await run(questions.slice(before))));
-    if (answers.length < questions.length) answers.push({ crash: true });
+export async function queryEngine(queries: readonly Query[]): Promise<EngineResult[]> {
+  const responses: EngineResult[] = [];
+  while (responses.length < queries.length) {
+    const before = responses.length;
+    responses.push(...(await run(queries.slice(before))));
+    if (responses.length < queries.length) responses.push({ crash: true });
   }
-  return answers;
+  return responses;
 }
 
-async function run(questions: readonly Question[]): Promise<Answer[]> {
+async function run(queries: readonly Query[]): Promise<EngineResult[]> {
   const engine = spawn(process.execPath, [fileURLToPath(new URL("engine.mjs", import.meta.url))], {
     stdio: ["pipe", "pipe", "ignore"],
   });
   engine.stdin.on("error", () => {});
-  engine.stdin.end(questions.map((question) => `${JSON.stringify(question)}\n`).join(""));
-  const answers: Answer[] = [];
-  for await (const line of createInterface({ input: engine.stdout })) answers.push(JSON.parse(line) as Answer);
-  return answers;
+  engine.stdin.end(queries.map((question) => `${JSON.stringify(question)}\n`).join(""));
+  const responses: EngineResult[] = [];
+  for await (const line of createInterface({ input: engine.stdout })) responses.push(JSON.parse(line) as EngineResult);
+  return responses;
 }
 
-/** Equal, with numbers of doubles taken as equal when they differ in the last digit only. */
+/** Deep equality that tolerates a difference in the last digit of a double. */
 export function isSame(a: unknown, b: unknown): boolean {
   if (typeof a === "number" && typeof b === "number") return a === b || Math.abs(a - b) <= Math.abs(a) * 1e-15;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;

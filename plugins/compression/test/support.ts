@@ -8,7 +8,7 @@ export const CODECS: readonly CodecName[] = ["gzip", "lz4", "zstd"];
 export const NEVER = new AbortController().signal;
 const compression = plugin.middlewares!["compression"]!;
 
-/** The middleware around a scripted source, with what `wrap` puts between them. */
+/** Wraps a scripted source in the middleware. `wrap` can decorate the source first. */
 export async function decompressedSource(
   config: CompressionConfig = {},
   wrap: (source: ScriptedConsumer) => Consumer = (source) => source,
@@ -26,10 +26,10 @@ export async function compressedSink(config: CompressionConfig = {}) {
   return { sink, publisher };
 }
 
-/** The same messages as a sender with the codec sends them. */
+/** Compresses messages as a sender with this codec would. */
 export async function compressedMessages(codec: CodecName, messages: readonly Message[]): Promise<Message[]> {
   const payloadCodec = await openPayloadCodec(codec);
-  const made: Message[] = [];
+  const compressed: Message[] = [];
   for (const message of messages) {
     const { length } = message.payload;
     const { bytes } = await payloadCodec.compress({
@@ -38,7 +38,7 @@ export async function compressedMessages(codec: CodecName, messages: readonly Me
       ends: Uint32Array.of(length),
       count: 1,
     });
-    made.push(message.with({ payload: bytes }));
+    compressed.push(message.with({ payload: bytes }));
   }
-  return made;
+  return compressed;
 }

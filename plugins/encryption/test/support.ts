@@ -38,7 +38,7 @@ export function listOf(
   return batchOf(contents.map((payload) => new Message(payload, metadata)));
 }
 
-/** The same in one buffer, with line breaks between. */
+/** Like the above, in one buffer with line breaks between the payloads. */
 export function linesOf(contents: readonly (string | Uint8Array)[]): MessageBatch {
   return slabOf(contents.map((payload) => new Message(payload)));
 }

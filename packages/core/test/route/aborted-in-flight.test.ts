@@ -6,7 +6,7 @@ import { FakePublisher } from "../fakes/publisher.ts";
 import { until } from "../fakes/until.ts";
 
 /** Stops a route whose sink never responds. */
-async function cutOff(input: { readonly redelivery: "none" | "in-process" | "durable" }) {
+async function abortRoute(input: { readonly redelivery: "none" | "in-process" | "durable" }) {
   const consumer = new FakeConsumer([["a", "b"]]);
   const publisher = new FakePublisher(() => never());
   const h = harness({ consumer, publisher, input });
@@ -20,7 +20,7 @@ describe("in-flight messages when a route is aborted", () => {
   it.each([[{ redelivery: "durable" }], [{ redelivery: "in-process" }]] as const)(
     "returns to a source that takes it back: %j",
     async (input) => {
-      const { result, errors } = await cutOff(input);
+      const { result, errors } = await abortRoute(input);
       expect(result.accounting).toMatchObject({ received: 2, nacked: 2, dropped: 0, inFlight: 0 });
       expect(errors).toEqual([]);
     },
@@ -29,7 +29,7 @@ describe("in-flight messages when a route is aborted", () => {
   it.each([[{ redelivery: "none" }]] as const)(
     "counts as dropped, with an error in the log, where the source cannot redeliver: %j",
     async (input) => {
-      const { result, errors } = await cutOff(input);
+      const { result, errors } = await abortRoute(input);
       expect(result.accounting).toMatchObject({ received: 2, nacked: 0, dropped: 2, inFlight: 0 });
       expect(errors).toEqual([
         expect.stringMatching(/2 messages were read and not delivered.*"source" cannot redeliver/),

@@ -3,19 +3,19 @@ import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plug
 import { isSecretName } from "../../../../packages/config/src/redact/secret-names.ts";
 
 /** A route with all secrets set for every endpoint and middleware that has a secret field, by schema or by name. */
-export function filledRoutes(registry: Registry): Readonly<Record<string, object>> {
+export function routesWithSecrets(registry: Registry): Readonly<Record<string, object>> {
   const routes: Record<string, object> = {};
   const memory = { memory: { topic: "t" } };
   for (const name of registry.names("endpoint")) {
     const definition = registry.endpoint(name)?.definition;
-    const config = definition && filled(definition.schema);
+    const config = definition && withSecrets(definition.schema);
     if (config === undefined) continue;
     if (definition!.input) routes[`from_${name}`] = { input: { [name]: config }, output: null };
     if (definition!.output) routes[`to_${name}`] = { input: memory, output: { [name]: config } };
   }
   for (const name of registry.names("middleware")) {
     const definition = registry.middleware(name)?.definition;
-    const config = definition && filled(definition.schema);
+    const config = definition && withSecrets(definition.schema);
     if (config === undefined) continue;
     const end = { ...memory, middlewares: [{ [name]: config }] };
     routes[`with_${name}`] = definition!.input ? { input: end, output: null } : { input: memory, output: end };
@@ -24,7 +24,7 @@ export function filledRoutes(registry: Registry): Readonly<Record<string, object
 }
 
 /** Returns `undefined` if the schema has no secret field. */
-function filled(schema: ConfigSchema): unknown {
+function withSecrets(schema: ConfigSchema): unknown {
   const root = jsonSchemaOf(schema);
   return root && holdsSecret(root, root, "", 0) ? sampleOf(root, root, "", 0) : undefined;
 }

@@ -20,7 +20,7 @@ describe("a stop ends", () => {
     const consumer = new FakeConsumer([["a"], () => never()]);
     const h = harness({ consumer });
     await h.route.start();
-    await until(() => consumer.asked.length === 2);
+    await until(() => consumer.requested.length === 2);
     expect(await stopping(h)).toMatchObject({ ms: 1000, result: { outcome: "stopped", accounting: { delivered: 1 } } });
     expect(consumer.closed).toBe(1);
   });
@@ -132,7 +132,7 @@ describe("a stop ends", () => {
 });
 
 describe("a route reconnects", () => {
-  const away = new Error("away");
+  const outage = new Error("away");
 
   it("although the source ignores its signal", async () => {
     let opened = 0;
@@ -142,7 +142,7 @@ describe("a route reconnects", () => {
     };
     const publisher = new FakePublisher(async () => {
       await settled();
-      throw Object.assign(away, { kind: "connection", code: "X", [Symbol.for("mqb.error")]: true });
+      throw Object.assign(outage, { kind: "connection", code: "X", [Symbol.for("mqb.error")]: true });
     });
     const h = harness({ consumer, publisher, route: { concurrency: 2, reconnect_interval_ms: 10 } });
     await h.route.start();
@@ -156,7 +156,7 @@ describe("a route reconnects", () => {
     const gate = deferred();
     const consumer = (): Consumer => {
       opened += 1;
-      const one = new FakeConsumer(opened === 1 ? [away] : []);
+      const one = new FakeConsumer(opened === 1 ? [outage] : []);
       if (opened === 1) one.onClose = () => gate.promise;
       return one;
     };
@@ -178,7 +178,7 @@ describe("a call that settles after the route has ended", () => {
     const publisher = new FakePublisher(() => send.promise.then(() => undefined));
     const h = harness({ consumer, publisher, route: { concurrency: 2 } });
     await h.route.start();
-    await until(() => consumer.asked.length === 2 && publisher.running === 1);
+    await until(() => consumer.requested.length === 2 && publisher.running === 1);
     const { accounting } = await h.clock.run(h.route.stop());
     send.resolve();
     receive.resolve(consumer.deliver(["late"]) as never);
@@ -216,7 +216,7 @@ describe("a call that settles after the route has ended", () => {
     const publisher = new FakePublisher((_, call) => (call === 2 ? send.promise : undefined));
     const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: { concurrency: 3 } });
     await h.route.start();
-    await until(() => consumer.asked.length === 3);
+    await until(() => consumer.requested.length === 3);
     const { accounting } = await h.clock.run(h.route.stop());
     for (const gate of [receive, send, commit]) gate.reject(new Error("late"));
     await settled();
