@@ -6,12 +6,12 @@ import { HttpServer } from "../src/http-listener/server.ts";
 
 it("closes an idle HTTP/2 session even if its timeout first fired during a stream", async () => {
   const settings = { tls: undefined, protocol: "http2_only", headTimeoutMs: 1000, reusePort: false } as const;
-  let ranOut = false;
+  let timedOut = false;
   const server = new HttpServer({ ...settings, keepAliveMs: 150 }, systemClock, {
     request(_, response) {
       if (!("stream" in response)) return;
       response.stream.session!.once("timeout", () => {
-        ranOut = true;
+        timedOut = true;
         response.end();
       });
     },
@@ -23,6 +23,6 @@ it("closes an idle HTTP/2 session even if its timeout first fired during a strea
   const closed = once(session, "close");
   session.request().resume();
   await closed;
-  expect(ranOut).toBe(true);
+  expect(timedOut).toBe(true);
   await server.close();
 });

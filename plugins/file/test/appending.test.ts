@@ -11,7 +11,7 @@ const message = (text: string) => new Message(text);
 
 describe("a sink that appends", () => {
   it("creates the file and its directories, and preserves existing contents", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink({ ...raw, path: "a/b/out.txt" });
     await sink.send(message("one"), message("two"));
     await sink.close();
@@ -20,14 +20,14 @@ describe("a sink that appends", () => {
   });
 
   it("does not add a missing final line break", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("out.txt", "begun");
     await (await workspace.sink(raw)).send(message("x"));
     expect(await workspace.dir.read("out.txt")).toBe("begunx\n");
   });
 
   it("rejects only the message that cannot be encoded", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink({ path: "out.txt" });
     const bad = new Message("b", new Map([["k", "\udc00"]]));
     const outcomes = await sink.send(message("a"), bad, message("c"));
@@ -37,7 +37,7 @@ describe("a sink that appends", () => {
   });
 
   it("has one writer for all spellings of a path", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await mkdir(workspace.dir.file("real"));
     await symlink("real", workspace.dir.file("link"));
     const scope = workspace.context().scope;
@@ -56,7 +56,7 @@ describe("a sink that appends", () => {
   });
 
   it("rolls back a partial write and accepts the retry", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("first"));
     {
@@ -75,7 +75,7 @@ describe("a sink that appends", () => {
   });
 
   it("preserves another program's earlier append on rollback", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("first"));
     await workspace.append("out.txt", "foreign\n");
@@ -86,7 +86,7 @@ describe("a sink that appends", () => {
   });
 
   it("does not roll back after a concurrent append, and reports it", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("first"));
     using faults = new FsFaults();
@@ -96,7 +96,7 @@ describe("a sink that appends", () => {
   });
 
   it("continues in a new file when the old one was renamed", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("one"));
     await rename(workspace.dir.file("out.txt"), workspace.dir.file("out.txt.1"));
@@ -107,7 +107,7 @@ describe("a sink that appends", () => {
   });
 
   it("writes a batch again whose file is deleted while it is written", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("one"));
     using faults = new FsFaults();
@@ -117,7 +117,7 @@ describe("a sink that appends", () => {
   });
 
   it("writes to a new file when the old one was deleted", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("one"));
     await unlink(workspace.dir.file("out.txt"));
@@ -126,7 +126,7 @@ describe("a sink that appends", () => {
   });
 
   it("fails with a retryable error until the file can be reopened", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.send(message("one"));
     const path = workspace.dir.file("out.txt");
@@ -143,14 +143,14 @@ describe("a sink that appends", () => {
   });
 
   it.each(["EMFILE", "ENOSPC"])("retries after the resource error %s", async (code) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     using faults = new FsFaults();
     faults.open(code);
     await expect(workspace.sink(raw)).rejects.toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
   });
 
   it("rejects a directory or an impossible path", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await expect(workspace.sink({ path: "." })).rejects.toMatchObject({
       code: "MQB_FILE_IS_DIRECTORY",
       kind: "config",
@@ -163,7 +163,7 @@ describe("a sink that appends", () => {
   });
 
   it("rejects sends after close, which is idempotent", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(raw);
     await sink.close();
     await sink.close();
@@ -175,7 +175,7 @@ describe("a CSV sink", () => {
   const csv = { path: "out.csv", format: "csv" } as const;
 
   it("keeps the header of the file over several runs", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const first = await workspace.sink(csv);
     await first.send(message('{"id":1,"name":"a"}'));
     await first.close();
@@ -188,7 +188,7 @@ describe("a CSV sink", () => {
   });
 
   it.each(["gzip", "zstd", "lz4"] as const)("keeps the header of a file in %s", async (compression) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const first = await workspace.sink({ ...csv, compression });
     await first.send(message('{"id":1,"name":"a"}'));
     await first.close();
@@ -200,7 +200,7 @@ describe("a CSV sink", () => {
   });
 
   it("writes a header again when the file was emptied", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(csv);
     await sink.send(message('{"a":1}'));
     await workspace.dir.write("out.csv", "");
@@ -209,7 +209,7 @@ describe("a CSV sink", () => {
   });
 
   it("writes the header again to the new file when the old one was deleted", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(csv);
     await sink.send(message('{"a":1}'));
     await unlink(workspace.dir.file("out.csv"));
@@ -219,7 +219,7 @@ describe("a CSV sink", () => {
   });
 
   it("rejects configured columns that are not those of the file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("out.csv", "a,b\n");
     await expect(workspace.sink({ ...csv, csv: { columns: ["a", "c"] } })).rejects.toMatchObject({
       code: "MQB_FORMATS_HEADER_DIFFERS",
@@ -230,7 +230,7 @@ describe("a CSV sink", () => {
   });
 
   it("writes nothing below a header that cannot be read", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("out.csv", gzipSync("a,b\n").fill(0xff, 10, 16));
     await expect(workspace.sink({ ...csv, compression: "gzip" })).rejects.toMatchObject({
       code: "MQB_FORMATS_HEADER_UNREADABLE",

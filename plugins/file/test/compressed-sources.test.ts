@@ -15,7 +15,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   const config = { path: "in", format: "raw", compression } as const;
 
   it("is read through all its members, also where one ends within a record", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write(
       "in",
       Buffer.concat([await member(compression, "a\nb"), await member(compression, "c\nd\n")]),
@@ -24,7 +24,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 
   it("fails with the offset after the complete records if it is truncated", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const second = await member(compression, lines(0, 1000));
     const truncated = Buffer.concat([await member(compression, "a\nb\n"), second.subarray(0, second.length - 12)]);
     await workspace.dir.write("in", truncated);
@@ -40,7 +40,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 
   it("that grows while it is drained is read to its end", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", await member(compression, "a\n"));
     const source = await workspace.source(config);
     const delivery = await source.receive(1);
@@ -50,7 +50,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 
   it("delivers its members before trailing garbage", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write(
       "in",
       Buffer.concat([await member(compression, lines(0, 1000)), Buffer.from("garbage here")]),
@@ -61,7 +61,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 
   it("logs a warning and reads the new file if it is replaced mid-member", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const second = await member(compression, lines(0, 100));
     const path = await workspace.dir.write(
       "in",
@@ -80,14 +80,14 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 
   it("of another codec is rejected permanently", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", "plain text that is long enough\n");
     const source = await workspace.source(config);
     await expect(source.receive()).rejects.toMatchObject({ code: "MQB_CODECS_WRONG_CODEC", kind: "permanent" });
   });
 
   it("grows by members while it is followed", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", await member(compression, "a\n"));
     const source = await workspace.source(config, workspace.context());
     expect(await source.take()).toEqual(["a"]);
@@ -98,7 +98,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 
   it("resumes after the acked records on reconnect", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", await member(compression, lines(0, 6)));
     const context = workspace.context({ draining: true });
     const before = await workspace.source(config, context);
@@ -109,7 +109,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 
   it("is written as members that the source reads", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("plain", lines(0, 50_000));
     const source = await workspace.source({ path: "plain", format: "raw" });
     const sink = await workspace.sink(config);
@@ -124,7 +124,7 @@ describe.each(codecs)("a file in %s", (compression) => {
 });
 
 it("retains the header of a gzip CSV across a reconnect", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   await workspace.dir.write("in.csv.gz", gzipSync("id,name\n1,a\n2,b\n"));
   const context = workspace.context({ draining: true });
   const config = { path: "in.csv.gz", format: "csv", compression: "gzip" } as const;

@@ -20,7 +20,7 @@ describe("a source that deletes while another program appends", () => {
     ["some", 7],
     ["many", 1000],
   ])("loses nothing, acking %s at a time", async (_, max) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", "");
     const context = workspace.context({ clock: systemClock as never });
     const source = await workspace.source(config, context);
@@ -37,7 +37,7 @@ describe("a source that deletes while another program appends", () => {
 
   // Depends on real time: the old file is watched for only two seconds.
   it.runIf(process.env["MQB_TEST_NIGHTLY"])("recovers late writes to the old file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("q.txt", "first\n");
     const source = await workspace.source(config, workspace.context({ clock: systemClock as never }));
     using before = new OpenAppender(path);
@@ -52,7 +52,7 @@ describe("a source that deletes while another program appends", () => {
   });
 
   it("loses nothing over many runs, each with a record that it does not ack", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", "");
     let writing = true;
     const written = appending(workspace.dir.file("q.txt"), 0, COUNT).finally(() => {

@@ -5,7 +5,7 @@ import { lines, Workspace } from "./support.ts";
 const config = { path: "app.log", format: "raw", mode: "group_subscribe", group_id: "g" } as const;
 
 it("delivers each line once with copytruncate, both while running and while stopped", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   await workspace.append("app.log", lines(0, 1000));
   const context = workspace.context();
   const source = await workspace.source(config, context);

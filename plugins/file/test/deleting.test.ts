@@ -8,7 +8,7 @@ const config = { path: "q.txt", format: "raw", mode: "consume", delete: true } a
 
 describe("a source with delete: true", () => {
   it("leaves an empty file when all records are acked", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", "a\nbb\nccc\n");
     const source = await workspace.source(config);
     expect(await source.drain()).toEqual(["a", "bb", "ccc"]);
@@ -16,7 +16,7 @@ describe("a source with delete: true", () => {
   });
 
   it("leaves unacked records for the next run", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 10));
     const source = await workspace.source(config);
     await (await source.receive(4)).commit([ACK, ACK, NACK, ACK]);
@@ -27,7 +27,7 @@ describe("a source with delete: true", () => {
   });
 
   it("compacts while reading without losing its position", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 10));
     const source = await workspace.source(config, workspace.context());
     expect(await source.take(6)).toHaveLength(6);
@@ -43,7 +43,7 @@ describe("a source with delete: true", () => {
   });
 
   it("keeps the header of a CSV file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.csv", "id,name\n1,a\n2,b\n");
     const csv = { ...config, path: "q.csv", format: "csv" } as const;
     const source = await workspace.source(csv);
@@ -58,7 +58,7 @@ describe("a source with delete: true", () => {
     ["a detected separator and a line break in a name", 'a;"b\nc";d\n', "1;2;3\n", '{"a":"1","b\\nc":"2","d":"3"}'],
     ["a very long header", `${"name,".repeat(30_000)}end\n`, `${"1,".repeat(30_000)}2\n`, undefined],
   ])("keeps the header of a CSV file with %s", async (_, header, row, json) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const csv = { ...config, path: "q.csv", format: "csv", csv: { separator: "auto" } } as const;
     for (let run = 0; run < 2; run++) {
       await workspace.dir.write("q.csv", `${run === 0 ? header : await workspace.dir.read("q.csv")}${row}`);
@@ -72,7 +72,7 @@ describe("a source with delete: true", () => {
   });
 
   it("removes nothing and warns once if the header is too long", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const content = `${"a".repeat(1024 * 1024)},b\n1,2\n3,4\n`;
     await workspace.dir.write("q.csv", content);
     const context = workspace.context({ draining: true });
@@ -84,7 +84,7 @@ describe("a source with delete: true", () => {
   });
 
   it.runIf(process.getuid?.() === 0)("keeps mode and owner of the file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("q.txt", lines(0, 10));
     await chown(path, 1234, 2345);
     await chmod(path, 0o666);
@@ -98,7 +98,7 @@ describe("a source with delete: true", () => {
   });
 
   it("delivers writes to a descriptor that was opened before the compaction", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("q.txt", lines(0, 3));
     const source = await workspace.source(config, workspace.context());
     using before = new OpenAppender(path);
@@ -112,7 +112,7 @@ describe("a source with delete: true", () => {
   });
 
   it("puts the old file's unacked records before the new file's records", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("q.txt", lines(0, 6));
     const source = await workspace.source(config, workspace.context());
     using before = new OpenAppender(path);
@@ -126,7 +126,7 @@ describe("a source with delete: true", () => {
   });
 
   it("joins a record that begins in the old file and ends in the new one", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("q.txt", "1 a b\n");
     const source = await workspace.source(config, workspace.context());
     using before = new OpenAppender(path);
@@ -140,7 +140,7 @@ describe("a source with delete: true", () => {
   });
 
   it.each(["stop", "crash"])("keeps a record that spans both files intact after a %s", async (mode) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("q.txt", "1 a b\n2");
     const source = await workspace.source(config, workspace.context());
     using before = new OpenAppender(path);
@@ -162,7 +162,7 @@ describe("a source with delete: true", () => {
   });
 
   it("recovers and removes the files of a killed process", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const exitedProcess = "999999999-1700000000000-00000000-0000-4000-8000-000000000000";
     await workspace.dir.write("q.txt", "a\n");
     await workspace.dir.write(`.q.txt.mqb-cut-${exitedProcess}`, "incomplete");
@@ -174,7 +174,7 @@ describe("a source with delete: true", () => {
   });
 
   it("continues after a reconnect without reading anything twice", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 6));
     const context = workspace.context({ draining: true });
     const before = await workspace.source(config, context);
@@ -187,7 +187,7 @@ describe("a source with delete: true", () => {
   });
 
   it("delivers no duplicates in one run if compaction fails", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 4));
     const context = workspace.context({ draining: true });
     const source = await workspace.source(config, context);
@@ -202,7 +202,7 @@ describe("a source with delete: true", () => {
   });
 
   it("does not apply the old file's acks to a new file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 4));
     const source = await workspace.source(config, workspace.context());
     expect(await source.take(3)).toHaveLength(3);
@@ -216,7 +216,7 @@ describe("a source with delete: true", () => {
   });
 
   it("does not replace a symbolic link", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("real.txt", lines(0, 4));
     await symlink("real.txt", workspace.dir.file("q.txt"));
     const source = await workspace.source(config);
@@ -231,7 +231,7 @@ describe("a source with delete: true", () => {
   });
 
   it("lets a sink of the same process append meanwhile", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", lines(0, 4));
     const scope = workspace.context().scope;
     const source = await workspace.source(config, workspace.context({ scope }));
@@ -245,7 +245,7 @@ describe("a source with delete: true", () => {
 
 describe("subscriptions with delete: true", () => {
   it("remove a record only when all have acked it, and retain earlier records", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("q.txt", "before\n");
     const { scope, clock } = workspace.context();
     const subscribe = { ...config, mode: "subscribe" } as const;

@@ -4,7 +4,7 @@ import { lines, texts, Workspace } from "./support.ts";
 
 describe("a draining source", () => {
   it("delivers every record, the last one without a delimiter too, and then nothing", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", `${lines(0, 5)}last`);
     const source = await workspace.source({ path: "in.txt", format: "raw" });
     expect(await source.drain(2)).toEqual(["line 0", "line 1", "line 2", "line 3", "line 4", "last"]);
@@ -12,7 +12,7 @@ describe("a draining source", () => {
   });
 
   it("reads files larger than one chunk", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const text = lines(0, 300_000);
     await workspace.dir.write("in.txt", text);
     const source = await workspace.source({ path: "in.txt", format: "raw" });
@@ -20,25 +20,25 @@ describe("a draining source", () => {
   });
 
   it("ends at once with an empty file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "");
     expect(await (await workspace.source({ path: "in.txt" })).drain()).toEqual([]);
   });
 
   it("fails with the system's reason when there is no file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const error = await workspace.source({ path: "nowhere.txt" }).catch((failure: unknown) => failure);
     expect([codeOf(error), kindOf(error, "end")]).toEqual(["MQB_FILE_NOT_READABLE", "connection"]);
     expect((error as Error).message).toMatch(/nowhere\.txt.*ENOENT/);
   });
 
   it("rejects a directory", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await expect(workspace.source({ path: "." })).rejects.toMatchObject({ code: "MQB_FILE_NO_FILES", kind: "config" });
   });
 
   it("rejects compressed and encrypted files that are not declared, before the first message", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.gz", Buffer.from("1f8b080000000000", "hex"));
     await expect(workspace.source({ path: "in.gz" })).rejects.toMatchObject({
       code: "MQB_FORMATS_COMPRESSED",
@@ -54,7 +54,7 @@ describe("a draining source", () => {
   });
 
   it("skips oversized records if configured", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", `0123456789\n${"x".repeat(3 << 20)}\n${"y".repeat(9 << 20)}\n9876543210\n`);
     const context = workspace.context({ draining: true });
     const config = { path: "in.txt", format: "raw", max_message_bytes: 8 << 20, on_oversize: "skip" } as const;
@@ -66,7 +66,7 @@ describe("a draining source", () => {
   });
 
   it("fails with the offset of an oversized record after delivering earlier ones", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", `ab\n${"x".repeat(100)}\n`);
     const source = await workspace.source({ path: "in.txt", format: "raw", max_message_bytes: 50 });
     expect(await source.take()).toEqual(["ab"]);
@@ -74,7 +74,7 @@ describe("a draining source", () => {
   });
 
   it("warns once about records that are not envelopes", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "x\ny\n");
     const context = workspace.context({ draining: true });
     const source = await workspace.source({ path: "in.txt" }, context);
@@ -83,7 +83,7 @@ describe("a draining source", () => {
   });
 
   it("returns at most the requested number without waiting for more", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 3));
     const source = await workspace.source({ path: "in.txt", format: "raw" });
     expect(texts((await source.receive(2)).batch)).toHaveLength(2);

@@ -75,7 +75,7 @@ describe("a field that the first row lacks", () => {
   });
 
   it("is an environment fault of a running route, from that record on", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("out", "a\n");
     const sink = await workspace.sink({ path: "out", ...CSV });
     const outcomes = await sink.send(
@@ -87,7 +87,7 @@ describe("a field that the first row lacks", () => {
   });
 
   it("is dropped, logged and counted with on_mismatch: warn", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context({ side: "output" });
     const sink = await workspace.sink({ path: "out", ...CSV, csv: { on_mismatch: "warn" } }, context);
     await sink.send(new Message('{"a":1}'));
@@ -98,7 +98,7 @@ describe("a field that the first row lacks", () => {
 });
 
 it("keeps the columns of a CSV file without a header across a reconnect", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   const context = workspace.context({ side: "output" });
   for (const payload of ['{"a":1,"b":2}', '{"b":4,"a":3}']) {
     const sink = await workspace.sink({ path: "out", ...CSV, csv: { header: false } }, context);
@@ -147,7 +147,7 @@ it("fails on bare CR line endings in CSV, and reads them with that delimiter", a
 });
 
 it("logs and counts raw payloads that contain the delimiter", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   const context = workspace.context({ side: "output" });
   const sink = await workspace.sink({ path: "out", ...RAW }, context);
   await sink.send(...["a", "", "b\nc", "d\n", "e"].map((text) => new Message(text)));
@@ -162,7 +162,7 @@ it("counts a record skipped by on_oversize as rejected", async () => {
 
 describe("a copy between files", () => {
   it.each(["normal", "json", "text"] as const)("preserves ids, metadata and bytes in format %s", async (format) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const payloads = ["", "a\r\nb", "[1,2]", '{"n":12345678901234567890.10}', "null", Buffer.of(0xff, 0, 10)];
     const messages = payloads.map((payload, n) => new Message(payload, new Map([["__proto__", `ä\n${n}`]])));
     await (await workspace.sink({ path: "a", format })).send(...messages);

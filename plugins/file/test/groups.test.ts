@@ -21,7 +21,7 @@ async function run(
 
 describe("a group", () => {
   it("resumes where its last run stopped", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 3));
     expect(await run(workspace)).toHaveLength(3);
     await workspace.append("a.log", lines(3, 5));
@@ -30,7 +30,7 @@ describe("a group", () => {
   });
 
   it("keeps its position as twenty digits, apart from other groups", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\nbb\n");
     await run(workspace);
     expect(await workspace.dir.read("a.log.g.offset")).toBe("00000000000000000005");
@@ -38,7 +38,7 @@ describe("a group", () => {
   });
 
   it("reads a position that mq-bridge has stored", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\nbb\n");
     await workspace.dir.write("a.log.g.offset", "2");
     expect(await run(workspace)).toEqual(["bb"]);
@@ -46,14 +46,14 @@ describe("a group", () => {
   });
 
   it("stamps each record with its end offset", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\r\nbb\n");
     const { batch } = await (await workspace.source(group)).receive();
     expect([...batch].map((message) => message.metadata.get("file_offset"))).toEqual(["3", "6"]);
   });
 
   it("stores only the contiguous acked prefix", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 4));
     const source = await workspace.source(group);
     const [first, second] = [await source.receive(2), await source.receive(2)];
@@ -64,7 +64,7 @@ describe("a group", () => {
   });
 
   it("starts at the end with read_from_tail and no stored position", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "old\n");
     const context = workspace.context();
     const source = await workspace.source({ ...group, read_from_tail: true }, context);
@@ -73,7 +73,7 @@ describe("a group", () => {
   });
 
   it("redelivers unacked records after a crash with read_from_tail", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "old\n");
     const source = await workspace.source({ ...group, read_from_tail: true }, workspace.context());
     await workspace.append("a.log", "new\n");
@@ -82,7 +82,7 @@ describe("a group", () => {
   });
 
   it("restarts with a warning if the stored position is invalid", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await workspace.dir.write("a.log.g.offset", "not a number");
     const context = workspace.context({ draining: true });
@@ -91,7 +91,7 @@ describe("a group", () => {
   });
 
   it("resumes a CSV file with its header", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const csv = { ...group, path: "a.csv", format: "csv", csv: { separator: "auto" } } as const;
     await workspace.dir.write("a.csv", "id;name\n1;a\n");
     expect(await run(workspace, csv)).toEqual(['{"id":"1","name":"a"}']);
@@ -102,7 +102,7 @@ describe("a group", () => {
 
 describe("two readers of one group", () => {
   it("are rejected in one bridge until the first closes", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 4));
     const { scope } = workspace.context();
     const first = await workspace.source(group, workspace.context({ scope }));
@@ -116,7 +116,7 @@ describe("two readers of one group", () => {
   });
 
   it("release the group if opening fails", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const { scope } = workspace.context();
     const draining = () => workspace.source(group, workspace.context({ scope, draining: true }));
     await expect(draining()).rejects.toMatchObject({ code: "MQB_FILE_NOT_READABLE" });
@@ -125,7 +125,7 @@ describe("two readers of one group", () => {
   });
 
   it("do not follow a symbolic link at the temporary identity path", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await workspace.dir.write("victim", "precious");
     for (const name of ["a.log.g.offset.id.tmp"]) await symlink("victim", workspace.dir.file(name));
@@ -136,7 +136,7 @@ describe("two readers of one group", () => {
 
 describe("a group whose file changed between runs", () => {
   it("reads a truncated file from its start", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 100));
     await run(workspace);
     await truncate(workspace.dir.file("a.log"));
@@ -145,7 +145,7 @@ describe("a group whose file changed between runs", () => {
   });
 
   it("reads a truncated file from its start although it is longer than before", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 10));
     await run(workspace);
     await truncate(workspace.dir.file("a.log"));
@@ -154,7 +154,7 @@ describe("a group whose file changed between runs", () => {
   });
 
   it("reads the rest of a renamed file, then the new one from its start", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 10));
     await run(workspace);
     await rename(workspace.dir.file("a.log"), workspace.dir.file("a.log.1"));
@@ -166,7 +166,7 @@ describe("a group whose file changed between runs", () => {
   });
 
   it("reports the skipped file after two rotations", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("a.log", lines(0, 10));
     await run(workspace);
     // A birth time is trusted only if it differs from the change time, and file times are coarse.
@@ -186,7 +186,7 @@ describe("a group whose file changed between runs", () => {
   });
 
   it("reads a recreated file from its start, even with a reused inode", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 10));
     await run(workspace);
     await unlink(workspace.dir.file("a.log"));
@@ -195,7 +195,7 @@ describe("a group whose file changed between runs", () => {
   });
 
   it("reads from the start after a crash while it changed from one file to the other", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", lines(0, 10));
     await run(workspace);
     await unlink(workspace.dir.file("a.log"));

@@ -6,7 +6,7 @@ describe("a CSV with the wrong separator", () => {
     ["a;b\n1;2\n", 'set csv.separator to ";" or "auto"'],
     ["a\tb\n1\t2\n", 'set csv.separator to "tab" or "auto"'],
   ])("is warned about: %j", async (text, hint) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.csv", text);
     const context = workspace.context({ draining: true });
     const source = await workspace.source({ path: "in.csv", format: "csv" }, context);
@@ -21,7 +21,7 @@ describe("a CSV with the wrong separator", () => {
     ["a;b\n1;2\n", { separator: ";" }],
     ["a;b\n1;2\n", { separator: "auto" }],
   ])("causes no warning if the separator matches: %j with %j", async (text, csv) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.csv", text);
     const context = workspace.context({ draining: true });
     const source = await workspace.source({ path: "in.csv", format: "csv", csv }, context);
@@ -32,7 +32,7 @@ describe("a CSV with the wrong separator", () => {
 
 describe("a file that cannot be read", () => {
   it("is named once, with a hint", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const error = await workspace.source({ path: "nope.txt", format: "raw" }).catch((reason: unknown) => reason);
     const { message, hint } = error as { message: string; hint?: string };
     expect(message).toBe(`${workspace.dir.file("nope.txt")} cannot be read: ENOENT: no such file or directory`);
@@ -42,7 +42,7 @@ describe("a file that cannot be read", () => {
 
 describe("the status of a source", () => {
   it("reports the acknowledged bytes as progress", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\nbc\n");
     const source = await workspace.source({ path: "in.txt", format: "raw" });
     const { commit } = await source.consumer.receive(1, new AbortController().signal);
@@ -54,7 +54,7 @@ describe("the status of a source", () => {
 
 describe("a csv block with another format", () => {
   it("has no effect, also when it is wrong", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\n");
     const source = await workspace.source({ path: "in.txt", format: "raw", csv: { separator: ";;" } });
     expect(await source.take()).toEqual(["a"]);

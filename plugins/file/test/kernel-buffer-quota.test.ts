@@ -8,7 +8,7 @@ const RECORDS = 40_000;
 
 it("repeated nacks do not exhaust the kernel buffers or stop the route", async () => {
   const free = freeKernelBuffers();
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   const numbers = Array.from({ length: RECORDS }, (_, n) => n);
   await workspace.dir.write("in", numbers.map((n) => `${n} ${"x".repeat(990)}\n`).join(""));
   const context = workspace.context({ draining: true });

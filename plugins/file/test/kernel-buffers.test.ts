@@ -65,7 +65,7 @@ it.each([0, 1, 2, 3])("recycles a chunk once if it arrives %i ticks before the c
 
 it("recycles prefetched chunks when closed mid-file", async () => {
   const free = freeKernelBuffers();
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   await workspace.dir.write("in", CONTENT);
   for (let after = 0; after < 6; after++) {
     const source = await workspace.source({ path: "in", format: "raw" });
@@ -80,7 +80,7 @@ it("leaks no buffer when the file grows by more than one chunk", async () => {
   const free = freeKernelBuffers();
   const [small, large] = [lines(0, 62_000), lines(0, 80_000)];
   for (let round = 0; round < 3; round++) {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", small);
     const source = await workspace.source({ path: "in", format: "raw", mode: "subscribe" }, workspace.context());
     for (const content of [small, large, large]) {
@@ -99,7 +99,7 @@ it("leaks no buffer when the file grows by more than one chunk", async () => {
 
 it("leaks no buffer when reads fail", async () => {
   const free = freeKernelBuffers();
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   await workspace.dir.write("in", CONTENT);
   const source = await workspace.source({ path: "in", format: "raw" });
   await readIntoKernel(source);
@@ -113,7 +113,7 @@ it("leaks no buffer when reads fail", async () => {
 
 it("recycles a split batch when all parts are released", async () => {
   const free = freeKernelBuffers();
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   await workspace.dir.write("in", CONTENT);
   const source = await workspace.source({ path: "in", format: "raw" });
   // A constant size triggers decoding ahead; that batch is then requested in parts.

@@ -12,7 +12,7 @@ describe("an output to a file with different settings", () => {
     ["envelopes after gzip", gzipSync("a\n"), { format: "normal" }],
     ["rows after gzip", gzipSync("a\n"), { format: "csv" }],
   ])("is rejected: %s", async (_, content, options) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("out", content);
     const opening = workspace.sink({ path: "out", format: "raw", ...options });
     await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_CODEC_MISMATCH", kind: "config" });
@@ -26,7 +26,7 @@ describe("an output to a file with different settings", () => {
     ["raw payloads that are compressed themselves", Buffer.concat([gzipSync("a"), Buffer.from("\n")]), {}],
     ["an empty file", Buffer.alloc(0), { compression: "gzip" }],
   ])("is opened over %s", async (_, content, options) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("out", content);
     const sink = await workspace.sink({ path: "out", format: "raw", ...options });
     expect(await sink.send(new Message("b"))).toBeUndefined();
@@ -38,7 +38,7 @@ describe("an output to a file with different settings", () => {
     ["compression", { path: "out" }, { path: "out", compression: "zstd" }],
     ["dialect", { path: "out", format: "csv" }, { path: "out", format: "csv", csv: { separator: ";" } }],
   ])("that another route writes to in another %s is rejected", async (_, one, other) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const { scope } = workspace.context();
     const first = await workspace.sink(one, workspace.context({ scope, side: "output" }));
     await expect(workspace.sink(other, workspace.context({ scope, side: "output" }))).rejects.toMatchObject({
@@ -54,7 +54,7 @@ describe("an output to a file with different settings", () => {
     ["raw records", { path: "out", format: "raw" }, "last"],
     ["envelopes", { path: "out", delimiter: "||" }, "{}|"],
   ])("warns once before appending %s to an unterminated record", async (_, config, content) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const warnings = async (text: string): Promise<string[]> => {
       await workspace.dir.write("out", text);
       const context = workspace.context({ side: "output" });

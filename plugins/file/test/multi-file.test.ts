@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { texts, Workspace } from "./support.ts";
 
 async function workspaceWith(files: Record<string, string | Buffer>): Promise<Workspace> {
-  const workspace = await Workspace.make();
+  const workspace = await Workspace.create();
   mkdirSync(workspace.dir.file("in/sub"), { recursive: true });
   for (const [name, content] of Object.entries(files)) await workspace.append(`in/${name}`, content);
   return workspace;
@@ -81,7 +81,7 @@ describe("a directory or pattern", () => {
 
 describe("a JSON array sink", () => {
   it.each(["none", "gzip"] as const)("is valid after each batch and across runs (%s)", async (compression) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const config = { path: "out", format: "json_array", compression } as const;
     const expected: unknown[] = [];
     for (let run = 0; run < 2; run++) {
@@ -100,14 +100,14 @@ describe("a JSON array sink", () => {
     ["[ ]   \n\n\n\n\n", "[\n2\n]\n"],
     ["[[1]]", "[[1],\n2\n]\n"],
   ])("extends the array %j", async (before, after) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.append("out", before);
     await (await workspace.sink({ path: "out", format: "json_array" })).send(new Message("2"));
     expect(await workspace.dir.read("out")).toBe(after);
   });
 
   it("leaves a file that is not an array unchanged", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.append("out", "{}\n");
     const sink = await workspace.sink({ path: "out", format: "json_array" });
     await expect(sink.send(new Message("2"))).rejects.toMatchObject({ code: "MQB_FILE_NOT_JSON_ARRAY" });

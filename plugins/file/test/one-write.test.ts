@@ -17,7 +17,7 @@ afterEach(() => {
 it.each(["normal", "raw", "csv"] as const)(
   "a batch in %s is one write, so that appenders do not interleave",
   async (format) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink({ path: "out.dat", format });
     const batch = (count: number) => Array.from({ length: count }, (_, n) => new Message(`{"n":${n}}`));
     for (const [calls, size] of [100, 1, 30].entries()) {

@@ -29,7 +29,7 @@ async function parts(workspace: Workspace): Promise<string[]> {
 
 describe("a sink of part files", () => {
   it("writes each run of positions into a file of its own", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(config);
     expect(await sink.send(at(0), at(1), at(5), at(2))).toBeUndefined();
     expect(await parts(workspace)).toEqual(["0-2.bin", "5-5.bin"]);
@@ -38,7 +38,7 @@ describe("a sink of part files", () => {
   });
 
   it("skips written positions regardless of batch boundaries", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await (await workspace.sink(config)).send(at(0), at(1), at(2));
     const restarted = await workspace.sink(config);
     await restarted.send(at(1), at(2), at(3));
@@ -47,7 +47,7 @@ describe("a sink of part files", () => {
   });
 
   it("counts skipped records and warns once", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await (await workspace.sink(config)).send(at(0), at(1), at(2));
     const context = workspace.context({ side: "output" });
     const restarted = await workspace.sink(config, context);
@@ -59,7 +59,7 @@ describe("a sink of part files", () => {
   });
 
   it("fails the route if a name is too long for the file system", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(config);
     const metadata = new Map([
       ["mqb.src.kafka_topic", "t".repeat(249)],
@@ -74,7 +74,7 @@ describe("a sink of part files", () => {
   });
 
   it("does not overwrite an existing part", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const [one, other] = [await workspace.sink(config), await workspace.sink(config)];
     await one.send(at(0, "first"));
     const listed = await other.send(at(0, "second"));
@@ -90,13 +90,13 @@ describe("a sink of part files", () => {
     ["raw", "zstd", "bin.zst"],
     ["text", "lz4", "jsonl.lz4"],
   ] as const)("of %s in %s has the extension %s", async (format, compression, extension) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await (await workspace.sink({ ...config, format, compression })).send(at(0));
     expect(await parts(workspace)).toEqual([`0-0.${extension}`]);
   });
 
   it("fails messages without a position, and only them", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const outcomes = await (await workspace.sink(config)).send(at(0), new Message("x"), at(1));
     expect(outcomes?.map((one) => (one.type === "failed" ? codeOf(one.error) : one.type))).toEqual([
       "accepted",
@@ -107,14 +107,14 @@ describe("a sink of part files", () => {
   });
 
   it("drops a second message at one position with a warning", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context();
     expect(await (await workspace.sink(config, context)).send(at(0, "a"), at(0, "b"))).toBeUndefined();
     expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
   });
 
   it("fails the batch when its names cannot be made durable, and writes nothing twice after that", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink(config);
     {
       using faults = new FsFaults();
@@ -127,7 +127,7 @@ describe("a sink of part files", () => {
   });
 
   it("removes its staging files and stale ones of other processes", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await (await workspace.sink(config)).send(at(0));
     const now = workspace.context().clock.now() / 1000;
     for (const [name, age] of [
@@ -144,7 +144,7 @@ describe("a sink of part files", () => {
   });
 
   it("rejects an existing file as its directory", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("parts", "");
     await expect(workspace.sink(config)).rejects.toMatchObject({
       kind: "config",
@@ -154,7 +154,7 @@ describe("a sink of part files", () => {
   });
 
   it("separates the runs of sources with an epoch", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\n");
     const group = {
       path: "in.txt",

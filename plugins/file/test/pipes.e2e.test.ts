@@ -10,7 +10,7 @@ import { Workspace } from "./support.ts";
 const raw = { path: "pipe", format: "raw" } as const;
 
 async function withPipe(): Promise<Workspace> {
-  const workspace = await Workspace.make();
+  const workspace = await Workspace.create();
   execFileSync("mkfifo", [workspace.dir.file("pipe")]);
   return workspace;
 }
@@ -161,7 +161,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
 });
 
 it.skipIf(process.platform !== "linux")("a device that is full is an environment fault", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   const sink = await workspace.sink({ path: "/dev/full", format: "raw" });
   await expect(sink.send(new Message("x"))).rejects.toMatchObject({
     code: "MQB_FILE_WRITE_FAILED",
@@ -171,7 +171,7 @@ it.skipIf(process.platform !== "linux")("a device that is full is an environment
 
 describe.skipIf(process.platform !== "linux")("a character device as a source", () => {
   it("is read", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const zeros = await workspace.source({
       path: "/dev/zero",
       format: "raw",
@@ -185,7 +185,7 @@ describe.skipIf(process.platform !== "linux")("a character device as a source", 
   });
 
   it("leaves nothing open", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const count = () => readdirSync("/proc/self/fd").length;
     const open = async (): Promise<void> => {
       const source = await workspace.source({ path: "/dev/null", format: "raw" });

@@ -16,7 +16,7 @@ const failed = (results: readonly ProbeResult[]): string[] =>
 
 describe("a probe of a source", () => {
   it("passes for a readable file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.append("in.jsonl", "{}\n");
     const results = await probe(workspace, "input", { path: "in.jsonl" });
     expect(failed(results)).toEqual([]);
@@ -24,7 +24,7 @@ describe("a probe of a source", () => {
   });
 
   it("reports a missing file without creating it", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     expect(failed(await probe(workspace, "input", { path: "no.jsonl" }))).toEqual([
       "exists: there is no file no.jsonl",
     ]);
@@ -32,13 +32,13 @@ describe("a probe of a source", () => {
   });
 
   it("reports a directory", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await mkdir(workspace.dir.file("in"));
     expect(failed(await probe(workspace, "input", { path: "in" }))).toEqual(["exists: no files were found for in"]);
   });
 
   it("detects a compression mismatch", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await writeFile(workspace.dir.file("in.gz"), gzipSync("a\n"));
     await writeFile(workspace.dir.file("in.txt"), "a\n");
     const plain = await probe(workspace, "input", { path: "in.gz" });
@@ -51,7 +51,7 @@ describe("a probe of a source", () => {
   });
 
   it.runIf(process.getuid?.() !== 0)("reports an unreadable file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await writeFile(workspace.dir.file("in.txt"), "a\n", { mode: 0o000 });
     expect(failed(await probe(workspace, "input", { path: "in.txt" }))[0]).toMatch(
       /^readable: .*in.txt is not readable/,
@@ -59,7 +59,7 @@ describe("a probe of a source", () => {
   });
 
   it("checks that a group's position can be stored", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.append("in.jsonl", "{}\n");
     const results = await probe(workspace, "input", { path: "in.jsonl", mode: "group_subscribe", group_id: "g" });
     expect(results.map((result) => result.detail)).toContain(`${workspace.dir.path} is writable`);
@@ -69,7 +69,7 @@ describe("a probe of a source", () => {
 
 describe("a probe of a sink", () => {
   it("passes for a missing file and directories without creating them", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const results = await probe(workspace, "output", { path: "a/b/out.jsonl" });
     expect(failed(results)).toEqual([]);
     expect(results.map((result) => result.check)).toEqual(["exists", "writable", "space"]);
@@ -77,7 +77,7 @@ describe("a probe of a sink", () => {
   });
 
   it("reports a directory instead of a file, and a file instead of a part directory", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await mkdir(workspace.dir.file("folder"));
     await workspace.append("file", "");
     expect(failed(await probe(workspace, "output", { path: "folder" }))).toEqual([
@@ -94,7 +94,7 @@ describe("the identity of a file", () => {
     (await probe(workspace, side, { path })).find((result) => result.identity !== undefined)?.identity;
 
   it("is the same for a source and a sink, through links too", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.append("a", "x\n");
     await link(workspace.dir.file("a"), workspace.dir.file("hard"));
     await symlink(workspace.dir.file("a"), workspace.dir.file("soft"));
@@ -104,7 +104,7 @@ describe("the identity of a file", () => {
   });
 
   it("is the path if the file does not exist", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await mkdir(workspace.dir.file("real"));
     await symlink(workspace.dir.file("real"), workspace.dir.file("link"));
     expect(await identity(workspace, "output", "link/new/out")).toBe(

@@ -43,7 +43,7 @@ describe.each([
   ["csv", csv, (text: string) => (JSON.parse(text) as { name: string }).name],
 ] as const)("batches of a file (%s)", (format, content, nameOf) => {
   it("have the correct contents when a few buffers are recycled", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", content);
     const read = await readAll(await workspace.source({ path: "in", format }), () => true);
     expect(firstWrong(read.records.map(nameOf))).toBe(undefined);
@@ -51,7 +51,7 @@ describe.each([
   });
 
   it("stay valid until they are released", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", content);
     const source = await workspace.source({ path: "in", format });
     const all: Awaited<ReturnType<Source["receive"]>>[] = [];
@@ -70,7 +70,7 @@ describe.each([
   });
 
   it("are not recycled after a nack, because they may still be referenced", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in", content);
     const source = await workspace.source({ path: "in", format });
     const first = await source.receive(4000);
@@ -88,7 +88,7 @@ describe.each([
 
 it("reads a large file into kernel buffers and returns all of them on close", async () => {
   const free = freeKernelBuffers();
-  const workspace = await Workspace.make();
+  const workspace = await Workspace.create();
   await workspace.dir.write("in", lines(0, RECORDS).repeat(4));
   const { inKernel } = await readAll(await workspace.source({ path: "in", format: "raw" }), () => true);
   await workspace[Symbol.asyncDispose]();

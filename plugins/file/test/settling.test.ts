@@ -6,7 +6,7 @@ const raw = { path: "in.txt", format: "raw" } as const;
 
 describe("records that are nacked", () => {
   it("are redelivered from the first nacked one, before newer records", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 6));
     const source = await workspace.source(raw);
     const first = await source.receive(4);
@@ -18,7 +18,7 @@ describe("records that are nacked", () => {
   });
 
   it("can be nacked again and again", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\n");
     const source = await workspace.source(raw);
     for (let n = 0; n < 5; n++) await (await source.receive()).commit([NACK]);
@@ -26,7 +26,7 @@ describe("records that are nacked", () => {
   });
 
   it("are redelivered with the same ids and positions", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 3));
     const source = await workspace.source({ ...raw, source_metadata: true });
     const first = await source.receive();
@@ -43,7 +43,7 @@ describe("records that are nacked", () => {
 
 describe("a reconnect", () => {
   it("resumes after the contiguous acked prefix", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 10));
     const context = workspace.context({ draining: true });
     const before = await workspace.source(raw, context);
@@ -57,7 +57,7 @@ describe("a reconnect", () => {
   });
 
   it("begins at the start again in another run", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\n");
     expect(await (await workspace.source(raw)).drain()).toEqual(["a"]);
     expect(await (await workspace.source(raw)).drain()).toEqual(["a"]);
@@ -67,7 +67,7 @@ describe("a reconnect", () => {
     ["csv", "id,name\n1,a\n2,b\n3,c\n", ['{"id":"2","name":"b"}', '{"id":"3","name":"c"}']],
     ["raw", "1\n2\n3\n", ["2", "3"]],
   ] as const)("preserves record numbers and column names in %s", async (format, text, rest) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", text);
     const context = workspace.context({ draining: true });
     const config = { path: "in.txt", format, source_metadata: true } as const;

@@ -26,7 +26,7 @@ function start(route: unknown) {
 
 describe("standard input and output", () => {
   it("copy more than a pipe buffer unchanged, and end the route at the end of the input", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const all = lines(0, 400_000);
     const path = await workspace.dir.write("in.txt", all);
     const { child, summary, ended } = start({ input: stdin, output: stdout });
@@ -44,7 +44,7 @@ describe("standard input and output", () => {
   });
 
   it("end cleanly when the output's reader closes", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("in.txt", lines(0, 400_000));
     const input = { file: { path, format: "raw" } };
     const { child, summary, ended } = start({ exit_on_empty: true, input, output: stdout });
@@ -54,7 +54,7 @@ describe("standard input and output", () => {
   });
 
   it("use the current position of redirected files", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 3));
     const route = JSON.stringify({ input: stdin, output: stdout });
     const command = `cd "${ROOT}" && { read line; "${process.execPath}" ${NODE.map((one) => `"${one}"`).join(" ")} '${route}' 2>/dev/null; } < "$0/in.txt" > "$0/out.txt"`;

@@ -26,7 +26,7 @@ export class Workspace implements AsyncDisposable {
     this.dir = dir;
   }
 
-  static async make(): Promise<Workspace> {
+  static async create(): Promise<Workspace> {
     return new Workspace(await TempDir.create());
   }
 

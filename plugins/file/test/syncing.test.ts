@@ -19,7 +19,7 @@ describe("fsync", () => {
   });
 
   it("off never syncs", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink({ path: "out.txt" });
     await sink.send(message);
     await sink.publisher.flush?.();
@@ -28,7 +28,7 @@ describe("fsync", () => {
   });
 
   it("batch syncs the data and the directory before the batch is accepted", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink({ path: "out.txt", fsync: "batch" });
     const opening = synced.mock.calls.length;
     expect(opening).toBeGreaterThan(0);
@@ -38,7 +38,7 @@ describe("fsync", () => {
   });
 
   it("batch fails the send if the sync fails", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const sink = await workspace.sink({ path: "out.txt", fsync: "batch" });
     using faults = new FsFaults();
     faults.sync("EIO");
@@ -46,7 +46,7 @@ describe("fsync", () => {
   });
 
   it("periodic syncs once per interval in which something was written", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context();
     const sink = await workspace.sink({ path: "out.txt", fsync: "periodic", fsync_interval_ms: 50 }, context);
     const opening = synced.mock.calls.length;
@@ -62,7 +62,7 @@ describe("fsync", () => {
   });
 
   it("periodic reports a failed sync to the next sender and syncs on flush", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context();
     const sink = await workspace.sink({ path: "out.txt", fsync: "periodic" }, context);
     await sink.send(message);

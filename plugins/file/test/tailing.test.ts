@@ -9,7 +9,7 @@ const raw = { path: "in.txt", format: "raw" } as const;
 
 describe("a source that follows its file", () => {
   it("delivers only complete appended records", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\nb");
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toEqual(["a"]);
@@ -18,7 +18,7 @@ describe("a source that follows its file", () => {
   });
 
   it("warns about a last record that remains without a delimiter", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\nb");
     const context = workspace.context();
     const source = await workspace.source(raw, context);
@@ -34,7 +34,7 @@ describe("a source that follows its file", () => {
   });
 
   it("reassembles a character split across two writes", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const bytes = Buffer.from("ä\n");
     await workspace.dir.write("in.txt", bytes.subarray(0, 1));
     const source = await workspace.source(raw, workspace.context());
@@ -44,7 +44,7 @@ describe("a source that follows its file", () => {
   });
 
   it("loses nothing when a receive is aborted", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "part");
     const source = await workspace.source(raw, workspace.context());
     const stop = new AbortController();
@@ -57,7 +57,7 @@ describe("a source that follows its file", () => {
   });
 
   it("redelivers nacked records while waiting", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\n");
     const source = await workspace.source(raw, workspace.context());
     const delivery = await source.receive();
@@ -68,7 +68,7 @@ describe("a source that follows its file", () => {
   });
 
   it("ends a pending receive on close", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "");
     const source = await workspace.source(raw, workspace.context());
     const receiving = source.consumer.receive(10, new AbortController().signal);
@@ -78,7 +78,7 @@ describe("a source that follows its file", () => {
   });
 
   it("waits for a missing file and warns once", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context();
     const source = await workspace.source(raw, context);
     const receiving = source.receive();
@@ -90,7 +90,7 @@ describe("a source that follows its file", () => {
   });
 
   it("reads a truncated file again from its start, with one warning", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 1000));
     const context = workspace.context();
     const source = await workspace.source(raw, context);
@@ -102,7 +102,7 @@ describe("a source that follows its file", () => {
   });
 
   it("detects a truncation even if the file has grown again", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 10));
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toHaveLength(10);
@@ -114,7 +114,7 @@ describe("a source that follows its file", () => {
     ["short", ""],
     ["longer than its stored head", `${"x".repeat(2000)}\n`],
   ])("rereads a file rewritten with the same length, contents %s", async (_, head) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context();
     await workspace.dir.write("in.txt", `${head}v 0\n`);
     const source = await workspace.source(raw, context);
@@ -130,7 +130,7 @@ describe("a source that follows its file", () => {
   });
 
   it("detects a rewrite with the same head and length that happens before its first check", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const head = `${"x".repeat(2000)}\n`;
     await workspace.dir.write("in.txt", `${head}v 0\n`);
     const source = await workspace.source(raw, workspace.context());
@@ -140,7 +140,7 @@ describe("a source that follows its file", () => {
   });
 
   it("loses nothing if the file is rewritten during a read", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const content = (word: string): string =>
       Array.from({ length: 40_000 }, (_, n) => `${word} ${n} ${"-".repeat(90)}\n`).join("");
     await workspace.dir.write("in.txt", content("old"));
@@ -154,7 +154,7 @@ describe("a source that follows its file", () => {
   });
 
   it("does not reread a file that was only touched", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("in.txt", "a\n");
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toEqual(["a"]);
@@ -166,7 +166,7 @@ describe("a source that follows its file", () => {
   });
 
   it.runIf(process.platform === "linux")("reads every rotated file, even without a pending receive", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const path = await workspace.dir.write("in.txt", "0\n");
     const context = workspace.context();
     const source = await workspace.source(raw, context);
@@ -183,7 +183,7 @@ describe("a source that follows its file", () => {
   });
 
   it.runIf(process.platform === "linux")("ends at the end of a file that has contents and no size", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context({ draining: true });
     const source = await workspace.source({ path: "/proc/self/limits", format: "raw" }, context);
     const all = await source.drain();
@@ -192,7 +192,7 @@ describe("a source that follows its file", () => {
   });
 
   it("reads a renamed file to its end and then the new one from its start", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", lines(0, 10));
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toHaveLength(10);
@@ -205,7 +205,7 @@ describe("a source that follows its file", () => {
   });
 
   it("follows a deleted and recreated file", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "old\n");
     const source = await workspace.source(raw, workspace.context());
     expect(await source.take()).toEqual(["old"]);
@@ -215,11 +215,11 @@ describe("a source that follows its file", () => {
   });
 
   it("continues record numbers across truncation and replacement", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "a\nb\n");
     const source = await workspace.source({ ...raw, source_metadata: true }, workspace.context());
     const record = async () =>
-      [...(await source.receive()).batch].map((record) => record.metadata.get("mqb.src.file_record"));
+      [...(await source.receive()).batch].map((message) => message.metadata.get("mqb.src.file_record"));
     expect(await record()).toEqual(["0", "1"]);
     await truncate(workspace.dir.file("in.txt"));
     await workspace.append("in.txt", "c\n");
@@ -229,7 +229,7 @@ describe("a source that follows its file", () => {
 
 describe("a subscription", () => {
   it("delivers only new, complete records", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "old\nbegun");
     const source = await workspace.source({ ...raw, mode: "subscribe" }, workspace.context());
     await workspace.append("in.txt", " before\nnew\n");
@@ -237,7 +237,7 @@ describe("a subscription", () => {
   });
 
   it("redelivers unacked records before the first ack of a run", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.txt", "old\n");
     const context = workspace.context();
     const before = await workspace.source({ ...raw, mode: "subscribe" }, context);
@@ -249,7 +249,7 @@ describe("a subscription", () => {
   });
 
   it("reads a file that is created later from its start", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     const context = workspace.context();
     const source = await workspace.source({ ...raw, mode: "subscribe" }, context);
     const receiving = source.receive();
@@ -259,7 +259,7 @@ describe("a subscription", () => {
   });
 
   it("to CSV uses the existing header", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("in.csv", "id,name\n1,old\n");
     const source = await workspace.source({ path: "in.csv", format: "csv", mode: "subscribe" }, workspace.context());
     await workspace.append("in.csv", "2,new\n");

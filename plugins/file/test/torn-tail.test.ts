@@ -24,44 +24,44 @@ const after = async (workspace: Workspace): Promise<string> => {
 };
 
 it("truncates a partial record after a crash and retains complete ones", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "two\nthr", 20);
   expect(await after(workspace)).toBe("one\ntwo\nnext\n");
 });
 
 it("truncates a write without any complete record", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "tw", 20);
   expect(await after(workspace)).toBe("one\nnext\n");
 });
 
 it("retains an unterminated record that has no mark", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   writeFileSync(join(workspace.dir.path, "out.jsonl"), "one\ntw");
   expect(await after(workspace)).toBe("one\ntwnext\n");
 });
 
 it("retains a finished write and later appends", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "two\nthree\nby hand", 10);
   expect(await after(workspace)).toBe("one\ntwo\nthree\nby handnext\n");
 });
 
 it("does not truncate a live process's write", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "tw", 20, process.ppid);
   expect(await after(workspace)).toBe("one\ntwnext\n");
 });
 
 it("ignores an invalid mark", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "tw", 20);
   writeFileSync(join(workspace.dir.path, ".out.jsonl.mqb-tail"), `{"pid":-1,"size":"0"}`);
   expect(await after(workspace)).toBe("one\ntwnext\n");
 });
 
 it("the mark exists while the file is open and is removed on close", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   const mark = join(workspace.dir.path, ".out.jsonl.mqb-tail");
   const sink = await workspace.sink({ path: "out.jsonl", format: "raw" });
   expect(existsSync(mark)).toBe(false);
@@ -72,7 +72,7 @@ it("the mark exists while the file is open and is removed on close", async () =>
 });
 
 it("does not follow a symbolic link at the mark's path", async () => {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   writeFileSync(join(workspace.dir.path, "victim"), "precious");
   symlinkSync("victim", join(workspace.dir.path, ".out.jsonl.mqb-tail"));
   expect(await after(workspace)).toBe("next\n");

@@ -9,7 +9,7 @@ const CODECS = ["gzip", "zstd", "lz4"] as const;
 
 /** Appends each payload in a separate run, truncating or modifying the file beforehand. */
 async function warnings(compression: (typeof CODECS)[number], between: (path: string, batch: number) => void) {
-  await using workspace = await Workspace.make();
+  await using workspace = await Workspace.create();
   const path = workspace.dir.file("out");
   const logged: string[] = [];
   for (const [batch, payload] of ["first", randomBytes(3000).toString("hex"), "third"].entries()) {

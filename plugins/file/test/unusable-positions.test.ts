@@ -12,7 +12,7 @@ describe("a group whose position cannot be stored", () => {
     ["EACCES", "a.log.g.offset"],
     ["EPERM", "a.log.g.offset.id"],
   ])("is rejected before anything is read: %s for %s", async (code, name) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await workspace.dir.write("a.log.g.offset", "00000000000000000000");
     await workspace.dir.write("a.log.g.offset.id", "{}");
@@ -26,14 +26,14 @@ describe("a group whose position cannot be stored", () => {
   });
 
   it.each(["a.log.g.offset", "a.log.g.offset.id"])("is rejected where %s is a directory", async (name) => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await mkdir(workspace.dir.file(name));
     await expect(workspace.source(group)).rejects.toMatchObject({ code: "MQB_FILE_POSITION_UNUSABLE" });
   });
 
   it("is rejected where its name is too long", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await expect(workspace.source({ ...group, group_id: "g".repeat(250) })).rejects.toMatchObject({
       code: "MQB_FILE_POSITION_UNUSABLE",
@@ -42,7 +42,7 @@ describe("a group whose position cannot be stored", () => {
   });
 
   it("creates no file before the first ack", async () => {
-    await using workspace = await Workspace.make();
+    await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     const source = await workspace.source(group);
     await source.close();

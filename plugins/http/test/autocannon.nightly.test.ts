@@ -11,7 +11,7 @@ const AMOUNT = 6400;
 const CONNECTIONS = 64;
 
 /** The load generator's counts. `mismatches` are responses with an unexpected body. */
-interface Counted {
+interface Counts {
   readonly "2xx": number;
   readonly non2xx: number;
   readonly errors: number;
@@ -19,12 +19,12 @@ interface Counted {
   readonly mismatches: number;
 }
 
-const ALL_WELL = { "2xx": AMOUNT, non2xx: 0, errors: 0, timeouts: 0, mismatches: 0 };
+const ALL_OK = { "2xx": AMOUNT, non2xx: 0, errors: 0, timeouts: 0, mismatches: 0 };
 
-async function fire(url: string, ...args: readonly string[]): Promise<Counted> {
+async function runLoad(url: string, ...args: readonly string[]): Promise<Counts> {
   const fixed = ["--json", "--amount", String(AMOUNT), "--connections", String(CONNECTIONS), "--method", "POST"];
   const { stdout } = await promisify(execFile)(process.execPath, [COMMAND, ...fixed, ...args, url]);
-  return JSON.parse(stdout) as Counted;
+  return JSON.parse(stdout) as Counts;
 }
 
 describe(`autocannon, over ${CONNECTIONS} connections`, () => {
@@ -34,16 +34,16 @@ describe(`autocannon, over ${CONNECTIONS} connections`, () => {
     // autocannon counts only the first response of the last pipelined round on each connection.
     const uncounted = CONNECTIONS * (pipelining - 1);
     const pipelined = ["--pipelining", String(pipelining)];
-    const counted = await fire(server.url, ...pipelined, "--body", body, "--expectBody", body);
-    expect(counted).toMatchObject({ ...ALL_WELL, "2xx": AMOUNT - uncounted });
+    const counts = await runLoad(server.url, ...pipelined, "--body", body, "--expectBody", body);
+    expect(counts).toMatchObject({ ...ALL_OK, "2xx": AMOUNT - uncounted });
   });
 
   it("receives one 202 per delivered request", async () => {
     const sink = new CollectingPublisher();
     const plugins = [fakePlugin({ sink: { publisher: () => sink } })];
     await using server = await listening({}, { sink: {} }, { plugins });
-    const counted = await fire(server.url, "--idReplacement", "--body", '{"id":"[<id>]"}');
-    expect(counted).toMatchObject(ALL_WELL);
+    const counts = await runLoad(server.url, "--idReplacement", "--body", '{"id":"[<id>]"}');
+    expect(counts).toMatchObject(ALL_OK);
     const bodies = sink.messages.map((message) => message.text());
     expect(bodies).toHaveLength(AMOUNT);
     expect(new Set(bodies).size).toBe(AMOUNT);

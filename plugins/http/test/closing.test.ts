@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib";
 import { Message } from "@mqb/core/plugin";
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { ask, forever, listening, source } from "./support.ts";
+import { sendRequest, forever, listening, source } from "./support.ts";
 
 const head = "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\n";
 
@@ -62,14 +62,14 @@ describe("a source that is closed", () => {
 
   it("finishes a committed compressed response", async () => {
     const opened = await source({ compression_enabled: true });
-    const text = "a text that is worth it ".repeat(50_000);
-    const asking = ask(`http://127.0.0.1:${opened.port}`, { headers: { "accept-encoding": "gzip" } });
+    const text = "a compressible payload ".repeat(50_000);
+    const pending = sendRequest(`http://127.0.0.1:${opened.port}`, { headers: { "accept-encoding": "gzip" } });
     const delivery = await opened.end.receive(1, forever());
     await delivery.commit([{ type: "reply", message: new Message(text) }]);
     await opened.end.close();
-    const answer = await asking;
-    expect([answer.status, answer.headers["content-encoding"]]).toEqual([200, "gzip"]);
-    expect(gunzipSync(answer.bytes).toString()).toBe(text);
+    const response = await pending;
+    expect([response.status, response.headers["content-encoding"]]).toEqual([200, "gzip"]);
+    expect(gunzipSync(response.bytes).toString()).toBe(text);
   });
 
   it("closes HTTP/2 streams", async () => {
@@ -90,11 +90,11 @@ describe("a source that is closed", () => {
     const sink = new CollectingPublisher();
     sink.stall();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
-    const asking = ask(server.url, { body: "last" });
+    const pending = sendRequest(server.url, { body: "last" });
     await expect.poll(() => sink.inFlight).toBe(1);
     const stopping = server.route.stop();
     sink.release();
-    expect((await asking).status).toBe(202);
+    expect((await pending).status).toBe(202);
     expect((await stopping).outcome).toBe("stopped");
   });
 });

@@ -7,7 +7,7 @@ import plugin, { type HttpOptions } from "../src/index.ts";
 const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
 
 /** Returns each problem as `level code path`. */
-function found(side: Side, http: object): string[] {
+function problemsOf(side: Side, http: object): string[] {
   const other = side === "input" ? { output: null } : { input: { memory: { topic: "t" } } };
   const { problems } = bridge.check("r", { ...other, [side]: { http } });
   return problems.map(({ level, code, path }) => `${level} ${code} ${path.join(".")}`);
@@ -23,7 +23,7 @@ describe("a configuration", () => {
     ["output", { url: "http://user:pw@localhost/", stream_response_to: { stream_buffer: { topic: "t" } } }],
     ["output", { url: "http://h", compression: "lz4", custom_headers: { "X-A": "b" } }],
   ] as const)("of an %s is valid: %j", (side, http) => {
-    expect(found(side, http)).toEqual([]);
+    expect(problemsOf(side, http)).toEqual([]);
   });
 
   it.each([
@@ -73,8 +73,8 @@ describe("a configuration", () => {
       { url: "http://h", custom_headers: { host: "evil" } },
       "error MQB_HTTP_HEADER output.http.custom_headers.host",
     ],
-  ] as const)("of an %s is invalid: %j", (side, http, wanted) => {
-    expect(found(side, http)).toContain(wanted);
+  ] as const)("of an %s is invalid: %j", (side, http, expected) => {
+    expect(problemsOf(side, http)).toContain(expected);
   });
 
   it.each([
@@ -90,23 +90,23 @@ describe("a configuration", () => {
     { url: "h:1", webhook_signature: { scheme: "standard", secret: ["whsec_a2V5", "whsec_?"] } },
     {},
   ])("is rejected by the schema: %j", (http) => {
-    expect(found("input", http).some((line) => line.startsWith("error"))).toBe(true);
+    expect(problemsOf("input", http).some((line) => line.startsWith("error"))).toBe(true);
   });
 
   it.each([
-    "ftp://u:geheim@h/?key=geheim",
-    "http://app:p#geheim@h/",
-    "http://app:p/geheim@h/",
-    "http://app:12#geheim@h/",
-    "http://u:%geheim@h/",
-    "u:geheim@h",
+    "ftp://u:hunter2@h/?key=hunter2",
+    "http://app:p#hunter2@h/",
+    "http://app:p/hunter2@h/",
+    "http://app:12#hunter2@h/",
+    "http://u:%hunter2@h/",
+    "u:hunter2@h",
   ])("shows no credentials when its URL is wrong: %s", (url) => {
     const { problems } = bridge.check("r", { input: { memory: { topic: "t" } }, output: { http: { url } } });
     expect(problems.map(({ code }) => code)).toEqual(["MQB_INVALID_URL"]);
-    expect(JSON.stringify(problems)).not.toContain("geheim");
+    expect(JSON.stringify(problems)).not.toContain("hunter2");
   });
 
-  it("is known to TypeScript", () => {
+  it("is type-checked in TypeScript", () => {
     const input: HttpOptions = { url: "127.0.0.1:8080", path: "/orders", basic_auth: ["u", "p"] };
     const config = defineConfig({ routes: { r: { input: { http: input }, output: { http: { url: "https://h" } } } } });
     expect(config.routes).toHaveProperty("r");

@@ -5,13 +5,13 @@ import { describe, it } from "vitest";
 import type { HttpOptions } from "../src/index.ts";
 import plugin from "../src/index.ts";
 
-interface Kind {
+interface Variant {
   readonly name: string;
   readonly input?: Partial<HttpOptions>;
   readonly output?: Partial<HttpOptions>;
 }
 
-const kinds: readonly Kind[] = [
+const variants: readonly Variant[] = [
   { name: "defaults" },
   {
     name: "with credentials, compression and ids",
@@ -24,15 +24,15 @@ const kinds: readonly Kind[] = [
   },
 ];
 
-const bad: ConnectorFixture["invalidConfigs"] = [
+const invalidConfigs: ConnectorFixture["invalidConfigs"] = [
   { name: "no address", side: "input", config: { url: "somewhere" } },
-  { name: "a port that is none", side: "input", config: { url: "127.0.0.1:70000" } },
+  { name: "an invalid port", side: "input", config: { url: "127.0.0.1:70000" } },
   { name: "an address of another machine", side: "input", config: { url: "192.0.2.1:1" } },
   { name: "TLS without a certificate", side: "input", config: { url: "127.0.0.1:1", tls: { required: true } } },
   { name: "a scheme of another protocol", side: "output", config: { url: "ftp://127.0.0.1/x" } },
-  { name: "TLS for a URL without", side: "output", config: { url: "http://h/x", tls: { required: true } } },
+  { name: "tls.required with an http:// URL", side: "output", config: { url: "http://h/x", tls: { required: true } } },
   {
-    name: "a file that is not there",
+    name: "a missing file",
     side: "output",
     config: { url: "https://h/x", tls: { required: true, ca_file: "/nowhere/ca.pem" } },
   },
@@ -43,7 +43,7 @@ const bad: ConnectorFixture["invalidConfigs"] = [
   },
 ];
 
-for (const { name, input, output } of kinds) {
+for (const { name, input, output } of variants) {
   testConnector(
     { describe: (title, body) => describe(`${title}, ${name}`, body), it },
     {
@@ -55,13 +55,13 @@ for (const { name, input, output } of kinds) {
           none: "the sink conformance test injects them; this fixture has no server between the two sides",
         },
         ephemeral: true,
-        invalidConfigs: bad,
+        invalidConfigs,
         // Metadata that cannot be a header is omitted with a warning.
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false },
         sharesConnection: ["output"],
-        listenAddress: (place) => ({
+        listenAddress: (target) => ({
           host: "127.0.0.1",
-          port: Number(/\d+$/.exec((place.input as HttpOptions).url)![0]),
+          port: Number(/\d+$/.exec((target.input as HttpOptions).url)![0]),
         }),
         async fresh() {
           const port = await freePort();
@@ -73,13 +73,13 @@ for (const { name, input, output } of kinds) {
               try {
                 const credentials = input?.basic_auth?.join(":");
                 const headers = credentials && { authorization: `Basic ${btoa(credentials)}` };
-                const answer = await send(`http://127.0.0.1:${port}/`, {
+                const response = await send(`http://127.0.0.1:${port}/`, {
                   method: "POST",
                   body: Buffer.from(message.payload),
                   dispatcher: agent,
                   ...(headers && { headers }),
                 });
-                return new Message(Buffer.from(await answer.body.arrayBuffer()));
+                return new Message(Buffer.from(await response.body.arrayBuffer()));
               } finally {
                 await agent.close();
               }

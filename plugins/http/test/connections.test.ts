@@ -8,9 +8,9 @@ import { fakeContext, freePort, testCertificates } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import plugin, { http } from "../src/index.ts";
 import { httpSchema } from "../src/config.ts";
-import { answering, forever, sink } from "./support.ts";
+import { stubServer, forever, sink } from "./support.ts";
 
-const one = batchOf([new Message("x")]);
+const single = batchOf([new Message("x")]);
 
 /** A TCP server with a custom connection handler. */
 async function tcp(serve: (socket: Socket, n: number) => void) {
@@ -36,7 +36,7 @@ const OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 describe("a connection", () => {
   it("is reused", async () => {
     const sockets = new Set<Socket>();
-    await using server = await answering((request, _, response) => {
+    await using server = await stubServer((request, _, response) => {
       sockets.add(request.socket);
       response.end();
     });
@@ -48,26 +48,26 @@ describe("a connection", () => {
 
   it("is closed after pool_idle_timeout_ms", async () => {
     let closed: Promise<unknown> | undefined;
-    await using server = await answering((request, _, response) => {
+    await using server = await stubServer((request, _, response) => {
       closed = once(request.socket, "close");
       response.end();
     });
     server.server.keepAliveTimeout = 600_000;
     await using opened = await sink({ url: server.url, pool_idle_timeout_ms: 1 });
-    await opened.end.send(one, forever());
+    await opened.end.send(single, forever());
     await closed;
   });
 
   it("uses tcp_keepalive_ms", async () => {
-    await using server = await answering((_, __, response) => response.end());
+    await using server = await stubServer((_, __, response) => response.end());
     const probes = vi.spyOn(Socket.prototype, "setKeepAlive");
-    for (const [tcp_keepalive_ms, wanted] of [
+    for (const [tcp_keepalive_ms, expected] of [
       [1234, [[true, 1234]]],
       [0, []],
     ] as const) {
       await using opened = await sink({ url: server.url, tcp_keepalive_ms });
-      await opened.end.send(one, forever());
-      expect(probes.mock.calls.filter(([isOn]) => isOn)).toEqual(wanted);
+      await opened.end.send(single, forever());
+      expect(probes.mock.calls.filter(([isOn]) => isOn)).toEqual(expected);
       probes.mockClear();
     }
     probes.mockRestore();
@@ -75,7 +75,7 @@ describe("a connection", () => {
 
   it("is shared by outputs with equal settings unless shared is false", async () => {
     const seen = new Set<unknown>();
-    await using server = await answering((request, _, response) => {
+    await using server = await stubServer((request, _, response) => {
       seen.add(request.socket);
       response.end();
     });
@@ -86,7 +86,7 @@ describe("a connection", () => {
     expect(context.scope.held).toHaveLength(1);
     ends.push(await open(false));
     expect(context.scope.held).toHaveLength(1);
-    for (const end of ends) await end.send(one, forever());
+    for (const end of ends) await end.send(single, forever());
     await Promise.all(ends.map((end) => end.close()));
     expect(context.scope.held).toEqual([]);
     expect(seen.size).toBeGreaterThanOrEqual(2);
@@ -94,20 +94,20 @@ describe("a connection", () => {
 
   it("is opened for at most batch_concurrency requests", async () => {
     let open = 0;
-    let most = 0;
+    let peak = 0;
     const waiting: (() => void)[] = [];
-    await using server = await answering((_, __, response) => {
-      most = Math.max(most, ++open);
+    await using server = await stubServer((_, __, response) => {
+      peak = Math.max(peak, ++open);
       waiting.push(() => {
         open -= 1;
         response.end();
       });
-      if (waiting.length % 4 === 0) for (const answer of waiting.splice(0)) answer();
+      if (waiting.length % 4 === 0) for (const respond of waiting.splice(0)) respond();
     });
     await using opened = await sink({ url: server.url, batch_concurrency: 4 });
     const messages = Array.from({ length: 20 }, () => new Message("x"));
     expect(await opened.end.send(batchOf(messages), forever())).toHaveLength(20);
-    expect(most).toBe(4);
+    expect(peak).toBe(4);
   });
 
   it("that closes during an idempotent request is replaced once", async () => {
@@ -123,24 +123,24 @@ describe("a connection", () => {
     ] as const) {
       await using server = await tcp(serve);
       await using opened = await sink({ url: server.url, method });
-      const [outcome] = (await opened.end.send(one, forever()))!;
+      const [outcome] = (await opened.end.send(single, forever()))!;
       expect([outcome!.type, server.sockets.length], method).toEqual([type, connections]);
       if (outcome!.type === "failed")
         expect(outcome!.error).toMatchObject({ code: "MQB_HTTP_UNREACHABLE", kind: "retryable" });
     }
     await using keyed = await tcp(serve);
     await using opened = await sink({ url: keyed.url, idempotency_key_header: "idempotency-key" });
-    expect((await opened.end.send(one, forever()))![0]!.type).toBe("replied");
+    expect((await opened.end.send(single, forever()))![0]!.type).toBe("replied");
     await using always = await tcp((socket) => socket.once("data", () => socket.destroy()));
-    await using stubborn = await sink({ url: always.url, method: "PUT" });
-    expect((await stubborn.end.send(one, forever()))![0]!.type).toBe("failed");
+    await using retrying = await sink({ url: always.url, method: "PUT" });
+    expect((await retrying.end.send(single, forever()))![0]!.type).toBe("failed");
     expect(always.sockets).toHaveLength(2);
   });
 
   it("that is refused is a retryable error that names the server", async () => {
     const closedUrl = `http://127.0.0.1:${await freePort()}`;
     await using opened = await sink({ url: `${closedUrl}/x` });
-    const [outcome] = (await opened.end.send(one, forever()))!;
+    const [outcome] = (await opened.end.send(single, forever()))!;
     expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_HTTP_UNREACHABLE", kind: "retryable" } });
     if (outcome!.type === "failed") expect(String(outcome!.error)).toContain(`${closedUrl}/x could not be reached`);
     expect(opened.end.status!()).toMatchObject({ healthy: false });
@@ -151,14 +151,14 @@ describe("a connection", () => {
       socket.once("data", () => socket.end("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf"));
     });
     await using opened = await sink({ url: server.url });
-    expect((await opened.end.send(one, forever()))![0]).toMatchObject({ error: { code: "MQB_HTTP_INTERRUPTED" } });
+    expect((await opened.end.send(single, forever()))![0]).toMatchObject({ error: { code: "MQB_HTTP_INTERRUPTED" } });
   });
 
   it.each([
-    ["no answer at all", "", ""],
-    ["an answer that does not end", "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf", ""],
-    ["an answer that trickles", "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n", "x"],
-  ])("has a time limit: %s", async (_, start, more) => {
+    ["no response", "", ""],
+    ["an incomplete response", "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf", ""],
+    ["a slow response", "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n", "x"],
+  ])("times out: %s", async (_, start, more) => {
     await using server = await tcp((socket) => {
       socket.once("data", () => {
         socket.write(start);
@@ -168,7 +168,7 @@ describe("a connection", () => {
       });
     });
     await using opened = await sink({ url: server.url, request_timeout_ms: 40 });
-    expect((await opened.end.send(one, forever()))![0]).toMatchObject({
+    expect((await opened.end.send(single, forever()))![0]).toMatchObject({
       error: { code: "MQB_HTTP_TIMEOUT", kind: "retryable" },
     });
   });
@@ -184,22 +184,22 @@ describe("a connection", () => {
     const second = opened.end.send(many, forever());
     await opened.end.close();
     expect((await second)!.map(({ type }) => type)).toEqual(["failed", "failed", "failed"]);
-    await expect(opened.end.send(one, forever())).rejects.toMatchObject({
+    await expect(opened.end.send(single, forever())).rejects.toMatchObject({
       code: "MQB_CLOSED",
       kind: "connection",
     });
   });
 
   it("that returns a malformed response fails only its message", async () => {
-    const answers = [
+    const responses = [
       "HTTP/9.9 what\r\n\r\n",
       "SMTP ready\r\n",
       "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nok",
     ];
-    for (const answer of answers) {
-      await using server = await tcp((socket) => socket.once("data", () => socket.end(answer)));
+    for (const response of responses) {
+      await using server = await tcp((socket) => socket.once("data", () => socket.end(response)));
       await using opened = await sink({ url: server.url });
-      expect((await opened.end.send(one, forever()))![0]!.type, answer).toBe("failed");
+      expect((await opened.end.send(single, forever()))![0]!.type, response).toBe("failed");
     }
   });
 });
@@ -230,18 +230,18 @@ describe("a server with TLS", () => {
   it("is accepted with a trusted certificate", async () => {
     await using server = await secure(pem.server);
     await using opened = await sink({ url: server.url, tls: { ca_file: pem.ca } });
-    expect((await opened.end.send(one, forever()))![0]!.type).toBe("replied");
+    expect((await opened.end.send(single, forever()))![0]!.type).toBe("replied");
   });
 
   it.each([
     ["an unknown authority", pem.server, {}, "MQB_TLS_UNTRUSTED"],
     ["another name", pem.otherName, { ca_file: pem.ca }, "MQB_TLS_HOSTNAME_MISMATCH"],
     ["another authority", pem.server, { ca_file: pem.otherCa }, "MQB_TLS_UNTRUSTED", pem.otherCa],
-    ["a time that is over", pem.expired, { ca_file: pem.ca }, "MQB_TLS_EXPIRED"],
+    ["an expired certificate", pem.expired, { ca_file: pem.ca }, "MQB_TLS_EXPIRED"],
   ])("is rejected with %s", async (_, identity, tls, code, named = "localhost") => {
     await using server = await secure(identity);
     await using opened = await sink({ url: server.url, tls });
-    const [outcome] = (await opened.end.send(one, forever()))!;
+    const [outcome] = (await opened.end.send(single, forever()))!;
     const { error } = outcome as { error: MqbError };
     expect(error).toMatchObject({ code, kind: "connection", message: expect.stringContaining(named) });
   });
@@ -249,25 +249,25 @@ describe("a server with TLS", () => {
   it("is accepted with any certificate if accept_invalid_certs is set", async () => {
     await using server = await secure(pem.expired);
     await using opened = await sink({ url: server.url, tls: { accept_invalid_certs: true } });
-    expect((await opened.end.send(one, forever()))![0]!.type).toBe("replied");
+    expect((await opened.end.send(single, forever()))![0]!.type).toBe("replied");
   });
 
   it("receives no plain-text request if it does not support TLS", async () => {
-    const asked: string[] = [];
-    await using server = await answering((request, _, response) => {
-      asked.push(request.url!);
+    const requested: string[] = [];
+    await using server = await stubServer((request, _, response) => {
+      requested.push(request.url!);
       response.end();
     });
     await using opened = await sink({ url: server.url.replace("http:", "https:"), tls: { ca_file: pem.ca } });
-    const [outcome] = (await opened.end.send(one, forever()))!;
+    const [outcome] = (await opened.end.send(single, forever()))!;
     expect((outcome as { error: MqbError }).error).toMatchObject({ code: "MQB_TLS_NOT_TLS", kind: "connection" });
-    expect(asked).toEqual([]);
+    expect(requested).toEqual([]);
   });
 
   it("receives the client certificate", async () => {
     await using server = await secure(pem.server, pem.ca);
     const identity = { cert_file: pem.client.cert, key_file: pem.encryptedKey, cert_password: pem.keyPassword };
     await using opened = await sink({ url: server.url, tls: { ca_file: pem.ca, ...identity } });
-    expect((await opened.end.send(one, forever()))![0]!.type).toBe("replied");
+    expect((await opened.end.send(single, forever()))![0]!.type).toBe("replied");
   });
 });

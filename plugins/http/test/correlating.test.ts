@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import standard from "@mqb/standard";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { ANY_PORT, ask, portOf } from "./support.ts";
+import { ANY_PORT, sendRequest, portOf } from "./support.ts";
 
 describe("100 concurrent clients", () => {
   it("receive their own replies through a topic and another route", async () => {
@@ -22,8 +22,10 @@ describe("100 concurrent clients", () => {
     await back.start();
     await front.start();
     const url = `http://127.0.0.1:${portOf(front)}/`;
-    const answers = await Promise.all(Array.from({ length: 100 }, (_, n) => ask(url, { body: `question ${n}` })));
-    expect(answers.map(({ text }) => text)).toEqual(Array.from({ length: 100 }, (_, n) => `answer to question ${n}`));
+    const responses = await Promise.all(
+      Array.from({ length: 100 }, (_, n) => sendRequest(url, { body: `question ${n}` })),
+    );
+    expect(responses.map(({ text }) => text)).toEqual(Array.from({ length: 100 }, (_, n) => `answer to question ${n}`));
     await front.stop();
     await back.stop();
   });
@@ -35,7 +37,7 @@ describe("100 concurrent clients", () => {
       output: { memory: { topic: "nobody", request_reply: true, request_timeout_ms: 30 } },
     } as never);
     await front.start();
-    expect((await ask(`http://127.0.0.1:${portOf(front)}/`)).status).toBe(500);
+    expect((await sendRequest(`http://127.0.0.1:${portOf(front)}/`)).status).toBe(500);
     await front.stop();
   });
 });

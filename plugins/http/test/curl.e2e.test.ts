@@ -22,9 +22,9 @@ async function curl(...args: string[]) {
     encoding: "buffer",
     maxBuffer: 64 * 1024 * 1024,
   });
-  const cut = stdout.lastIndexOf("\n{");
-  const facts = JSON.parse(stdout.subarray(cut + 1).toString()) as { http_code: number; http_version: string };
-  return { body: stdout.subarray(0, cut), status: facts.http_code, http: facts.http_version };
+  const boundary = stdout.lastIndexOf("\n{");
+  const summary = JSON.parse(stdout.subarray(boundary + 1).toString()) as { http_code: number; http_version: string };
+  return { body: stdout.subarray(0, boundary), status: summary.http_code, http: summary.http_version };
 }
 
 const echo = (input = {}): Promise<Listening> => listening(input, { response: {} });
@@ -64,8 +64,8 @@ describe.skipIf(version === "")("curl", () => {
     const expecting = await curl("-H", "Expect: 100-continue", "--data-binary", `@${file}`, server.url);
     expect([expecting.status, expecting.body.length]).toEqual([200, 3_000_000]);
     await using small = await echo({ max_body_bytes: 1000 });
-    const refused = await curl("-H", "Expect: 100-continue", "--expect100-timeout", "10", "-T", file, small.url);
-    expect([refused.status, refused.body.toString()]).toEqual([413, "Request body exceeds maximum of 1000 bytes"]);
+    const rejected = await curl("-H", "Expect: 100-continue", "--expect100-timeout", "10", "-T", file, small.url);
+    expect([rejected.status, rejected.body.toString()]).toEqual([413, "Request body exceeds maximum of 1000 bytes"]);
     const unexpected = await curl("-H", "Expect:", "--data-binary", `@${file}`, small.url);
     expect(unexpected.status).toBe(413);
   });
@@ -98,9 +98,9 @@ describe.skipIf(version === "")("curl", () => {
   it("sends credentials, several headers and a form", async () => {
     const sink = new CollectingPublisher();
     const plugins = [fakePlugin({ sink: { publisher: sink } })];
-    await using server = await listening({ basic_auth: ["app", "geheim"] }, { sink: {} }, { plugins });
-    expect((await curl("-u", "app:falsch", "-d", "x", server.url)).status).toBe(401);
-    expect((await curl("-u", "app:geheim", "-H", "X-City: Zürich", "-F", "note=x", server.url)).status).toBe(202);
+    await using server = await listening({ basic_auth: ["app", "hunter2"] }, { sink: {} }, { plugins });
+    expect((await curl("-u", "app:wrong", "-d", "x", server.url)).status).toBe(401);
+    expect((await curl("-u", "app:hunter2", "-H", "X-City: Zürich", "-F", "note=x", server.url)).status).toBe(202);
     const { metadata } = sink.messages[0]!;
     expect(metadata.get("x-city")).toBe("Zürich");
     expect(metadata.get("content-type")).toMatch(/^multipart\/form-data; boundary=/);

@@ -9,7 +9,7 @@ function entry(
   settle: (disposition: Disposition | undefined) => Promise<void> | undefined,
 ) {
   const nothing = (): void => {};
-  const abort = (): void => void log.push(`spoilt ${name}`);
+  const abort = (): void => void log.push(`aborted ${name}`);
   const message = new Message(name);
   return {
     message,
@@ -33,7 +33,7 @@ describe("the responses of one delivery", () => {
     const delivery = new HttpDelivery(
       [
         entry(log, "a", () => {
-          throw new Error("a header that is none");
+          throw new Error("invalid header");
         }),
         entry(log, "b", () => Promise.reject(new Error("later"))),
         entry(log, "c", () => slow.then(() => void log.push("written c"))),
@@ -42,9 +42,9 @@ describe("the responses of one delivery", () => {
       () => true,
     );
     const commit = delivery.commit().then(() => log.push("committed"));
-    expect(log).toEqual(["spoilt a", "written d"]);
+    expect(log).toEqual(["aborted a", "written d"]);
     write();
     await commit;
-    expect(log).toEqual(["spoilt a", "written d", "spoilt b", "written c", "committed"]);
+    expect(log).toEqual(["aborted a", "written d", "aborted b", "written c", "committed"]);
   });
 });

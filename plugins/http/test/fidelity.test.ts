@@ -1,6 +1,6 @@
 import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { answering, forever, raw, sink, source } from "./support.ts";
+import { stubServer, forever, raw, sink, source } from "./support.ts";
 
 const message = (payload: string, metadata: Record<string, string> = {}) =>
   batchOf([new Message(payload, new Map(Object.entries(metadata)))]);
@@ -8,7 +8,7 @@ const message = (payload: string, metadata: Record<string, string> = {}) =>
 describe("the HTTP sink", () => {
   it("rejects paths with dot segments without sending a request", async () => {
     const seen: unknown[] = [];
-    await using server = await answering((request, _, response) => response.end(`${seen.push(request.url)}`));
+    await using server = await stubServer((request, _, response) => response.end(`${seen.push(request.url)}`));
     await using opened = await sink({ url: server.url });
     for (const path of ["/a/../b", "/a/..", "/a/.?x", "/a/..%2F..%2Fb", "/a/%2E%2e/b", "/a\\..\\b", "/a/..;/b"]) {
       const outcomes = await opened.end.send(message("x", { http_path: path }), forever());
@@ -27,7 +27,7 @@ describe("the HTTP sink", () => {
     ["{}", { "Content-Type": "text/plain" }, "text/plain"],
     ["{}", { http_version: "HTTP/1.1" }, ""],
   ])("sends %j with metadata %o as content type %j", async (payload, metadata, expected) => {
-    await using server = await answering((request, _, response) => response.end(request.headers["content-type"]));
+    await using server = await stubServer((request, _, response) => response.end(request.headers["content-type"]));
     await using opened = await sink({ url: server.url });
     const [outcome] = (await opened.end.send(message(payload, metadata), forever()))!;
     expect(outcome?.type === "replied" && outcome.message.text()).toBe(expected);
@@ -35,7 +35,7 @@ describe("the HTTP sink", () => {
 
   it("decodes response headers as UTF-8 and counts repeated ones", async () => {
     const headers = { "x-name": Buffer.from("grüße").toString("latin1"), "x-tag": ["a", "b"] };
-    await using server = await answering((_, __, response) => response.writeHead(200, headers).end());
+    await using server = await stubServer((_, __, response) => response.writeHead(200, headers).end());
     await using opened = await sink({ url: server.url });
     const [outcome] = (await opened.end.send(message("x"), forever()))!;
     expect(outcome?.type === "replied" && outcome.message.metadata.get("x-name")).toBe("grüße");

@@ -4,7 +4,7 @@ import standard from "@mqb/standard";
 import { CollectingPublisher, fakePlugin, freePort } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin, { type HttpOptions } from "../src/index.ts";
-import { ask, portOf, stub } from "./support.ts";
+import { sendRequest, portOf, stub } from "./support.ts";
 
 const registry = createRegistry([plugin, standard]);
 
@@ -38,10 +38,10 @@ describe("routes that share a listener", () => {
       post: { path: "/orders", method: "POST" },
     });
     for (const route of set.all) await route.start();
-    expect((await ask(`${set.url}/orders`)).text).toBe("post");
-    expect((await ask(`${set.url}/orders`, { method: "PUT" })).text).toBe("orders");
-    expect((await ask(`${set.url}/else`, { method: "PUT" })).text).toBe("put");
-    expect((await ask(`${set.url}/else`)).text).toBe("any");
+    expect((await sendRequest(`${set.url}/orders`)).text).toBe("post");
+    expect((await sendRequest(`${set.url}/orders`, { method: "PUT" })).text).toBe("orders");
+    expect((await sendRequest(`${set.url}/else`, { method: "PUT" })).text).toBe("put");
+    expect((await sendRequest(`${set.url}/else`)).text).toBe("any");
   });
 
   it("are rejected, with both names, if they serve the same path and method", async () => {
@@ -54,7 +54,7 @@ describe("routes that share a listener", () => {
     );
     expect(codeOf(error)).toBe("MQB_LISTENER_MOUNT_CONFLICT");
     for (const named of ["one", "two", "POST /x", String(set.port)]) expect(String(error)).toContain(named);
-    expect((await ask(`${set.url}/x`)).text).toBe("one");
+    expect((await sendRequest(`${set.url}/x`)).text).toBe("one");
   });
 
   it("are rejected if their listener settings differ", async () => {
@@ -71,10 +71,10 @@ describe("routes that share a listener", () => {
     await one!.start();
     await two!.start();
     await one!.stop();
-    expect((await ask(`${set.url}/x`)).status).toBe(404);
-    expect((await ask(`${set.url}/y`)).text).toBe("two");
+    expect((await sendRequest(`${set.url}/x`)).status).toBe(404);
+    expect((await sendRequest(`${set.url}/y`)).text).toBe("two");
     await three!.start();
-    expect((await ask(`${set.url}/x`)).text).toBe("three");
+    expect((await sendRequest(`${set.url}/x`)).text).toBe("three");
   });
 
   it("respond with 503 instead of 404 while they reconnect", async () => {
@@ -93,10 +93,10 @@ describe("routes that share a listener", () => {
     await two.start();
     await one.start();
     sink.rejectNext(new MqbError("TEST_CUT", "connection", "cut"));
-    await ask(`http://127.0.0.1:${port}/x`, { body: "lost" });
-    await expect.poll(async () => (await ask(`http://127.0.0.1:${port}/x`)).status).toBe(503);
+    await sendRequest(`http://127.0.0.1:${port}/x`, { body: "lost" });
+    await expect.poll(async () => (await sendRequest(`http://127.0.0.1:${port}/x`)).status).toBe(503);
     await one.stop();
-    expect((await ask(`http://127.0.0.1:${port}/x`)).status).toBe(404);
+    expect((await sendRequest(`http://127.0.0.1:${port}/x`)).status).toBe(404);
     await two.stop();
   });
 
@@ -109,24 +109,24 @@ describe("routes that share a listener", () => {
     const two = set.bridge.route("two", { input, output, startup_timeout_ms: 0 } as never, { unreachable: "keep" });
     expect(await two.start()).toBe("connecting");
     await set.all[0]!.start();
-    expect(await ask(`${set.url}/y`)).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
-    expect((await ask(`${set.url}/z`)).status).toBe(404);
+    expect(await sendRequest(`${set.url}/y`)).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
+    expect((await sendRequest(`${set.url}/z`)).status).toBe(404);
     await two.stop();
-    expect((await ask(`${set.url}/y`)).status).toBe(404);
+    expect((await sendRequest(`${set.url}/y`)).status).toBe(404);
   });
 
   it("close it when the last one stops, and can reopen it immediately", async () => {
     await using set = await routes({ one: {} });
     await set.all[0]!.start();
-    expect((await ask(set.url)).text).toBe("one");
+    expect((await sendRequest(set.url)).text).toBe("one");
     await set.all[0]!.stop();
-    await expect(ask(set.url)).rejects.toThrow();
+    await expect(sendRequest(set.url)).rejects.toThrow();
     const again = set.bridge.route("again", {
       input: { http: { url: `127.0.0.1:${set.port}` } },
       output: { static: { body: "again", raw: true } },
     } as never);
     await again.start();
-    expect((await ask(set.url)).text).toBe("again");
+    expect((await sendRequest(set.url)).text).toBe("again");
     await again.stop();
   });
 });
@@ -148,7 +148,7 @@ describe("an address", () => {
       output: { response: {} },
     } as never);
     await route.start();
-    expect((await ask(`http://[::1]:${portOf(route)}/`, { body: "six" })).text).toBe("six");
+    expect((await sendRequest(`http://[::1]:${portOf(route)}/`, { body: "six" })).text).toBe("six");
     await route.stop();
   });
 });

@@ -6,28 +6,28 @@ import { type RequestOptions, request as sendSecure } from "node:https";
 import { connect } from "node:net";
 import { CollectingPublisher, fakePlugin, testCertificates } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { ask, bodyOf, listening, raw, source } from "./support.ts";
+import { sendRequest, bodyOf, listening, raw, source } from "./support.ts";
 
 const pem = testCertificates();
 const tls = { required: true, cert_file: pem.server.cert, key_file: pem.server.key };
 const ca = readFileSync(pem.ca);
 
-interface H2Answer {
+interface H2Response {
   readonly status: number;
   readonly headers: Record<string, unknown>;
   readonly text: string;
 }
 
-async function askH2(session: ClientHttp2Session, headers: Record<string, string>, body = ""): Promise<H2Answer> {
+async function requestH2(session: ClientHttp2Session, headers: Record<string, string>, body = ""): Promise<H2Response> {
   const stream = session.request({ ":method": "POST", ":path": "/", ...headers });
   stream.end(body);
-  const [got] = (await once(stream, "response")) as [Record<string, unknown>];
+  const [actual] = (await once(stream, "response")) as [Record<string, unknown>];
   let text = "";
   for await (const chunk of stream) text += String(chunk);
-  return { status: Number(got[":status"]), headers: got, text };
+  return { status: Number(actual[":status"]), headers: actual, text };
 }
 
-async function askSecure(port: number, options: RequestOptions): Promise<{ status: number; text: string }> {
+async function requestTls(port: number, options: RequestOptions): Promise<{ status: number; text: string }> {
   const request = sendSecure({ host: "localhost", port, method: "POST", agent: false, ca, ...options });
   request.end("secure");
   const [response] = (await once(request, "response")) as [IncomingMessage];
@@ -37,11 +37,11 @@ async function askSecure(port: number, options: RequestOptions): Promise<{ statu
 describe("without TLS", () => {
   it("one port serves HTTP/1.1 and HTTP/2 by prior knowledge", async () => {
     await using server = await listening({}, { response: {} });
-    expect((await ask(server.url, { body: "one" })).text).toBe("one");
+    expect((await sendRequest(server.url, { body: "one" })).text).toBe("one");
     const session = connectH2(server.url);
-    const answers = await Promise.all([askH2(session, {}, "two"), askH2(session, { "x-a": "b" }, "three")]);
-    expect(answers.map(({ text }) => text)).toEqual(["two", "three"]);
-    expect(answers.map(({ status }) => status)).toEqual([200, 200]);
+    const responses = await Promise.all([requestH2(session, {}, "two"), requestH2(session, { "x-a": "b" }, "three")]);
+    expect(responses.map(({ text }) => text)).toEqual(["two", "three"]);
+    expect(responses.map(({ status }) => status)).toEqual([200, 200]);
     session.destroy();
   });
 
@@ -63,27 +63,27 @@ describe("without TLS", () => {
 
   it("an HTTP/1 request that starts like the preface is served", async () => {
     await using server = await listening({}, { response: {} });
-    const answer = await raw(server.port, "PROPFIND /x HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
-    expect(answer.toString()).toMatch(/^HTTP\/1.1 200 /);
+    const response = await raw(server.port, "PROPFIND /x HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+    expect(response.toString()).toMatch(/^HTTP\/1.1 200 /);
   });
 
   it("http1_only and http2_only serve only that version", async () => {
     await using one = await listening({ server_protocol: "http1_only" }, { response: {} });
-    expect((await ask(one.url, { body: "x" })).text).toBe("x");
-    const refused = connectH2(one.url);
-    await once(refused, "error");
+    expect((await sendRequest(one.url, { body: "x" })).text).toBe("x");
+    const rejected = connectH2(one.url);
+    await once(rejected, "error");
     await using two = await listening({ server_protocol: "http2_only" }, { response: {} });
     const session = connectH2(two.url);
-    expect((await askH2(session, {}, "h2c")).text).toBe("h2c");
+    expect((await requestH2(session, {}, "h2c")).text).toBe("h2c");
     session.destroy();
-    await expect(ask(two.url)).rejects.toThrow();
+    await expect(sendRequest(two.url)).rejects.toThrow();
   });
 
   it("metadata has the version and no pseudo-headers", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     const session = connectH2(server.url);
-    await askH2(session, { ":path": "/p?q=1", "x-a": "b" }, "x");
+    await requestH2(session, { ":path": "/p?q=1", "x-a": "b" }, "x");
     session.destroy();
     const [message] = sink.messages;
     expect(Object.fromEntries(message!.metadata)).toEqual({
@@ -105,9 +105,9 @@ describe("with TLS", () => {
       { sink: {} },
       { plugins: [fakePlugin({ sink: { publisher: sink } })] },
     );
-    expect((await askSecure(server.port, {})).status).toBe(202);
+    expect((await requestTls(server.port, {})).status).toBe(202);
     const session = connectH2(`https://localhost:${server.port}`, { ca });
-    expect((await askH2(session, {}, "h2")).status).toBe(202);
+    expect((await requestH2(session, {}, "h2")).status).toBe(202);
     session.destroy();
     const versions = sink.messages.map(({ metadata }) => [
       metadata.get("http_version"),
@@ -122,9 +122,9 @@ describe("with TLS", () => {
 
   it("a client without a trusted certificate is rejected", async () => {
     await using server = await listening({ tls: { ...tls, ca_file: pem.ca } }, { response: {} });
-    await expect(askSecure(server.port, {})).rejects.toThrow();
+    await expect(requestTls(server.port, {})).rejects.toThrow();
     const identity = { cert: readFileSync(pem.client.cert), key: readFileSync(pem.client.key) };
-    expect(await askSecure(server.port, identity)).toEqual({ status: 200, text: "secure" });
+    expect(await requestTls(server.port, identity)).toEqual({ status: 200, text: "secure" });
   });
 
   it("closing does not wait for unfinished handshakes", async () => {
@@ -140,11 +140,11 @@ describe("with TLS", () => {
 describe("sharing the port between processes", () => {
   it("works with MQ_BRIDGE_HTTP_REUSEPORT, or fails clearly on an older Node", async () => {
     const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-    const can = major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);
+    const isSupported = major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);
     process.env["MQ_BRIDGE_HTTP_REUSEPORT"] = "1";
     try {
       const opening = source({});
-      if (can) {
+      if (isSupported) {
         await using first = await opening;
         await using second = await source({ url: `127.0.0.1:${first.port}` });
         expect(second.port).toBe(first.port);

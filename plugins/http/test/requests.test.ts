@@ -1,9 +1,9 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import type { HttpOptions } from "../src/index.ts";
-import { answering, forever, sink } from "./support.ts";
+import { stubServer, forever, sink } from "./support.ts";
 
-interface Seen {
+interface RecordedRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: Record<string, string>;
@@ -11,9 +11,9 @@ interface Seen {
 }
 
 /** Sends a batch and returns the requests that the server received. */
-async function seen(batch: MessageBatch, options: Partial<HttpOptions> = {}, base = "") {
-  const requests: Seen[] = [];
-  await using server = await answering((request, body, response) => {
+async function sendBatch(batch: MessageBatch, options: Partial<HttpOptions> = {}, base = "") {
+  const requests: RecordedRequest[] = [];
+  await using server = await stubServer((request, body, response) => {
     const headers: Record<string, string> = {};
     for (let i = 0; i < request.rawHeaders.length; i += 2) {
       headers[request.rawHeaders[i]!.toLowerCase()] = Buffer.from(request.rawHeaders[i + 1]!, "latin1").toString();
@@ -44,22 +44,22 @@ describe("the target of a request", () => {
     [{ http_path: "/a b\u00fc#f" }, "/a%20b%C3%BC%23f"],
     [{ http_path: "/a%20b" }, "/a%20b"],
     [{ http_path: "/x HTTP/1.1\r\nHost: evil\r\n\r\nGET /" }, "/x%20HTTP/1.1%0D%0AHost:%20evil%0D%0A%0D%0AGET%20/"],
-  ])("of %j is %s, at the server of the configuration", async (metadata, target) => {
-    const { requests } = await seen(batchOf([message(metadata)]), {}, "/base?k=1");
+  ])("of %j is %s, on the configured server", async (metadata, target) => {
+    const { requests } = await sendBatch(batchOf([message(metadata)]), {}, "/base?k=1");
     expect(requests.map(({ url }) => url)).toEqual([target]);
   });
 
   it("has the method of the message, of the configuration, or POST", async () => {
     const batch = batchOf([message({}), message({ http_method: "delete" }), message({ http_method: "" })]);
-    expect((await seen(batch)).requests.map(({ method }) => method)).toEqual(["POST", "DELETE", "POST"]);
-    expect((await seen(batchOf([message({})]), { method: "patch" })).requests[0]!.method).toBe("PATCH");
+    expect((await sendBatch(batch)).requests.map(({ method }) => method)).toEqual(["POST", "DELETE", "POST"]);
+    expect((await sendBatch(batchOf([message({})]), { method: "patch" })).requests[0]!.method).toBe("PATCH");
   });
 
   it.each(["CONNECT", "TRACE", "GET /x HTTP/1.1", "G\r\nX"])(
-    "is none with the method %j, which fails alone",
+    "is rejected for the method %j, without affecting other messages",
     async (method) => {
       const batch = batchOf([message({}), message({ http_method: method }), message({})]);
-      const { requests, outcomes } = await seen(batch);
+      const { requests, outcomes } = await sendBatch(batch);
       expect(requests).toHaveLength(2);
       expect(outcomes.map(({ type }) => type)).toEqual(["replied", "failed", "replied"]);
       expect(outcomes[1]).toMatchObject({ error: { code: "MQB_REJECTED", kind: "permanent" } });
@@ -91,14 +91,14 @@ describe("the headers of a request", () => {
       größe: "1",
       half: "\ud800",
     };
-    const { requests, log, status } = await seen(batchOf([message(metadata), message(metadata)]));
+    const { requests, log, status } = await sendBatch(batchOf([message(metadata), message(metadata)]));
     for (const { headers, body } of requests) {
       expect(body).toBe("x");
       expect(headers).toMatchObject({ "x-k": "v", "x-upper": "u", city: "Zürich", empty: "", __proto__x: "p" });
       expect(headers["long"]).toHaveLength(9000);
       expect(headers["host"]).toMatch(/^127/);
       expect(headers["content-length"]).toBe("1");
-      const gone = [
+      const omitted = [
         "transfer-encoding",
         "content-encoding",
         "expect",
@@ -108,7 +108,7 @@ describe("the headers of a request", () => {
         "half",
         "http_version",
       ];
-      for (const name of gone) expect(headers).not.toHaveProperty(name);
+      for (const name of omitted) expect(headers).not.toHaveProperty(name);
       expect(JSON.stringify(headers)).not.toContain("Bearer");
     }
     expect(log.match(/cannot be a header/g)).toHaveLength(1);
@@ -118,7 +118,7 @@ describe("the headers of a request", () => {
   it("prefer configured values", async () => {
     const custom = { "X-Api-Key": "configured" };
     const batch = batchOf([message({ "x-api-key": "from outside", authorization: "Bearer outside" })]);
-    const { requests } = await seen(batch, { custom_headers: custom, basic_auth: ["u", "p"] });
+    const { requests } = await sendBatch(batch, { custom_headers: custom, basic_auth: ["u", "p"] });
     expect(requests[0]!.headers).toMatchObject({ "x-api-key": "configured", authorization: "Basic dTpw" });
   });
 
@@ -126,12 +126,12 @@ describe("the headers of a request", () => {
     const one = message({});
     const two = message({ "idempotency-key": "given" });
     const three = message({ "Idempotency-Key": "given" });
-    const { requests } = await seen(batchOf([one, two, three]), { idempotency_key_header: "Idempotency-Key" });
+    const { requests } = await sendBatch(batchOf([one, two, three]), { idempotency_key_header: "Idempotency-Key" });
     expect(requests.map(({ headers }) => headers["idempotency-key"])).toEqual([one.id, "given", "given"]);
   });
 
   it("support non-ASCII configured values", async () => {
-    const { requests } = await seen(batchOf([message({})]), { custom_headers: { "X-City": "日本" } });
+    const { requests } = await sendBatch(batchOf([message({})]), { custom_headers: { "X-City": "日本" } });
     expect(requests[0]!.headers["x-city"]).toBe("日本");
   });
 
@@ -149,7 +149,7 @@ describe("the headers of a request", () => {
   });
 
   it("include a URL password without a user", async () => {
-    await using server = await answering((request, _, response) => response.end(request.headers.authorization));
+    await using server = await stubServer((request, _, response) => response.end(request.headers.authorization));
     await using opened = await sink({ url: server.url.replace("//", "//:token@") });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
     const text = outcome?.type === "replied" ? outcome.message.text() : "";
@@ -158,7 +158,7 @@ describe("the headers of a request", () => {
 
   it("include the URL credentials, which the status omits", async () => {
     const requests: string[] = [];
-    await using server = await answering((request, _, response) => {
+    await using server = await stubServer((request, _, response) => {
       requests.push(request.headers.authorization ?? "");
       response.end();
     });

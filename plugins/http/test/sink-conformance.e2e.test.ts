@@ -3,7 +3,7 @@ import { Message } from "@mqb/core/plugin";
 import { type TestTarget, testConnector } from "@mqb/testkit";
 import { afterAll, describe, it } from "vitest";
 import plugin, { type HttpOptions } from "../src/index.ts";
-import { answering } from "./support.ts";
+import { stubServer } from "./support.ts";
 
 const FRAME = new Set(["host", "connection", "content-length", "keep-alive"]);
 
@@ -19,11 +19,11 @@ interface Store {
 /** By request path. */
 const stores = new Map<string, Store>();
 
-const server = await answering((request, body, response) => {
+const server = await stubServer((request, body, response) => {
   const store = stores.get(request.url!);
   if (!store || store.status) return void response.writeHead(store?.status ?? 404).end();
   if (request.method === "OPTIONS") return void response.writeHead(204).end();
-  if (body.toString() === "refuse me") return void response.writeHead(422).end("no");
+  if (body.toString() === "reject me") return void response.writeHead(422).end("no");
   const metadata = new Map<string, string>();
   for (let i = 0; i < request.rawHeaders.length; i += 2) {
     const name = request.rawHeaders[i]!.toLowerCase();
@@ -58,7 +58,7 @@ for (const [name, options] of Object.entries<Partial<HttpOptions>>({
           },
         })),
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false, ids: false },
-        rejectedMessage: () => new Message("refuse me"),
+        rejectedMessage: () => new Message("reject me"),
         async fresh() {
           const path = `/${randomUUID()}`;
           const store: Store = { messages: [], status: undefined };

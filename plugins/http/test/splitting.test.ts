@@ -4,10 +4,10 @@ import { createSplitter, formatOfStream, ItemTooLarge, type StreamFormat } from 
 /** Splits the body at each offset, and byte by byte. */
 function items(format: StreamFormat, body: string): string[][] {
   const bytes = Buffer.from(body);
-  const cuts = [[], [...bytes.keys()], ...Array.from(bytes.keys(), (at) => [at])];
-  const results = cuts.map((places) => {
+  const splits = [[], [...bytes.keys()], ...Array.from(bytes.keys(), (at) => [at])];
+  const results = splits.map((offsets) => {
     const splitter = createSplitter(format, 1000);
-    const parts = [0, ...places.filter((at) => at > 0), bytes.length];
+    const parts = [0, ...offsets.filter((at) => at > 0), bytes.length];
     const found = parts.slice(1).flatMap((end, i) => splitter.push(bytes.subarray(parts[i], end)));
     return [...found, ...splitter.end()].map(({ payload, event, id }) =>
       [payload.toString(), event, id].filter((part) => part !== undefined).join("|"),
@@ -23,8 +23,8 @@ describe("a fragmented body", () => {
     ["a\r\n\r\n\nb", ["a", "b"]],
     ["", []],
     ["ü\n", ["ü"]],
-  ])("of lines %j", (body, wanted) => {
-    expect(items("ndjson", body)).toEqual([wanted]);
+  ])("of lines %j", (body, expected) => {
+    expect(items("ndjson", body)).toEqual([expected]);
   });
 
   it.each([
@@ -37,8 +37,8 @@ describe("a fragmented body", () => {
     ["\ufeffdata: bom\n\n", ["bom"]],
     ["data: cut off", ["cut off"]],
     ["id: a\u0000b\ndata: x\n\n", ["x"]],
-  ])("of events %j", (body, wanted) => {
-    expect(items("sse", body)).toEqual([wanted]);
+  ])("of events %j", (body, expected) => {
+    expect(items("sse", body)).toEqual([expected]);
   });
 
   it("is buffered only up to the limit", () => {

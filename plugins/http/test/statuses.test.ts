@@ -1,7 +1,7 @@
 import { batchOf, isExhausted, kindOf, Message, type MqbError, type Outcome } from "@mqb/core/plugin";
 import { retryAfterMs } from "@mqb/net/http-client";
 import { describe, expect, it } from "vitest";
-import { answering, forever, sink } from "./support.ts";
+import { stubServer, forever, sink } from "./support.ts";
 
 function errorOf(outcome: Outcome | undefined): MqbError {
   if (outcome?.type !== "failed") throw new Error(`the outcome is ${outcome?.type}`);
@@ -10,7 +10,7 @@ function errorOf(outcome: Outcome | undefined): MqbError {
 
 describe("a response", () => {
   it("is classified by its status", async () => {
-    await using server = await answering((_, body, response) => {
+    await using server = await stubServer((_, body, response) => {
       response.writeHead(Number(body.toString()), { location: "http://u:p@elsewhere/x" });
       response.end("said the server");
     });
@@ -21,16 +21,16 @@ describe("a response", () => {
       permanent: [304, 400, 409, 413, 422, 451],
       connection: [300, 301, 307, 308, 401, 402, 403, 404, 405, 406, 407, 410, 415, 421, 426, 501, 505],
     };
-    for (const [wanted, statuses] of Object.entries(classes)) {
+    for (const [expected, statuses] of Object.entries(classes)) {
       const batch = batchOf(statuses.map((status) => new Message(String(status))));
       const outcomes = (await opened.end.send(batch, forever()))!;
       outcomes.forEach((outcome, i) => {
-        const got = outcome.type === "failed" ? kindOf(outcome.error, "end") : outcome.type;
-        expect(got, String(statuses[i])).toBe(wanted);
+        const actual = outcome.type === "failed" ? kindOf(outcome.error, "end") : outcome.type;
+        expect(actual, String(statuses[i])).toBe(expected);
         if (outcome.type === "failed") {
           expect(String(outcome.error)).toContain(String(statuses[i]));
           expect(String(outcome.error)).not.toContain("secret");
-          expect(isExhausted(outcome.error)).toBe(wanted === "connection");
+          expect(isExhausted(outcome.error)).toBe(expected === "connection");
         }
       });
     }
@@ -46,7 +46,7 @@ describe("a response", () => {
     [403, { http_path: "/admin" }, "retryable"],
     [407, { http_path: "/other" }, "retryable"],
   ])("with status %i for a message with %o is a %s error", async (status, metadata, kind) => {
-    await using server = await answering((_, __, response) => response.writeHead(status).end());
+    await using server = await stubServer((_, __, response) => response.writeHead(status).end());
     await using opened = await sink({ url: `${server.url}/base` });
     const [outcome] = (await opened.end.send(
       batchOf([new Message("x", new Map(Object.entries(metadata)))]),
@@ -59,7 +59,7 @@ describe("a response", () => {
     ["too large", {}, "x".repeat(200)],
     ["not decodable", { "content-encoding": "gzip" }, "not gzip"],
   ])("with status 503 stays retryable when its body is %s", async (_, headers, body) => {
-    await using server = await answering((_, __, response) => response.writeHead(503, headers).end(body));
+    await using server = await stubServer((_, __, response) => response.writeHead(503, headers).end(body));
     await using opened = await sink({ url: server.url, max_body_bytes: 100, compression: "gzip" });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
     expect(errorOf(outcome)).toMatchObject({ code: "MQB_THROTTLED", kind: "retryable" });
@@ -67,7 +67,7 @@ describe("a response", () => {
 
   it("that redirects is not followed, and the error names the location", async () => {
     let requests = 0;
-    await using server = await answering((_, __, response) => {
+    await using server = await stubServer((_, __, response) => {
       requests += 1;
       response.writeHead(302, { location: "http://user:pass@169.254.169.254/latest" }).end();
     });
@@ -78,14 +78,14 @@ describe("a response", () => {
   });
 
   it("contributes at most 2048 bytes to an error", async () => {
-    await using server = await answering((_, __, response) => response.writeHead(400).end("é".repeat(5000)));
+    await using server = await stubServer((_, __, response) => response.writeHead(400).end("é".repeat(5000)));
     await using opened = await sink({ url: server.url });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
     expect(errorOf(outcome).message.length).toBeLessThan(1200);
   });
 
   it("is a reply for every status with pass_through_status", async () => {
-    await using server = await answering((_, __, response) => {
+    await using server = await stubServer((_, __, response) => {
       response.writeHead(422, { "x-reason": "no stock", "content-type": "application/json" }).end('{"ok":false}');
     });
     await using opened = await sink({ url: server.url, pass_through_status: true });
@@ -102,12 +102,12 @@ describe("a response", () => {
     let left = 50;
     const waiting: (() => void)[] = [];
     // Responses arrive in reverse order.
-    await using server = await answering((_, body, response) => {
+    await using server = await stubServer((_, body, response) => {
       const n = Number(body.toString());
       waiting.unshift(() => response.writeHead(n % 3 === 0 ? 422 : 200).end(`answer ${n}`));
       if (waiting.length < Math.min(8, left)) return;
       left -= waiting.length;
-      for (const answer of waiting.splice(0)) answer();
+      for (const respond of waiting.splice(0)) respond();
     });
     await using opened = await sink({ url: server.url, batch_concurrency: 8 });
     const messages = Array.from({ length: 50 }, (_, n) => new Message(String(n)));
@@ -137,12 +137,12 @@ describe("Retry-After", () => {
     ["1.5", undefined],
     ["2026", 2_026_000],
     [undefined, undefined],
-  ])("%s is %s ms", (header, wanted) => {
-    expect(retryAfterMs(header, now)).toBe(wanted);
+  ])("%s is %s ms", (header, expected) => {
+    expect(retryAfterMs(header, now)).toBe(expected);
   });
 
   it("is attached to the error", async () => {
-    await using server = await answering((_, __, response) => response.writeHead(429, { "retry-after": "7" }).end());
+    await using server = await stubServer((_, __, response) => response.writeHead(429, { "retry-after": "7" }).end());
     await using opened = await sink({ url: server.url });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
     expect(errorOf(outcome)).toMatchObject({ code: "MQB_THROTTLED", retryAfterMs: 7000 });

@@ -3,14 +3,14 @@ import { gzipSync } from "node:zlib";
 import { batchOf, codeOf, Message, MqbError } from "@mqb/core/plugin";
 import { CollectingPublisher, FakeClock, fakePlugin, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { answering, forever, sink } from "./support.ts";
+import { stubServer, forever, sink } from "./support.ts";
 
-async function streaming(answer: (response: ServerResponse) => void, clock?: FakeClock, options = {}) {
+async function streaming(respond: (response: ServerResponse) => void, clock?: FakeClock, options = {}) {
   const items = new CollectingPublisher();
-  const server = await answering((_, __, response) => answer(response));
+  const server = await stubServer((_, __, response) => respond(response));
   const opened = await sink(
     {
-      url: `${server.url}/?key=geheim`,
+      url: `${server.url}/?key=hunter2`,
       stream_response_to: { items: {} },
       ...options,
       ...(clock && { request_timeout_ms: 1000 }),
@@ -44,11 +44,11 @@ describe("the items of a streamed response", () => {
     open[0]!.end("ree\n\n");
     expect(await sending).toEqual([{ type: "accepted" }]);
     expect(texts(set.items)).toEqual(["one", "two", "three", ""]);
-    const facts = set.items.messages.map(({ metadata }) => [
+    const positions = set.items.messages.map(({ metadata }) => [
       metadata.get("http_stream_index"),
       metadata.get("http_stream_end"),
     ]);
-    expect(facts).toEqual([
+    expect(positions).toEqual([
       ["0", undefined],
       ["1", undefined],
       ["2", undefined],
@@ -175,7 +175,7 @@ describe("the items of a streamed response", () => {
     const { metadata } = set.items.messages[2]!;
     expect(metadata.get("http_stream_end")).toBe("true");
     expect(metadata.get("http_stream_error")).toMatch(/127.0.0.1.* an item is larger than 50 bytes/);
-    expect(metadata.get("http_stream_error")).not.toContain("geheim");
+    expect(metadata.get("http_stream_error")).not.toContain("hunter2");
   });
 
   it("fail their request with the error of their output", async () => {
@@ -224,7 +224,7 @@ describe("the items of a streamed response", () => {
   });
 
   it("reach a stream_buffer, where they are read by their correlation id", async () => {
-    await using server = await answering((_, __, response) => {
+    await using server = await stubServer((_, __, response) => {
       response.writeHead(200, { "content-type": "application/jsonl" }).end("a\nb\n");
     });
     await using opened = await sink({ url: server.url, stream_response_to: { stream_buffer: { topic: "answers" } } });

@@ -19,7 +19,7 @@ import { httpSchema } from "../src/config.ts";
 
 export const ANY_PORT = "127.0.0.1:0";
 
-/** A route that listens, and where. */
+/** A listening route and its address. */
 export interface Listening extends AsyncDisposable {
   readonly route: Route;
   readonly port: number;
@@ -60,7 +60,7 @@ export function portOf(route: Route): number {
   return Number(/:(\d+)$/.exec(String(details!["bound_addr"]))![1]);
 }
 
-/** A server of the test's own, and the requests that it has seen. */
+/** A stub HTTP server. */
 export interface Stub extends AsyncDisposable {
   readonly server: Server;
   readonly url: string;
@@ -89,19 +89,19 @@ export async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** A stub that reads each request and answers with what `answer` gives. */
-export function answering(
-  answer: (request: IncomingMessage, body: Buffer, response: ServerResponse) => void,
+/** A stub that reads the whole request body before it calls `handler`. */
+export function stubServer(
+  handler: (request: IncomingMessage, body: Buffer, response: ServerResponse) => void,
 ): Promise<Stub> {
   return stub((request, response) => {
     bodyOf(request).then(
-      (body) => answer(request, body, response),
+      (body) => handler(request, body, response),
       () => response.destroy(),
     );
   });
 }
 
-export interface OpenedEnd<T> extends AsyncDisposable {
+export interface OpenedEndpoint<T> extends AsyncDisposable {
   readonly end: T;
   readonly context: FakeContext<Clock>;
   readonly log: RecordingLogger;
@@ -109,22 +109,22 @@ export interface OpenedEnd<T> extends AsyncDisposable {
 
 const definition: EndpointDefinition<never> = http as never;
 
-/** Opens the sink alone. */
+/** Opens the sink without a route. */
 export async function sink(
   options: HttpOptions,
   plugins: readonly Plugin[] = [],
   clock: Clock = systemClock,
-): Promise<OpenedEnd<Publisher>> {
+): Promise<OpenedEndpoint<Publisher>> {
   const opened = contextOf("output", plugins, clock);
   const end = await definition.output!.open(httpSchema.parse(options) as never, opened.context);
   return { end, ...opened, [Symbol.asyncDispose]: () => end.close() };
 }
 
-/** Opens the source alone. */
+/** Opens the source without a route. */
 export async function source(
   options: Partial<HttpOptions>,
   clock: Clock = systemClock,
-): Promise<OpenedEnd<Consumer> & { readonly port: number }> {
+): Promise<OpenedEndpoint<Consumer> & { readonly port: number }> {
   const opened = contextOf("input", [], clock);
   const config = httpSchema.parse({ url: ANY_PORT, ...options });
   const end = await definition.input!.open(config as never, opened.context);
@@ -138,22 +138,22 @@ function contextOf(side: "input" | "output", plugins: readonly Plugin[], clock: 
   return { context, log };
 }
 
-/** Sends bytes over a connection and gives back everything that comes until the server ends it. */
+/** Sends raw bytes and returns everything received until the connection closes. */
 export async function raw(port: number, bytes: Buffer | string): Promise<Buffer> {
   const socket = connect(port, "127.0.0.1");
   const chunks: Buffer[] = [];
   socket.on("data", (chunk) => chunks.push(chunk));
   socket.on("error", () => {});
   socket.write(bytes);
-  // A reset is an end like any other.
+  // Unlike `once`, this does not reject after a reset.
   await new Promise((resolve) => socket.once("close", resolve));
   return Buffer.concat(chunks);
 }
 
-/** The signal of a send that nobody gives up. */
+/** A signal that never aborts. */
 export const forever = (): AbortSignal => new AbortController().signal;
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly rawHeaders: readonly string[];
@@ -162,15 +162,18 @@ export interface Answer {
   readonly text: string;
 }
 
-export interface Asking {
+export interface TestRequest {
   readonly method?: string;
   readonly headers?: Record<string, string | string[]>;
   readonly body?: Buffer | string;
   readonly signal?: AbortSignal;
 }
 
-/** Sends one request over a connection of its own. */
-export async function ask(url: string, { method = "POST", headers = {}, body, signal }: Asking = {}): Promise<Answer> {
+/** Sends one request on a new connection. */
+export async function sendRequest(
+  url: string,
+  { method = "POST", headers = {}, body, signal }: TestRequest = {},
+): Promise<TestResponse> {
   const request = send(url, { method, headers, agent: false, ...(signal && { signal }) });
   request.end(body);
   const [response] = (await once(request, "response")) as [IncomingMessage];

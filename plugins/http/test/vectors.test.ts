@@ -12,7 +12,7 @@ import { parse } from "yaml";
 import plugin from "../src/index.ts";
 import { portOf, raw } from "./support.ts";
 
-/** Recorded runs of the original: a configuration, what a client sent, and what it was answered; or the other way round. */
+/** Recorded mq-bridge runs: a configuration, and the requests and responses that were exchanged. */
 const vectors = new URL("./vectors/", import.meta.url);
 
 interface Vector {
@@ -23,12 +23,12 @@ interface Vector {
 const registry = createRegistry([plugin, standard, file, lookup, transform, expression]);
 const names = (await readdir(vectors)).sort();
 
-/** Where ours differs, and why; `docs/compatibility.md` says it to users. */
-const WORDING = new Set(["306-http-in-file/resp-badgzip.bin"]);
+/** Deliberate differences from mq-bridge; see docs/compatibility.md. */
+const DIFFERENT_WORDING = new Set(["306-http-in-file/resp-badgzip.bin"]);
 const OMITS_REQUEST_HEADERS = new Set(["322-http-in-lookup-input/resp-ok.bin"]);
 const LENGTH_OF_EMPTY_BODY = new Set(["325-http-out-method-metadata/requests/01.bin"]);
 
-describe("recorded runs of the original", () => {
+describe("recorded mq-bridge runs", () => {
   it.each(names.filter((name) => name.includes("-in-")))("%s", async (name) => {
     await using dir = await TempDir.create();
     const vector = await copy(name, dir);
@@ -39,11 +39,11 @@ describe("recorded runs of the original", () => {
     for (const route of started) await route.start();
     try {
       const port = portOf(started[0]!);
-      for (const input of vector.inputs.filter((one) => one.startsWith("input.req-"))) {
+      for (const input of vector.inputs.filter((entry) => entry.startsWith("input.req-"))) {
         const label = input.slice("input.req-".length, -".bin".length);
-        const answer = await raw(port, await readFile(dir.file(input)));
+        const response = await raw(port, await readFile(dir.file(input)));
         const recorded = await readFile(dir.file(`expected.resp-${label}.bin`));
-        compareAnswers(`${name}/resp-${label}.bin`, answer, recorded);
+        compareResponses(`${name}/resp-${label}.bin`, response, recorded);
       }
     } finally {
       for (const route of started) await route.stop();
@@ -64,8 +64,8 @@ describe("recorded runs of the original", () => {
     const recorded = (await readdir(dir.file("expected/requests"))).sort();
     expect(server.requests).toHaveLength(recorded.length);
     for (const [i, file] of recorded.entries()) {
-      const wanted = await readFile(dir.file(`expected/requests/${file}`));
-      compareRequests(`${name}/requests/${file}`, server.requests[i]!, wanted);
+      const expected = await readFile(dir.file(`expected/requests/${file}`));
+      compareRequests(`${name}/requests/${file}`, server.requests[i]!, expected);
     }
     await compareFiles(name, vector, dir);
   });
@@ -82,43 +82,43 @@ async function configured(dir: TempDir, change: (config: string) => string): Pro
 
 type Responder = (request: { readonly path: string; readonly body: string }) => string;
 
-const answer = (status: string, body: string, headers = ""): string =>
+const rawResponse = (status: string, body: string, headers = ""): string =>
   `HTTP/1.1 ${status}\r\n${headers}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
-const fine: Responder = () =>
-  answer("200 OK", '{"ok":true}', "Content-Type: application/json\r\nX-R: 1\r\nSet-Cookie: s=1\r\n");
-const absent: Responder = () => answer("404 Not Found", "nope");
+const ok: Responder = () =>
+  rawResponse("200 OK", '{"ok":true}', "Content-Type: application/json\r\nX-R: 1\r\nSet-Cookie: s=1\r\n");
+const notFound: Responder = () => rawResponse("404 Not Found", "nope");
 
-/** What the recorded server answered. */
+/** The responses of the recorded server. */
 const RESPONDERS: Readonly<Record<string, Responder>> = {
-  325: fine,
-  326: fine,
-  327: absent,
-  329: () => answer("503 Service Unavailable", "busy"),
-  330: () => answer("404 Not Found", "nope", "X-Y: z\r\nX-Y: w\r\n"),
-  331: absent,
-  333: ({ path }) => (path === "/users/9" ? answer("404 Not Found", "no") : answer("200 OK", '{"n": 1.0}')),
-  334: ({ body }) => answer(`${body} Status`, "body", "Location: /x\r\n"),
-  335: () => answer("200 OK", "r", "Set-Cookie: sid=1; Path=/\r\nSet-Cookie: b=2; Max-Age=0\r\nX-Csrf: tok\r\n"),
+  325: ok,
+  326: ok,
+  327: notFound,
+  329: () => rawResponse("503 Service Unavailable", "busy"),
+  330: () => rawResponse("404 Not Found", "nope", "X-Y: z\r\nX-Y: w\r\n"),
+  331: notFound,
+  333: ({ path }) => (path === "/users/9" ? rawResponse("404 Not Found", "no") : rawResponse("200 OK", '{"n": 1.0}')),
+  334: ({ body }) => rawResponse(`${body} Status`, "body", "Location: /x\r\n"),
+  335: () => rawResponse("200 OK", "r", "Set-Cookie: sid=1; Path=/\r\nSet-Cookie: b=2; Max-Age=0\r\nX-Csrf: tok\r\n"),
 };
 
-/** Keeps the bytes of each request. */
+/** Records the raw bytes of each request. */
 async function recordingServer(responder: Responder) {
   const requests: Buffer[] = [];
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
-    let held = Buffer.alloc(0);
+    let buffered = Buffer.alloc(0);
     socket.on("error", () => {});
     socket.on("data", (chunk) => {
-      held = Buffer.concat([held, chunk]);
-      for (let end = held.indexOf("\r\n\r\n"); end >= 0; end = held.indexOf("\r\n\r\n")) {
-        const head = held.subarray(0, end).toString("latin1");
+      buffered = Buffer.concat([buffered, chunk]);
+      for (let end = buffered.indexOf("\r\n\r\n"); end >= 0; end = buffered.indexOf("\r\n\r\n")) {
+        const head = buffered.subarray(0, end).toString("latin1");
         const length = Number(/^content-length: *(\d+)/im.exec(head)?.[1] ?? 0);
-        const whole = end + 4 + length;
-        if (held.length < whole) return;
-        requests.push(held.subarray(0, whole));
-        const body = held.subarray(end + 4, whole).toString();
-        held = held.subarray(whole);
+        const total = end + 4 + length;
+        if (buffered.length < total) return;
+        requests.push(buffered.subarray(0, total));
+        const body = buffered.subarray(end + 4, total).toString();
+        buffered = buffered.subarray(total);
         socket.write(responder({ path: head.split(" ")[1]!, body }));
       }
     });
@@ -156,53 +156,53 @@ function parsed(bytes: Buffer): Parsed {
   };
 }
 
-function compareAnswers(place: string, got: Buffer, recorded: Buffer): void {
-  const [ours, theirs] = [parsed(got), parsed(recorded)];
-  expect(ours.headers["date"], place).toBeTruthy();
-  for (const { headers } of [ours, theirs]) {
+function compareResponses(label: string, received: Buffer, recorded: Buffer): void {
+  const [actual, expected] = [parsed(received), parsed(recorded)];
+  expect(actual.headers["date"], label).toBeTruthy();
+  for (const { headers } of [actual, expected]) {
     delete headers["date"];
     for (const masked of ["correlation_id", "mqb.reader.message_id"]) if (headers[masked]) headers[masked] = "<ID>";
   }
-  if (WORDING.has(place)) {
-    expect(ours.first).toBe(theirs.first);
-    expect(ours.body).toMatch(/^Failed to decompress request body: /);
+  if (DIFFERENT_WORDING.has(label)) {
+    expect(actual.first).toBe(expected.first);
+    expect(actual.body).toMatch(/^Failed to decompress request body: /);
     return;
   }
-  if (OMITS_REQUEST_HEADERS.has(place)) {
+  if (OMITS_REQUEST_HEADERS.has(label)) {
     for (const name of ["http_method", "http_path", "http_query", "http_version", "host"]) {
-      expect(ours.headers, place).not.toHaveProperty(name);
-      delete theirs.headers[name];
+      expect(actual.headers, label).not.toHaveProperty(name);
+      delete expected.headers[name];
     }
   }
   const mask = (text: string): string =>
     text.replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/g, "<UUID7>");
-  // The texts of statuses are not part of a protocol.
-  expect(ours.first.slice(0, 12), place).toBe(theirs.first.slice(0, 12));
-  expect({ ...ours.headers }, place).toEqual(theirs.headers);
-  expect(mask(ours.body), place).toBe(mask(theirs.body));
+  // Reason phrases may differ.
+  expect(actual.first.slice(0, 12), label).toBe(expected.first.slice(0, 12));
+  expect({ ...actual.headers }, label).toEqual(expected.headers);
+  expect(mask(actual.body), label).toBe(mask(expected.body));
 }
 
-function compareRequests(place: string, got: Buffer, recorded: Buffer): void {
-  const [ours, theirs] = [parsed(got), parsed(recorded)];
-  for (const { headers } of [ours, theirs]) {
-    // Of the connection, and of the port that the server had.
+function compareRequests(label: string, received: Buffer, recorded: Buffer): void {
+  const [actual, expected] = [parsed(received), parsed(recorded)];
+  for (const { headers } of [actual, expected]) {
+    // These depend on the connection and the server's port.
     delete headers["connection"];
     delete headers["host"];
   }
-  if (theirs.body.startsWith("{")) theirs.headers["content-type"] ??= "application/json";
-  if (LENGTH_OF_EMPTY_BODY.has(place)) theirs.headers["content-length"] = "0";
-  expect(ours.first, place).toBe(theirs.first);
-  expect(ours.headers, place).toEqual(theirs.headers);
-  expect(ours.body, place).toBe(theirs.body);
+  if (expected.body.startsWith("{")) expected.headers["content-type"] ??= "application/json";
+  if (LENGTH_OF_EMPTY_BODY.has(label)) expected.headers["content-length"] = "0";
+  expect(actual.first, label).toBe(expected.first);
+  expect(actual.headers, label).toEqual(expected.headers);
+  expect(actual.body, label).toBe(expected.body);
 }
 
 async function compareFiles(name: string, { outputs }: Vector, dir: TempDir): Promise<void> {
   for (const [output, { compare, expected }] of Object.entries(outputs)) {
     if (!compare.startsWith("jsonl") && !compare.startsWith("exact")) continue;
-    const got = await eventually(() => readFile(dir.file(output), "utf8"), `${output} of ${name}`);
+    const received = await eventually(() => readFile(dir.file(output), "utf8"), `${output} of ${name}`);
     const want = await readFile(dir.file(expected), "utf8");
-    if (compare === "exact") expect(got, output).toBe(want);
-    else expect(lines(got), output).toEqual(lines(want));
+    if (compare === "exact") expect(received, output).toBe(want);
+    else expect(lines(received), output).toEqual(lines(want));
   }
 }
 
@@ -210,17 +210,17 @@ interface Line {
   readonly metadata?: Record<string, string>;
 }
 
-/** Fresh ids, times and texts of errors are ours; so is a header that is no ASCII, which the original drops. */
+/** Masks generated ids, times and error messages, and omits the non-ASCII header that mq-bridge drops. */
 function lines(text: string): unknown[] {
   return text.split("\n").map((line) => {
     if (line === "") return "";
-    const shown = line.replace(/"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}"/g, '"<UUID7>"');
-    const value = JSON.parse(shown.replace(/,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g, "")) as Line;
+    const masked = line.replace(/"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}"/g, '"<UUID7>"');
+    const value = JSON.parse(masked.replace(/,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g, "")) as Line;
     for (const key of ["mq_bridge.dlq.error", "mq_bridge.dlq.timestamp_ms", "mq_bridge.dlq.route"]) {
-      if (value.metadata && key in value.metadata) value.metadata[key] = "<OURS>";
+      if (value.metadata && key in value.metadata) value.metadata[key] = "<MASKED>";
     }
     if (value.metadata?.["x-u"] === "ü") delete value.metadata["x-u"];
-    // A dead letter is the message as it came, not the last try to send it.
+    // mqb dead-letters the original message, without the retry metadata.
     if (value.metadata && "mq_bridge.dlq.error" in value.metadata) delete value.metadata["mq_bridge.retry.attempt"];
     return value;
   });

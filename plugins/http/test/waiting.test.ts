@@ -4,15 +4,15 @@ import { connect } from "node:net";
 import { Message } from "@mqb/core/plugin";
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { ask, forever, source } from "./support.ts";
+import { sendRequest, forever, source } from "./support.ts";
 
 const active = (opened: Awaited<ReturnType<typeof source>>): unknown => opened.end.status!().details!["requests"];
 
 describe("queued requests", () => {
   it.each([
-    ["are refused", { webhook_signature: { scheme: "github", secret: "s" } as const }, /^HTTP\/1.1 401 /],
+    ["are rejected", { webhook_signature: { scheme: "github", secret: "s" } as const }, /^HTTP\/1.1 401 /],
     ["are accepted", { fire_and_forget: true, internal_buffer_size: 10_000 }, /^HTTP\/1.1 202 /],
-  ])("by the thousand %s one after the other", async (_, options, wanted) => {
+  ])("%s in sequence, even if there are thousands", async (_, options, expected) => {
     const count = 5000;
     await using opened = await source({ ...options, concurrency_limit: 50 }, new FakeClock());
     const slow = connectH2(`http://127.0.0.1:${opened.port}`);
@@ -20,7 +20,7 @@ describe("queued requests", () => {
     await expect.poll(() => active(opened)).toBe(50);
     const many = connect(opened.port, "127.0.0.1");
     let text = "";
-    const answered = new Promise<void>((resolve) => {
+    const responded = new Promise<void>((resolve) => {
       many.on("data", (chunk: Buffer) => {
         text += chunk.toString();
         if (text.length > count * 80 && text.split("HTTP/1.1 ").length - 1 === count) resolve();
@@ -29,8 +29,8 @@ describe("queued requests", () => {
     many.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n".repeat(count));
     await once(many, "connect");
     slow.destroy();
-    await answered;
-    expect(text).toMatch(wanted);
+    await responded;
+    expect(text).toMatch(expected);
     await expect.poll(() => active(opened)).toBe(0);
     many.destroy();
   });
@@ -41,14 +41,14 @@ describe("queued requests", () => {
     first.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n".repeat(1001));
     await once(first, "connect");
     const delivery = await opened.end.receive(1, forever());
-    expect(await ask(`http://127.0.0.1:${opened.port}`)).toMatchObject({ status: 503 });
+    expect(await sendRequest(`http://127.0.0.1:${opened.port}`)).toMatchObject({ status: 503 });
     await delivery.commit();
     first.destroy();
   });
 
   it("free their slots when they are reset, including HEAD requests", async () => {
     await using opened = await source({ concurrency_limit: 1 }, new FakeClock());
-    const first = ask(`http://127.0.0.1:${opened.port}`, { body: "first" });
+    const first = sendRequest(`http://127.0.0.1:${opened.port}`, { body: "first" });
     const delivery = await opened.end.receive(1, forever());
     const session = connectH2(`http://127.0.0.1:${opened.port}`);
     const half = session.request({ ":method": "POST", "content-length": "5" });
@@ -68,27 +68,27 @@ describe("queued requests", () => {
 
   it("wait for unread responses until those time out", async () => {
     await using opened = await source({ concurrency_limit: 1, request_timeout_ms: 100 });
-    const lazy = connect(opened.port, "127.0.0.1").pause();
-    lazy.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+    const stalled = connect(opened.port, "127.0.0.1").pause();
+    stalled.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
     const delivery = await opened.end.receive(1, forever());
     await delivery.commit([{ type: "reply", message: new Message(Buffer.alloc(64 * 1024 * 1024)) }]);
     expect(active(opened)).toBe(1);
     await expect.poll(() => active(opened)).toBe(0);
-    lazy.destroy();
+    stalled.destroy();
   });
 
   it("wait for unread HTTP/2 responses while other streams continue", async () => {
     await using opened = await source({ concurrency_limit: 2, request_timeout_ms: 100 });
     const session = connectH2(`http://127.0.0.1:${opened.port}`);
-    const lazy = session.request({ ":method": "GET" }).pause();
-    const ended = once(lazy, "close");
-    lazy.on("error", () => {});
+    const stalled = session.request({ ":method": "GET" }).pause();
+    const ended = once(stalled, "close");
+    stalled.on("error", () => {});
     const delivery = await opened.end.receive(1, forever());
     await delivery.commit([{ type: "reply", message: new Message(Buffer.alloc(8 * 1024 * 1024)) }]);
     expect(active(opened)).toBe(1);
     await expect.poll(() => active(opened)).toBe(0);
     await ended;
-    expect(lazy.rstCode).toBe(8);
+    expect(stalled.rstCode).toBe(8);
     const next = session.request({ ":method": "GET" });
     await (await opened.end.receive(1, forever())).commit();
     expect((await once(next, "response"))[0]).toMatchObject({ ":status": 202 });

@@ -3,9 +3,9 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { signatureCheck, signer } from "../src/webhook/check.ts";
-import { ask, forever, type Listening, listening, sink, source } from "./support.ts";
+import { sendRequest, forever, type Listening, listening, sink, source } from "./support.ts";
 
-function into(publisher: CollectingPublisher, input = {}, middlewares: unknown[] = []): Promise<Listening> {
+function listenInto(publisher: CollectingPublisher, input = {}, middlewares: unknown[] = []): Promise<Listening> {
   return listening(input, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher } })], middlewares });
 }
 
@@ -15,11 +15,11 @@ const hex = (secret: string, text: string): string => createHmac("sha256", secre
 describe("a signed request", () => {
   it("is verified with the GitHub scheme, and gets 401 otherwise", async () => {
     const publisher = new CollectingPublisher();
-    await using server = await into(publisher, { webhook_signature: { scheme: "github", secret: SECRET } });
+    await using server = await listenInto(publisher, { webhook_signature: { scheme: "github", secret: SECRET } });
     // The example of GitHub's documentation.
     const signature = "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17";
     const body = "Hello, World!";
-    const send = (headers: Record<string, string>, text = body) => ask(server.url, { body: text, headers });
+    const send = (headers: Record<string, string>, text = body) => sendRequest(server.url, { body: text, headers });
     expect((await send({ "x-hub-signature-256": signature })).status).toBe(202);
     for (const wrong of [signature.replace("7571", "7572"), "sha256=00", "sha1=abc", ""]) {
       expect((await send({ "x-hub-signature-256": wrong })).status, wrong).toBe(401);
@@ -43,24 +43,24 @@ describe("a signed request", () => {
     const now = 1_700_000_000_000;
     const at = (seconds: number, secret = "new"): string =>
       `t=${seconds},v0=ignored,v1=${"0".repeat(64)},v1=${hex(secret, `${seconds}.{}`)}`;
-    const verdict = (header: string) =>
+    const verify = (header: string) =>
       check(Buffer.from("{}"), (name) => (name === "stripe-signature" ? header : undefined), now);
-    expect(verdict(at(1_700_000_000))).toBeUndefined();
-    expect(verdict(at(1_699_999_800, "old"))).toBeUndefined();
-    expect(verdict(at(1_699_999_600))).toBe("Signature is too old");
-    expect(verdict(at(1_700_000_400))).toBe("Signature is too old");
-    expect(verdict(at(1_700_000_000, "other"))).toBe("Invalid signature");
-    expect(verdict("v1=abc")).toBe("Malformed signature");
+    expect(verify(at(1_700_000_000))).toBeUndefined();
+    expect(verify(at(1_699_999_800, "old"))).toBeUndefined();
+    expect(verify(at(1_699_999_600))).toBe("Signature is too old");
+    expect(verify(at(1_700_000_400))).toBe("Signature is too old");
+    expect(verify(at(1_700_000_000, "other"))).toBe("Invalid signature");
+    expect(verify("v1=abc")).toBe("Malformed signature");
   });
 
   it("honors tolerance_ms and header", () => {
     const check = signatureCheck({ scheme: "stripe", secret: "s", tolerance_ms: 1000, header: "X-Signed" });
     const header = `t=1700000000,v1=${hex("s", "1700000000.{}")}`;
-    const verdict = (name: string, now: number) =>
-      check(Buffer.from("{}"), (asked) => (asked === name ? header : undefined), now);
-    expect(verdict("x-signed", 1_700_000_001_000)).toBeUndefined();
-    expect(verdict("x-signed", 1_700_000_001_001)).toBe("Signature is too old");
-    expect(verdict("stripe-signature", 1_700_000_000_000)).toBe("Missing signature");
+    const verify = (name: string, now: number) =>
+      check(Buffer.from("{}"), (requested) => (requested === name ? header : undefined), now);
+    expect(verify("x-signed", 1_700_000_001_000)).toBeUndefined();
+    expect(verify("x-signed", 1_700_000_001_001)).toBe("Signature is too old");
+    expect(verify("stripe-signature", 1_700_000_000_000)).toBe("Missing signature");
   });
 
   it("is verified with the Standard Webhooks scheme", () => {
@@ -71,18 +71,18 @@ describe("a signed request", () => {
       "webhook-timestamp": "1614265330",
       "webhook-signature": "v1a,none v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=",
     };
-    const verdict = (given: Record<string, string>, body = '{"test": 2432232314}') =>
-      check(Buffer.from(body), (name) => given[name], 1_614_265_330_000);
-    expect(verdict(headers)).toBeUndefined();
-    expect(verdict(headers, "{}")).toBe("Invalid signature");
-    expect(verdict({ ...headers, "webhook-id": "other" })).toBe("Invalid signature");
-    expect(verdict({ ...headers, "webhook-timestamp": "1614265331" })).toBe("Invalid signature");
+    const verify = (values: Record<string, string>, body = '{"test": 2432232314}') =>
+      check(Buffer.from(body), (name) => values[name], 1_614_265_330_000);
+    expect(verify(headers)).toBeUndefined();
+    expect(verify(headers, "{}")).toBe("Invalid signature");
+    expect(verify({ ...headers, "webhook-id": "other" })).toBe("Invalid signature");
+    expect(verify({ ...headers, "webhook-timestamp": "1614265331" })).toBe("Invalid signature");
   });
 
   it.each(["github", "stripe", "standard"] as const)("from a sink is accepted by a source: %s", async (scheme) => {
     const publisher = new CollectingPublisher();
     const webhook_signature = { scheme, secret: ["whsec_c2VjcmV0", "older"] };
-    await using server = await into(publisher, { webhook_signature });
+    await using server = await listenInto(publisher, { webhook_signature });
     await using opened = await sink({
       url: server.url,
       webhook_signature,
@@ -104,8 +104,8 @@ describe("a signed request", () => {
 describe("an Idempotency-Key", () => {
   it("gives a repeated request the same id", async () => {
     const publisher = new CollectingPublisher();
-    await using server = await into(publisher, { idempotency_key_header: "Idempotency-Key" });
-    const send = (headers: Record<string, string>) => ask(server.url, { headers });
+    await using server = await listenInto(publisher, { idempotency_key_header: "Idempotency-Key" });
+    const send = (headers: Record<string, string>) => sendRequest(server.url, { headers });
     await send({ "idempotency-key": "order-17" });
     await send({ "idempotency-key": "order-17" });
     await send({ "idempotency-key": "order-18" });

@@ -51,8 +51,9 @@ await withServer("nats-auth", URL_AUTH, () => {
 
   describe("a list of servers", () => {
     it("is tried until one accepts the connection", async () => {
-      const there = URL_TOKEN.replace("nats://", "");
-      for (let n = 0; n < 4; n++) await authenticate({ url: `nats://127.0.0.1:1,${there},127.0.0.1:2`, token: TOKEN });
+      const reachable = URL_TOKEN.replace("nats://", "");
+      for (let n = 0; n < 4; n++)
+        await authenticate({ url: `nats://127.0.0.1:1,${reachable},127.0.0.1:2`, token: TOKEN });
       await expect(authenticate({ url: "nats://127.0.0.1:1,127.0.0.1:2" })).rejects.toMatchObject({
         code: "MQB_CONNECT_FAILED",
         kind: "connection",
@@ -62,16 +63,16 @@ await withServer("nats-auth", URL_AUTH, () => {
 
   describe.skipIf(!hasBinary)("a credentials file", () => {
     it("is accepted only by a server that knows its account", async () => {
-      const [known, stranger] = [accounts(), accounts()];
+      const [known, unknown] = [accounts(), accounts()];
       await using server = await PrivateServer.start(known.config);
       const file = join(server.dir, "user.creds");
       await writeFile(file, known.creds.replaceAll("\n", "\r\n"));
       await authenticate({ url: server.url, creds_file: file });
-      await writeFile(file, stranger.creds);
+      await writeFile(file, unknown.creds);
       await expect(authenticate({ url: server.url, creds_file: file })).rejects.toMatchObject({
         code: "MQB_AUTH_FAILED",
       });
-      await writeFile(file, "nothing of it");
+      await writeFile(file, "not a credentials file");
       await expect(authenticate({ url: server.url, creds_file: file })).rejects.toMatchObject({
         code: "MQB_INVALID_CONFIG",
       });
@@ -99,14 +100,14 @@ await withServer("nats-auth", URL_AUTH, () => {
       );
       await using endpoints = new Endpoints();
       const config = { url: server.url, username: "u", password: "p", subject: "secret.a", shared: false };
-      for (const how of [{ no_jetstream: true }, { stream: "secret" }, { request_reply: true }]) {
-        const publisher = await endpoints.output({ ...config, ...how });
+      for (const mode of [{ no_jetstream: true }, { stream: "secret" }, { request_reply: true }]) {
+        const publisher = await endpoints.output({ ...config, ...mode });
         const sending = publisher.send(batchOf([new Message("1")]), new AbortController().signal);
         const error = await sending.then(
           (outcomes) => (outcomes?.[0] as { error?: unknown } | undefined)?.error,
           (thrown: unknown) => thrown,
         );
-        expect(error, JSON.stringify(how)).toMatchObject({ code: "MQB_PERMISSION_DENIED", kind: "connection" });
+        expect(error, JSON.stringify(mode)).toMatchObject({ code: "MQB_PERMISSION_DENIED", kind: "connection" });
       }
     });
 

@@ -5,7 +5,7 @@ import { CollectingPublisher, eventually, FaultProxy, fakePlugin, within } from 
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { durableName } from "../src/subjects.ts";
-import { Endpoints, isSilent, take } from "./endpoints.ts";
+import { Endpoints, receivesNothing, receive } from "./endpoints.ts";
 import { RawClient } from "./raw-client.ts";
 import { addressOf, freshName, NATS_URL, urlOf, withServer } from "./servers.ts";
 import { createConsumer } from "./system.ts";
@@ -24,11 +24,11 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       await using others = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, shared: false });
-      const { deliveries } = await take(consumer, 3, undefined, 1);
+      const { deliveries } = await receive(consumer, 3, undefined, 1);
       const other = await others.input(fixture.config);
-      expect(await isSilent(other, 11_500)).toBe(true);
+      expect(await receivesNothing(other, 11_500)).toBe(true);
       for (const delivery of deliveries) await delivery.commit();
-      expect((await take(consumer, 1, ack)).texts).toEqual(["3"]);
+      expect((await receive(consumer, 1, ack)).texts).toEqual(["3"]);
       expect((await fixture.consumer()).num_redelivered).toBe(0);
     });
 
@@ -36,7 +36,7 @@ await withServer("nats", url, () => {
       await using fixture = await TestStream.with(50);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, prefetch_count: 5 });
-      const { texts } = await take(consumer, 50, ack, 100);
+      const { texts } = await receive(consumer, 50, ack, 100);
       expect(texts).toEqual(range(50));
       expect((await fixture.consumer()).config["max_ack_pending"]).toBe(5);
     });
@@ -73,7 +73,7 @@ await withServer("nats", url, () => {
           },
         });
         await using endpoints = new Endpoints();
-        expect((await take(await endpoints.input(fixture.config), 5, ack)).texts).toEqual(range(5));
+        expect((await receive(await endpoints.input(fixture.config), 5, ack)).texts).toEqual(range(5));
       },
     );
 
@@ -91,7 +91,7 @@ await withServer("nats", url, () => {
       await fixture.publish(["bad", "good"]);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
-      const { texts } = await take(consumer, 4, (text) => (text === "bad" ? nack(new Error("always")) : ack()), 1);
+      const { texts } = await receive(consumer, 4, (text) => (text === "bad" ? nack(new Error("always")) : ack()), 1);
       expect(texts.sort()).toEqual(["bad", "bad", "bad", "good"]);
     });
 
@@ -99,11 +99,11 @@ await withServer("nats", url, () => {
       await using fixture = await TestStream.with(3);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
-      const { deliveries } = await take(consumer, 3);
+      const { deliveries } = await receive(consumer, 3);
       await consumer.close();
       await expect(deliveries[0]!.commit()).rejects.toMatchObject({ kind: "connection" });
       const again = await endpoints.input(fixture.config);
-      expect((await take(again, 3, ack)).texts.sort()).toEqual(["0", "1", "2"]);
+      expect((await receive(again, 3, ack)).texts.sort()).toEqual(["0", "1", "2"]);
     });
 
     it("gets its unacked messages back before ack_wait after a disconnect", async () => {
@@ -111,14 +111,14 @@ await withServer("nats", url, () => {
       await using proxy = await FaultProxy.to(addressOf(url));
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, url: urlOf(proxy.address) });
-      const { deliveries } = await take(consumer, 5);
+      const { deliveries } = await receive(consumer, 5);
       proxy.disconnect();
       await eventually(() => consumer.status?.().healthy === false, "the loss to be noticed");
       await expect(deliveries[0]!.commit()).rejects.toMatchObject({ code: "MQB_CONNECTION_LOST", kind: "connection" });
       await consumer.close();
       await eventually(async () => (await fixture.consumer()).num_waiting === 0, "the server to notice it, too");
       const again = await endpoints.input(fixture.config);
-      const { texts } = await take(again, 5, ack);
+      const { texts } = await receive(again, 5, ack);
       expect(texts.sort()).toEqual(range(5));
     });
 
@@ -126,7 +126,7 @@ await withServer("nats", url, () => {
       await using fixture = await TestStream.with(2);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
-      await take(consumer, 2, ack);
+      await receive(consumer, 2, ack);
       const waiting = consumer.receive(10, AbortSignal.timeout(60_000));
       waiting.catch(() => {});
       await fixture.client.api(`CONSUMER.DELETE.${fixture.stream}.${durableName(fixture.stream, fixture.subject)}`);
@@ -134,7 +134,7 @@ await withServer("nats", url, () => {
       expect(consumer.status?.()).toMatchObject({ healthy: false });
       const again = await endpoints.input(fixture.config);
       await fixture.publish(["2"]);
-      expect((await take(again, 3, ack)).texts).toContain("2");
+      expect((await receive(again, 3, ack)).texts).toContain("2");
     });
 
     it("with subscriber_mode resumes after its consumer is deleted", async () => {
@@ -142,13 +142,13 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       const config = { ...fixture.config, subscriber_mode: true };
       const consumer = await endpoints.input(config);
-      await take(consumer, 3, ack, 1);
+      await receive(consumer, 3, ack, 1);
       const { consumer: name } = consumer.status!().details as { consumer: string };
       await consumer.close();
       await fixture.client.api(`CONSUMER.DELETE.${fixture.stream}.${name}`);
       await fixture.publish(["5"]);
       const again = await endpoints.input(config);
-      const { texts } = await take(again, 3, ack);
+      const { texts } = await receive(again, 3, ack);
       expect(texts.sort()).toEqual(["3", "4", "5"]);
     });
 
@@ -161,7 +161,7 @@ await withServer("nats", url, () => {
       await consumer.close();
       await fixture.publish(["3"]);
       const again = await endpoints.input(config);
-      expect((await take(again, 2, ack)).texts).toEqual(["2", "3"]);
+      expect((await receive(again, 2, ack)).texts).toEqual(["2", "3"]);
     });
 
     it("adds source metadata that a publisher cannot forge", async () => {
@@ -175,7 +175,7 @@ await withServer("nats", url, () => {
       );
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, source_metadata: true });
-      const { deliveries } = await take(consumer, 1);
+      const { deliveries } = await receive(consumer, 1);
       expect([...deliveries[0]!.batch.at(0).metadata].sort()).toEqual([
         ["k", "v"],
         ["mqb.src.nats_stream_sequence", "1"],
@@ -191,7 +191,7 @@ await withServer("nats", url, () => {
       await fixture.publish(["good"], [["reply_to", `${fixture.stream}x.reply`]]);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
-      await take(consumer, 3, () => reply(new Message("answer", new Map([["kind", "x"]]))));
+      await receive(consumer, 3, () => reply(new Message("answer", new Map([["kind", "x"]]))));
       await eventually(() => orders.length === 1, "the reply");
       expect(orders[0]!.payload.toString()).toBe("answer");
       expect(orders[0]!.headers!.toString()).toContain("kind: x");
@@ -220,8 +220,8 @@ await withServer("nats", url, () => {
       await route.stop({ graceMs: 60_000 });
       const sent = first.messages.map((message) => message.text());
       // Exactly the unsent messages remain.
-      const { num_pending: waiting, num_ack_pending: given } = await fixture.consumer();
-      expect(waiting + given).toBe(2000 - sent.length);
+      const { num_pending: waiting, num_ack_pending: unacked } = await fixture.consumer();
+      expect(waiting + unacked).toBe(2000 - sent.length);
       const rest = bridge(second).route("r", {
         startup_timeout_ms: 60_000,
         input: { nats: fixture.config },
@@ -264,7 +264,7 @@ await withServer("nats", url, () => {
       ];
       const all = await endpoints.input({ ...config, subscriber_mode: true }, { session: new Map() });
       for (let n = 0; n < 40; n++) client.publish({ subject, payload: `${n}` });
-      expect((await take(all, 40)).texts).toEqual(range(40));
+      expect((await receive(all, 40)).texts).toEqual(range(40));
       const shared: string[] = [];
       await eventually(async () => {
         for (const consumer of [a, b]) {
@@ -285,7 +285,7 @@ await withServer("nats", url, () => {
       await client.flush();
       await eventually(() => consumer.status?.().details?.["dropped"] === 15, "the drops");
       expect(endpoints.context.log.at("warn").join()).toContain("dropped");
-      expect((await take(consumer, 10)).texts).toEqual(range(10));
+      expect((await receive(consumer, 10)).texts).toEqual(range(10));
       expect(consumer.status?.().pending).toBe(0);
     });
   });

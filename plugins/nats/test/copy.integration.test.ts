@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import plugin, { type NatsOptions } from "../src/index.ts";
-import { Endpoints, forever, take } from "./endpoints.ts";
+import { Endpoints, forever, receive } from "./endpoints.ts";
 import { hasBinary, PrivateServer } from "./private-server.ts";
 import { RawClient } from "./raw-client.ts";
 import { NATS_URL, withServer } from "./servers.ts";
@@ -103,7 +103,7 @@ await withServer("nats", NATS_URL, () => {
       const before = (await fixture.consumer("billing")).config;
       const subject = isGiven ? `${fixture.stream}.>` : endpoints.context.route;
       const consumer = await endpoints.input({ ...fixture.config, subject, durable: "billing" });
-      const { texts, deliveries } = await take(consumer, 2, () => undefined);
+      const { texts, deliveries } = await receive(consumer, 2, () => undefined);
       expect(texts).toEqual(["a", "b"]);
       expect(deliveries[0]!.batch.metadata(0).get("mqb.nats.subject")).toBe(fixture.subject);
       expect((await fixture.consumer("billing")).config).toEqual(before);

@@ -37,7 +37,7 @@ export class Endpoints implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const end of this.opened) await end.close();
+    for (const endpoint of this.opened) await endpoint.close();
   }
 }
 
@@ -48,7 +48,7 @@ function parsed(config: NatsOptions): NatsConfig {
 export const forever: AbortSignal = new AbortController().signal;
 
 /** Receives `count` messages. With `decide`, commits each delivery. */
-export async function take(
+export async function receive(
   consumer: Consumer,
   count: number,
   decide?: (text: string) => Disposition | undefined,
@@ -56,10 +56,10 @@ export async function take(
 ): Promise<{ readonly texts: string[]; readonly deliveries: Delivery[] }> {
   const texts: string[] = [];
   const deliveries: Delivery[] = [];
-  const late = AbortSignal.timeout(60_000);
+  const timeout = AbortSignal.timeout(60_000);
   while (texts.length < count) {
-    const delivery = await consumer.receive(max, late);
-    if (late.aborted) throw new Error(`${texts.length} of ${count} messages came: ${texts.join(", ")}`);
+    const delivery = await consumer.receive(max, timeout);
+    if (timeout.aborted) throw new Error(`received ${texts.length} of ${count} messages: ${texts.join(", ")}`);
     deliveries.push(delivery);
     const found = Array.from(delivery.batch, (message) => message.text());
     texts.push(...found);
@@ -69,7 +69,7 @@ export async function take(
 }
 
 /** Whether no message arrives within `ms`. */
-export async function isSilent(consumer: Consumer, ms: number): Promise<boolean> {
+export async function receivesNothing(consumer: Consumer, ms: number): Promise<boolean> {
   const { batch } = await consumer.receive(10, AbortSignal.timeout(ms));
   return batch.length === 0;
 }

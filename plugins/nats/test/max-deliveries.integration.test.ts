@@ -5,7 +5,7 @@ import { CollectingPublisher, eventually, fakePlugin, recordingLogger } from "@m
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { durableName } from "../src/subjects.ts";
-import { Endpoints, take } from "./endpoints.ts";
+import { Endpoints, receive } from "./endpoints.ts";
 import { NATS_URL, withServer } from "./servers.ts";
 import { TestStream } from "./test-stream.ts";
 
@@ -28,11 +28,11 @@ await withServer("nats", NATS_URL, () => {
   describe("max_deliveries", () => {
     it.each([
       ["that always fails", {}, []],
-      ["whose retries are used up", {}, [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }]],
+      ["whose retries are exhausted", {}, [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }]],
       ["of a subscriber", { subscriber_mode: true }, []],
     ])("terminates, logs and counts a message %s, and delivers the next one", async (_, more, middlewares) => {
       await using fixture = await TestStream.with(2);
-      const told = await fixture.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${fixture.stream}.*`);
+      const advisories = await fixture.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${fixture.stream}.*`);
       const { route, sink, log } = failing({ ...fixture.config, ...more, max_deliveries: 2 }, middlewares);
       await route.start();
       expect((await route.done).outcome).toBe("completed");
@@ -45,8 +45,10 @@ await withServer("nats", NATS_URL, () => {
         inFlight: 0,
       });
       expect(JSON.stringify(log.entries)).toMatch(/Dropping [^"]*message 1 of the stream [^"]*not this one/);
-      await eventually(() => told.length > 0, "the advisory of the server");
-      expect(told.map(({ payload }) => JSON.parse(String(payload)))).toMatchObject([{ stream_seq: 1, deliveries: 2 }]);
+      await eventually(() => advisories.length > 0, "the advisory of the server");
+      expect(advisories.map(({ payload }) => JSON.parse(String(payload)))).toMatchObject([
+        { stream_seq: 1, deliveries: 2 },
+      ]);
     });
 
     it.each([
@@ -56,16 +58,16 @@ await withServer("nats", NATS_URL, () => {
       await using fixture = await TestStream.with(1);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, max_deliveries: 1 });
-      await take(consumer, 1, () => disposition);
+      await receive(consumer, 1, () => disposition);
       expect(endpoints.context.accounting.get("dropped")).toBe(0);
-      await take(consumer, 1, () => nack(new Error("no")));
+      await receive(consumer, 1, () => nack(new Error("no")));
       await eventually(async () => (await fixture.consumer()).num_ack_pending === 0, "the end of the message");
     });
 
     it.each([
       ["lost connections", errors.CONNECTION_LOST({ target: "the sink" })],
       ["throttling", errors.THROTTLED({ target: "the sink" })],
-    ])("is not used up by %s of the sink", async (_, outage) => {
+    ])("is not consumed by %s of the sink", async (_, outage) => {
       await using fixture = await TestStream.with(1);
       const sink = new CollectingPublisher();
       const failures = [outage, outage, new Error("once")];
@@ -92,7 +94,7 @@ await withServer("nats", NATS_URL, () => {
       await route.stop({ graceMs: 1 });
       expect(route.status().accounting).toMatchObject({ nacked: 1, dropped: 0 });
       await using endpoints = new Endpoints();
-      expect((await take(await endpoints.input(fixture.config), 1)).texts).toEqual(["0"]);
+      expect((await receive(await endpoints.input(fixture.config), 1)).texts).toEqual(["0"]);
     });
 
     it.each([

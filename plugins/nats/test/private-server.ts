@@ -72,8 +72,11 @@ async function kill(child: ChildProcess): Promise<void> {
 }
 
 /** Port -1 selects a free port. */
-async function run(file: string, wanted: number): Promise<{ readonly port: number; readonly child: ChildProcess }> {
-  const child = spawn(BINARY, ["-c", file, "-a", "127.0.0.1", "-p", `${wanted}`], {
+async function run(
+  file: string,
+  requestedPort: number,
+): Promise<{ readonly port: number; readonly child: ChildProcess }> {
+  const child = spawn(BINARY, ["-c", file, "-a", "127.0.0.1", "-p", `${requestedPort}`], {
     stdio: ["ignore", "ignore", "pipe"],
   });
   let log = "";

@@ -7,7 +7,7 @@ import plugin from "../src/index.ts";
 import { Endpoints, forever } from "./endpoints.ts";
 import { RawClient } from "./raw-client.ts";
 import { addressOf, freshName, NATS_URL, urlOf, withServer } from "./servers.ts";
-import { shownHeaders } from "./vector.ts";
+import { formatHeaders } from "./vector.ts";
 
 const url = NATS_URL;
 const MEBIBYTE = 1024 * 1024;
@@ -202,7 +202,7 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const subject = freshName();
-      const seen = await client.collect(subject);
+      const received = await client.collect(subject);
       const publisher = await endpoints.output({ url, subject, no_jetstream: true });
       const bad = new Map([
         ["v", "a\r\nX-Admin: 1"],
@@ -212,8 +212,8 @@ await withServer("nats", url, () => {
         ["__proto__", "p"],
       ]);
       for (let n = 0; n < 2; n++) await publisher.send(batchOf([new Message("m", bad)]), forever);
-      await eventually(() => seen.length === 2, "the messages");
-      const { pairs } = shownHeaders(seen[0]!.headers) as { pairs: [string, string][] };
+      await eventually(() => received.length === 2, "the messages");
+      const { pairs } = formatHeaders(received[0]!.headers) as { pairs: [string, string][] };
       expect(pairs.map(([name]) => name)).toEqual(["__proto__", "mq_bridge.message_id", "ok"]);
       expect(endpoints.context.log.at("warn")).toHaveLength(3);
       expect(publisher.status?.().details).toMatchObject({ unconvertedHeaders: 6 });
@@ -230,12 +230,12 @@ await withServer("nats", url, () => {
       });
       await client.flush();
       const publisher = await endpoints.output({ url, subject, request_reply: true });
-      const asked = Array.from({ length: 100 }, (_, n) => new Message(`${n}`));
-      const answers = await Promise.all(asked.map((message) => publisher.send(batchOf([message]), forever)));
-      for (const [n, [outcome]] of (answers as Outcome[][]).entries()) {
+      const requests = Array.from({ length: 100 }, (_, n) => new Message(`${n}`));
+      const responses = await Promise.all(requests.map((message) => publisher.send(batchOf([message]), forever)));
+      for (const [n, [outcome]] of (responses as Outcome[][]).entries()) {
         if (outcome?.type !== "replied") throw new Error(`${n} was not answered`);
         expect(outcome.message.text()).toBe(`re ${n}`);
-        expect(outcome.message.id).toBe(asked[n]!.id);
+        expect(outcome.message.id).toBe(requests[n]!.id);
         expect(outcome.message.metadata.get("kind")).toBe("answer");
       }
     });
@@ -244,9 +244,9 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const subject = freshName();
-      const patient = await endpoints.output({ url, subject, request_reply: true });
+      const defaultTimeout = await endpoints.output({ url, subject, request_reply: true });
       const publisher = await endpoints.output({ url, subject, request_reply: true, request_timeout_ms: 50 });
-      const unanswered = await patient.send(batchOf([new Message("1")]), forever);
+      const unanswered = await defaultTimeout.send(batchOf([new Message("1")]), forever);
       expect(failure(unanswered![0])).toMatchObject({ code: "MQB_NATS_NO_RESPONDER", kind: "retryable" });
       await client.collect(subject);
       const late = await publisher.send(batchOf([new Message("1")]), forever);
@@ -272,21 +272,21 @@ await withServer("nats", url, () => {
     it("replies to each of 100 requests", async () => {
       const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
       const subject = freshName();
-      const answering = bridge.route(
+      const responder = bridge.route(
         "answering",
         { input: { nats: { url, stream: "any", subject, no_jetstream: true } }, output: { response: {} } },
         { handler: (message) => message.with({ payload: Buffer.from(`re ${message.text()}`) }) },
       );
-      await answering.start();
+      await responder.start();
       await using endpoints = new Endpoints();
       const publisher = await endpoints.output({ url, subject, request_reply: true });
-      const asked = Array.from({ length: 100 }, (_, n) => new Message(`${n}`, new Map([["n", `${n}`]])));
-      const outcomes = await within(publisher.send(batchOf(asked), forever), "the answers");
+      const requests = Array.from({ length: 100 }, (_, n) => new Message(`${n}`, new Map([["n", `${n}`]])));
+      const outcomes = await within(publisher.send(batchOf(requests), forever), "the answers");
       for (const [n, outcome] of outcomes!.entries()) {
         if (outcome.type !== "replied") throw new Error(`${n}: ${outcome.type}`);
         expect([outcome.message.text(), outcome.message.metadata.get("n")]).toEqual([`re ${n}`, `${n}`]);
       }
-      await answering.stop();
+      await responder.stop();
     });
   });
 });

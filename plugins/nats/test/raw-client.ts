@@ -96,8 +96,8 @@ export class RawClient implements AsyncDisposable {
   /** Calls the JetStream API. An error response is returned, not thrown. */
   async api(call: string, body?: unknown): Promise<Record<string, unknown>> {
     const payload = body === undefined ? "" : JSON.stringify(body);
-    const answer = await this.request({ subject: `$JS.API.${call}`, payload });
-    return JSON.parse(answer.payload.toString()) as Record<string, unknown>;
+    const response = await this.request({ subject: `$JS.API.${call}`, payload });
+    return JSON.parse(response.payload.toString()) as Record<string, unknown>;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

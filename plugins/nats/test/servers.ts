@@ -32,7 +32,7 @@ export async function withServer(service: string, url: string, tests: () => void
   const { connect } = await import("nats");
   const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/).includes(service);
   const { host, port } = addressOf(url);
-  const isThere = await connect({
+  const isReachable = await connect({
     servers: `${host}:${port}`,
     timeout: 2000,
     maxReconnectAttempts: -1,
@@ -44,6 +44,6 @@ export async function withServer(service: string, url: string, tests: () => void
     },
     (error: { code?: string }) => error.code === "AUTHORIZATION_VIOLATION" || error.code === "TLS",
   );
-  if (isThere || required) tests();
+  if (isReachable || required) tests();
   else describe.skip(`needs the server ${service}: scripts/services up ${service}`, tests);
 }

@@ -64,14 +64,14 @@ export async function removeStream(url: string, stream: string): Promise<void> {
 }
 
 /** Sends a request and waits for the reply, at the core NATS reply subject (`native`) or the `reply_to` header. */
-export function request(url: string, subject: string, message: Message, how: "native" | "header"): Promise<Message> {
+export function request(url: string, subject: string, message: Message, mode: "native" | "header"): Promise<Message> {
   return withClient(url, async (client) => {
     const inbox = `_INBOX.test.${Math.random().toString(36).slice(2)}`;
     const replies = client.subscribe(inbox, { max: 1, timeout: 60_000 });
     const lines = headers();
     for (const [name, value] of message.metadata) lines.set(name, value);
-    if (how === "header") lines.set("reply_to", inbox);
-    client.publish(subject, message.payload, { headers: lines, ...(how === "native" ? { reply: inbox } : {}) });
+    if (mode === "header") lines.set("reply_to", inbox);
+    client.publish(subject, message.payload, { headers: lines, ...(mode === "native" ? { reply: inbox } : {}) });
     for await (const reply of replies) return new Message(reply.data);
     throw new Error("the subscription has ended without a reply");
   });

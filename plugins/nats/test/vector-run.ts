@@ -16,9 +16,9 @@ import {
   type Operation,
   readText,
   readVector,
-  shownHeaders,
-  shownMessage,
-  shownPayload,
+  formatHeaders,
+  formatMessage,
+  formatPayload,
   type Vector,
 } from "./vector.ts";
 
@@ -29,7 +29,7 @@ export interface VectorServers {
   readonly url: string;
   readonly monitor: string;
   /** `host:port` of a server that rejects the vector's password. */
-  readonly guarded: string;
+  readonly authServer: string;
   /** The name in `scripts/services` of a server that may be restarted. */
   readonly service?: string;
 }
@@ -37,7 +37,7 @@ export interface VectorServers {
 export interface VectorResult {
   readonly exitCode: number;
   /** Results by their names in `expected.json`, with variable values masked. */
-  readonly seen: Readonly<Record<string, unknown>>;
+  readonly observed: Readonly<Record<string, unknown>>;
   readonly files: Readonly<Record<string, string>>;
 }
 
@@ -60,7 +60,7 @@ class VectorRun {
   private readonly servers: VectorServers;
   private readonly dir: string;
   private client: RawClient;
-  private readonly seen: Record<string, unknown> = {};
+  private readonly observed: Record<string, unknown> = {};
   private collected: readonly RawMessage[] = [];
   private requests: readonly RawMessage[] = [];
   private routes: Route[] = [];
@@ -88,7 +88,7 @@ class VectorRun {
       const text = await readFile(join(this.dir, output), "utf8").catch(() => undefined);
       if (text !== undefined) files[output] = text;
     }
-    return { exitCode: this.exitCode, seen: JSON.parse(masked(JSON.stringify(this.seen))), files };
+    return { exitCode: this.exitCode, observed: JSON.parse(masked(JSON.stringify(this.observed))), files };
   }
 
   async clear(): Promise<void> {
@@ -104,7 +104,7 @@ class VectorRun {
   private async start(): Promise<void> {
     const address = this.servers.url.replace("nats://", "");
     const text = readText(this.name, "config.yaml")!.replaceAll("@NATS@", address);
-    const config = parse(text.replaceAll("127.0.0.1:24224", this.servers.guarded)) as Record<string, never>;
+    const config = parse(text.replaceAll("127.0.0.1:24224", this.servers.authServer)) as Record<string, never>;
     const bridge = createBridge({ registry, baseDir: this.dir });
     for (const route of this.vector.routes) {
       try {
@@ -130,7 +130,7 @@ class VectorRun {
 
   private async do(operation: Operation): Promise<void> {
     const result = await this.outcome(operation);
-    if (operation.as !== undefined) this.seen[operation.as] = result;
+    if (operation.as !== undefined) this.observed[operation.as] = result;
   }
 
   private async outcome(operation: Operation): Promise<unknown> {
@@ -143,7 +143,7 @@ class VectorRun {
       case "wait_exit":
         return this.ended();
       case "sleep":
-        return this.reached();
+        return this.waitForReplies();
       case "wait_lines":
         return this.lines(operation.file!, n);
       case "service":
@@ -161,13 +161,13 @@ class VectorRun {
         return undefined;
       case "nats.collected":
         await eventually(() => this.collected.length >= n, `${n} messages`);
-        return this.collected.map(shownMessage);
+        return this.collected.map(formatMessage);
       case "nats.respond":
         // Never responds: the vector records a timeout.
         this.requests = await this.client.collect(subject);
         return undefined;
       case "nats.requests_seen":
-        return this.requests.map(shownMessage);
+        return this.requests.map(formatMessage);
       case "nats.request":
         return this.request(operation);
       case "nats.streams":
@@ -186,23 +186,23 @@ class VectorRun {
   }
 
   /** Replaces a recorded sleep by waiting for the expected replies. */
-  private async reached(): Promise<void> {
+  private async waitForReplies(): Promise<void> {
     const { before, after } = this.vector;
     if (!before.some(({ op }) => op === "nats.collect")) return;
-    const wanted = after.find(({ op }) => op === "nats.collected")?.n ?? 0;
-    await eventually(() => this.collected.length >= wanted, `${wanted} messages`);
+    const count = after.find(({ op }) => op === "nats.collected")?.n ?? 0;
+    await eventually(() => this.collected.length >= count, `${count} messages`);
   }
 
   private async publish({ subject = "", payload, headers, reply }: Operation): Promise<void> {
-    const given = { subject, payload: bytesOf(payload), ...(headers && { headers }) };
-    this.client.publish(reply === undefined ? given : { ...given, reply });
+    const message = { subject, payload: bytesOf(payload), ...(headers && { headers }) };
+    this.client.publish(reply === undefined ? message : { ...message, reply });
     await this.client.flush();
   }
 
   private async request({ subject = "", payload, headers }: Operation): Promise<unknown> {
-    const answer = await this.client.request({ subject, payload: bytesOf(payload), ...(headers && { headers }) });
-    const { subject: _, ...shown } = shownMessage(answer) as { subject: string };
-    return shown;
+    const response = await this.client.request({ subject, payload: bytesOf(payload), ...(headers && { headers }) });
+    const { subject: _, ...formatted } = formatMessage(response) as { subject: string };
+    return formatted;
   }
 
   private async lines(file: string, count: number): Promise<unknown> {
@@ -231,8 +231,8 @@ class VectorRun {
         message: { subject: string; hdrs?: string; data?: string };
       };
       const headers = message.hdrs === undefined ? undefined : Buffer.from(message.hdrs, "base64");
-      const payload = shownPayload(Buffer.from(message.data ?? "", "base64"));
-      found.push({ seq, subject: message.subject, headers: shownHeaders(headers), payload });
+      const payload = formatPayload(Buffer.from(message.data ?? "", "base64"));
+      found.push({ seq, subject: message.subject, headers: formatHeaders(headers), payload });
     }
     return found;
   }
@@ -243,11 +243,11 @@ class VectorRun {
     };
     return consumers.map(({ name, config, delivered, ack_floor, ...rest }) => {
       const { num_ack_pending, num_redelivered, num_waiting, num_pending, push_bound = null } = rest;
-      const shown = (config as { durable_name?: string }).durable_name === undefined ? "<EPHEMERAL>" : name;
+      const formatted = (config as { durable_name?: string }).durable_name === undefined ? "<EPHEMERAL>" : name;
       const counts = { num_ack_pending, num_redelivered, num_waiting, num_pending, push_bound };
       return {
-        name: shown,
-        config: { ...(config as object), ...(shown === name ? {} : { name: undefined }) },
+        name: formatted,
+        config: { ...(config as object), ...(formatted === name ? {} : { name: undefined }) },
         delivered,
         ack_floor,
         ...counts,
@@ -257,8 +257,8 @@ class VectorRun {
 
   /** The subscriptions to the vector's subjects. */
   private async subscriptions(): Promise<unknown> {
-    const answer = await fetch(`${this.servers.monitor}/connz?subs=detail`);
-    const { connections } = (await answer.json()) as {
+    const response = await fetch(`${this.servers.monitor}/connz?subs=detail`);
+    const { connections } = (await response.json()) as {
       connections: { subscriptions_list_detail?: { subject: string; qgroup?: string }[] }[];
     };
     return connections.flatMap(({ subscriptions_list_detail: subs = [] }) => {

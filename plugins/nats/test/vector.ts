@@ -57,24 +57,24 @@ export function bytesOf(value: Value | undefined): Buffer {
 }
 
 /** Formats headers like the recordings: sorted by name, with the leading space of each value. */
-export function shownHeaders(block: Buffer | undefined): unknown {
+export function formatHeaders(block: Buffer | undefined): unknown {
   if (!block) return null;
   const [line, ...lines] = block.toString("utf8").split("\r\n");
-  const pairs = lines.flatMap((one) => {
-    const colon = one.indexOf(":");
+  const pairs = lines.flatMap((header) => {
+    const colon = header.indexOf(":");
     // mq-bridge does not write the `mqb.dlq.*` details.
-    return colon < 0 || one.startsWith("mqb.dlq.") ? [] : [[one.slice(0, colon), one.slice(colon + 1)]];
+    return colon < 0 || header.startsWith("mqb.dlq.") ? [] : [[header.slice(0, colon), header.slice(colon + 1)]];
   });
   return { line, pairs: pairs.sort(([a = ""], [b = ""]) => (a < b ? -1 : a > b ? 1 : 0)) };
 }
 
-export function shownPayload(payload: Buffer): unknown {
+export function formatPayload(payload: Buffer): unknown {
   if (payload.length <= 4096) return { b64: payload.toString("base64") };
   return { len: payload.length, sha256: createHash("sha256").update(payload).digest("hex") };
 }
 
-export function shownMessage({ subject, reply, headers, payload }: RawMessage): unknown {
-  return { subject, reply: reply !== undefined, headers: shownHeaders(headers), payload: shownPayload(payload) };
+export function formatMessage({ subject, reply, headers, payload }: RawMessage): unknown {
+  return { subject, reply: reply !== undefined, headers: formatHeaders(headers), payload: formatPayload(payload) };
 }
 
 const TODAY_V7 = /\b01[0-9a-f]{6}-?[0-9a-f]{4}-?7[0-9a-f]{3}-?[89ab][0-9a-f]{3}-?[0-9a-f]{12}\b/g;

@@ -5,39 +5,39 @@ import { readText, readVector, sortedLines } from "./vector.ts";
 import { runVector, type VectorServers } from "./vector-run.ts";
 
 /** Deliberate differences from mq-bridge; see docs/compatibility.md. */
-const DIFFERENCES: Readonly<Record<string, (seen: Record<string, unknown>) => void>> = {
+const DIFFERENCES: Readonly<Record<string, (observed: Record<string, unknown>) => void>> = {
   // The consumer must survive a reconnect, which can exceed the server's default of five seconds.
   "433-nats-in-subscriber-mode": ignoreIdleTime,
   // mqb sends a reply's metadata as headers; mq-bridge drops it.
   "435-nats-in-core-reply": ignoreReplyHeaders,
   "537-nats-in-core-static-reply": ignoreReplyHeaders,
-  "533-nats-in-jetstream-reply-to": (seen) => ignoreHeaders(seen["replies"]),
+  "533-nats-in-jetstream-reply-to": (observed) => ignoreHeaders(observed["replies"]),
 };
 
 /** Recorded details of mq-bridge's client library and timing. */
 const IGNORED = ["wire_nats", "notes", "seconds_until_second_message"];
 
-const guarded = serverUrl("nats-auth", "nats://127.0.0.1:24242").replace("nats://", "");
+const authServer = serverUrl("nats-auth", "nats://127.0.0.1:24242").replace("nats://", "");
 const names = readdirSync(new URL("./vectors/", import.meta.url)).sort();
 
 await withServer("nats", NATS_URL, () => {
   describe("recorded mq-bridge runs", () => {
     it.each(names)("%s", async (name) => {
       const vector = readVector(name);
-      const { exitCode, seen, files } = await runVector(name, serversFor(vector.during));
+      const { exitCode, observed, files } = await runVector(name, serversFor(vector.during));
       expect(exitCode, "the exit code").toBe(vector.observed.exit_code);
       const expected = JSON.parse(readText(name, "expected.json") ?? "{}") as Record<string, unknown>;
       for (const member of IGNORED) delete expected[member];
-      for (const member of IGNORED) delete (seen as Record<string, unknown>)[member];
-      for (const side of [seen as Record<string, unknown>, expected]) {
+      for (const member of IGNORED) delete (observed as Record<string, unknown>)[member];
+      for (const side of [observed as Record<string, unknown>, expected]) {
         DIFFERENCES[name]?.(side);
-        for (const [member, value] of Object.entries(side)) side[member] = settled(member, value, name);
+        for (const [member, value] of Object.entries(side)) side[member] = withoutTiming(member, value, name);
       }
-      expect(seen).toEqual(expected);
-      for (const [file, { compare, expected: wanted, varies }] of Object.entries(vector.outputs)) {
+      expect(observed).toEqual(expected);
+      for (const [file, { compare, expected: expectedFile, varies }] of Object.entries(vector.outputs)) {
         if (compare === "absent") expect(files[file]).toBeUndefined();
         else {
-          const [found, recorded] = [files[file] ?? "", readText(name, wanted!)!].map(sortedLines);
+          const [found, recorded] = [files[file] ?? "", readText(name, expectedFile!)!].map(sortedLines);
           expect(varies === "order" ? found!.toSorted() : found).toEqual(
             varies === "order" ? recorded!.toSorted() : recorded,
           );
@@ -51,31 +51,31 @@ await withServer("nats", NATS_URL, () => {
 function serversFor(operations: readonly { readonly op: string }[]): VectorServers {
   const isRestarted = operations.some(({ op }) => op === "service");
   return isRestarted
-    ? { url: SPARE_URL, monitor: SPARE_MONITOR_URL, guarded, service: "nats-spare" }
-    : { url: NATS_URL, monitor: MONITOR_URL, guarded };
+    ? { url: SPARE_URL, monitor: SPARE_MONITOR_URL, authServer, service: "nats-spare" }
+    : { url: NATS_URL, monitor: MONITOR_URL, authServer };
 }
 
 /** Removes values that depend on timing. */
-function settled(member: string, value: unknown, name: string): unknown {
+function withoutTiming(member: string, value: unknown, name: string): unknown {
   if (member === "connections") return (value as { subs: unknown }[]).map(({ subs }) => ({ subs }));
   if (!member.startsWith("consumers")) return value;
   return (value as Record<string, never>[]).map(({ num_waiting: _, ...consumer }) => {
     // The number of deliveries varies.
     if (name.startsWith("446"))
-      for (const place of ["delivered", "ack_floor"]) delete (consumer[place] as never)["consumer_seq"];
+      for (const field of ["delivered", "ack_floor"]) delete (consumer[field] as never)["consumer_seq"];
     return consumer;
   });
 }
 
-function ignoreIdleTime(seen: Record<string, unknown>): void {
-  for (const [member, value] of Object.entries(seen)) {
+function ignoreIdleTime(observed: Record<string, unknown>): void {
+  for (const [member, value] of Object.entries(observed)) {
     if (!member.startsWith("consumers")) continue;
     for (const { config } of value as { config: { inactive_threshold?: unknown } }[]) delete config.inactive_threshold;
   }
 }
 
-function ignoreReplyHeaders(seen: Record<string, unknown>): void {
-  for (const reply of Object.values(seen)) delete (reply as { headers?: unknown }).headers;
+function ignoreReplyHeaders(observed: Record<string, unknown>): void {
+  for (const reply of Object.values(observed)) delete (reply as { headers?: unknown }).headers;
 }
 
 function ignoreHeaders(messages: unknown): void {

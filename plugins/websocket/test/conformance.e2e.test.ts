@@ -10,7 +10,7 @@ import { TestPeer } from "./support.ts";
 const { ca, server } = testCertificates();
 const identity = { cert_file: server.cert, key_file: server.key };
 /** A frame carries only a payload. */
-const holds = { metadata: false, ids: false };
+const preserves = { metadata: false, ids: false };
 
 for (const scheme of ["ws", "wss"]) {
   const secure = scheme === "wss";
@@ -19,7 +19,7 @@ for (const scheme of ["ws", "wss"]) {
   const listener = secure ? { tls: { ...identity, required: true } } : {};
   const variant = secure && !process.env["MQB_TEST_NIGHTLY"] ? { subset: "smoke" as const } : {};
   afterAll(() => relay.stop());
-  let places = 0;
+  let pathCount = 0;
   const environmentFaults = [403, 404].map((status) => ({
     name: `the server responds with ${status}`,
     inject: ({ output }: TestTarget) => relay.deny(new URL((output as { url: string }).url).pathname, status),
@@ -35,20 +35,20 @@ for (const scheme of ["ws", "wss"]) {
         config: { input: { url: "127.0.0.1:9" }, output: { url: "ws://127.0.0.1:9" } },
         fixture: {
           environmentFaults,
-          preserves: holds,
+          preserves,
           async fresh() {
             const port = await freePort();
-            const path = `/relayed/${places++}`;
+            const path = `/relayed/${pathCount++}`;
             const feeder = relay.forward(path, port);
             return {
               input: { url: `127.0.0.1:${port}`, path, ...listener },
               output: { url: `${scheme}://localhost:${relay.address.port}${path}`, ...client },
-              request: (message) => ask(`${scheme}://localhost:${port}${path}`, message),
+              request: (message) => sendRequest(`${scheme}://localhost:${port}${path}`, message),
               cleanup: () => feeder.stop(),
             };
           },
-          listenAddress: (place) => {
-            const [host = "", port] = (place.input as { url: string }).url.split(":");
+          listenAddress: (target) => {
+            const [host = "", port] = (target.input as { url: string }).url.split(":");
             return { host, port: Number(port) };
           },
         },
@@ -66,10 +66,10 @@ for (const scheme of ["ws", "wss"]) {
         config: { output: { url: "ws://127.0.0.1:9" } },
         fixture: {
           environmentFaults,
-          preserves: holds,
+          preserves,
           server: relay.address,
           async fresh() {
-            const path = `/kept/${places++}`;
+            const path = `/kept/${pathCount++}`;
             const at = (port: number) => ({ url: `${scheme}://localhost:${port}${path}`, ...client });
             return {
               output: at(relay.address.port),
@@ -84,12 +84,12 @@ for (const scheme of ["ws", "wss"]) {
 }
 
 /** Sends one message and waits for the reply. */
-async function ask(url: string, message: Message): Promise<Message> {
+async function sendRequest(url: string, message: Message): Promise<Message> {
   const peer = await TestPeer.connect(url, { ca: await readFile(ca) });
   try {
-    const answered = once(peer.socket, "message");
+    const replied = once(peer.socket, "message");
     peer.socket.send(message.payload);
-    const [data] = (await within(answered, "an answer")) as [Buffer];
+    const [data] = (await within(replied, "a reply")) as [Buffer];
     return new Message(data);
   } finally {
     peer.socket.terminate();

@@ -17,8 +17,8 @@ async function failure(config: WebSocketConfig): Promise<unknown> {
 }
 
 /** An HTTP server with a custom handler. */
-async function answering(answer: RequestListener): Promise<{ url: string; stop: () => Promise<void> }> {
-  const server = createServer(answer);
+async function httpServer(handler: RequestListener): Promise<{ url: string; stop: () => Promise<void> }> {
+  const server = createServer(handler);
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as { port: number };
@@ -29,7 +29,7 @@ async function answering(answer: RequestListener): Promise<{ url: string; stop: 
 }
 
 describe("an output that cannot connect", () => {
-  const answers: readonly [status: number, code: string, kind: string][] = [
+  const statuses: readonly [status: number, code: string, kind: string][] = [
     [401, "MQB_AUTH_FAILED", "connection"],
     [403, "MQB_AUTH_FAILED", "connection"],
     [302, "MQB_INVALID_URL", "config"],
@@ -38,8 +38,8 @@ describe("an output that cannot connect", () => {
     [503, "MQB_CONNECT_FAILED", "connection"],
   ];
 
-  it.each(answers)("classifies HTTP %i without revealing the password", async (status, code, kind) => {
-    const { url, stop } = await answering((_, response) => {
+  it.each(statuses)("classifies HTTP %i without revealing the password", async (status, code, kind) => {
+    const { url, stop } = await httpServer((_, response) => {
       response.writeHead(status, { location: "ws://elsewhere/" }).end();
     });
     const error = await failure({ url });
@@ -49,7 +49,7 @@ describe("an output that cannot connect", () => {
   });
 
   it("redacts the credentials and query of a redirect location", async () => {
-    const { url, stop } = await answering((_, response) => {
+    const { url, stop } = await httpServer((_, response) => {
       response.writeHead(302, { location: "wss://me:hunter2@elsewhere/feed?token=hunter2#hunter2" }).end();
     });
     const error = (await failure({ url })) as Error;

@@ -126,7 +126,7 @@ it("disconnects a client that sends nothing within header_read_timeout_ms", asyn
 });
 
 async function get(url: string): Promise<object> {
-  const [response] = await within(once(request(url).end(), "response"), `an answer of ${url}`);
+  const [response] = await within(once(request(url).end(), "response"), `a response from ${url}`);
   response.resume();
   return response;
 }

@@ -50,11 +50,11 @@ describe("a client that sends too much", () => {
     const client = await TestPeer.connect(url);
     client.socket.pause();
     // Well above what the kernel buffers for a socket (4 MiB by default on Linux).
-    const answer = { type: "reply", message: new Message(Buffer.alloc(24 * 1024 * 1024)) } as const;
+    const largeReply = { type: "reply", message: new Message(Buffer.alloc(24 * 1024 * 1024)) } as const;
     client.socket.send("first");
     const { batch, commit } = await consumer.receive(1, never());
     expect(batch.length).toBe(1);
-    await commit([answer]);
+    await commit([largeReply]);
     client.socket.send("second");
     const waiting = consumer.receive(1, never());
     expect(await isPending(waiting, 200)).toBe(true);

@@ -64,12 +64,12 @@ describe("a received message", () => {
 describe("the type of a frame", () => {
   const payloads: readonly [name: string, payload: Uint8Array | string, type: string | undefined, binary: boolean][] = [
     ["text that is UTF-8", "é", undefined, false],
-    ["bytes that are none", Buffer.from([0xff]), undefined, true],
-    ["text as binary, when the metadata says so", "x", "binary", true],
-    ["text, when the metadata says so", "x", "text", false],
+    ["invalid UTF-8", Buffer.from([0xff]), undefined, true],
+    ["text as binary, as the metadata requests", "x", "binary", true],
+    ["text, as the metadata requests", "x", "text", false],
     ["binary for invalid UTF-8, despite the metadata", Buffer.from([0xff]), "text", true],
-    ["text, when the metadata says something else", "x", "ping", false],
-    ["an empty text", "", undefined, false],
+    ["text, for an unknown type in the metadata", "x", "ping", false],
+    ["an empty payload", "", undefined, false],
   ];
 
   it.each(payloads)("of an output: %s", async (_, payload, type, binary) => {

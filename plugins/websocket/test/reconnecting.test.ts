@@ -5,10 +5,10 @@ import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { TestPeer, TestServer } from "./support.ts";
 
-const SOON = { reconnect_interval_ms: 10 };
+const FAST_RECONNECT = { reconnect_interval_ms: 10 };
 
 /** A sink that keeps its messages across reconnects. */
-function keeping() {
+function bridgeWithSink() {
   const accepted: string[] = [];
   let current = new CollectingPublisher();
   const failures: unknown[] = [];
@@ -25,27 +25,27 @@ function keeping() {
   return { bridge: createBridge({ registry }), accepted, failures };
 }
 
-const cut = (): MqbError => new MqbError("TEST_CUT", "connection", "the sink is out of reach");
+const connectionError = (): MqbError => new MqbError("TEST_CUT", "connection", "the sink is unreachable");
 
 describe("a route from WebSocket clients", () => {
   it("loses nothing when its sink disconnects repeatedly", async () => {
-    const { bridge, accepted, failures } = keeping();
+    const { bridge, accepted, failures } = bridgeWithSink();
     const url = `127.0.0.1:${await freePort()}`;
     const input = { websocket: { url } };
-    const route = bridge.route("r", { input, output: { sink: {} }, batch_size: 3, concurrency: 2, ...SOON });
+    const route = bridge.route("r", { input, output: { sink: {} }, batch_size: 3, concurrency: 2, ...FAST_RECONNECT });
     await route.start();
-    const wanted: string[] = [];
+    const expected: string[] = [];
     const client = await TestPeer.connect(`ws://${url}`);
     for (let round = 0; round < 5; round++) {
-      failures.push(cut());
+      failures.push(connectionError());
       const texts = Array.from({ length: 20 }, (_, n) => `${round}.${n}`);
       for (const text of texts) client.socket.send(text);
-      wanted.push(...texts);
-      await eventually(() => new Set(accepted).size === wanted.length, "the messages");
+      expected.push(...texts);
+      await eventually(() => new Set(accepted).size === expected.length, "the messages");
     }
     expect(client.socket.readyState, "clients stay connected").toBe(client.socket.OPEN);
-    await eventually(() => new Set(accepted).size === wanted.length, "every message");
-    expect([...new Set(accepted)].sort()).toEqual([...wanted].sort());
+    await eventually(() => new Set(accepted).size === expected.length, "every message");
+    expect([...new Set(accepted)].sort()).toEqual([...expected].sort());
     expect(route.status().accounting.dropped).toBe(0);
     await route.stop();
   });
@@ -57,7 +57,7 @@ describe("a route to a WebSocket server", () => {
     const url = `127.0.0.1:${await freePort()}`;
     const bridge = createBridge({ registry: createRegistry([plugin]) });
     const output = { websocket: { url: hub.url } };
-    const route = bridge.route("r", { input: { websocket: { url } }, output, ...SOON });
+    const route = bridge.route("r", { input: { websocket: { url } }, output, ...FAST_RECONNECT });
     await route.start();
     let server = await hub.first();
     for (let round = 0; round < 5; round++) {

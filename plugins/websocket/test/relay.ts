@@ -6,8 +6,8 @@ import type { Duplex } from "node:stream";
 import { type Address, testCertificates } from "@mqb/testkit";
 import { WebSocket, WebSocketServer } from "ws";
 
-const TRY_AGAIN_MS = 5;
-const AHEAD_BYTES = 256 * 1024;
+const RECONNECT_MS = 5;
+const MAX_BUFFERED_BYTES = 256 * 1024;
 
 /** A received frame. */
 export interface Frame {
@@ -28,9 +28,9 @@ export class Feeder {
     this.url = url;
   }
 
-  give(frame: Frame): void {
+  enqueue(frame: Frame): void {
     this.frames.push(frame);
-    this.work();
+    this.flush();
   }
 
   stop(): void {
@@ -39,16 +39,16 @@ export class Feeder {
     this.socket?.terminate();
   }
 
-  private work(): void {
+  private flush(): void {
     if (this.stopped || this.timer) return;
     this.socket ??= this.connect();
     const { socket, stream } = this;
     if (socket.readyState !== WebSocket.OPEN || !stream) return;
     // Sends bursts in one write, also over TLS, and keeps the frames that the input does not read.
     stream.cork();
-    for (let frame = this.frames[0]; frame && socket.bufferedAmount < AHEAD_BYTES; frame = this.frames[0]) {
+    for (let frame = this.frames[0]; frame && socket.bufferedAmount < MAX_BUFFERED_BYTES; frame = this.frames[0]) {
       this.frames.shift();
-      socket.send(frame.data, { binary: frame.binary }, () => setImmediate(() => this.work()));
+      socket.send(frame.data, { binary: frame.binary }, () => setImmediate(() => this.flush()));
     }
     stream.uncork();
   }
@@ -59,7 +59,7 @@ export class Feeder {
     socket.on("upgrade", (response) => {
       this.stream = response.socket;
     });
-    socket.on("open", () => this.work());
+    socket.on("open", () => this.flush());
     socket.on("close", () => {
       this.socket = undefined;
       this.stream = undefined;
@@ -67,8 +67,8 @@ export class Feeder {
       // The input is not listening yet, or is reconnecting.
       this.timer = setTimeout(() => {
         this.timer = undefined;
-        this.work();
-      }, TRY_AGAIN_MS);
+        this.flush();
+      }, RECONNECT_MS);
       this.timer.unref();
     });
     return socket;
@@ -98,7 +98,7 @@ export class Relay {
     this.sockets.on("connection", (socket, { url = "" }) => {
       this.paths.set(socket, url);
       socket.on("error", () => {});
-      socket.on("message", (data: Buffer, binary) => this.take(url, { data, binary }));
+      socket.on("message", (data: Buffer, binary) => this.store(url, { data, binary }));
     });
   }
 
@@ -115,7 +115,7 @@ export class Relay {
   forward(path: string, port: number): Feeder {
     const feeder = new Feeder(`${this.scheme}://127.0.0.1:${port}${path}`);
     this.feeders.set(path, feeder);
-    for (const frame of this.at(path)) feeder.give(frame);
+    for (const frame of this.at(path)) feeder.enqueue(frame);
     return feeder;
   }
 
@@ -140,10 +140,10 @@ export class Relay {
     await new Promise((resolve) => this.server.close(resolve));
   }
 
-  private take(path: string, frame: Frame): void {
+  private store(path: string, frame: Frame): void {
     const frames = this.frames.get(path) ?? [];
     this.frames.set(path, frames);
     frames.push(frame);
-    this.feeders.get(path)?.give(frame);
+    this.feeders.get(path)?.enqueue(frame);
   }
 }

@@ -8,7 +8,7 @@ import { TestPeer } from "./support.ts";
 const PROGRAM = fileURLToPath(new URL("serving-routes.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
 
-async function held(port: number, ...written: readonly string[]): Promise<Socket> {
+async function openSocket(port: number, ...written: readonly string[]): Promise<Socket> {
   const socket = connect(port, "127.0.0.1");
   socket.on("error", () => {});
   await once(socket, "connect");
@@ -26,27 +26,27 @@ it("SIGTERM ends a process with open connections: requests complete and WebSocke
   const client = await TestPeer.connect(url);
   const idle = await TestPeer.connect(url);
   // This client is upgraded and then stops reading.
-  const deaf = await TestPeer.connect(url);
-  deaf.socket.pause();
+  const stalled = await TestPeer.connect(url);
+  stalled.socket.pause();
   const sockets = [
-    await held(Number(wsPort)),
-    await held(Number(wsPort), "GET / HT"),
-    await held(Number(httpPort)),
-    await held(Number(httpPort), "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nslow"),
+    await openSocket(Number(wsPort)),
+    await openSocket(Number(wsPort), "GET / HT"),
+    await openSocket(Number(httpPort)),
+    await openSocket(Number(httpPort), "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nslow"),
   ];
   const agent = await fetch(`http://127.0.0.1:${httpPort}/`, { method: "POST", body: "kept alive" });
   expect(await agent.text()).toBe("kept alive");
 
   client.socket.send("a question");
-  const asking = fetch(`http://127.0.0.1:${httpPort}/`, { method: "POST", body: "another" });
+  const pending = fetch(`http://127.0.0.1:${httpPort}/`, { method: "POST", body: "another" });
   await Promise.all([child.line(/^received a question$/), child.line(/^received another$/)]);
   process.kill(child.pid!, "SIGTERM");
   const { code, signal } = await within(child.ended, "the end of the process", 30_000);
   expect([code, signal, child.stderr]).toEqual([0, null, ""]);
 
-  expect(await (await asking).text()).toBe("another");
+  expect(await (await pending).text()).toBe("another");
   expect(await client.texts(1)).toEqual(["a question"]);
   expect([await client.closed, await idle.closed]).toMatchObject([{ code: 1001 }, { code: 1001 }]);
   for (const socket of sockets) socket.destroy();
-  deaf.socket.terminate();
+  stalled.socket.terminate();
 });

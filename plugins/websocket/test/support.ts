@@ -25,7 +25,7 @@ export async function listening(
   return { consumer, url: `ws://${String(consumer.status!().details!["bound_addr"])}`, context };
 }
 
-/** Receives until `count` messages are there, and commits nothing. */
+/** Receives at least `count` messages without committing. */
 export async function receive(consumer: Consumer, count: number, max = 1024): Promise<Message[]> {
   const messages: Message[] = [];
   while (messages.length < count) {
@@ -46,7 +46,7 @@ export function never(): AbortSignal {
 }
 
 /** How a connection ended. */
-export interface End {
+export interface CloseInfo {
   readonly code: number;
   readonly reason: string;
 }
@@ -55,7 +55,7 @@ export interface End {
 export class TestPeer {
   readonly socket: WebSocket;
   readonly received: { readonly data: Buffer; readonly binary: boolean }[] = [];
-  readonly closed: Promise<End>;
+  readonly closed: Promise<CloseInfo>;
 
   constructor(socket: WebSocket) {
     this.socket = socket;

@@ -26,7 +26,7 @@ describe("recorded mq-bridge runs", () => {
       read(name, "expected.resp-frames.bin"),
     ]);
     const client = connect(port, "127.0.0.1");
-    const answer = collect(client);
+    const response = collect(client);
     await once(client, "connect");
     const closes = sent.subarray(-CLOSE_FRAME.length).equals(CLOSE_FRAME);
     expect(closes).toBe(true);
@@ -34,11 +34,11 @@ describe("recorded mq-bridge runs", () => {
       client.write(sent);
     } else {
       client.write(sent.subarray(0, -CLOSE_FRAME.length));
-      await eventually(() => answer.bytes().length >= expected.length - 4, "the answers");
+      await eventually(() => response.bytes().length >= expected.length - 4, "the replies");
       client.write(CLOSE_FRAME);
     }
-    await within(answer.ended, "the end of the connection");
-    expect(parts(answer.bytes())).toEqual(parts(expected));
+    await within(response.ended, "the end of the connection");
+    expect(parts(response.bytes())).toEqual(parts(expected));
     await route.stop();
   });
 
@@ -53,18 +53,18 @@ describe("recorded mq-bridge runs", () => {
     const route = createBridge({ registry, baseDir: dir.path }).route("r", await configOf("353-ws-out", port));
     const started = route.start();
     const [client] = (await connected) as [Socket];
-    const got = collect(client);
-    await eventually(() => got.bytes().includes("\r\n\r\n"), "the handshake");
-    const head = got.bytes().toString("latin1").split("\r\n\r\n")[0]!;
+    const received = collect(client);
+    await eventually(() => received.bytes().includes("\r\n\r\n"), "the handshake");
+    const head = received.bytes().toString("latin1").split("\r\n\r\n")[0]!;
     client.write(acceptance(/^sec-websocket-key: *(\S+)/im.exec(head)![1]!));
     await started;
-    await within(got.ended, "the end of the connection");
+    await within(received.ended, "the end of the connection");
     expect(await route.done).toMatchObject({ outcome: "completed", drops: [] });
     server.close();
 
     const masked = head.replace(/^(sec-websocket-key: ).*$/im, "$1<KEY>").replaceAll(String(port), "18304");
     expect(headLines(masked)).toEqual(headLines((await read("353-ws-out", "expected.handshake.txt")).toString()));
-    const frames = framesOf(got.bytes().subarray(head.length + 4));
+    const frames = framesOf(received.bytes().subarray(head.length + 4));
     expect(frames).toEqual((await read("353-ws-out", "expected.frames.txt")).toString().trim().split("\n"));
   });
 });
@@ -108,13 +108,13 @@ function framesOf(bytes: Buffer): string[] {
     const length = bytes[at + 1]! & 127;
     const mask = bytes.subarray(at + 2, at + 6);
     const data = bytes.subarray(at + 6, at + 6 + length).map((byte, i) => byte ^ mask[i % 4]!);
-    frames.push(`${bytes[at]!.toString(16)} b'${shown(data)}'`);
+    frames.push(`${bytes[at]!.toString(16)} b'${escapeBytes(data)}'`);
     at += 6 + length;
   }
   return frames;
 }
 
-function shown(data: Uint8Array): string {
+function escapeBytes(data: Uint8Array): string {
   return Array.from(data, (byte) =>
     byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, "0")}`,
   ).join("");

@@ -166,7 +166,7 @@ export class GroupMember {
         topics,
       });
       const codes = responses.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode));
-      const code = codes.find((code) => code !== 0) ?? 0;
+      const code = codes.find((value) => value !== 0) ?? 0;
       if (code === 0) return undefined;
       if (code === CODE.REBALANCE_IN_PROGRESS) return "rebalance";
       if (EVICTION_ERRORS.has(code)) return "lost";

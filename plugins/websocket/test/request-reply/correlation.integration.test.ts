@@ -1,7 +1,7 @@
 import { batchOf, type Handler, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { TestPeer } from "../support.ts";
-import { addressOf, ask, freshSubject, NATS_URL, Routes, withNats } from "./setup.ts";
+import { addressOf, sendRequest, freshSubject, NATS_URL, Routes, withNats } from "./setup.ts";
 
 const CLIENTS = 100;
 const ROUNDS = 3;
@@ -11,62 +11,62 @@ const QUESTIONS = 40;
  * Collects a group of requests and replies in reverse order. `total` is the number of requests, so that the last group
  * need not be full.
  */
-function overtaking(total: number, atOnce: number): Handler {
+function reversingHandler(total: number, groupSize: number): Handler {
   let left = total;
   let waiting: (() => void)[] = [];
   return async (message) => {
     await new Promise<void>((resolve) => {
       waiting.push(resolve);
-      if (waiting.length < Math.min(left, atOnce)) return;
+      if (waiting.length < Math.min(left, groupSize)) return;
       left -= waiting.length;
-      const turns = waiting.reverse();
+      const resolvers = waiting.reverse();
       waiting = [];
-      for (const go of turns) go();
+      for (const resume of resolvers) resume();
     });
     return message.with({ payload: Buffer.from(`answer to ${message.text()}`) });
   };
 }
 
-interface Way {
+interface Transport {
   readonly name: string;
   /** The requesting output and the responder's input. */
-  readonly ends: () => { readonly to: object; readonly input: object };
+  readonly endpoints: () => { readonly to: object; readonly input: object };
 }
 
-const memory: Way = {
+const memory: Transport = {
   name: "memory",
-  ends: () => ({
+  endpoints: () => ({
     to: { memory: { topic: "questions", request_reply: true } },
     input: { memory: { topic: "questions" } },
   }),
 };
-const nats: Way = {
+const nats: Transport = {
   name: "nats",
-  ends: () => {
+  endpoints: () => {
     const core = { url: NATS_URL, subject: freshSubject(), no_jetstream: true };
     return { to: { nats: { ...core, request_reply: true } }, input: { nats: { ...core, stream: "repliers" } } };
   },
 };
 
-function correlates({ name, ends }: Way): void {
+function correlates({ name, endpoints }: Transport): void {
   describe(`${CLIENTS} concurrent clients with reordered replies over ${name}`, () => {
     it("receive their own replies over HTTP", { timeout: 60_000 }, async () => {
       await using routes = new Routes();
-      const { to, input } = ends();
-      const many = { concurrency: CLIENTS, batch_size: 1 };
-      const handler = overtaking(CLIENTS * ROUNDS, CLIENTS);
-      await routes.start("answers", { input, output: { response: {} }, ...many }, handler);
+      const { to, input } = endpoints();
+      const concurrent = { concurrency: CLIENTS, batch_size: 1 };
+      const handler = reversingHandler(CLIENTS * ROUNDS, CLIENTS);
+      await routes.start("answers", { input, output: { response: {} }, ...concurrent }, handler);
       const front = await routes.start("front", {
         input: { http: { url: "127.0.0.1:0", concurrency_limit: CLIENTS } },
         output: { request: { to, forward_to: { response: {} } } },
-        ...many,
+        ...concurrent,
       });
       const address = addressOf(front);
       const client = async (id: number): Promise<string[]> => {
         const wrong: string[] = [];
         for (let round = 0; round < ROUNDS; round++) {
           const question = `${id}.${round}`;
-          const { status, text } = await ask(address, question);
+          const { status, text } = await sendRequest(address, question);
           if (status !== 200 || text !== `answer to ${question}`) wrong.push(`${question}: ${status} ${text}`);
         }
         return wrong;
@@ -83,14 +83,14 @@ function correlates({ name, ends }: Way): void {
 
     it("receive their own replies over WebSocket", { timeout: 60_000 }, async () => {
       await using routes = new Routes();
-      const { to, input } = ends();
-      const many = { concurrency: CLIENTS, batch_size: 1 };
-      const handler = overtaking(CLIENTS * ROUNDS, CLIENTS);
-      await routes.start("answers", { input, output: { response: {} }, ...many }, handler);
+      const { to, input } = endpoints();
+      const concurrent = { concurrency: CLIENTS, batch_size: 1 };
+      const handler = reversingHandler(CLIENTS * ROUNDS, CLIENTS);
+      await routes.start("answers", { input, output: { response: {} }, ...concurrent }, handler);
       const front = await routes.start("front", {
         input: { websocket: { url: "127.0.0.1:0" } },
         output: { request: { to, forward_to: { response: {} } } },
-        ...many,
+        ...concurrent,
       });
       const url = `ws://${addressOf(front)}`;
       const peers = await Promise.all(Array.from({ length: CLIENTS }, () => TestPeer.connect(url)));
@@ -105,9 +105,9 @@ function correlates({ name, ends }: Way): void {
 
     it("receive replies in batch order", async () => {
       await using routes = new Routes();
-      const { to, input } = ends();
-      const answering = { input, output: { response: {} }, concurrency: 50, batch_size: 1 };
-      await routes.start("answers", answering, overtaking(QUESTIONS, QUESTIONS));
+      const { to, input } = endpoints();
+      const responder = { input, output: { response: {} }, concurrency: 50, batch_size: 1 };
+      await routes.start("answers", responder, reversingHandler(QUESTIONS, QUESTIONS));
       const sink = await routes.publisher({
         request: { to, forward_to: { memory: { topic: "answers", capacity: 100 } } },
       });
@@ -121,7 +121,7 @@ function correlates({ name, ends }: Way): void {
         answers.push(message.text());
       });
       await expect.poll(() => answers.length).toBe(QUESTIONS);
-      expect(answers).toEqual(questions.map((one) => `answer to ${one.text()}`));
+      expect(answers).toEqual(questions.map((question) => `answer to ${question.text()}`));
       await sink.close();
     });
   });

@@ -1,11 +1,11 @@
 import { connect } from "nats";
 import { describe, expect, it } from "vitest";
-import { addressOf, ask, freshSubject, NATS_URL, Routes, withNats } from "./setup.ts";
+import { addressOf, sendRequest, freshSubject, NATS_URL, Routes, withNats } from "./setup.ts";
 
 const TIMEOUT = { request_timeout_ms: 1_500 };
 
 await withNats("a request over NATS", () => {
-  const natsEnds = (subject = freshSubject()) => {
+  const natsEndpoints = (subject = freshSubject()) => {
     const core = { url: NATS_URL, subject, no_jetstream: true };
     return {
       subject,
@@ -22,7 +22,7 @@ await withNats("a request over NATS", () => {
 
   it("times out without blocking others", async () => {
     await using routes = new Routes();
-    const { subject, to } = natsEnds();
+    const { subject, to } = natsEndpoints();
     const server = await connect({ servers: new URL(NATS_URL).host });
     server.subscribe(subject, {
       callback: (_, message) => {
@@ -31,8 +31,8 @@ await withNats("a request over NATS", () => {
     });
     await server.flush();
     const address = addressOf(await routes.start("front", front(to)));
-    const silent = Promise.all(Array.from({ length: 10 }, (_, n) => ask(address, `silence ${n}`)));
-    const answered = await Promise.all(Array.from({ length: 10 }, (_, n) => ask(address, `question ${n}`)));
+    const silent = Promise.all(Array.from({ length: 10 }, (_, n) => sendRequest(address, `silence ${n}`)));
+    const answered = await Promise.all(Array.from({ length: 10 }, (_, n) => sendRequest(address, `question ${n}`)));
     expect(answered).toEqual(answered.map((_, n) => ({ status: 200, text: `answer to question ${n}` })));
     expect((await silent).map(({ status }) => status)).toEqual(Array.from({ length: 10 }, () => 500));
     await server.close();
@@ -40,32 +40,32 @@ await withNats("a request over NATS", () => {
 
   it("fails immediately without a responder, and succeeds once there is one", async () => {
     await using routes = new Routes();
-    const { to, input } = natsEnds();
+    const { to, input } = natsEndpoints();
     const address = addressOf(await routes.start("front", front(to)));
-    expect((await ask(address, "too early")).status).toBe(500);
+    expect((await sendRequest(address, "too early")).status).toBe(500);
     await routes.start("answers", { input, output: { response: {} } }, (message) =>
       message.with({ payload: Buffer.from("here") }),
     );
-    expect(await ask(address, "now")).toEqual({ status: 200, text: "here" });
+    expect(await sendRequest(address, "now")).toEqual({ status: 200, text: "here" });
   });
 
   it("fails if its responder disconnects, and later replies are not mismatched", async () => {
     await using routes = new Routes();
-    const { to, input } = natsEnds();
+    const { to, input } = natsEndpoints();
     const address = addressOf(await routes.start("front", front(to)));
-    let asked = 0;
+    let requestCount = 0;
     const lost = await routes.start("lost", { input, output: { response: {} }, concurrency: 20, batch_size: 1 }, () => {
-      asked += 1;
+      requestCount += 1;
       return new Promise(() => {});
     });
-    const early = Promise.all(Array.from({ length: 10 }, (_, n) => ask(address, `early ${n}`)));
-    await expect.poll(() => asked).toBe(10);
+    const early = Promise.all(Array.from({ length: 10 }, (_, n) => sendRequest(address, `early ${n}`)));
+    await expect.poll(() => requestCount).toBe(10);
     await lost.stop({ graceMs: 0 });
     await routes.start("next", { input, output: { response: {} } }, (message) =>
       message.with({ payload: Buffer.from(`answer to ${message.text()}`) }),
     );
     expect((await early).map(({ status }) => status)).toEqual(Array.from({ length: 10 }, () => 500));
-    const late = await Promise.all(Array.from({ length: 10 }, (_, n) => ask(address, `late ${n}`)));
+    const late = await Promise.all(Array.from({ length: 10 }, (_, n) => sendRequest(address, `late ${n}`)));
     expect(late).toEqual(late.map((_, n) => ({ status: 200, text: `answer to late ${n}` })));
   });
 });
@@ -88,9 +88,9 @@ describe("a request over memory", () => {
     );
     const route = await routes.start("front", { input: { http: { url: "127.0.0.1:0" } }, ...front });
     const address = addressOf(route);
-    expect((await ask(address, "slow")).status).toBe(500);
-    const next = ask(address, "quick");
-    for (const goOn of waiting) goOn();
+    expect((await sendRequest(address, "slow")).status).toBe(500);
+    const next = sendRequest(address, "quick");
+    for (const resume of waiting) resume();
     expect(await next).toEqual({ status: 200, text: "answer to quick" });
   });
 
@@ -117,9 +117,9 @@ describe("a request over memory", () => {
     await expect.poll(() => waiting.length).toBe(1);
     leaving.abort();
     await left;
-    expect((await ask(address, "leaves")).status).toBe(504);
+    expect((await sendRequest(address, "leaves")).status).toBe(504);
     // On a slow machine this request can time out too.
-    await expect.poll(() => ask(address, "stays")).toEqual({ status: 200, text: "stays" });
-    for (const goOn of waiting) goOn();
+    await expect.poll(() => sendRequest(address, "stays")).toEqual({ status: 200, text: "stays" });
+    for (const resume of waiting) resume();
   });
 });

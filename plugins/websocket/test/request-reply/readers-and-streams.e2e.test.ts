@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { addressOf, ask, Routes } from "./setup.ts";
+import { addressOf, sendRequest, Routes } from "./setup.ts";
 
 describe("a reader behind HTTP", () => {
   it("gives each of 50 clients a different message", async () => {
@@ -17,7 +17,7 @@ describe("a reader behind HTTP", () => {
       batch_size: 1,
     });
     const address = addressOf(front);
-    const answers = await Promise.all(items.map(() => ask(address, "next")));
+    const answers = await Promise.all(items.map(() => sendRequest(address, "next")));
     expect(answers.map(({ status }) => status)).toEqual(items.map(() => 200));
     expect(new Set(answers.map(({ text }) => text))).toEqual(new Set(items.map((item) => item.text())));
   });
@@ -52,8 +52,8 @@ describe("streamed HTTP responses in a stream_buffer", () => {
     await sink.send(batchOf(questions), new AbortController().signal);
     await expect.poll(() => [...read.values()].filter((items) => items.includes("end")).length).toBe(ids.length);
     for (const id of ids) {
-      const wanted = Array.from({ length: 20 }, (_, n) => `{"of":"${id}","n":${n}}`);
-      expect(read.get(id)).toEqual([...wanted, "end"]);
+      const expected = Array.from({ length: 20 }, (_, n) => `{"of":"${id}","n":${n}}`);
+      expect(read.get(id)).toEqual([...expected, "end"]);
     }
     await sink.close();
     server.close();

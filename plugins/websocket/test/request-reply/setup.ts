@@ -15,12 +15,12 @@ export const NATS_URL = process.env["MQB_TEST_NATS_URL"] ?? "nats://127.0.0.1:24
 export async function withNats(name: string, tests: () => void): Promise<void> {
   const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/).includes("nats");
   const { hostname: host, port } = new URL(NATS_URL);
-  const isThere = await new Promise<boolean>((resolve) => {
+  const isReachable = await new Promise<boolean>((resolve) => {
     const socket = connectTcp(Number(port), host, () => resolve(true));
     socket.on("error", () => resolve(false));
     socket.on("connect", () => socket.destroy());
   });
-  if (isThere || required) describe(name, tests);
+  if (isReachable || required) describe(name, tests);
   else describe.skip(`${name} (needs the server nats: scripts/services up nats)`, tests);
 }
 
@@ -62,7 +62,10 @@ export function addressOf(route: Route): string {
 }
 
 /** Sends an HTTP request and returns the status and body. */
-export async function ask(address: string, body: string): Promise<{ readonly status: number; readonly text: string }> {
+export async function sendRequest(
+  address: string,
+  body: string,
+): Promise<{ readonly status: number; readonly text: string }> {
   const response = await fetch(`http://${address}/`, { method: "POST", body });
   return { status: response.status, text: await response.text() };
 }
