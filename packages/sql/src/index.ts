@@ -10,7 +10,7 @@ export { ChangeIds, Fnv128, type IdHash } from "./changes/change-id.ts";
 export { ChangeCheckpoint } from "./changes/checkpoint.ts";
 export { type ChangeChunk, type ChangedTable, changedTable, DELETE, INSERT, UPDATE } from "./changes/chunk.ts";
 export { DecodeError } from "./changes/decode-error.ts";
-export { type ChangeFilter, DeliveryQueue, EMPTY_DELIVERY, type CommitResult } from "./changes/delivery-queue.ts";
+export { type ChangeFilter, type CommitResult, DeliveryQueue, EMPTY_DELIVERY } from "./changes/delivery-queue.ts";
 export { ChangeFields, type ChangeNames, changeNames } from "./changes/fields.ts";
 export { FlowControl } from "./changes/flow-control.ts";
 export { LatestWriter } from "./changes/latest-writer.ts";

@@ -3,8 +3,8 @@ import {
   type Checkpoint,
   type CheckpointContext,
   type Consumer,
-  once,
   type OpenContext,
+  once,
 } from "@mqb/sdk";
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";

@@ -1,5 +1,4 @@
 import type { Delivery, MessageBatch } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import { expect, it } from "vitest";
 import { ChangeIds } from "../src/changes/change-id.ts";
 import { INSERT } from "../src/changes/chunk.ts";
@@ -11,21 +10,21 @@ import { RowIndexer } from "../src/changes/row-indexer.ts";
 const TABLE = { schema: "s", table: "t", keyColumns: [], idPrefix: [0, 0, 0, 0] as never };
 const WIDTH = 10_000;
 /** Exceeds the capacity of one chunk. */
-const MANY = 150;
+const OVERFLOW_ROWS = 150;
 const ACK = { type: "ack" } as const;
 const NACK = { type: "nack", error: new Error("no") } as const;
 
 /** Produces transactions of numbered rows and delivers them. */
-class Lab {
+class Harness {
   readonly log: ChangeLog = new ChangeLog(0n);
   private readonly ends = new RowIndexer(this.log);
-  private readonly handout: DeliveryQueue;
+  private readonly deliveries: DeliveryQueue;
   private count = 0;
 
   constructor() {
     const names = changeNames("db", "place", "log", String);
     const options = { ids: new ChangeIds("fnv1a"), names, source: "x", sourceMetadata: false, isSnapshot: false };
-    this.handout = new DeliveryQueue(this.log, options, () => Promise.resolve());
+    this.deliveries = new DeliveryQueue(this.log, options, () => Promise.resolve());
   }
 
   write(rows: number): void {
@@ -40,22 +39,22 @@ class Lab {
   }
 
   next(max: number): Delivery {
-    return this.handout.next(max)!;
+    return this.deliveries.next(max)!;
   }
 
   /** Writes, delivers and settles far more than the pool holds, and returns the buffers that were used. */
-  async pass(): Promise<Set<Uint8Array>> {
-    const seen = new Set<Uint8Array>();
-    for (let turn = 0; turn < 20; turn++) {
-      this.write(MANY);
+  async cycle(): Promise<Set<Uint8Array>> {
+    const buffers = new Set<Uint8Array>();
+    for (let round = 0; round < 20; round++) {
+      this.write(OVERFLOW_ROWS);
       while (this.log.hasReady) {
         const delivery = this.next(40);
-        seen.add(delivery.batch.unsafeSlab!.bytes);
+        buffers.add(delivery.batch.unsafeSlab!.bytes);
         await delivery.commit();
         delivery.unsafeRecycle!();
       }
     }
-    return seen;
+    return buffers;
   }
 }
 
@@ -71,50 +70,50 @@ function numbers(batch: MessageBatch): number[] {
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
 it("reuses a recycled chunk", async () => {
-  expect((await new Lab().pass()).size).toBeLessThan(6);
+  expect((await new Harness().cycle()).size).toBeLessThan(6);
 });
 
 it("does not reuse a chunk while one of its deliveries is not recycled", async () => {
-  const lab = new Lab();
-  lab.write(MANY);
+  const harness = new Harness();
+  harness.write(OVERFLOW_ROWS);
   // The first chunk is a small one.
-  const [small, held, other] = [lab.next(MANY), lab.next(40), lab.next(MANY)];
+  const [small, held, other] = [harness.next(OVERFLOW_ROWS), harness.next(40), harness.next(OVERFLOW_ROWS)];
   expect(held.batch.unsafeSlab!.bytes === other.batch.unsafeSlab!.bytes).toBe(true);
   for (const delivery of [small, held, other]) await delivery.commit();
   other.unsafeRecycle!();
   other.unsafeRecycle!();
-  expect((await lab.pass()).has(held.batch.unsafeSlab!.bytes)).toBe(false);
+  expect((await harness.cycle()).has(held.batch.unsafeSlab!.bytes)).toBe(false);
   const from = small.batch.length;
   expect(numbers(held.batch)).toEqual(range(from, from + 40));
 });
 
 it("does not reuse redelivered rows until both deliveries are recycled", async () => {
-  const lab = new Lab();
-  lab.write(MANY);
-  const [small, first, second] = [lab.next(MANY), lab.next(40), lab.next(MANY)];
+  const harness = new Harness();
+  harness.write(OVERFLOW_ROWS);
+  const [small, first, second] = [harness.next(OVERFLOW_ROWS), harness.next(40), harness.next(OVERFLOW_ROWS)];
   const from = small.batch.length;
   await small.commit();
   await first.commit([NACK, ...Array.from({ length: 39 }, () => ACK)]);
   await second.commit();
   second.unsafeRecycle!();
-  const [again, rest] = [lab.next(40), lab.next(MANY)];
-  for (const delivery of [again, rest]) await delivery.commit();
-  again.unsafeRecycle!();
-  expect((await lab.pass()).has(rest.batch.unsafeSlab!.bytes)).toBe(false);
+  const [redelivery, rest] = [harness.next(40), harness.next(OVERFLOW_ROWS)];
+  for (const delivery of [redelivery, rest]) await delivery.commit();
+  redelivery.unsafeRecycle!();
+  expect((await harness.cycle()).has(rest.batch.unsafeSlab!.bytes)).toBe(false);
   expect(numbers(rest.batch)).toEqual(range(from + 40, from + 40 + rest.batch.length));
 });
 
 it("does not reuse a chunk with unacked rows", async () => {
-  const lab = new Lab();
-  lab.write(MANY);
-  const [small, first] = [lab.next(MANY), lab.next(40)];
+  const harness = new Harness();
+  harness.write(OVERFLOW_ROWS);
+  const [small, first] = [harness.next(OVERFLOW_ROWS), harness.next(40)];
   for (const delivery of [small, first]) {
     await delivery.commit();
     delivery.unsafeRecycle!();
   }
-  lab.write(10 * MANY);
+  harness.write(10 * OVERFLOW_ROWS);
   const from = small.batch.length + first.batch.length;
-  const next = lab.next(MANY);
+  const next = harness.next(OVERFLOW_ROWS);
   expect(next.batch.unsafeSlab!.bytes === first.batch.unsafeSlab!.bytes).toBe(true);
   expect(numbers(next.batch)).toEqual(range(from, from + next.batch.length));
 });

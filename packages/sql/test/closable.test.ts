@@ -11,16 +11,16 @@ function closable(): { database: Closable; done: string[] } {
 describe("closing the database of a store", () => {
   it("waits for operations in flight", async () => {
     const { database, done } = closable();
-    let go!: () => void;
+    let unblock!: () => void;
     const held = new Promise<void>((resolve) => {
-      go = resolve;
+      unblock = resolve;
     });
     const work = database.use(async () => {
       await held;
       done.push("work");
     });
     const closing = database.close();
-    go();
+    unblock();
     await Promise.all([closing, work]);
     expect(done).toEqual(["work", "close"]);
   });

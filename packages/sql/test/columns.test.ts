@@ -7,18 +7,18 @@ const columns = ["id", "Value", "ab", "aB", "made"].map((name) => ({ name, type:
 function mapped(
   names: readonly string[],
   extra?: string,
-): { columns: string[]; members: readonly number[]; left: string[] } {
+): { columns: string[]; members: readonly number[]; omitted: string[] } {
   const { columns: found, members, unmapped } = new ColumnMap(columns, extra).of({ names });
-  return { columns: found.map(({ name }) => name), members, left: unmapped.map((at) => names[at]!) };
+  return { columns: found.map(({ name }) => name), members, omitted: unmapped.map((at) => names[at]!) };
 }
 
 describe("columns for fields", () => {
   it("are matched by exact name first, and then ignoring case", () => {
-    expect(mapped(["ID", "value", "Value"])).toEqual({ columns: ["Value", "id"], members: [2, 0], left: ["value"] });
+    expect(mapped(["ID", "value", "Value"])).toEqual({ columns: ["Value", "id"], members: [2, 0], omitted: ["value"] });
   });
 
   it("need an exact match if they differ only by case, and are never generated columns", () => {
-    expect(mapped(["AB", "made"])).toEqual({ columns: [], members: [], left: ["AB"] });
+    expect(mapped(["AB", "made"])).toEqual({ columns: [], members: [], omitted: ["AB"] });
     expect(mapped(["aB"]).columns).toEqual(["aB"]);
   });
 
@@ -27,7 +27,7 @@ describe("columns for fields", () => {
   });
 
   it("collect unmapped fields in the extra column", () => {
-    expect(mapped(["id", "x"], "Value")).toEqual({ columns: ["id", "Value"], members: [0, -1], left: ["x"] });
+    expect(mapped(["id", "x"], "Value")).toEqual({ columns: ["id", "Value"], members: [0, -1], omitted: ["x"] });
   });
 });
 

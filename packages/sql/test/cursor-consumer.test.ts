@@ -10,11 +10,11 @@ const never = new AbortController().signal;
 /** Pages of rows 1 to `rows`. The second page blocks until the test releases it. */
 class Pages implements PreparedPages {
   readonly kind = "int";
-  readonly back: string[] = [];
-  go!: () => void;
+  readonly recycled: string[] = [];
+  unblock!: () => void;
   private readonly rows: number;
   private readonly released = new Promise<void>((resolve) => {
-    this.go = resolve;
+    this.unblock = resolve;
   });
   private reads = 0;
 
@@ -30,7 +30,7 @@ class Pages implements PreparedPages {
   }
 
   recycle({ bytes }: Slab): void {
-    this.back.push(bytes.toString());
+    this.recycled.push(bytes.toString());
   }
 
   async last(): Promise<string> {
@@ -54,36 +54,33 @@ function slab(lines: readonly string[]): Slab {
   return { bytes: Buffer.from(lines.join("")), starts, ends };
 }
 
-async function opened(pages: Pages, draining: boolean): Promise<Consumer> {
+async function openCursor(pages: Pages, draining: boolean): Promise<Consumer> {
   const database = { preparePages: async () => pages, describe: async () => undefined };
   return (await openFake(database, { cursor_column: "id", cursor_safety: "snapshot" }, draining)).consumer;
 }
 
 describe("rows that are nacked while the next page is being read", () => {
-  it.each([true, false])(
-    "are handed out again, although that page was the last one (draining: %s)",
-    async (draining) => {
-      const pages = new Pages(4);
-      const consumer = await opened(pages, draining);
-      const first = await consumer.receive(2, never);
-      const next = consumer.receive(2, never);
-      expect(await isPending(next)).toBe(true);
-      await first.commit([nack(new Error("no")), nack(new Error("no"))]);
-      pages.go();
-      const again = await next;
-      expect(texts(again.batch)).toEqual(['{"id":1}', '{"id":2}']);
-      await again.commit(undefined);
-      expect(texts((await consumer.receive(2, never)).batch)).toEqual(['{"id":3}', '{"id":4}']);
-      await consumer.close();
-    },
-  );
+  it.each([true, false])("are redelivered, even if that page was the last one (draining: %s)", async (draining) => {
+    const pages = new Pages(4);
+    const consumer = await openCursor(pages, draining);
+    const first = await consumer.receive(2, never);
+    const next = consumer.receive(2, never);
+    expect(await isPending(next)).toBe(true);
+    await first.commit([nack(new Error("no")), nack(new Error("no"))]);
+    pages.unblock();
+    const redelivery = await next;
+    expect(texts(redelivery.batch)).toEqual(['{"id":1}', '{"id":2}']);
+    await redelivery.commit(undefined);
+    expect(texts((await consumer.receive(2, never)).batch)).toEqual(['{"id":3}', '{"id":4}']);
+    await consumer.close();
+  });
 });
 
 describe("the memory of a page", () => {
   const open = async () => {
     const pages = new Pages(8);
-    pages.go();
-    const consumer = await opened(pages, true);
+    pages.unblock();
+    const consumer = await openCursor(pages, true);
     // Four of a page's five rows are delivered, because the last value may continue on the next page.
     const pageOfFive = await consumer.receive(4, never);
     return { pages, consumer, pageOfFive };
@@ -96,27 +93,27 @@ describe("the memory of a page", () => {
     const third = await consumer.receive(4, never);
     await pageOfFive.commit(undefined);
     pageOfFive.unsafeRecycle?.();
-    expect(pages.back).toEqual(['{"id":1}{"id":2}{"id":3}{"id":4}{"id":5}']);
+    expect(pages.recycled).toEqual(['{"id":1}{"id":2}{"id":3}{"id":4}{"id":5}']);
     await third.commit(undefined);
     third.unsafeRecycle?.();
-    expect(pages.back).toHaveLength(1);
+    expect(pages.recycled).toHaveLength(1);
     await second.commit(undefined);
     second.unsafeRecycle?.();
-    expect(pages.back).toEqual([expect.any(String), '{"id":5}{"id":6}{"id":7}{"id":8}']);
+    expect(pages.recycled).toEqual([expect.any(String), '{"id":5}{"id":6}{"id":7}{"id":8}']);
     await consumer.close();
   });
 
   it("is retained while it has undelivered rows", async () => {
     const pages = new Pages(8);
-    pages.go();
-    const consumer = await opened(pages, true);
+    pages.unblock();
+    const consumer = await openCursor(pages, true);
     const whole = await consumer.receive(4, never);
     await whole.commit(undefined);
     whole.unsafeRecycle?.();
     const first = await consumer.receive(1, never);
     await first.commit(undefined);
     first.unsafeRecycle?.();
-    expect(pages.back).toHaveLength(1);
+    expect(pages.recycled).toHaveLength(1);
     expect(texts((await consumer.receive(4, never)).batch)).toEqual(['{"id":6}', '{"id":7}', '{"id":8}']);
     await consumer.close();
   });
@@ -129,7 +126,7 @@ describe("the memory of a page", () => {
       nack(new Error("no")),
       nack(new Error("no")),
     ]);
-    expect(pages.back).toEqual([]);
+    expect(pages.recycled).toEqual([]);
     await consumer.close();
   });
 });
@@ -139,8 +136,8 @@ describe("the ids of a batch", () => {
 
   it("reuse only the memory of a released batch", async () => {
     const pages = new Pages(8);
-    pages.go();
-    const consumer = await opened(pages, true);
+    pages.unblock();
+    const consumer = await openCursor(pages, true);
     const first = await consumer.receive(2, never);
     const second = await consumer.receive(2, never);
     expect(idsOf(second).buffer).not.toBe(idsOf(first).buffer);

@@ -27,7 +27,7 @@ describe("the horizon of open transactions", () => {
     table.greatest = "7";
     expect(await horizon.next(never)).toBe("7");
     table.greatest = "9";
-    expect(await horizon.next(never), "it stays until it was read up to").toBe("7");
+    expect(await horizon.next(never), "it does not advance before markRead").toBe("7");
     horizon.markRead();
     expect(await horizon.next(never)).toBe("9");
     horizon.markRead();

@@ -28,7 +28,7 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
   const quoted = (name: string): string => quote + name.replaceAll(quote, quote + quote) + quote;
   const output = (options: object) => bridge.openPublisher({ sqlx: { url: url(), ...options } });
   const input = (options: object) => bridge.openConsumer({ sqlx: { url: url(), ...options } });
-  const ways = hasCopy ? [{ bulk_copy: false }, { bulk_copy: true }] : [{ bulk_copy: false }];
+  const writeModes = hasCopy ? [{ bulk_copy: false }, { bulk_copy: true }] : [{ bulk_copy: false }];
   const names = CORPUS.map(quoted).join(", ");
   const columns = (type: string): string => CORPUS.map((name) => `${quoted(name)} ${type}`).join(", ");
   const whole = Object.fromEntries(CORPUS.map((text) => [text, text]));
@@ -47,7 +47,7 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
     return outcomes;
   }
 
-  /** Writes one row through a new publisher. */
+  /** Reads and acks one row through a new consumer. */
   async function next(options: object): Promise<Record<string, string>> {
     const consumer = await input(options);
     try {
@@ -62,15 +62,15 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
 
   describe("text that looks like SQL", () => {
     // Keeps the shared pools open between tests.
-    let held: { close(): Promise<void> }[];
+    let openEndpoints: { close(): Promise<void> }[];
     beforeAll(async () => {
       await sql(`CREATE TABLE canary (song ${TEXT})`);
       await sql("INSERT INTO canary VALUES ('alive')");
       const table = await create("v int");
-      held = [await output({ table, columns: "auto" }), await input({ table, cursor_column: "v" })];
+      openEndpoints = [await output({ table, columns: "auto" }), await input({ table, cursor_column: "v" })];
     });
     afterEach(async () => expect(await sql("SELECT song FROM canary")).toEqual([["alive"]]));
-    afterAll(() => Promise.all(held.map((end) => end.close())));
+    afterAll(() => Promise.all(openEndpoints.map((end) => end.close())));
 
     it("is only ever the name of a table", async () => {
       for (const table of [
@@ -96,10 +96,10 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
       }
     });
 
-    it.each(ways)("is the name of a field and of its column: %o", async (way) => {
+    it.each(writeModes)("is the name of a field and of its column: %o", async (mode) => {
       const table = await create(columns(TEXT));
-      await send({ table, columns: "auto", ...way }, [record(whole), record(whole)]);
-      await send({ table, columns: "auto", ...way }, [record({ ...whole, more: 1 })]);
+      await send({ table, columns: "auto", ...mode }, [record(whole), record(whole)]);
+      await send({ table, columns: "auto", ...mode }, [record({ ...whole, more: 1 })]);
       expect(await sql(`SELECT ${names} FROM ${table}`)).toEqual([CORPUS, CORPUS, CORPUS]);
     });
 
@@ -112,11 +112,11 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
       }
     });
 
-    it.each(ways)("is the name of an extra_column, and of the fields in it: %o", async (way) => {
+    it.each(writeModes)("is the name of an extra_column, and of the fields in it: %o", async (mode) => {
       const table = await create(columns("text"));
       const extra = (text: string) => ({ [`x${text}`]: text });
       for (const text of CORPUS)
-        await send({ table, columns: "auto", extra_column: text, ...way }, [record(extra(text))]);
+        await send({ table, columns: "auto", extra_column: text, ...mode }, [record(extra(text))]);
       const [row] = await sql(`SELECT ${CORPUS.map((text) => `max(${quoted(text)})`).join(", ")} FROM ${table}`);
       expect(row!.map((cell) => JSON.parse(cell as string))).toEqual(CORPUS.map(extra));
     });
@@ -133,13 +133,13 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
 
     const INSERT = "(v, m) VALUES (${payload:v}, ${metadata:m})";
     it.each<{ insert?: string; bulk_copy?: boolean }>([
-      ...ways.flatMap((way) => [way, { ...way, insert: INSERT }]),
+      ...writeModes.flatMap((mode) => [mode, { ...mode, insert: INSERT }]),
       { insert: "(v, m) VALUES (coalesce(${payload:v}, ''), ${metadata:m})" },
-    ])("is a value, and the name of unused fields and metadata: %o", async ({ insert, ...way }) => {
+    ])("is a value, and the name of unused fields and metadata: %o", async ({ insert, ...mode }) => {
       const table = await create(`v ${TEXT}, m ${TEXT}`);
       const how = insert ? { insert_query: `INSERT INTO ${table} ${insert}` } : { columns: "auto" };
       const messages = CORPUS.map((text) => record({ v: text, m: text, [text]: text }, { m: text, [text]: text }));
-      await send({ table, ...how, ...way }, messages);
+      await send({ table, ...how, ...mode }, messages);
       expect((await sql(`SELECT v FROM ${table} WHERE v = m`)).flat().sort()).toEqual([...CORPUS].sort());
     });
 
@@ -158,17 +158,17 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
 
     it.each(["payload", "metadata"])("is a name in a %s token, or the token is rejected", async (from) => {
       const table = await create(`v ${TEXT}`);
-      const taken: string[] = [];
+      const accepted: string[] = [];
       // A brace ends the token, so the rest is the user's own SQL. A dot selects a nested field.
-      for (const text of CORPUS.filter((one) => !/[}.]/.test(one))) {
+      for (const text of CORPUS.filter((item) => !/[}.]/.test(item))) {
         const options = { table, insert_query: `INSERT INTO ${table} (v) VALUES (\${${from}:${text}})` };
         await send(options, [record(whole, whole)]).then(
-          () => taken.push(text),
+          () => accepted.push(text),
           (error: unknown) => expect(error, text).toMatchObject({ kind: "config" }),
         );
       }
-      expect(taken).toContain("(SELECT song FROM canary)");
-      expect((await sql(`SELECT v FROM ${table}`)).flat().sort()).toEqual(taken.sort());
+      expect(accepted).toContain("(SELECT song FROM canary)");
+      expect((await sql(`SELECT v FROM ${table}`)).flat().sort()).toEqual(accepted.sort());
     });
 
     it.each(["v = ${payload:v}", "v = ${metadata:m} LIMIT 1", "v IN (${payload:v})"])(
@@ -180,10 +180,12 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
           { table, columns: "auto" },
           rows.map((row) => record(row)),
         );
-        const questions = [...CORPUS, ...CORPUS.map((text) => `no${text}`)].map((v) => record({ v }, { m: v }));
-        const outcomes = await send({ table, lookup_query: `SELECT * FROM ${table} WHERE ${condition}` }, questions);
-        const answers = outcomes.map((one) => one.type === "replied" && JSON.parse(one.message.text() || "null"));
-        expect(answers).toEqual([...rows, ...CORPUS.map(() => null)]);
+        const requests = [...CORPUS, ...CORPUS.map((text) => `no${text}`)].map((v) => record({ v }, { m: v }));
+        const outcomes = await send({ table, lookup_query: `SELECT * FROM ${table} WHERE ${condition}` }, requests);
+        const replies = outcomes.map(
+          (outcome) => outcome.type === "replied" && JSON.parse(outcome.message.text() || "null"),
+        );
+        expect(replies).toEqual([...rows, ...CORPUS.map(() => null)]);
       },
     );
   });

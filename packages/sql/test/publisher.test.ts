@@ -14,14 +14,14 @@ const { signal } = new AbortController();
 const withIds = (...ids: number[]) => batchOf(ids.map((id) => new Message(`{"id":${id}}`)));
 
 /** An upsert whose statements fail with these errors in order. */
-function sink(...answers: (Error | undefined)[]) {
+function sink(...errors: (Error | undefined)[]) {
   const written: unknown[] = [];
   const insert: PreparedInsert = {
     encoders: [(_kind, bytes, start, end) => bytes.toString("latin1", start, end)],
     text: (_value, text) => text,
     bytes: (_value, bytes) => bytes,
     async execute(rows) {
-      const error = answers.shift();
+      const error = errors.shift();
       if (error) throw error;
       written.push(...rows.flat());
     },
@@ -47,10 +47,10 @@ function sink(...answers: (Error | undefined)[]) {
 }
 
 it.each([
-  ["a younger row of the same key", [1, 1, 1], [undefined, BUSY]],
+  ["a later row with the same key", [1, 1, 1], [undefined, BUSY]],
   ["the other half of a rejected statement", [1, 2, 3], [REJECTED, undefined, REJECTED, BUSY]],
-])("a row that will be retried is not overtaken by %s", async (_, ids, answers) => {
-  const { publisher, written } = sink(...answers);
+])("a row that will be retried is not overtaken by %s", async (_, ids, errors) => {
+  const { publisher, written } = sink(...errors);
   expect(await publisher.send(withIds(...ids), signal)).toMatchObject([
     { type: "accepted" },
     { error: BUSY },

@@ -4,15 +4,15 @@ import { describe, expect, it } from "vitest";
 import type { Claim, SqlQueue } from "../src/contract.ts";
 import { openFake } from "./fake-database.ts";
 
-const NOTHING: Claim = { ids: [], payloads: [], token: "" };
+const EMPTY_CLAIM: Claim = { ids: [], payloads: [], token: "" };
 const ROW: Claim = { ids: ["1"], payloads: [Buffer.from("a")], token: "t" };
 const never = new AbortController().signal;
 
 /** Returns the scripted claims, then empty ones. `free` counts the unleased rows, including locked ones. */
-function opened(claims: readonly Claim[], free: () => number, draining: boolean, overrides: Partial<SqlQueue> = {}) {
-  const left = [...claims];
+function openQueue(claims: readonly Claim[], free: () => number, draining: boolean, overrides: Partial<SqlQueue> = {}) {
+  const remaining = [...claims];
   const queue: SqlQueue = {
-    claim: async () => left.shift() ?? NOTHING,
+    claim: async () => remaining.shift() ?? EMPTY_CLAIM,
     takeUncertain: () => [],
     remove: async () => {},
     release: async () => {},
@@ -26,7 +26,7 @@ function opened(claims: readonly Claim[], free: () => number, draining: boolean,
 describe("a drain of a queue", () => {
   it("continues while unleased rows are locked", async () => {
     let free = 1;
-    const { consumer, clock } = await opened([NOTHING, ROW], () => free, true);
+    const { consumer, clock } = await openQueue([EMPTY_CLAIM, ROW], () => free, true);
     const receiving = consumer.receive(10, never).catch(emptyAtEnd);
     expect(await isPending(receiving)).toBe(true);
     await clock.advance(100);
@@ -39,7 +39,7 @@ describe("a drain of a queue", () => {
   });
 
   it("ends when no row is free", async () => {
-    const { consumer } = await opened([], () => 0, true);
+    const { consumer } = await openQueue([], () => 0, true);
     expect((await consumer.receive(10, never).catch(emptyAtEnd)).batch.length).toBe(0);
     await consumer.close();
   });
@@ -49,7 +49,7 @@ it("counts pending rows only in a drain", async () => {
   const count = () => {
     throw new Error("counted");
   };
-  const { consumer, clock } = await opened([NOTHING, ROW], count, false);
+  const { consumer, clock } = await openQueue([EMPTY_CLAIM, ROW], count, false);
   const receiving = consumer.receive(10, never).catch(emptyAtEnd);
   expect(await isPending(receiving)).toBe(true);
   await clock.advance(100);
@@ -59,7 +59,7 @@ it("counts pending rows only in a drain", async () => {
 
 it("releases rows with the token of their latest lease", async () => {
   const released: string[] = [];
-  const { consumer, clock } = await opened([ROW], () => 0, false, {
+  const { consumer, clock } = await openQueue([ROW], () => 0, false, {
     renew: async (claim) => ({ ...claim, token: `${claim.token}+` }),
     release: async ({ token }) => void released.push(token),
   });
@@ -77,7 +77,7 @@ it("of the rows that a select_query repeats during their commit, keeps the nacke
     token: "",
   });
   let commitFirst: (() => Promise<void>) | undefined;
-  const { consumer } = await opened([], () => 0, false, {
+  const { consumer } = await openQueue([], () => 0, false, {
     repeats: true,
     async claim() {
       if (!commitFirst) return claimOf("a", "b", "c");

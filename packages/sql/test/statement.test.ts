@@ -65,8 +65,8 @@ describe("an insert for many rows", () => {
   });
 
   it.each([
-    ["a token behind the group", "INSERT INTO t VALUES (${payload:a}) ON CONFLICT (a) DO UPDATE SET b = ${payload:b}"],
-    ["several groups", "INSERT INTO t VALUES (${payload:a}), (${payload:b})"],
+    ["a token after the tuple", "INSERT INTO t VALUES (${payload:a}) ON CONFLICT (a) DO UPDATE SET b = ${payload:b}"],
+    ["several tuples", "INSERT INTO t VALUES (${payload:a}), (${payload:b})"],
     ["a select", "INSERT INTO t SELECT ${payload:a}"],
     ["an update", "UPDATE t SET a = ${payload:a}"],
   ])("is written row by row for %s", (_, sql) => {

@@ -9,24 +9,24 @@ const entry: StateEntry = { key: "a", value: Buffer.from("there"), version: "1" 
 const write = (key: string): StateWrite => ({ key, value: Buffer.from("new") });
 
 /** Records the statements that the store runs. */
-class Recorded extends TableStore {
-  static on(answers: { readonly writes?: readonly (WriteResult | Error)[]; readonly one?: boolean } = {}) {
-    const said: string[] = [];
+class RecordingStore extends TableStore {
+  static on(script: { readonly writes?: readonly (WriteResult | Error)[]; readonly one?: boolean } = {}) {
+    const statements: string[] = [];
     const clock = new FakeClock();
     const execute: Execute = async (sql) => {
-      said.push(sql);
+      statements.push(sql);
       return [];
     };
     const database = {
       execute,
       async transaction(work: (execute: Execute) => Promise<unknown>) {
-        said.push("begin");
+        statements.push("begin");
         return work(execute);
       },
     } as Partial<SqlDatabase> as SqlDatabase;
-    return { said, clock, store: new Recorded(database, clock, answers) };
+    return { statements, clock, store: new RecordingStore(database, clock, script) };
   }
-  private readonly answers: (WriteResult | Error)[];
+  private readonly script: (WriteResult | Error)[];
   protected override readonly maxStatementWrites: number;
   sweeps = 0;
 
@@ -36,12 +36,12 @@ class Recorded extends TableStore {
     { writes = [], one = false }: { writes?: readonly (WriteResult | Error)[]; one?: boolean },
   ) {
     super(database, clock);
-    this.answers = [...writes];
+    this.script = [...writes];
     this.maxStatementWrites = one ? 2 : 0;
   }
 
   protected createStatements(): readonly string[] {
-    return ["make the table", "make the index"];
+    return ["create the table", "create the index"];
   }
   protected async read(execute: Execute, keys: readonly string[]): Promise<Map<string, StateEntry>> {
     await execute(`read ${keys.join(" ")}`, []);
@@ -50,9 +50,9 @@ class Recorded extends TableStore {
   protected async write(execute: Execute, writes: readonly StateWrite[]): Promise<readonly WriteResult[]> {
     await execute(`write ${writes.map(({ key }) => key).join(" ")}`, []);
     return writes.map(() => {
-      const answer = this.answers.shift() ?? { type: "written", version: "2" };
-      if (answer instanceof Error) throw answer;
-      return answer;
+      const result = this.script.shift() ?? { type: "written", version: "2" };
+      if (result instanceof Error) throw result;
+      return result;
     });
   }
   protected remove(execute: Execute, keys: readonly string[]): Promise<void> {
@@ -69,19 +69,19 @@ class Recorded extends TableStore {
 
 describe("a store in a table", () => {
   it("runs its creation statements in order", async () => {
-    const { store, said } = Recorded.on();
+    const { store, statements } = RecordingStore.on();
     await store.create();
-    expect(said).toEqual(["make the table", "make the index"]);
+    expect(statements).toEqual(["create the table", "create the index"]);
   });
 
   it("returns the entry of each key in the requested order", async () => {
-    const { store } = Recorded.on();
+    const { store } = RecordingStore.on();
     expect(await store.getMany(["b", "a", "b", "a"])).toEqual([undefined, entry, undefined, entry]);
   });
 
   it("reads the current entry of a conflicting write in the same transaction", async () => {
     const other: StateEntry = { ...entry, key: "c" };
-    const { store, said } = Recorded.on({
+    const { store, statements } = RecordingStore.on({
       writes: [{ type: "conflict" }, { type: "written", version: "2" }, { type: "conflict", current: other }],
     });
     expect(await store.putMany([write("a"), write("b"), write("c")])).toEqual([
@@ -89,36 +89,38 @@ describe("a store in a table", () => {
       { type: "written", version: "2" },
       { type: "conflict", current: other },
     ]);
-    expect(said).toEqual(["begin", "write a b c", "read a"]);
+    expect(statements).toEqual(["begin", "write a b c", "read a"]);
   });
 
   it("uses no transaction for one statement, and no statement for no writes", async () => {
-    const { store, said } = Recorded.on({ one: true });
+    const { store, statements } = RecordingStore.on({ one: true });
     await store.putMany([write("a")]);
     await store.putMany([]);
     await store.putMany([write("a"), write("b"), write("c")]);
-    expect(said).toEqual(["write a", "begin", "write a b c"]);
+    expect(statements).toEqual(["write a", "begin", "write a b c"]);
   });
 
   it("retries a write after a lock conflict", async () => {
-    const { store, said } = Recorded.on({ writes: [errors.BUSY({ target: "a table", reason: "it is locked" })] });
+    const { store, statements } = RecordingStore.on({
+      writes: [errors.BUSY({ target: "a table", reason: "it is locked" })],
+    });
     expect(await store.putMany([write("a")])).toEqual([{ type: "written", version: "2" }]);
-    expect(said).toEqual(["begin", "write a", "begin", "write a"]);
+    expect(statements).toEqual(["begin", "write a", "begin", "write a"]);
   });
 
   it("backs off before the third attempt", async () => {
     const busy = errors.BUSY({ target: "a table", reason: "it is locked" });
-    const { store, said, clock } = Recorded.on({ writes: [busy, busy] });
+    const { store, statements, clock } = RecordingStore.on({ writes: [busy, busy] });
     const written = store.putMany([write("a")]);
     await new Promise((resolve) => setImmediate(resolve));
-    expect(said).toEqual(["begin", "write a", "begin", "write a"]);
+    expect(statements).toEqual(["begin", "write a", "begin", "write a"]);
     await clock.advance(200);
     expect(await written).toEqual([{ type: "written", version: "2" }]);
-    expect(said).toHaveLength(6);
+    expect(statements).toHaveLength(6);
   });
 
   it("sweeps at most once a minute, even after a failure", async () => {
-    const { store, clock } = Recorded.on();
+    const { store, clock } = RecordingStore.on();
     for (const ms of [0, 59_999, 1, 30_000, 30_000]) {
       await clock.advance(ms);
       await store.putMany([write("a")]);
@@ -127,8 +129,8 @@ describe("a store in a table", () => {
   });
 
   it("deletes each row once, in key order and in batches", async () => {
-    const { store, said } = Recorded.on();
+    const { store, statements } = RecordingStore.on();
     await store.deleteMany(["c", "a", "b", "c"]);
-    expect(said).toEqual(["DELETE FROM t WHERE k IN (?, ?)", "DELETE FROM t WHERE k IN (?)"]);
+    expect(statements).toEqual(["DELETE FROM t WHERE k IN (?, ?)", "DELETE FROM t WHERE k IN (?)"]);
   });
 });

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { read } from "./ends.ts";
+import { read } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));

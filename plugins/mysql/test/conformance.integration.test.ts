@@ -1,7 +1,7 @@
 import { testConnector, testStateStore } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
-import { bad, connectorOn, kinds } from "./connectors.ts";
+import { connectorOn, INVALID_CONFIGS, kinds } from "./connectors.ts";
 import { freshDatabase, SERVER } from "./server.ts";
 
 for (const [i, kind] of kinds.entries()) {
@@ -10,7 +10,7 @@ for (const [i, kind] of kinds.entries()) {
   const named = (title: string, body: () => void) => describe(`${title}, ${kind.name}`, body);
   testConnector(
     { describe: named, it },
-    { ...connectorOn(SERVER, kind, { invalidConfigs: bad }), ...(!isFull && { subset: "smoke" }) },
+    { ...connectorOn(SERVER, kind, { invalidConfigs: INVALID_CONFIGS }), ...(!isFull && { subset: "smoke" }) },
   );
 }
 

@@ -127,8 +127,8 @@ describe("a pool", () => {
       const lost = pool.use(async (session) => {
         const [[id]] = (await session.query("SELECT CONNECTION_ID()")).rows as unknown as [[string]];
         const sleeping = session.query("SELECT SLEEP(30)");
-        const [answer] = await Promise.all([sleeping, sql(`KILL CONNECTION ${id}`)]);
-        return answer;
+        const [result] = await Promise.all([sleeping, sql(`KILL CONNECTION ${id}`)]);
+        return result;
       });
       await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
       expect(await pool.use(async (session) => (await session.query("SELECT 1")).rows)).toEqual([["1"]]);

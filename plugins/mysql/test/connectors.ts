@@ -1,52 +1,44 @@
 import { Message } from "@mqb/core/plugin";
 import type { Address, ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
-import { missingTable } from "../../../packages/sql/test/environment-faults.ts";
+import { editUrl, missingTable, RECORD_FIXTURE } from "../../../packages/sql/test/fixtures.ts";
 import plugin from "../src/index.ts";
 import { freshName, SERVER, sql } from "./server.ts";
 
 const record: Partial<ConnectorFixture> = {
-  preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
-  message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
-  identify: (message) => (message.json() as { id: number }).id,
+  ...RECORD_FIXTURE,
   rejectedMessage: () => new Message(`{"id":"none","text":"x"}`),
 };
 
-function at(server: string, change: (url: URL) => void): string {
-  const url = new URL(server);
-  change(url);
-  return url.href;
-}
-
-export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
+export const INVALID_CONFIGS: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   {
     name: "a wrong password",
     side: "input",
-    config: { url: at(SERVER, (url) => void (url.password = "wrong")), table: "t" },
+    config: { url: editUrl(SERVER, (url) => void (url.password = "wrong")), table: "t" },
   },
   {
     name: "an unknown user",
     side: "output",
-    config: { url: at(SERVER, (url) => void (url.username = "nobody")), table: "t" },
+    config: { url: editUrl(SERVER, (url) => void (url.username = "nobody")), table: "t" },
   },
   {
     name: "an unknown database",
     side: "input",
-    config: { url: at(SERVER, (url) => void (url.pathname = "/nothing")), table: "t" },
+    config: { url: editUrl(SERVER, (url) => void (url.pathname = "/nothing")), table: "t" },
   },
   {
     name: "no database",
     side: "input",
-    config: { url: at(SERVER, (url) => void (url.pathname = "")), table: "t" },
+    config: { url: editUrl(SERVER, (url) => void (url.pathname = "")), table: "t" },
   },
   { name: "a missing table", side: "output", config: { url: SERVER, table: "not_there" } },
   { name: "a missing table, as a source", side: "input", config: { url: SERVER, table: "not_there" } },
   {
-    name: "a statement with a fault",
+    name: "a statement with a syntax error",
     side: "output",
     config: { url: SERVER, table: "t", insert_query: "INSRT INTO t VALUES (${payload:a})" },
   },
   {
-    name: "a statement with a question mark of its own",
+    name: "a statement with a question mark",
     side: "output",
     config: { url: SERVER, table: "t", insert_query: "INSERT INTO mysql.plugin VALUES (${payload:a}, ?)" },
   },
@@ -55,10 +47,10 @@ export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
     side: "output",
     config: { url: `${SERVER}?ssl-moed=REQUIRED`, table: "t" },
   },
-  { name: "an unknown mode of TLS", side: "output", config: { url: `${SERVER}?ssl-mode=perhaps`, table: "t" } },
+  { name: "an unknown TLS mode", side: "output", config: { url: `${SERVER}?ssl-mode=perhaps`, table: "t" } },
   { name: "COPY", side: "output", config: { url: SERVER, table: "t", columns: "auto", bulk_copy: true } },
   {
-    name: "a lookup that gives nothing",
+    name: "a lookup that returns no rows",
     side: "output",
     config: { url: SERVER, table: "t", lookup_query: "DELETE FROM mysql.plugin WHERE name = ${payload:a}" },
   },
@@ -131,9 +123,9 @@ export function connectorOn(
           ...sides(server),
           via: ({ host, port }: Address) =>
             sides(
-              at(server, (one) => {
-                one.hostname = host;
-                one.port = String(port);
+              editUrl(server, (copy) => {
+                copy.hostname = host;
+                copy.port = String(port);
               }),
             ),
           cleanup: async () => void (await sql(`DROP TABLE IF EXISTS ${table}, mqb_cursors_${table}`, server)),

@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { read, send } from "./ends.ts";
+import { read, send } from "./endpoints.ts";
 import { freshDatabase, isMysql, sql, withZeroDates } from "./server.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -81,11 +81,11 @@ describe("rows in the order of a column", () => {
     await rows(
       "CREATE TABLE more (id BIGINT UNSIGNED PRIMARY KEY); INSERT INTO more WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i + 1 FROM n WHERE i < 900) SELECT i FROM n",
     );
-    const one = input("more", "id", { cursor_id: "c" });
-    expect(await read(one, 100)).toHaveLength(900);
+    const options = input("more", "id", { cursor_id: "c" });
+    expect(await read(options, 100)).toHaveLength(900);
     await rows("INSERT INTO more VALUES (18446744073709551615)");
-    expect(await read(one)).toEqual(['{"id":18446744073709551615}']);
-    expect(await read(one)).toEqual([]);
+    expect(await read(options)).toEqual(['{"id":18446744073709551615}']);
+    expect(await read(options)).toEqual([]);
   });
 
   it("of a view are read like those of a table", async () => {

@@ -1,17 +1,17 @@
 import { expect, it } from "vitest";
-import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
+import { copyAndEncode, EDGE_FIELDS } from "../../../packages/sql/test/edge-fields.ts";
 import { columnEncoder, kindOf, tokenEncoder } from "../src/convert.ts";
 import { fragmentsAround, LiteralRows } from "../src/sink/literal-rows.ts";
-import { realText, RowBytes } from "../src/source/row-bytes.ts";
+import { RowBytes, realText } from "../src/source/row-bytes.ts";
 
 it.each(["token", "text", "bigint", "double", "bit", "blob", "json", "enum", "year"])(
-  "fields for %s are the literals that its encoder makes",
+  "fields for %s match the output of its encoder",
   async (type) => {
     const column = { name: "a", type, generated: false };
     const [encode, kind] = type === "token" ? ([tokenEncoder, type] as const) : [columnEncoder(column), kindOf(column)];
     const statement = { around: ["(", ", ", ")"], encoders: [encode, encode], kinds: [kind, kind] };
-    for (const field of ODD_FIELDS) {
-      const [copied, encoded] = await bothWays(
+    for (const field of EDGE_FIELDS) {
+      const [copied, encoded] = await copyAndEncode(
         field,
         encode,
         (ran) => new LiteralRows({ ...statement, run: async (groups) => ran(groups.join()) }),

@@ -114,16 +114,16 @@ describe("the lookup middleware", () => {
         ["o'b", `{"name":"o'b","n":null}`],
       ];
       // More lookups than fit in one statement.
-      const asked = Array.from({ length: 250 }, (_, i) => cases[i % cases.length]!);
+      const requests = Array.from({ length: 250 }, (_, i) => cases[i % cases.length]!);
       const from = {
         sqlx: { url: database.url, table: "users", lookup_query: `SELECT name, n FROM users WHERE name ${test}` },
       };
       const lines = await through(
         "r",
         { lookup: { from, into: "user" } },
-        asked.map(([name]) => ({ name })),
+        requests.map(([name]) => ({ name })),
       );
-      expect(lines).toEqual(asked.map(([name, user]) => `{"name":"${name}","user":${user}}`));
+      expect(lines).toEqual(requests.map(([name, user]) => `{"name":"${name}","user":${user}}`));
     },
   );
 });

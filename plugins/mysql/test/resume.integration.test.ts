@@ -12,7 +12,7 @@ const BATCH = 100;
 /** One batch in flight, plus those whose position is being written. */
 const IN_FLIGHT = 4 * BATCH;
 /** Rows per transaction. */
-const TOGETHER = 500;
+const TRANSACTION_ROWS = 500;
 
 let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -36,15 +36,15 @@ const fill = (from: number, to: number) =>
 const written = async () => Number((await rows("SELECT COUNT(*) FROM sink"))[0]![0]);
 
 /** Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. */
-async function brokenOff(source: string, before?: (run: number) => Promise<void>): Promise<void> {
+async function copyWithInterruptions(source: string, before?: (run: number) => Promise<void>): Promise<void> {
   const target = `${database.url}?table=sink&columns=auto&key=id|delay?delay_ms=20`;
   const flags = ["--drain", "--startup-timeout", "60", "--resume", "--concurrency", "1", "--batch-size", `${BATCH}`];
-  const broken = await runInterrupted({
+  const interruptions = await runInterrupted({
     args: [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, ...flags, "--plugin", `${ROOT}/plugins/mysql`],
     ...{ cwd: dir.path, env: { HOME: dir.path } },
     ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress: written, ...(before && { before }) },
   });
-  expect(broken).toBeGreaterThan(0);
+  expect(interruptions).toBeGreaterThan(0);
 }
 
 /** Rows in flight may be duplicated. `times` is a SQL expression for how often an id is expected otherwise. */
@@ -56,17 +56,17 @@ async function expectOnce(inFlight: number, times = "1"): Promise<void> {
   expect(Number((await rows(again))[0]![0])).toBeLessThanOrEqual(INTERRUPTIONS * inFlight);
 }
 
-const MINUTES = 60_000 + 60_000 * INTERRUPTIONS;
+const TIMEOUT_MS = 60_000 + 60_000 * INTERRUPTIONS;
 
 describe("a copy that is interrupted at random and resumed", () => {
   it(
     "copies each row from table to table once",
     async () => {
       await fill(1, ROWS);
-      await brokenOff(`${database.url}?table=source&cursor_column=id`);
+      await copyWithInterruptions(`${database.url}?table=source&cursor_column=id`);
       await expectOnce(IN_FLIGHT);
     },
-    MINUTES,
+    TIMEOUT_MS,
   );
 
   it(
@@ -76,12 +76,12 @@ describe("a copy that is interrupted at random and resumed", () => {
       // From the second run on, the log position is stored and these arrive as changes.
       const change = async (run: number): Promise<void> => {
         if (run !== 1) return;
-        for (let from = ROWS / 2; from < ROWS; from += TOGETHER) await fill(from + 1, from + TOGETHER);
+        for (let from = ROWS / 2; from < ROWS; from += TRANSACTION_ROWS) await fill(from + 1, from + TRANSACTION_ROWS);
       };
       const query = `tables=["source"]&consume=capture_all&checkpoint_store=file://${dir.file("position.json")}`;
-      await brokenOff(`${database.url.replace(/^mysql/, "mysql-cdc")}?${query}`, change);
-      await expectOnce(IN_FLIGHT + TOGETHER, `(CASE WHEN id > ${ROWS / 2} THEN 2 ELSE 1 END)`);
+      await copyWithInterruptions(`${database.url.replace(/^mysql/, "mysql-cdc")}?${query}`, change);
+      await expectOnce(IN_FLIGHT + TRANSACTION_ROWS, `(CASE WHEN id > ${ROWS / 2} THEN 2 ELSE 1 END)`);
     },
-    MINUTES,
+    TIMEOUT_MS,
   );
 });

@@ -24,7 +24,7 @@ function line(form: ValueForm, value: string | Buffer | null): string {
 
 describe("a value of a row", () => {
   it.each(["", "plain", "é ✓ 🚀", 'quote " back \\ slash', "\u0000\u0001\b\t\n\u000b\f\r\u001f\u007f\u2028"])(
-    "that is a text is written as JSON.stringify writes it: %j",
+    "that is a string is escaped like JSON.stringify: %j",
     (text) => {
       expect(line("text", text)).toBe(`{"a":${JSON.stringify(text)}}`);
     },

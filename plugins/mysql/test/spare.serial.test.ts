@@ -5,7 +5,7 @@ import { Message } from "@mqb/core/plugin";
 import { testConnector } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connectorOn, kinds } from "./connectors.ts";
-import { read, send } from "./ends.ts";
+import { read, send } from "./endpoints.ts";
 import { freshDatabase, SPARE, sql } from "./server.ts";
 
 /** Tests that stop the server or change its global settings, on a dedicated server. */
@@ -15,14 +15,6 @@ const service = async (verb: string): Promise<void> => {
 };
 beforeAll(() => service("up"), 150_000);
 
-// Skips the cases that already run against the shared server.
-const disturbing = Object.assign(
-  ((name: string, ...rest: readonly unknown[]) => {
-    if (/server that is|survive a server restart/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
-  }) as typeof it,
-  it,
-);
-
 describe("a server that is stopped and killed", () => {
   for (const kind of kinds.slice(0, 2)) {
     const named = (title: string, body: () => void) => describe(`${title}, ${kind.name}`, body);
@@ -31,7 +23,7 @@ describe("a server that is stopped and killed", () => {
       await service("up");
     };
     const more = { restart: () => service("restart"), kill };
-    testConnector({ describe: named, it: disturbing }, connectorOn(SPARE, kind, more));
+    testConnector({ describe: named, it }, { ...connectorOn(SPARE, kind, more), subset: "restart" });
   }
 });
 
@@ -55,16 +47,16 @@ describe.each(["", "ANSI_QUOTES,NO_BACKSLASH_ESCAPES", "ORACLE"])(
   "text that looks like SQL, with sql_mode %j",
   (mode) => {
     let url: string;
-    let own: Awaited<ReturnType<typeof freshDatabase>>;
+    let database: Awaited<ReturnType<typeof freshDatabase>>;
     beforeAll(async () => {
-      own = await freshDatabase(SPARE);
-      url = own.url;
+      database = await freshDatabase(SPARE);
+      url = database.url;
       await sql("CREATE TABLE victim (a INT)", url);
       await sql(`SET GLOBAL sql_mode = '${mode}'`, SPARE);
     });
     afterAll(async () => {
       await sql("SET GLOBAL sql_mode = DEFAULT", SPARE);
-      await own.drop();
+      await database.drop();
     });
 
     it.each([

@@ -6,7 +6,7 @@ import standard from "@mqb/standard";
 import { FakeClock, fakeContext, TempDir } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { read } from "./ends.ts";
+import { read } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
 
 const registry = createRegistry([standard, file, dedup, plugin]);
@@ -137,8 +137,8 @@ it("the former owner of an expired lease can no longer write", async () => {
   try {
     const lease = (owner: string) => ({ key: "lease", value: Buffer.from(owner), expiresAt: clock.now() + 1000 });
     const [taken] = await slow.putMany([{ ...lease("slow"), expectedVersion: null }]);
-    const [refused] = await quick.putMany([{ ...lease("quick"), expectedVersion: null }]);
-    expect([taken!.type, refused!.type]).toEqual(["written", "conflict"]);
+    const [rejected] = await quick.putMany([{ ...lease("quick"), expectedVersion: null }]);
+    expect([taken!.type, rejected!.type]).toEqual(["written", "conflict"]);
     await clock.advance(1001);
     const [next] = await quick.putMany([{ ...lease("quick"), expectedVersion: null }]);
     expect(next!.type).toBe("written");

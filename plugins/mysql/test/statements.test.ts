@@ -89,10 +89,10 @@ describe("a URL", () => {
   });
 
   it.each(["/", "?", "#"])("does not reveal a password with an unencoded %s", (sign) => {
-    for (const password of [`12${sign}geheim`, `12${sign}a/geheim`, `12${sign}a?geheim=1`]) {
+    for (const password of [`12${sign}secret`, `12${sign}a/secret`, `12${sign}a?secret=1`]) {
       const url = `mysql://user:${password}@db/shop`;
       expect(parseAddress(url)).toContain("percent-encoded");
-      expect(parseAddress(url)).not.toContain("geheim");
+      expect(parseAddress(url)).not.toContain("secret");
       expect(target(url)).toBe("mysql");
     }
   });
@@ -106,24 +106,24 @@ describe("an error of the server", () => {
   const error = (errno: number, sqlState: string) => Object.assign(new Error("x"), { errno, sqlState });
   it.each([
     ["a duplicate key", error(1062, "23000"), "permanent"],
-    ["a value that is cut", error(1265, "01000"), "permanent"],
+    ["a truncated value", error(1265, "01000"), "permanent"],
     ["a wrong value", error(1366, "22007"), "permanent"],
     ["a check", error(4025, "23000"), "permanent"],
-    ["a text that is no JSON", error(3140, "22032"), "permanent"],
+    ["invalid JSON", error(3140, "22032"), "permanent"],
     ["a signal of a trigger", error(1644, "45000"), "permanent"],
-    ["a signal that asks for another try", error(1644, "40001"), "retryable"],
+    ["a signal that requests a retry", error(1644, "40001"), "retryable"],
     ["a missing table", error(1146, "42S02"), "connection"],
     ["a deadlock", error(1213, "40001"), "retryable"],
-    ["a lock that was waited for", error(1205, "HY000"), "retryable"],
+    ["a lock wait timeout", error(1205, "HY000"), "retryable"],
     ["too many connections of the user", error(1203, "42000"), "retryable"],
     ["a limit of the user", error(1226, "42000"), "retryable"],
     ["too many prepared statements", error(1461, "42000"), "retryable"],
-    ["a view that takes no rows", error(1471, "HY000"), "connection"],
+    ["a view that is not insertable", error(1471, "HY000"), "connection"],
     ["a view that is not updatable", error(1288, "HY000"), "connection"],
     ["a column that is not updatable", error(1348, "HY000"), "connection"],
     ["a view over several tables", error(1394, "HY000"), "connection"],
     ["a full table", error(1114, "HY000"), "connection"],
-    ["a server that reads only", error(1290, "HY000"), "connection"],
+    ["a read-only server", error(1290, "HY000"), "connection"],
     ["too many connections", error(1040, "08004"), "connection"],
     ["a shutdown", error(1053, "08S01"), "connection"],
     ["a killed connection", error(1927, "70100"), "connection"],
@@ -136,7 +136,7 @@ describe("an error of the server", () => {
       "connection",
     ],
     ["a refused connection", Object.assign(new Error("x"), { code: "ECONNREFUSED", errno: -111 }), "connection"],
-  ])("has the kind that the route needs: %s", (_, thrown, kind) => {
+  ])("is classified: %s", (_, thrown, kind) => {
     expect(kindOf(classify(thrown, "db"), "end")).toBe(kind);
   });
 
@@ -147,34 +147,36 @@ describe("an error of the server", () => {
   });
 
   it.each([
-    ["Duplicate entry 'geheim' for key 'email'", 1062, "23000", "Duplicate entry '…' for key 'email'"],
-    ["Duplicate entry 'a' for key 'geheim' for key 'email'", 1062, "23000", "Duplicate entry '…' for key 'email'"],
+    ["Duplicate entry 'secret' for key 'email'", 1062, "23000", "Duplicate entry '…' for key 'email'"],
+    ["Duplicate entry 'a' for key 'secret' for key 'email'", 1062, "23000", "Duplicate entry '…' for key 'email'"],
     [
-      "Incorrect integer value: 'O'geheim' for column `d`.`t`.`c` at row 1",
+      "Incorrect integer value: 'O'secret' for column `d`.`t`.`c` at row 1",
       1366,
       "22007",
       "Incorrect integer value: '…' for column `d`.`t`.`c` at row 1",
     ],
     [
-      "Incorrect integer value: 'geheim\n' for column 'c' at row 1",
+      "Incorrect integer value: 'secret\n' for column 'c' at row 1",
       1366,
       "HY000",
       "Incorrect integer value: '…' for column 'c' at row 1",
     ],
-    ["Truncated incorrect DOUBLE value: 'geheim'", 1292, "22007", "Truncated incorrect DOUBLE value: '…'"],
+    ["Truncated incorrect DOUBLE value: 'secret'", 1292, "22007", "Truncated incorrect DOUBLE value: '…'"],
     [
-      "You have an error in your SQL syntax; check the manual near ''geheim', 'b')' at line 1",
+      "You have an error in your SQL syntax; check the manual near ''secret', 'b')' at line 1",
       1064,
       "42000",
       "You have an error in your SQL syntax; check the manual near '…' at line 1",
     ],
-    ["BIGINT value is out of range in '('geheim' + 1)'", 1690, "22003", "BIGINT value is out of range in '…'"],
-    ["Table has no partition for value geheim", 1526, "HY000", "Table has no partition for value …"],
+    ["BIGINT value is out of range in '('secret' + 1)'", 1690, "22003", "BIGINT value is out of range in '…'"],
+    ["Table has no partition for value secret", 1526, "HY000", "Table has no partition for value …"],
   ])("contains no row value, even in its causes: %s", (message, errno, sqlState, shown) => {
     const thrown = Object.assign(new Error(message), { errno, sqlState, sql: message });
-    const told = classify(thrown, "db");
-    expect(describeError(told)).toBe(`${errno === 1526 ? "cannot use db" : "db rejected the statement"}: ${shown}`);
-    expect(told.cause).toMatchObject({ errno, sqlState });
+    const classified = classify(thrown, "db");
+    expect(describeError(classified)).toBe(
+      `${errno === 1526 ? "cannot use db" : "db rejected the statement"}: ${shown}`,
+    );
+    expect(classified.cause).toMatchObject({ errno, sqlState });
   });
 
   it("in a handshake keeps Node's error code", () => {

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { compileFields } from "@mqb/json";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { read, send } from "./ends.ts";
+import { read, send } from "./endpoints.ts";
 import { freshDatabase, isMysql, sql, withZeroDates } from "./server.ts";
 import { typesOf } from "./type-values.ts";
 
@@ -23,8 +23,8 @@ it("a value of each type survives a round trip through JSON", async () => {
   const types = typesOf(await isMysql());
   const columns = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(`CREATE TABLE source (id INT PRIMARY KEY, ${columns}); CREATE TABLE sink LIKE source`);
-  const most = Math.max(...types.map(([, values]) => values.length));
-  for (let id = 0; id <= most; id++) {
+  const max = Math.max(...types.map(([, values]) => values.length));
+  for (let id = 0; id <= max; id++) {
     const values = types.map(([, all]) => all[id] ?? "NULL");
     // Other modes reject zero dates.
     await rows(`SET sql_mode = ''; INSERT INTO source VALUES (${id}, ${values.join(", ")})`);

@@ -12,6 +12,7 @@ import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
+import { comparable } from "../../../packages/sql/test/vectors.ts";
 import plugin from "../src/index.ts";
 import { freshDatabase, freshName } from "./server.ts";
 
@@ -20,20 +21,18 @@ import { freshDatabase, freshName } from "./server.ts";
  * and in docs/compatibility.md.
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
-  "686-mariadb-out-envelope-auto-create":
-    "a payload may be longer than 64 KiB, and leases are told apart by microseconds",
+  "686-mariadb-out-envelope-auto-create": "a payload may be longer than 64 KiB, and leases have microsecond precision",
   "687-mariadb-out-insert-query-text":
-    "numbers keep the digits they are written with; a text may hold a NUL character; an object or array is never NULL",
+    "numbers keep their digits; a string may contain a NUL character; an object or array is never NULL",
   "689-mariadb-out-insert-query-double": "an object or array is rejected instead of stored as NULL",
-  "690-mariadb-out-insert-query-decimal":
-    "numbers keep the digits they are written with; an object or array is never NULL",
+  "690-mariadb-out-insert-query-decimal": "numbers keep their digits; an object or array is never NULL",
   "691-mariadb-out-columns-auto-types": "a time with a zone is stored as UTC",
   "697-mariadb-cursor-every-type": "unsigned integers do not wrap",
-  "699-mariadb-cursor-unsigned-text-names": "rows without a value in the cursor column are left out, as on PostgreSQL",
+  "699-mariadb-cursor-unsigned-text-names": "rows without a value in the cursor column are skipped, as on PostgreSQL",
   "701-mariadb-cursor-bad-types": "geometries are read as their bytes",
-  "702-mariadb-out-warning-truncation-row": "a value that the column refuses fails its row only",
+  "702-mariadb-out-warning-truncation-row": "a value that the column rejects fails only its row",
   "703-mariadb-unsigned-cursor-max": "unsigned integers do not wrap",
-  "762-aggregate-mariadb": "states of aggregates are kept here too, with the results that PostgreSQL gives",
+  "762-aggregate-mariadb": "aggregate states are supported, with the same results as on PostgreSQL",
 };
 
 interface Step {
@@ -73,30 +72,6 @@ async function client({ client: name, file: path }: Step, databases: Databases, 
   const options = [...login, "--default-character-set=utf8mb4", "-N", "-B", "--binary-as-hex", pathname.slice(1)];
   const { stdout } = await run("mariadb", [...options, "-e", readFileSync(`${dir}/${path}`, "utf8")]);
   return stdout;
-}
-
-/** Dead-letter metadata that mq-bridge does not write. */
-const ADDED_BY_MQB = /,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g;
-
-/** Removes values that vary between runs: ids, times and error messages. */
-function masked(text: string): string {
-  return text
-    .replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/g, (id) =>
-      id.startsWith("01900000") ? id : "<UUID7>",
-    )
-    .replace(ADDED_BY_MQB, "")
-    .replace(/("mq_bridge\.dlq\.timestamp_ms":)"\d+"/g, '$1"<MS>"')
-    .replace(/("updated_at_ms":)\d+/g, "$1<MS>")
-    .replace(/("mq_bridge\.dlq\.error":)"(?:[^"\\]|\\.)*"/g, '$1"<ERROR>"');
-}
-
-/** mq-bridge writes metadata in random order. */
-function comparable(text: string, name: string): unknown {
-  const clean = masked(text);
-  if (!name.endsWith(".jsonl")) return clean;
-  const lines = clean.split("\n").filter((line) => line !== "");
-  if (!lines.every((line) => line.startsWith('{"message_id"'))) return lines;
-  return lines.map((line) => JSON.parse(line) as unknown);
 }
 
 async function databasesFor({ server }: Vector): Promise<Databases & { drop(): Promise<void> }> {
@@ -146,10 +121,10 @@ async function run(name: string): Promise<void> {
       if (step.stdout !== undefined) await writeFile(dir.file(step.stdout), dump);
     }
     for (const [output, { expected }] of Object.entries(vector.outputs)) {
-      const got = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
+      const actual = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
       const ours = new URL(`${name}/ours.${output}`, folder);
       const wanted = existsSync(ours) ? readFileSync(ours, "utf8") : await dir.read(expected);
-      expect(comparable(got, output), output).toEqual(comparable(wanted, output));
+      expect(comparable(actual, output), output).toEqual(comparable(wanted, output));
     }
   } finally {
     await databases.drop();
@@ -165,7 +140,7 @@ describe("recorded runs of mq-bridge", () => {
 
   it("have a reason for each difference", () => {
     const different = names.filter((name) =>
-      readdirSync(new URL(`${name}/`, folder)).some((one) => one.startsWith("ours.")),
+      readdirSync(new URL(`${name}/`, folder)).some((candidate) => candidate.startsWith("ours.")),
     );
     expect(different).toEqual(Object.keys(DIFFERENT));
   });

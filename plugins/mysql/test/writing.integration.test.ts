@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, kindOf, Message } from "@mqb/core/plugin";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { read, send } from "./ends.ts";
+import { read, send } from "./endpoints.ts";
 import { freshDatabase, isMysql, sql } from "./server.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -19,7 +19,7 @@ const output = (table: string, options: Readonly<Record<string, unknown>>) => ({
 const columns = (table: string) => output(table, { columns: "auto" });
 const rows = (query: string) => sql(query, database.url);
 /** MariaDB keeps the text of JSON, MySQL its value. */
-const kept = async (json: string) =>
+const storedJson = async (json: string) =>
   (await isMysql()) ? String(await rows(`SELECT CONCAT(CAST('${json}' AS JSON))`)) : json;
 
 describe("rows written by columns", () => {
@@ -75,7 +75,7 @@ describe("rows written by columns", () => {
     const failed = await send(columns("told"), [
       '{"mail":"alice@example.com"}',
       '{"mail":"alice@example.com"}',
-      '{"n":"geheim"}',
+      '{"n":"secret"}',
     ]);
     expect([...failed.keys()].sort()).toEqual([1, 2]);
     expect(failed.get(1)).toMatch(/^MQB_SQL_REJECTED.*Duplicate entry '…' for key/);
@@ -124,16 +124,16 @@ describe("rows written by columns", () => {
 
   it("may need several statements", async () => {
     const names = Array.from({ length: 120 }, (_, i) => `c${i}`);
-    await rows(`CREATE TABLE wide (${names.map((one) => `${one} TEXT`).join(", ")})`);
-    const record = JSON.stringify(Object.fromEntries(names.map((one) => [one, `value of ${one} ✓`])));
+    await rows(`CREATE TABLE wide (${names.map((name) => `${name} TEXT`).join(", ")})`);
+    const record = JSON.stringify(Object.fromEntries(names.map((name) => [name, `value of ${name} ✓`])));
     expect(await send(columns("wide"), new Array<string>(1000).fill(record))).toEqual(new Map());
     expect(await rows("SELECT COUNT(*), COUNT(c119) FROM wide")).toEqual([["1000", "1000"]]);
   });
 
   it("longer than max_allowed_packet fail individually", async () => {
     await rows("CREATE TABLE packet (id INT, v LONGTEXT)");
-    const [[most]] = (await rows("SELECT @@max_allowed_packet")) as [[string]];
-    const payloads = [10, Number(most), 20].map((length, id) => JSON.stringify({ id, v: "x".repeat(length) }));
+    const [[max]] = (await rows("SELECT @@max_allowed_packet")) as [[string]];
+    const payloads = [10, Number(max), 20].map((length, id) => JSON.stringify({ id, v: "x".repeat(length) }));
     const failed = await send(columns("packet"), payloads);
     expect([...failed.keys()]).toEqual([1]);
     expect(failed.get(1)).toContain("max_allowed_packet");
@@ -157,9 +157,9 @@ describe("rows written by columns", () => {
       '{"q":true}',
     ]);
     expect(await rows("SELECT id, more FROM extra ORDER BY id")).toEqual([
-      [null, await kept('{"q":true}')],
-      ["1", await kept('{"x":1.50,"y":[1]}')],
-      ["2", await kept('{"x":0,"z":2}')],
+      [null, await storedJson('{"q":true}')],
+      ["1", await storedJson('{"x":1.50,"y":[1]}')],
+      ["2", await storedJson('{"x":0,"z":2}')],
     ]);
   });
 
@@ -174,8 +174,8 @@ describe("rows written by columns", () => {
     ]);
     expect(await rows("SELECT j FROM jsons ORDER BY id")).toEqual([
       ["true"],
-      [await kept("1.50")],
-      [await kept('{"a":1}')],
+      [await storedJson("1.50")],
+      [await storedJson('{"a":1}')],
       ["[12345678901234567890]"],
     ]);
   });
@@ -212,8 +212,8 @@ describe("an upsert", () => {
   it.each([
     ["no index", "code VARCHAR(9)"],
     ["an index that is not unique", "code VARCHAR(9), KEY (code)"],
-    ["a unique index over the beginning only", "code VARCHAR(9), UNIQUE (code(3))"],
-    ["a unique index over more", "code VARCHAR(9), b INT, UNIQUE (code, b)"],
+    ["a unique index on a prefix", "code VARCHAR(9), UNIQUE (code(3))"],
+    ["a unique index on more columns", "code VARCHAR(9), b INT, UNIQUE (code, b)"],
   ])("is rejected at startup if its key has %s", async (name, definition) => {
     const table = `keyed_${name.replaceAll(" ", "_")}`;
     await rows(`CREATE TABLE ${table} (id INT PRIMARY KEY, ${definition})`);
@@ -261,7 +261,7 @@ describe("an upsert", () => {
 });
 
 describe("a lookup", () => {
-  async function answers(query: string, payloads: readonly string[]): Promise<string[]> {
+  async function lookUp(query: string, payloads: readonly string[]): Promise<string[]> {
     const publisher = await createBridge({ registry: createRegistry([plugin]) }).openPublisher({
       sqlx: output("unused", { lookup_query: query }),
     });
@@ -284,7 +284,7 @@ describe("a lookup", () => {
     );
     const query = `SELECT v FROM ordered WHERE k = \${payload:k} ORDER BY v DESC${end}`;
     const other = String(Number(first) + 6);
-    expect(await answers(query, ['{"k":1}', '{"k":3}', '{"k":2}'])).toEqual([
+    expect(await lookUp(query, ['{"k":1}', '{"k":3}', '{"k":2}'])).toEqual([
       `{"v":${first}}`,
       expect.any(String),
       `{"v":${other}}`,
@@ -301,10 +301,10 @@ describe("a lookup", () => {
     await rows(
       "DROP TABLE IF EXISTS goods; CREATE TABLE goods (id INT PRIMARY KEY, stock INT); INSERT INTO goods VALUES (1, 5)",
     );
-    const asked = ['{"id":1,"qty":2}', '{"id":1,"qty":1.5}', '{"id":1,"qty":"x"}'];
+    const requests = ['{"id":1,"qty":2}', '{"id":1,"qty":1.5}', '{"id":1,"qty":"x"}'];
     const alone: string[] = [];
-    for (const one of asked) alone.push(...(await answers(query, [one])));
-    expect(await answers(query, asked)).toEqual(alone);
+    for (const request of requests) alone.push(...(await lookUp(query, [request])));
+    expect(await lookUp(query, requests)).toEqual(alone);
     expect(alone[0]).toBe('{"n":10}');
   });
 
@@ -316,8 +316,8 @@ describe("a lookup", () => {
       sqlx: output("found", { lookup_query: "SELECT * FROM found WHERE id IN (${payload:id})" }),
     });
     const found: string[] = [];
-    const asked = ["18446744073709551615", "2", "1"].map((id) => new Message(`{"id":${id}}`));
-    for (const outcome of (await publisher.send(batchOf(asked), new AbortController().signal)) ?? []) {
+    const requests = ["18446744073709551615", "2", "1"].map((id) => new Message(`{"id":${id}}`));
+    for (const outcome of (await publisher.send(batchOf(requests), new AbortController().signal)) ?? []) {
       found.push(outcome.type === "replied" ? outcome.message.text() : outcome.type);
     }
     await publisher.close();

@@ -1,6 +1,6 @@
 import { Message } from "@mqb/core/plugin";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { send } from "./ends.ts";
+import { send } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -64,7 +64,7 @@ it.each([true, false])("a value is parsed as its column's type; bulk_copy: %s", 
   const record = { m: 5, "d's": "30", i: null, b: "101", c: "abc", v: "ab" };
   const failed = await send(
     options,
-    [record, { ...record, v: "abc" }].map((one) => JSON.stringify(one)),
+    [record, { ...record, v: "abc" }].map((item) => JSON.stringify(item)),
   );
   expect([...failed.keys()]).toEqual([1]);
   expect(await values(`SELECT t::text FROM ${table} t`)).toEqual(['(00:05:00,"30 days",,101,abc,ab)']);

@@ -3,16 +3,16 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { CollectingPublisher, fakePlugin, runProcess, TempDir } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { freshLab, type Lab } from "./cdc/slots.ts";
+import { createSlotDatabase, type SlotDatabase } from "./cdc/slots.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
 let dir: TempDir;
-let lab: Lab;
+let db: SlotDatabase;
 beforeAll(async () => {
-  [dir, lab] = await Promise.all([TempDir.create(), freshLab()]);
+  [dir, db] = await Promise.all([TempDir.create(), createSlotDatabase()]);
 });
-afterAll(() => Promise.all([dir.remove(), lab.drop()]));
+afterAll(() => Promise.all([dir.remove(), db.drop()]));
 
 /** Returns the command's output, or rejects with its error output. */
 async function checkpoint(input: object, ...words: readonly string[]): Promise<string> {
@@ -41,14 +41,14 @@ async function drained(input: object): Promise<number[]> {
 
 describe("mqb checkpoint", () => {
   it("shows, sets and resets a cursor in a postgres: store, and the route resumes from it", async () => {
-    await lab.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)");
-    const kept = { cursor_id: "c", checkpoint_store: `${lab.url}/positions` };
-    const input = { sqlx: { url: lab.url, table: "t", cursor_column: "id", ...kept } };
+    await db.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)");
+    const withStore = { cursor_id: "c", checkpoint_store: `${db.url}/positions` };
+    const input = { sqlx: { url: db.url, table: "t", cursor_column: "id", ...withStore } };
     expect(await drained(input)).toEqual([1, 2, 3]);
     expect(await checkpoint(input, "show")).toMatch(/^value: +int:3\nsource: +sqlx:t:id\nupdated: /);
 
     await checkpoint(input, "set", "--value", "int:1");
-    expect(await lab.sql("SELECT cursor_id, last_value::json->>'value' FROM positions")).toEqual([["t:c", "int:1"]]);
+    expect(await db.sql("SELECT cursor_id, last_value::json->>'value' FROM positions")).toEqual([["t:c", "int:1"]]);
     await expect(checkpoint(input, "set", "--value", "int:x")).rejects.toThrow(/int:/);
     expect(await drained(input)).toEqual([2, 3]);
 
@@ -57,26 +57,27 @@ describe("mqb checkpoint", () => {
   });
 
   it("shows a postgres_cdc slot, only advances it, and resets only its stored position", async () => {
-    await lab.sql("CREATE TABLE c (id int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE c");
-    const one = async (query: string) => (await lab.sql(query))[0]![0]!;
-    const slot = () => one(`SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = '${lab.slot}'`);
-    const start = await one(`SELECT lsn FROM pg_create_logical_replication_slot('${lab.slot}', 'pgoutput')`);
-    await lab.sql("SET synchronous_commit = on; INSERT INTO c VALUES (1)");
-    const between = await one("SELECT pg_current_wal_flush_lsn()");
-    await lab.sql("SET synchronous_commit = on; INSERT INTO c VALUES (2)");
-    const bare = { url: lab.url, publication: "p", slot_name: lab.slot, consume: "capture_new" };
-    const input = { postgres_cdc: { ...bare, cursor_id: "c", checkpoint_store: `${lab.url}/copies` } };
+    await db.sql("CREATE TABLE c (id int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE c");
+    const queryValue = async (query: string) => (await db.sql(query))[0]![0]!;
+    const slot = () =>
+      queryValue(`SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = '${db.slot}'`);
+    const start = await queryValue(`SELECT lsn FROM pg_create_logical_replication_slot('${db.slot}', 'pgoutput')`);
+    await db.sql("SET synchronous_commit = on; INSERT INTO c VALUES (1)");
+    const between = await queryValue("SELECT pg_current_wal_flush_lsn()");
+    await db.sql("SET synchronous_commit = on; INSERT INTO c VALUES (2)");
+    const bare = { url: db.url, publication: "p", slot_name: db.slot, consume: "capture_new" };
+    const input = { postgres_cdc: { ...bare, cursor_id: "c", checkpoint_store: `${db.url}/copies` } };
     expect(await checkpoint(input, "show")).toContain(`value:   ${start}\n`);
 
     await checkpoint(input, "set", "--value", between);
     await expect(checkpoint(input, "set", "--value", start)).rejects.toThrow(/cannot move back/);
     expect(await slot()).toBe(between);
-    expect(await one("SELECT string_agg(convert_from(value, 'UTF8'), '') FROM copies")).toContain(between);
+    expect(await queryValue("SELECT string_agg(convert_from(value, 'UTF8'), '') FROM copies")).toContain(between);
     expect(await drained(input)).toEqual([2]);
 
     await expect(checkpoint({ postgres_cdc: bare }, "reset")).rejects.toThrow(/drop the slot/);
     await checkpoint(input, "reset");
-    expect(await one("SELECT count(*) FROM copies")).toBe("0");
+    expect(await queryValue("SELECT count(*) FROM copies")).toBe("0");
     expect(await drained(input)).toEqual([]);
   });
 });

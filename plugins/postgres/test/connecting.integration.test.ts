@@ -35,13 +35,13 @@ async function withPool<T>(change: Change, work: (pool: PostgresPool) => Promise
   }
 }
 
-const one = (pool: PostgresPool, query: string) =>
+const queryValue = (pool: PostgresPool, query: string) =>
   pool.use(async (client) => (await raw(client, query, [])).rows[0]![0]);
 const isEncrypted = (change: Change) =>
-  withPool(change, (pool) => one(pool, "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"));
+  withPool(change, (pool) => queryValue(pool, "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"));
 const at = (host: string, query: string) => `${SERVER.replace("127.0.0.1", host)}?${query}`;
-/** Returns a function that advances the time. */
-function timersByHand(): (ms: number) => void {
+/** Returns a function that advances the fake time. */
+function useFakeTimers(): (ms: number) => void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   return (ms) => void vi.advanceTimersByTime(ms);
 }
@@ -173,10 +173,10 @@ describe("libpq parameters", () => {
     await new Promise<void>((resolve) => first.listen(0, "127.0.0.1", resolve));
     const url = SERVER.replace(host, `127.0.0.1:${(first.address() as AddressInfo).port},${host}`);
     await withPool({ url, testBeforeAcquire: true }, async (pool) => {
-      const pid = await one(pool, "SELECT pg_backend_pid()");
+      const pid = await queryValue(pool, "SELECT pg_backend_pid()");
       first.close();
       await sql(`SELECT pg_terminate_backend(${pid}, 10000)`);
-      expect(await one(pool, "SELECT 1")).toBe("1");
+      expect(await queryValue(pool, "SELECT 1")).toBe("1");
     });
   });
 });
@@ -195,16 +195,16 @@ describe("a pool", () => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 30_000 }, async (pool) => {
       let free = (): void => {};
       const held = pool.use(() => new Promise<void>((resolve) => (free = resolve)));
-      const late = timersByHand();
+      const advance = useFakeTimers();
       const rejected = pool.use(async () => {});
       rejected.catch(() => {});
-      late(29_999);
+      advance(29_999);
       expect(await isPending(rejected)).toBe(true);
-      late(1);
+      advance(1);
       await expect(rejected).rejects.toMatchObject({ code: "MQB_SQL_BUSY", kind: "retryable" });
       free();
       await held;
-      expect(await one(pool, "SELECT 1")).toBe("1");
+      expect(await queryValue(pool, "SELECT 1")).toBe("1");
     });
   });
 
@@ -213,14 +213,14 @@ describe("a pool", () => {
     const silent = createServer((socket) => void sockets.add(socket.on("error", () => {})));
     await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
     const { port } = silent.address() as AddressInfo;
-    const late = timersByHand();
+    const advance = useFakeTimers();
     const url = `postgres://u@127.0.0.1:${port}/d?sslmode=disable`;
     const rejected = PostgresPool.connect({ ...settings, url, acquireTimeoutMs: 60_000 }, context);
     rejected.catch(() => {});
     await once(silent, "connection");
-    late(9999);
+    advance(9999);
     expect(await isPending(rejected)).toBe(true);
-    late(1);
+    advance(1);
     await expect(rejected).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
     for (const socket of sockets) socket.destroy();
     silent.close();
@@ -243,10 +243,10 @@ describe("a pool", () => {
 
   it("reuses a connection, and replaces a lost one", async () => {
     await withPool({ maxConnections: 1, testBeforeAcquire: true }, async (pool) => {
-      const first = await one(pool, PID);
-      expect(await one(pool, PID)).toBe(first);
+      const first = await queryValue(pool, PID);
+      expect(await queryValue(pool, PID)).toBe(first);
       await sql(`SELECT pg_terminate_backend(${first}, 60000)`);
-      expect(await one(pool, PID)).not.toBe(first);
+      expect(await queryValue(pool, PID)).not.toBe(first);
     });
   });
 
@@ -254,14 +254,14 @@ describe("a pool", () => {
     await withPool({ maxConnections: 1 }, async (pool) => {
       const lost = pool.use(async (client) => {
         const pid = (await raw(client, PID, [])).rows[0]![0];
-        const [answer] = await Promise.all([
+        const [result] = await Promise.all([
           raw(client, "SELECT pg_sleep(30)", []),
           sql(`SELECT pg_terminate_backend(${pid})`),
         ]);
-        return answer;
+        return result;
       });
       await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
-      expect(await one(pool, "SELECT 1")).toBe("1");
+      expect(await queryValue(pool, "SELECT 1")).toBe("1");
     });
   });
 
@@ -275,7 +275,7 @@ describe("a pool", () => {
       [1, 1],
     ] as const)
       await withPool({ url, minConnections, idleTimeoutMs: 1 }, async (pool) => {
-        await Promise.all([one(pool, "SELECT 1"), one(pool, "SELECT 1")]);
+        await Promise.all([queryValue(pool, "SELECT 1"), queryValue(pool, "SELECT 1")]);
         await eventually(async () => (await open()) === left, `${left} connections`);
       });
   });

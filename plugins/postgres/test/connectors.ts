@@ -1,48 +1,40 @@
 import { Message } from "@mqb/core/plugin";
 import type { Address, ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
-import { missingTable } from "../../../packages/sql/test/environment-faults.ts";
+import { editUrl, missingTable, RECORD_FIXTURE } from "../../../packages/sql/test/fixtures.ts";
 import plugin from "../src/index.ts";
 import { freshName, sql } from "./server.ts";
 
 const record: Partial<ConnectorFixture> = {
-  preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
-  message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
-  identify: (message) => (message.json() as { id: number }).id,
+  ...RECORD_FIXTURE,
   rejectedMessage: () => new Message(`{"id":"none","text":"x"}`),
 };
 
-function at(server: string, change: (url: URL) => void): string {
-  const url = new URL(server);
-  change(url);
-  return url.href;
-}
-
-const bad = (server: string): NonNullable<ConnectorFixture["invalidConfigs"]> => [
+const invalidConfigsFor = (server: string): NonNullable<ConnectorFixture["invalidConfigs"]> => [
   {
     name: "a wrong password",
     side: "input",
-    config: { url: at(server, (url) => void (url.password = "wrong")), table: "t" },
+    config: { url: editUrl(server, (url) => void (url.password = "wrong")), table: "t" },
   },
-  { name: "no time to connect", side: "input", config: { url: server, table: "t", acquire_timeout_ms: 0 } },
+  { name: "a zero acquire timeout", side: "input", config: { url: server, table: "t", acquire_timeout_ms: 0 } },
   {
     name: "no password",
     side: "input",
-    config: { url: at(server, (url) => void (url.password = "")), table: "t" },
+    config: { url: editUrl(server, (url) => void (url.password = "")), table: "t" },
   },
   {
     name: "an unknown user",
     side: "output",
-    config: { url: at(server, (url) => void (url.username = "nobody")), table: "t" },
+    config: { url: editUrl(server, (url) => void (url.username = "nobody")), table: "t" },
   },
   {
     name: "an unknown database",
     side: "input",
-    config: { url: at(server, (url) => void (url.pathname = "/nothing")), table: "t" },
+    config: { url: editUrl(server, (url) => void (url.pathname = "/nothing")), table: "t" },
   },
   { name: "a missing table", side: "output", config: { url: server, table: "not_there" } },
   { name: "a missing table, as a source", side: "input", config: { url: server, table: "not_there" } },
   {
-    name: "a statement with a fault",
+    name: "a statement with a syntax error",
     side: "output",
     config: { url: server, table: "t", insert_query: "INSRT INTO t VALUES (${payload:a})" },
   },
@@ -87,14 +79,14 @@ export const kinds: readonly Kind[] = [
     fixture: record,
   },
   {
-    name: "cursor behind the horizon of open transactions",
+    name: "cursor with cursor_safety: snapshot",
     input: { cursor_column: "id", cursor_id: "c", cursor_safety: "snapshot" },
     output: { columns: "auto", key: "id" },
     columns: RECORD,
     fixture: record,
   },
   {
-    name: "cursor and a statement that does nothing twice",
+    name: "cursor and an idempotent statement",
     input: { cursor_column: "id", cursor_id: "c" },
     output: (table) => ({
       insert_query: `INSERT INTO ${table} (id, text) VALUES (\${payload:id}, \${payload:text}) ON CONFLICT (id) DO NOTHING`,
@@ -124,7 +116,7 @@ export function connectorOn(server: string, kind: Kind, more: Partial<ConnectorF
     },
     fixture: {
       environmentFaults: missingTable(sql),
-      invalidConfigs: bad(server),
+      invalidConfigs: invalidConfigsFor(server),
       server: { host: url.hostname, port: Number(url.port) },
       sharesConnection: ["input", "output"],
       ...fixture,
@@ -140,9 +132,9 @@ export function connectorOn(server: string, kind: Kind, more: Partial<ConnectorF
           ...sides(server),
           via: ({ host, port }: Address) =>
             sides(
-              at(server, (one) => {
-                one.hostname = host;
-                one.port = String(port);
+              editUrl(server, (copy) => {
+                copy.hostname = host;
+                copy.port = String(port);
               }),
             ),
           cleanup: async () => void (await sql(`DROP TABLE IF EXISTS ${table}, mqb_cursors_${table}`, server)),

@@ -3,7 +3,7 @@ import { batchOf, type EndpointDefinition, Message } from "@mqb/core/plugin";
 import { fakeContext } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { read, send } from "./ends.ts";
+import { read, send } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -48,9 +48,9 @@ describe("positions of rows", () => {
   });
 
   it.each([
-    ["a number below zero", "neg", "bigint", "(-1), (2)"],
-    ["a text", "txt", "text", "('a'), ('b')"],
-    ["a number that comes twice", "twice", "bigint", "(1), (1)"],
+    ["a negative number", "neg", "bigint", "(-1), (2)"],
+    ["a string", "txt", "text", "('a'), ('b')"],
+    ["a repeated number", "twice", "bigint", "(1), (1)"],
   ])("are rejected if the cursor is %s", async (_, table, type, values) => {
     await rows(`CREATE TABLE ${table} (id ${type}); INSERT INTO ${table} VALUES ${values}`);
     const consumer = await bridge().openConsumer({ sqlx: input(table) });
@@ -148,15 +148,15 @@ it("rows keep their column order, and extension types are strings", async () => 
 });
 
 it.each([
-  ["none is said", {}, /committed after a row with a greater id.*cursor_safety: snapshot/],
-  ["one is said", { cursor_safety: "snapshot" }, undefined],
-])("a probe reports what an unsafe cursor can skip: %s", async (_, more, words) => {
+  ["without cursor_safety", {}, /committed after a row with a greater id.*cursor_safety: snapshot/],
+  ["with cursor_safety", { cursor_safety: "snapshot" }, undefined],
+])("a probe reports what an unsafe cursor can skip: %s", async (_, more, pattern) => {
   await rows("CREATE TABLE IF NOT EXISTS safe (id bigint PRIMARY KEY)");
   const { probe } = plugin.endpoints!["sqlx"] as EndpointDefinition;
   const context = { ...fakeContext({ plugins: [plugin] }), side: "input" as const };
   const found = await probe!({ url: database.url, table: "safe", cursor_column: "id", ...more }, context);
   expect(found.every(({ ok }) => ok)).toBe(true);
-  const said = found.find(({ check }) => check === "cursor")?.detail;
-  if (words) expect(said).toMatch(words);
-  else expect(said).toBeUndefined();
+  const warning = found.find(({ check }) => check === "cursor")?.detail;
+  if (pattern) expect(warning).toMatch(pattern);
+  else expect(warning).toBeUndefined();
 });

@@ -6,10 +6,10 @@ import { payloadRows } from "../src/sink/copy.ts";
 const TEXT = "abcdefghijklmnopqrstuvwxyz";
 
 it.each([
-  ["side by side", [0, 3, 3], [3, 3, 26]],
+  ["contiguously", [0, 3, 3], [3, 3, 26]],
   ["with gaps", [2, 9, 24], [5, 10, 25]],
   ["out of order", [9, 0], [12, 4]],
-  ["over each other", [1, 1, 2], [20, 20, 4]],
+  ["overlapping", [1, 1, 2], [20, 20, 4]],
 ])("payloads that are stored %s become one row each", (_, starts, ends) => {
   const rows = starts.map(
     (start, i) => `\0\x01\0\0\0${String.fromCharCode(ends[i]! - start)}${TEXT.slice(start, ends[i])}`,

@@ -4,7 +4,7 @@ import { classify } from "../src/client/classify.ts";
 
 type Fields = Readonly<Record<string, string>>;
 
-function told(code: string, message: string, fields: Fields = {}): string {
+function describeServerError(code: string, message: string, fields: Fields = {}): string {
   const error = classify(Object.assign(new Error(message), { code, severity: "ERROR", ...fields }), "db");
   // The causes, which are logged, must not contain it either.
   expect(JSON.stringify(error.cause, Object.getOwnPropertyNames(error.cause as Error))).not.toContain("geheim");
@@ -95,16 +95,16 @@ describe("the server's error for a rejected row", () => {
       "division by zero (SQLSTATE 22012)",
     ],
   ] as const)("keeps names and masks values: %s %s", (code, message, fields, shown) => {
-    const text = told(code, message, fields);
+    const text = describeServerError(code, message, fields);
     expect(text).toContain(shown);
     expect(text).not.toContain("geheim");
   });
 
   it.each(["exec_stmt_raise", "exec_stmt_assert", "PLy_elog_impl", "rethrow", "elogExceptionMessage"])(
-    "is told by the place of the function, whose words are its author's: %s",
+    "reports the location of a function instead of its message: %s",
     (routine) => {
       const where = "PL/pgSQL function check_order() line 7 at RAISE";
-      const text = told("23514", "card geheim is refused", { routine, where, hint: "geheim" });
+      const text = describeServerError("23514", "card geheim is refused", { routine, where, hint: "geheim" });
       expect(text).toContain("(function check_order() line 7, SQLSTATE 23514)");
       expect(text).not.toContain("geheim");
     },
@@ -112,7 +112,7 @@ describe("the server's error for a rejected row", () => {
 
   it("in another language is masked between its first and last quote", () => {
     const fields = { severity: "FEHLER", column: "n" };
-    const text = told("22P02", "ungültige Eingabesyntax für Typ integer: »ge«heim«", fields);
+    const text = describeServerError("22P02", "ungültige Eingabesyntax für Typ integer: »ge«heim«", fields);
     expect(text).toContain("ungültige Eingabesyntax für Typ integer: … (column n, SQLSTATE 22P02)");
   });
 
@@ -126,7 +126,7 @@ describe("the server's error for a rejected row", () => {
     ["22P02", 'valeur "geheim" refusée', "valeur … refusée"],
     ["P0002", "valor «geheim» sin acentos", "valor … sin acentos"],
   ])("is masked in other languages that use the severity ERROR: %s %s", (code, message, shown) => {
-    const text = told(code, message);
+    const text = describeServerError(code, message);
     expect(text).toContain(shown);
     expect(text).not.toContain("geheim");
     expect(text).not.toContain("0x67");
@@ -135,7 +135,7 @@ describe("the server's error for a rejected row", () => {
   it("masks the bytes in an encoding error", () => {
     const message =
       'character with byte sequence 0xe2 0x82 0xac in encoding "UTF8" has no equivalent in encoding "LATIN1"';
-    expect(told("22P05", message)).toContain(
+    expect(describeServerError("22P05", message)).toContain(
       'character with byte sequence … in encoding "UTF8" has no equivalent in encoding "LATIN1" (SQLSTATE 22P05)',
     );
   });
@@ -147,7 +147,7 @@ describe("the server's error for a rejected row", () => {
     ["23514", "card geheim", { where: 'PL/Lua function "f"' }],
     ["XX000", "la tarjeta «geheim» está rechazada", {}],
   ] as const)("omits the message of a function in any language: %s %s", (code, message, fields) => {
-    const text = told(code, message, fields);
+    const text = describeServerError(code, message, fields);
     expect(text).toContain("a database function raised an error");
     expect(text).not.toContain("geheim");
   });
@@ -158,21 +158,25 @@ describe("the server's error for a rejected row", () => {
     ["XX000", "Tenant or user not found", { severity: "FATAL" }],
     ["42703", 'column "größe" of relation "maße" does not exist', {}],
   ] as const)("is kept if its wording is known or no row is involved: %s %s", (code, message, fields) => {
-    expect(told(code, message, fields)).toContain(`${message} (SQLSTATE ${code})`);
+    expect(describeServerError(code, message, fields)).toContain(`${message} (SQLSTATE ${code})`);
   });
 
   it("keeps only the names that occur in the statement", () => {
     const statement = 'COPY "public"."Nosuch_t" ("id") FROM STDIN';
     for (const name of ["public.Nosuch_t", "Nosuch_t"]) {
       const message = `relation "${name}" does not exist`;
-      expect(told("42P01", message, { statement })).toContain(`${message} (SQLSTATE 42P01)`);
+      expect(describeServerError("42P01", message, { statement })).toContain(`${message} (SQLSTATE 42P01)`);
     }
-    expect(told("42P01", 'relation "geheim" does not exist', { statement })).toContain('relation "…" does not exist');
-    // Part of a name does not count.
-    expect(told("42P01", 'relation "such" does not exist', { statement })).toContain('relation "…" does not exist');
-    expect(told("3F000", 'schema "app" does not exist', { statement: "COPY App.t (id) FROM STDIN" })).toContain(
-      'schema "app" does not exist',
+    expect(describeServerError("42P01", 'relation "geheim" does not exist', { statement })).toContain(
+      'relation "…" does not exist',
     );
+    // Part of a name does not count.
+    expect(describeServerError("42P01", 'relation "such" does not exist', { statement })).toContain(
+      'relation "…" does not exist',
+    );
+    expect(
+      describeServerError("3F000", 'schema "app" does not exist', { statement: "COPY App.t (id) FROM STDIN" }),
+    ).toContain('schema "app" does not exist');
   });
 
   it.each([
@@ -185,7 +189,7 @@ describe("the server's error for a rejected row", () => {
     ["28000", 'no pg_hba.conf entry for host "::1", user "app", database "shop", no encryption', {}],
     ["42704", 'unrecognized configuration parameter "x"', {}],
   ] as const)("of a statement keeps its names: %s %s", (code, message, fields) => {
-    expect(told(code, message, fields)).toContain(`${message} (SQLSTATE ${code})`);
+    expect(describeServerError(code, message, fields)).toContain(`${message} (SQLSTATE ${code})`);
   });
 });
 

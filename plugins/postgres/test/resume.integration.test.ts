@@ -15,7 +15,7 @@ const BATCH = 100;
 /** One batch in flight, plus those whose position is being written. */
 const IN_FLIGHT = 4 * BATCH;
 /** Rows per transaction. */
-const TOGETHER = 500;
+const TRANSACTION_ROWS = 500;
 /** Reads the file through an independent client. */
 const HAS_SQLITE = spawnSync("sqlite3", ["-version"]).status === 0;
 
@@ -50,7 +50,7 @@ async function expectOnce(inFlight: number, times = "1"): Promise<void> {
 }
 
 /** Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. */
-async function brokenOff(
+async function copyWithInterruptions(
   source: string,
   target: string,
   progress: () => Promise<number>,
@@ -68,15 +68,15 @@ async function brokenOff(
     `${BATCH}`,
     ...plugins,
   ];
-  const broken = await runInterrupted({
+  const interruptions = await runInterrupted({
     args: [CLI, "copy", source, `${target}|delay?delay_ms=20`, ...flags],
     ...{ cwd: dir.path, env: { HOME: dir.path } },
     ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress, ...(before && { before }) },
   });
-  expect(broken).toBeGreaterThan(0);
+  expect(interruptions).toBeGreaterThan(0);
 }
 
-const MINUTES = 60_000 + 60_000 * INTERRUPTIONS;
+const TIMEOUT_MS = 60_000 + 60_000 * INTERRUPTIONS;
 
 describe("a copy that is interrupted at random and resumed", () => {
   it(
@@ -89,14 +89,14 @@ describe("a copy that is interrupted at random and resumed", () => {
       );
       const at = (table: string, query: string) => `${database.url}?table=${table}&${query}`;
       const written = async () => Number((await sql("SELECT coalesce(max(id), 0) FROM sink", database.url))[0]![0]);
-      await brokenOff(at("source", "cursor_column=id"), at("sink", "columns=auto&key=id"), written);
+      await copyWithInterruptions(at("source", "cursor_column=id"), at("sink", "columns=auto&key=id"), written);
       await expectOnce(IN_FLIGHT);
     },
-    MINUTES,
+    TIMEOUT_MS,
   );
 
   it.skipIf(!HAS_SQLITE)(
-    "brings each row from PostgreSQL to SQLite once",
+    "copies each row from PostgreSQL to SQLite once",
     async () => {
       await sql(
         `CREATE TABLE source (id bigint PRIMARY KEY, text text);
@@ -109,12 +109,12 @@ describe("a copy that is interrupted at random and resumed", () => {
       sqlite("PRAGMA journal_mode = WAL; CREATE TABLE sink (id INTEGER PRIMARY KEY, text TEXT)");
       const written = async () => Number(sqlite("SELECT coalesce(max(id), 0) FROM sink"));
       const source = `${database.url}?table=source&cursor_column=id`;
-      await brokenOff(source, `sqlite://${path}?table=sink&columns=auto&key=id`, written);
+      await copyWithInterruptions(source, `sqlite://${path}?table=sink&columns=auto&key=id`, written);
       expect(sqlite("SELECT count(*), min(id), max(id), count(DISTINCT text) FROM sink")).toBe(
         `${ROWS}|1|${ROWS}|${ROWS}`,
       );
     },
-    MINUTES,
+    TIMEOUT_MS,
   );
 
   it(
@@ -130,19 +130,19 @@ describe("a copy that is interrupted at random and resumed", () => {
       // From the second run on, the slot exists and these arrive as changes.
       const change = async (run: number): Promise<void> => {
         if (run !== 1) return;
-        for (let from = ROWS / 2; from < ROWS; from += TOGETHER)
+        for (let from = ROWS / 2; from < ROWS; from += TRANSACTION_ROWS)
           await sql(
-            `INSERT INTO source SELECT i, 'row ' || i FROM generate_series(${from + 1}, ${from + TOGETHER}) AS s(i)`,
+            `INSERT INTO source SELECT i, 'row ' || i FROM generate_series(${from + 1}, ${from + TRANSACTION_ROWS}) AS s(i)`,
             database.url,
           );
       };
       const slot = `slot_name=${freshName("mqb_resume")}&checkpoint_store=file://${dir.file("position.json")}`;
       const query = `publication=rows&consume=capture_all&${slot}`;
       const source = `${database.url.replace(/^postgres/, "postgres-cdc")}?${query}`;
-      await brokenOff(source, `${database.url}?table=sink&columns=auto&key=id`, written, change);
+      await copyWithInterruptions(source, `${database.url}?table=sink&columns=auto&key=id`, written, change);
       // The rest of a table is read in its current state, so a concurrent insert arrives as a row and as a change.
-      await expectOnce(IN_FLIGHT + TOGETHER, `(CASE WHEN id > ${ROWS / 2} THEN 2 ELSE 1 END)`);
+      await expectOnce(IN_FLIGHT + TRANSACTION_ROWS, `(CASE WHEN id > ${ROWS / 2} THEN 2 ELSE 1 END)`);
     },
-    MINUTES,
+    TIMEOUT_MS,
   );
 });

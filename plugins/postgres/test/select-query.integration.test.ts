@@ -35,7 +35,7 @@ async function open(select: string, remove = false) {
 describe("a select_query", () => {
   it.each([
     ["only reads", READS],
-    ["makes a text", "SELECT id::int, id::text AS payload FROM jobs WHERE id > 1 LIMIT $1; -- all but one"],
+    ["returns a text payload", "SELECT id::int, id::text AS payload FROM jobs WHERE id > 1 LIMIT $1; -- all but one"],
     ["leases", `${LEASES} id, payload`],
   ])("that %s delivers each row once, and redelivers a nacked one", async (_, select) => {
     const sink = new CollectingPublisher();
@@ -79,7 +79,7 @@ describe("a select_query", () => {
     const lease = async () => (await rows("SELECT locked_until::text FROM jobs WHERE id = 30"))[0];
     const before = await lease();
     const second = consumer.receive(5, never);
-    await eventually(async () => (await lease()) !== before, "a further question");
+    await eventually(async () => (await lease()) !== before, "another poll");
     await rows("INSERT INTO jobs (payload) VALUES ('late')");
     expect(texts((await second).batch)).toEqual(["late"]);
     await first.commit([NACK]);

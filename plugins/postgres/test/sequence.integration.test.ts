@@ -58,10 +58,10 @@ async function written(): Promise<string[]> {
 describe("a sequence of tables", () => {
   it("resumes in any phase without repeating rows", async () => {
     // Stops once in each phase, at different offsets.
-    for (const least of [60, 400, 700]) {
+    for (const minRows of [60, 400, 700]) {
       const route = routeOf(false);
       await route.start();
-      await eventually(async () => (await written()).length >= least, `${least} rows`, 60_000);
+      await eventually(async () => (await written()).length >= minRows, `${minRows} rows`, 60_000);
       await route.stop();
     }
     const last = routeOf(true);

@@ -1,7 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { createBridge, createRegistry } from "@mqb/core";
-import type { StoreOptions } from "@mqb/core/plugin";
-import { Message } from "@mqb/core/plugin";
+import { Message, type StoreOptions } from "@mqb/core/plugin";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import { FakeClock, fakeContext, type RunningProcess, runProcess, TempDir } from "@mqb/testkit";
@@ -61,7 +60,7 @@ async function completed(child: RunningProcess): Promise<void> {
 }
 
 /** Kills the process several times, then lets it finish. */
-async function killedInBetween(store: string, middleware: string): Promise<number> {
+async function runWithKills(store: string, middleware: string): Promise<number> {
   for (let killed = 0; ; ) {
     await using child = start(store, middleware, "a");
     await child.line(/^started$/);
@@ -80,7 +79,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
     "deduplicates across two processes and after they exit",
     async () => {
       const store = stores[name]!();
-      for (const one of ["a", "b"]) await write(one);
+      for (const prefix of ["a", "b"]) await write(prefix);
       const pair = [start(store, "deduplication", "a"), start(store, "deduplication", "b")];
       for (const child of pair) await completed(child);
       const ids = [...(await written("a")), ...(await written("b"))].map(({ id }) => id);
@@ -98,7 +97,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
     async () => {
       const store = stores[name]!();
       await write("a");
-      const killed = await killedInBetween(store, "deduplication");
+      const killed = await runWithKills(store, "deduplication");
       const ids = (await written("a")).map(({ id }) => id);
       expect(new Set(ids).size).toBe(COUNT);
       expect(ids.length).toBeLessThanOrEqual(COUNT + killed * IN_FLIGHT);
@@ -110,7 +109,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
     "aggregates each message of two processes once",
     async () => {
       const store = stores[name]!();
-      for (const one of ["a", "b"]) await write(one);
+      for (const prefix of ["a", "b"]) await write(prefix);
       const pair = [start(store, "aggregate", "a"), start(store, "aggregate", "b")];
       for (const child of pair) await completed(child);
       const rows = [...(await written("a")), ...(await written("b"))];
@@ -130,7 +129,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
     async () => {
       const store = stores[name]!();
       await write("a");
-      const killed = await killedInBetween(store, "aggregate");
+      const killed = await runWithKills(store, "aggregate");
       const rows = await written("a");
       expect(new Set(rows.map(({ id }) => id)).size).toBe(COUNT);
       let counted = 0;
@@ -279,8 +278,8 @@ describe("the position of a cursor", () => {
   const registry = createRegistry([standard, sqlite, plugin]);
 
   it.each(["its own database", "a table of it", "PostgreSQL", "SQLite", "a file"])(
-    "kept in %s is shown, set and forgotten",
-    async (place) => {
+    "stored in %s is shown, set and reset",
+    async (location) => {
       await sql("CREATE TABLE orders (id bigint PRIMARY KEY); INSERT INTO orders VALUES (5), (7)", database.url);
       const urls: Readonly<Record<string, string | undefined>> = {
         "a table of it": "my_positions",
@@ -293,7 +292,7 @@ describe("the position of a cursor", () => {
         table: "orders",
         cursor_column: "id",
         cursor_id: "c",
-        ...(urls[place] === undefined ? {} : { checkpoint_store: urls[place] }),
+        ...(urls[location] === undefined ? {} : { checkpoint_store: urls[location] }),
       };
       const bridge = createBridge({ registry, baseDir: dir.path });
       const read = async (): Promise<string[]> => {
@@ -308,7 +307,7 @@ describe("the position of a cursor", () => {
           ...fakeContext({ clock: new FakeClock(), plugins: [standard, sqlite, plugin], baseDir: dir.path }),
           openStore: bridge.openStore,
         })!;
-      const shown = async () => {
+      const readPosition = async () => {
         const checkpoint = open();
         const value = (await checkpoint.read())?.value;
         await checkpoint.close?.();
@@ -319,13 +318,13 @@ describe("the position of a cursor", () => {
         await (act === "clear" ? checkpoint.clear() : checkpoint.write(value));
         await checkpoint.close?.();
       };
-      expect(await shown()).toBeUndefined();
+      expect(await readPosition()).toBeUndefined();
       expect(await read()).toEqual(['{"id":5}', '{"id":7}']);
-      expect(await shown()).toBe("int:7");
+      expect(await readPosition()).toBe("int:7");
       await change("write", "int:5");
       expect(await read()).toEqual(['{"id":7}']);
       await change("clear");
-      expect(await shown()).toBeUndefined();
+      expect(await readPosition()).toBeUndefined();
       expect(await read()).toEqual(['{"id":5}', '{"id":7}']);
     },
   );

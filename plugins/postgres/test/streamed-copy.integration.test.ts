@@ -19,8 +19,8 @@ let tables = 0;
 /** A sink on one connection that has prepared its statement, and its empty table. */
 async function opened(mode: string) {
   const table = `streamed_${tables++}`;
-  const ask = async (query: string) => (await sql(query.replaceAll("@", table), database.url)).flat();
-  await ask("CREATE TABLE @ (id int, note text CHECK (note <> 'refused'))");
+  const execute = async (query: string) => (await sql(query.replaceAll("@", table), database.url)).flat();
+  await execute("CREATE TABLE @ (id int, note text CHECK (note <> 'refused'))");
   const insert_query = `INSERT INTO ${table} (id, note) VALUES (\${payload:id}, \${payload:note})`;
   const options = { url: database.url, table, bulk_copy: true, max_connections: 1 };
   const bridge = createBridge({ registry: createRegistry([standard, plugin]) });
@@ -29,40 +29,42 @@ async function opened(mode: string) {
   });
   const failedOf = async (records: readonly (string | Buffer)[]): Promise<number[]> => {
     const outcomes = await publisher.send(
-      batchOf(records.map((one) => new Message(one))),
+      batchOf(records.map((record) => new Message(record))),
       new AbortController().signal,
     );
     return (outcomes ?? []).flatMap(({ type }, i) => (type === "failed" ? [i] : []));
   };
   await failedOf(RECORDS.slice(0, 1));
-  await ask("TRUNCATE @");
-  return { ask, failedOf, [Symbol.asyncDispose]: () => publisher.close() };
+  await execute("TRUNCATE @");
+  return { execute, failedOf, [Symbol.asyncDispose]: () => publisher.close() };
 }
 
 describe.each(["columns", "insert_query"])("a streamed COPY with %s", (mode) => {
   it.each([
-    ["the server refuses", ',"note":"refused"', false],
+    ["the server rejects", ',"note":"refused"', false],
     ["cannot be encoded", ',"note":"\\u0000"', false],
     ["is not UTF-8", ',"note":"\xff"', false],
     ["has other fields", "", true],
     ["is longer than a message", `,"note":"${"x".repeat(3 << 20)}"`, true],
-  ])("writes each row once around one that %s", async (_, fields, isKept) => {
-    for (const odd of [0, 700, 999]) {
+  ])("writes each row once around one that %s", async (_, fields, isStored) => {
+    for (const special of [0, 700, 999]) {
       await using sink = await opened(mode);
-      const records = RECORDS.map((one, id) => (id === odd ? Buffer.from(`{"id":${id}${fields}}`, "latin1") : one));
-      expect(await sink.failedOf(records)).toEqual(isKept ? [] : [odd]);
-      const others = await sink.ask(`SELECT id FROM @ WHERE note = '${NOTE}' ORDER BY id`);
-      expect(others.map(Number)).toEqual(IDS.filter((id) => id !== odd));
-      expect(await sink.ask(`SELECT 1 FROM @ WHERE id = ${odd}`)).toHaveLength(isKept ? 1 : 0);
+      const records = RECORDS.map((item, id) =>
+        id === special ? Buffer.from(`{"id":${id}${fields}}`, "latin1") : item,
+      );
+      expect(await sink.failedOf(records)).toEqual(isStored ? [] : [special]);
+      const others = await sink.execute(`SELECT id FROM @ WHERE note = '${NOTE}' ORDER BY id`);
+      expect(others.map(Number)).toEqual(IDS.filter((id) => id !== special));
+      expect(await sink.execute(`SELECT 1 FROM @ WHERE id = ${special}`)).toHaveLength(isStored ? 1 : 0);
     }
   });
 
   it("leaves its connection usable if the statement is rejected", async () => {
     await using sink = await opened(mode);
-    await sink.ask("ALTER TABLE @ RENAME TO @_away");
+    await sink.execute("ALTER TABLE @ RENAME TO @_away");
     expect(await sink.failedOf(RECORDS.slice(0, 3))).toEqual([0, 1, 2]);
-    await sink.ask("ALTER TABLE @_away RENAME TO @");
+    await sink.execute("ALTER TABLE @_away RENAME TO @");
     expect(await sink.failedOf(RECORDS)).toEqual([]);
-    expect((await sink.ask("SELECT id FROM @")).map(Number)).toEqual(IDS);
+    expect((await sink.execute("SELECT id FROM @")).map(Number)).toEqual(IDS);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
+import { copyAndEncode, EDGE_FIELDS } from "../../../packages/sql/test/edge-fields.ts";
 import { columnEncoder, conversionOf, tokenEncoder } from "../src/convert.ts";
 import { TextRows } from "../src/sink/text-rows.ts";
 
@@ -13,8 +13,8 @@ describe.each(["lines", "arrays"] as const)("fields that are written as %s", (fo
       const type = { sql: `pg_catalog.${name}`, base: `pg_catalog.${name}` };
       for (const encode of [columnEncoder(type, "a"), tokenEncoder(type)]) {
         const values = { form, encoders: [encode, encode], conversions: [type, type].map(conversionOf) };
-        for (const field of ODD_FIELDS) {
-          const [copied, encoded] = await bothWays(
+        for (const field of EDGE_FIELDS) {
+          const [copied, encoded] = await copyAndEncode(
             field,
             encode,
             (ran) =>

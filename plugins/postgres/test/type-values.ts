@@ -54,11 +54,11 @@ export const TYPES: Readonly<Record<string, readonly string[]>> = {
   xml: ['<a b="1">x</a>'],
 };
 
-export const MADE = `CREATE TYPE mood AS ENUM ('sad', 'happy'); CREATE TYPE pair AS (n int, t text);
+export const CREATE_TYPES = `CREATE TYPE mood AS ENUM ('sad', 'happy'); CREATE TYPE pair AS (n int, t text);
    CREATE DOMAIN posint AS int CHECK (value > 0); CREATE DOMAIN posint2 AS posint CHECK (value < 10);
    CREATE DOMAIN ints AS int[]; CREATE DOMAIN ints2 AS ints; CREATE DOMAIN doc AS jsonb; CREATE DOMAIN stamp AS timestamptz`;
 
 /** NULL at the sink: a payload cannot tell a JSON null from SQL NULL. */
-export const WITHOUT_A_WORD: Readonly<Record<string, readonly string[]>> = {
+export const BECOMES_NULL: Readonly<Record<string, readonly string[]>> = {
   json: ["null"],
 };

@@ -1,9 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { compileFields } from "@mqb/json";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { read, send } from "./ends.ts";
+import { read, send } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
-import { MADE, TYPES, WITHOUT_A_WORD } from "./type-values.ts";
+import { BECOMES_NULL, CREATE_TYPES, TYPES } from "./type-values.ts";
 
 const PAGE = new URL("../../../docs/types/postgresql.md", import.meta.url);
 
@@ -11,30 +11,30 @@ let database: Awaited<ReturnType<typeof freshDatabase>>;
 const rows = (query: string) => sql(query, database.url);
 beforeAll(async () => {
   database = await freshDatabase();
-  await rows(MADE);
+  await rows(CREATE_TYPES);
 });
 afterAll(() => database.drop());
 
 /** Each value as JSON and as stored by the sink. The server formats the values of both tables. */
-interface Way {
+interface RoundTrip {
   readonly type: string;
   readonly value: string | null;
   readonly json: string;
   readonly back: string | null;
 }
 
-async function travel(): Promise<Way[]> {
+async function roundTrip(): Promise<RoundTrip[]> {
   const types = Object.entries(TYPES);
   const columns = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(`CREATE TABLE source (id int PRIMARY KEY, ${columns}); CREATE TABLE sink (LIKE source)`);
-  const most = Math.max(...types.map(([, values]) => values.length));
-  for (let id = 0; id <= most; id++) {
+  const max = Math.max(...types.map(([, values]) => values.length));
+  for (let id = 0; id <= max; id++) {
     const values = types.map(([, all]) => (all[id] === undefined ? "NULL" : `'${all[id]!.replaceAll("'", "''")}'`));
     await rows(`INSERT INTO source VALUES (${id}, ${values.join(", ")})`);
   }
   const texts = await read({ url: database.url, table: "source", cursor_column: "id" });
   expect(await send({ url: database.url, table: "sink", columns: "auto" }, texts)).toEqual(new Map());
-  const ways: Way[] = [];
+  const results: RoundTrip[] = [];
   for (const [i, [type, values]] of types.entries()) {
     const found = await rows(`SELECT s.c${i}::text, t.c${i}::text FROM source s JOIN sink t USING (id) ORDER BY id`);
     const finder = compileFields([[`c${i}`]]);
@@ -42,10 +42,10 @@ async function travel(): Promise<Way[]> {
       const line = Buffer.from(texts[id]!);
       finder.find(line, 0, line.length);
       const json = line.toString("utf8", finder.starts[0], finder.ends[0]);
-      ways.push({ type, value: found[id]![0]!, json, back: found[id]![1]! });
+      results.push({ type, value: found[id]![0]!, json, back: found[id]![1]! });
     }
   }
-  return ways;
+  return results;
 }
 
 function cell(text: string | null): string {
@@ -55,8 +55,8 @@ function cell(text: string | null): string {
   return shown === "" ? "(empty)" : `${fence}${shown.replaceAll("|", "\\|")}${fence}`;
 }
 
-function pageOf(ways: readonly Way[]): string {
-  const lines = ways.map(({ type, value, json, back }) => {
+function pageOf(results: readonly RoundTrip[]): string {
+  const lines = results.map(({ type, value, json, back }) => {
     return `| ${type} | ${cell(value)} | ${cell(json)} | ${value === back ? "unchanged" : cell(back)} |`;
   });
   return `# PostgreSQL types
@@ -72,12 +72,12 @@ ${lines.join("\n")}
 }
 
 it("a value of each type survives a round trip through JSON", async () => {
-  const ways = await travel();
-  for (const { type, value, back } of ways) {
-    const hasNoWord = value !== null && WITHOUT_A_WORD[type]?.includes(value);
-    expect(back, `${type}: ${value}`).toBe(hasNoWord ? null : value);
+  const results = await roundTrip();
+  for (const { type, value, back } of results) {
+    const becomesNull = value !== null && BECOMES_NULL[type]?.includes(value);
+    expect(back, `${type}: ${value}`).toBe(becomesNull ? null : value);
   }
-  const page = pageOf(ways);
+  const page = pageOf(results);
   if (process.env["MQB_WRITE_DOCS"]) await writeFile(PAGE, page);
   expect(await readFile(PAGE, "utf8")).toBe(page);
 });

@@ -4,10 +4,10 @@ import { parseAddress, target } from "../src/client/url.ts";
 
 describe("a URL", () => {
   it.each(["/", "?", "#"])("does not reveal a password with an unencoded %s", (sign) => {
-    for (const password of [`12${sign}geheim`, `12${sign}a/geheim`, `12${sign}a?geheim=1`]) {
+    for (const password of [`12${sign}secret`, `12${sign}a/secret`, `12${sign}a?secret=1`]) {
       const url = `postgres://user:${password}@db/shop`;
       expect(parseAddress(url)).toContain("percent-encoded");
-      expect(parseAddress(url)).not.toContain("geheim");
+      expect(parseAddress(url)).not.toContain("secret");
       expect(target(url)).toBe("postgres");
     }
   });

@@ -13,6 +13,7 @@ import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
+import { comparable } from "../../../packages/sql/test/vectors.ts";
 import plugin from "../src/index.ts";
 import { freshDatabase } from "./server.ts";
 
@@ -21,29 +22,27 @@ import { freshDatabase } from "./server.ts";
  * and in docs/compatibility.md.
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
-  "603-pg-out-insert-query-typed-text-column":
-    "numbers keep the digits they are written with; an object or array is never NULL",
+  "603-pg-out-insert-query-typed-text-column": "numbers keep their digits; an object or array is never NULL",
   "605-pg-out-insert-query-bigint":
-    "a value takes the column's type; a fraction is refused, not rounded; NULL is NULL; an object or array is never NULL",
+    "a value takes the column's type; a fraction is rejected, not rounded; NULL is NULL; an object or array is never NULL",
   "606-pg-out-insert-query-float8": "a value takes the column's type; NULL is NULL; an object or array is never NULL",
-  "607-pg-out-insert-query-numeric":
-    "numbers keep the digits they are written with; NULL is NULL; an object or array is never NULL",
+  "607-pg-out-insert-query-numeric": "numbers keep their digits; NULL is NULL; an object or array is never NULL",
   "609-pg-out-insert-query-jsonb": "a value takes the column's type",
-  "611-pg-out-on-conflict-update-same-key-in-batch": "a key that comes twice in a batch is updated twice",
-  "614-pg-out-columns-auto-types": "numbers keep their digits; a JSON string in a json column is one",
-  "618-pg-out-columns-auto-null-vs-missing": "the refused row takes no number of the sequence before the others",
-  "622-pg-out-bulk-copy-columns-auto": "numbers keep the digits they are written with",
+  "611-pg-out-on-conflict-update-same-key-in-batch": "a key that occurs twice in a batch is updated twice",
+  "614-pg-out-columns-auto-types": "numbers keep their digits; a string in a json column stays a JSON string",
+  "618-pg-out-columns-auto-null-vs-missing": "the rejected row consumes no sequence value before the others",
+  "622-pg-out-bulk-copy-columns-auto": "numbers keep their digits",
   "629-pg-cursor-every-type": "NaN and the infinities are strings",
-  "630-pg-cursor-every-type-rfc3339": "an infinite time is not null, and one before our era keeps its era",
+  "630-pg-cursor-every-type-rfc3339": "an infinite time is not null, and a BC date keeps its era",
   "631-pg-cursor-db-timezone": "the format of intervals does not depend on the database's intervalstyle",
-  "635-pg-cursor-ties-too-many": "the position of what was delivered before the failure is kept",
+  "635-pg-cursor-ties-too-many": "the position of the rows delivered before the failure is stored",
   "643-pg-cursor-citext-column": "types of extensions are read",
-  "761-aggregate-postgres": "a number that an expression gives has no zeros at its end",
-  "766-pg-queue-text-payload": "a payload may be a text",
-  "769-pg-lookup-upsert-returning": "numbers keep the digits they are written with; NaN is a string",
+  "761-aggregate-postgres": "the result of an expression has no trailing zeros",
+  "766-pg-queue-text-payload": "the payload column may be text",
+  "769-pg-lookup-upsert-returning": "numbers keep their digits; NaN is a string",
   "770-pg-out-per-row-type-change": "one value of another type fails its row only",
-  "775-pg-cursor-upper-case-column": "names of upper case are found",
-  "783-pg-cursor-to-pg-columns": "bytes and JSON texts survive the way from table to table",
+  "775-pg-cursor-upper-case-column": "uppercase names are resolved",
+  "783-pg-cursor-to-pg-columns": "bytes and JSON survive a copy between tables",
   "791-pg-out-null-without-cast": "NULL needs no cast",
 };
 
@@ -70,30 +69,6 @@ function checkpointFiles(dir: TempDir): string {
     .filter((path) => path.includes("cp.json"))
     .map((path) => `./${dirname(path)} ${basename(path)} ${readFileSync(dir.file(path), "utf8")}\n`)
     .join("");
-}
-
-/** Dead-letter metadata that mq-bridge does not write. */
-const ADDED_BY_MQB = /,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g;
-
-/** Removes values that vary between runs: ids, times and error messages. */
-function masked(text: string): string {
-  return text
-    .replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/g, (id) =>
-      id.startsWith("01900000") ? id : "<UUID7>",
-    )
-    .replace(ADDED_BY_MQB, "")
-    .replace(/("mq_bridge\.dlq\.timestamp_ms":)"\d+"/g, '$1"<MS>"')
-    .replace(/("updated_at_ms\\?":)\d+/g, "$1<MS>")
-    .replace(/("mq_bridge\.dlq\.error":)"(?:[^"\\]|\\.)*"/g, '$1"<ERROR>"');
-}
-
-/** mq-bridge writes metadata in random order. */
-function comparable(text: string, name: string): unknown {
-  const clean = masked(text);
-  if (!name.endsWith(".jsonl")) return clean;
-  const lines = clean.split("\n").filter((line) => line !== "");
-  if (!lines.every((line) => line.startsWith('{"message_id"'))) return lines;
-  return lines.map((line) => JSON.parse(line) as unknown);
 }
 
 async function run(name: string): Promise<void> {
@@ -132,10 +107,10 @@ async function run(name: string): Promise<void> {
       if (step.stdout !== undefined) await writeFile(dir.file(step.stdout), dump);
     }
     for (const [output, { expected }] of Object.entries(vector.outputs)) {
-      const got = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
+      const actual = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
       const ours = new URL(`${name}/ours.${output}`, folder);
       const wanted = existsSync(ours) ? readFileSync(ours, "utf8") : await dir.read(expected);
-      expect(comparable(got, output), output).toEqual(comparable(wanted, output));
+      expect(comparable(actual, output), output).toEqual(comparable(wanted, output));
     }
   } finally {
     await database.drop();
@@ -148,7 +123,7 @@ describe("recorded runs of mq-bridge", () => {
 
   it("have a reason for each difference", () => {
     const different = names.filter((name) =>
-      readdirSync(new URL(`${name}/`, folder)).some((one) => one.startsWith("ours.")),
+      readdirSync(new URL(`${name}/`, folder)).some((candidate) => candidate.startsWith("ours.")),
     );
     expect(different).toEqual(Object.keys(DIFFERENT));
   });

@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { read, send } from "./ends.ts";
+import { read, send } from "./endpoints.ts";
 import { freshDatabase, sql } from "./server.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -78,8 +78,8 @@ describe.each(modes)("rows written by %s", (name, options) => {
 
   it("do not exceed the parameter limit in a large, wide batch", async () => {
     const names = Array.from({ length: 120 }, (_, i) => `c${i}`);
-    await rows(`CREATE TABLE ${t}_wide (${names.map((one) => `${one} text`).join(", ")})`);
-    const record = JSON.stringify(Object.fromEntries(names.map((one) => [one, `value of ${one}`])));
+    await rows(`CREATE TABLE ${t}_wide (${names.map((name) => `${name} text`).join(", ")})`);
+    const record = JSON.stringify(Object.fromEntries(names.map((name) => [name, `value of ${name}`])));
     expect(await send(output(`${t}_wide`, options), new Array<string>(1000).fill(record))).toEqual(new Map());
     expect(await rows(`SELECT count(*), count(c119) FROM ${t}_wide`)).toEqual([["1000", "1000"]]);
   });

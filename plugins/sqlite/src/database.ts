@@ -8,8 +8,8 @@ import {
   quoteIdentifier,
   requiringTable,
   type SqlDatabase,
-  sqlErrors,
   type SqlValue,
+  sqlErrors,
   type TableInfo,
   type TableName,
 } from "@mqb/sql";

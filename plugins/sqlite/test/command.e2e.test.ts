@@ -9,7 +9,7 @@ const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const folder = new URL("./command/vectors/", import.meta.url);
 
 /** Commands whose output differs on purpose; the files that they write are the same. */
-const OWN_WORDS: Readonly<Record<string, string>> = {
+const DIFFERENT_OUTPUT: Readonly<Record<string, string>> = {
   "265-copy-sqlite-to-csv": 'id,a,r\n1,x,1.0\n2,"y,z",\n',
   "283-cli-checkpoint-set": "value:   int:3\nsource:  sqlx:t:id\nupdated: <TIME>\n",
   "295-cli-checkpoint-reset": "value:   int:3\nsource:  sqlx:t:id\n",
@@ -30,12 +30,12 @@ async function run(name: string): Promise<void> {
   await using mqb = runProcess({ args, cwd: dir.path, env: { HOME: dir.path, W: dir.path } });
   const { code } = await mqb.ended;
   expect(code, mqb.stderr).toBe(vector.exit_code);
-  const said = mqb.stdout
+  const stdout = mqb.stdout
     .replace(/in [\d.]+m?s \([\d_]+ rows\/s\)/g, "in <DUR> (<RATE> rows/s)")
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, "<TIME>");
   const recorded = vector.stdout === "empty" ? "" : await dir.read("expected.stdout");
-  if (name in OWN_WORDS) expect(recorded, "the difference is gone").not.toBe(OWN_WORDS[name]);
-  expect(said).toBe(OWN_WORDS[name] ?? recorded);
+  if (name in DIFFERENT_OUTPUT) expect(recorded, "the difference is gone").not.toBe(DIFFERENT_OUTPUT[name]);
+  expect(stdout).toBe(DIFFERENT_OUTPUT[name] ?? recorded);
   for (const [output, { expected }] of Object.entries(vector.outputs)) {
     const wanted = await dir.read(expected);
     if (output === "dump.sql") {

@@ -1,21 +1,19 @@
 import { Message } from "@mqb/core/plugin";
 import { type ConnectorFixture, TempDir, testConnector, testStateStore } from "@mqb/testkit";
 import { describe, it } from "vitest";
-import { missingTable } from "../../../packages/sql/test/environment-faults.ts";
+import { missingTable, RECORD_FIXTURE } from "../../../packages/sql/test/fixtures.ts";
 import plugin from "../src/index.ts";
-import { sql } from "./ends.ts";
+import { sql } from "./endpoints.ts";
 
 const record: Partial<ConnectorFixture> = {
-  preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
-  message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
-  identify: (message) => (message.json() as { id: number }).id,
+  ...RECORD_FIXTURE,
   rejectedMessage: () => new Message("no object"),
 };
 
-const bad: ConnectorFixture["invalidConfigs"] = [
+const INVALID_CONFIGS: ConnectorFixture["invalidConfigs"] = [
   { name: "a missing file", side: "input", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
   { name: "a missing folder", side: "output", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
-  { name: "a table name that is none", side: "output", config: { url: "sqlite::memory:", table: "t; drop table t" } },
+  { name: "a malformed table name", side: "output", config: { url: "sqlite::memory:", table: "t; drop table t" } },
   { name: "an unknown parameter of the URL", side: "output", config: { url: "sqlite:x.db?vfs=none", table: "t" } },
   { name: "COPY", side: "output", config: { url: "sqlite::memory:", table: "t", columns: "auto", bulk_copy: true } },
   { name: "a missing table", side: "output", config: { url: "sqlite::memory:", table: "t" } },
@@ -60,7 +58,7 @@ for (const { name, input, output, create, fixture } of kinds) {
       },
       fixture: {
         environmentFaults: missingTable((statement, url) => sql(url.slice("sqlite://".length), statement)),
-        invalidConfigs: bad,
+        invalidConfigs: INVALID_CONFIGS,
         ...fixture,
         async fresh() {
           const dir = await TempDir.create();

@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import { expect, it } from "vitest";
-import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
+import { copyAndEncode, EDGE_FIELDS } from "../../../packages/sql/test/edge-fields.ts";
 import { columnEncoder, storesStringsVerbatim } from "../src/convert.ts";
 import { FlatRows } from "../src/sink/flat-rows.ts";
 
@@ -10,8 +10,8 @@ it.each(["TEXT", "INTEGER", "NUMERIC", "REAL", "BLOB", ""])(
     const column = { name: "c", type, generated: false };
     const encode = columnEncoder(column);
     const statement = { encoders: [encode, encode], storesVerbatim: [column, column].map(storesStringsVerbatim) };
-    for (const field of [...ODD_FIELDS, `"${"9".repeat(30)}"`]) {
-      const [copied, encoded] = await bothWays(
+    for (const field of [...EDGE_FIELDS, `"${"9".repeat(30)}"`]) {
+      const [copied, encoded] = await copyAndEncode(
         field,
         encode,
         (ran) => new FlatRows({ ...statement, run: async (values) => ran(inspect(values)) }),

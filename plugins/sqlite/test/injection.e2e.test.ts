@@ -2,7 +2,7 @@ import { TempDir } from "@mqb/testkit";
 import { afterAll, beforeAll } from "vitest";
 import { testInjection } from "../../../packages/sql/test/injection.ts";
 import plugin from "../src/index.ts";
-import { sql } from "./ends.ts";
+import { sql } from "./endpoints.ts";
 
 let dir: TempDir;
 beforeAll(async () => {

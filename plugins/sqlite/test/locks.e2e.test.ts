@@ -5,7 +5,7 @@ import { eventually, isPending, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { loadProvider } from "../src/client/provider.ts";
 import plugin from "../src/index.ts";
-import { send, sql } from "./ends.ts";
+import { send, sql } from "./endpoints.ts";
 
 describe("a lock held by another connection", () => {
   it("is awaited without blocking the event loop", async () => {

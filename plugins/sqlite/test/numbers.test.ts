@@ -12,8 +12,8 @@ function bound(type: string, text: string): unknown {
 
 it("integers are bound exactly", () => {
   const texts = ["0", "-0", "7", "-12", "999999999999999", "-999999999999999", "1000000000000000"];
-  const most = ["9007199254740993", "9223372036854775807", "-9223372036854775808"];
-  for (const text of [...texts, ...most])
+  const extremes = ["9007199254740993", "9223372036854775807", "-9223372036854775808"];
+  for (const text of [...texts, ...extremes])
     for (const type of ["INTEGER", "NUMERIC", "REAL", "BLOB", ""]) expect(bound(type, text), type).toBe(BigInt(text));
 });
 

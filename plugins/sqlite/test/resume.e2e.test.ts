@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { randomFrom, runInterrupted, TempDir } from "@mqb/testkit";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { sql } from "./ends.ts";
+import { sql } from "./endpoints.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 /** The number of interruptions. For a long run, set MQB_TEST_INTERRUPTIONS=20. */
@@ -46,7 +46,7 @@ it(
       "--plugin",
       `${ROOT}/plugins/sqlite`,
     ];
-    const broken = await runInterrupted({
+    const interruptions = await runInterrupted({
       args: [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, ...flags],
       cwd: dir.path,
       env: { HOME: dir.path },
@@ -54,14 +54,14 @@ it(
       random: randomFrom(SEED),
       progress: async () => Number((await sql(to, "SELECT coalesce(max(id), 0) FROM sink"))[0]![0]),
     });
-    expect(broken).toBeGreaterThan(INTERRUPTIONS / 2);
+    expect(interruptions).toBeGreaterThan(INTERRUPTIONS / 2);
     expect(await sql(to, "SELECT count(*), min(id), max(id), count(DISTINCT text) FROM sink")).toEqual([
       [BigInt(ROWS), 1n, BigInt(ROWS), BigInt(ROWS)],
     ]);
     expect(await sql(to, "SELECT count(*) FROM sink WHERE text <> 'row ' || id")).toEqual([[0n]]);
     // Rows in flight may be duplicated: one batch, plus those whose position is being written.
     const [[times]] = (await sql(to, "SELECT count(*) FROM times")) as [[bigint]];
-    expect(Number(times) - ROWS).toBeLessThanOrEqual(broken * 100 * 4);
+    expect(Number(times) - ROWS).toBeLessThanOrEqual(interruptions * 100 * 4);
   },
   60_000 + 60_000 * INTERRUPTIONS,
 );

@@ -2,7 +2,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { compileFields } from "@mqb/json";
 import { TempDir } from "@mqb/testkit";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { read, send, sql } from "./ends.ts";
+import { read, send, sql } from "./endpoints.ts";
 
 const PAGE = new URL("../../../docs/types/sqlite.md", import.meta.url);
 

@@ -4,7 +4,7 @@ import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { read, send, sql } from "./ends.ts";
+import { read, send, sql } from "./endpoints.ts";
 
 let dir: TempDir;
 let path: string;
@@ -79,7 +79,7 @@ describe("rows written by columns", () => {
     for (const column of ["n", "d", "i"]) {
       const failed = await send(
         columns("exact"),
-        [...long, ...long.map((one) => `"${one}"`)].map((v) => `{"${column}":${v}}`),
+        [...long, ...long.map((item) => `"${item}"`)].map((v) => `{"${column}":${v}}`),
       );
       expect([...failed.keys()], column).toEqual([0, 1, 2, 3, 4, 5]);
     }
@@ -111,8 +111,8 @@ describe("rows written by columns", () => {
 
   it("do not exceed the parameter limit in a large, wide batch", async () => {
     const names = Array.from({ length: 120 }, (_, i) => `c${i}`);
-    await sql(path, `CREATE TABLE wide (${names.map((one) => `${one} TEXT`).join(", ")})`);
-    const record = JSON.stringify(Object.fromEntries(names.map((one) => [one, one])));
+    await sql(path, `CREATE TABLE wide (${names.map((name) => `${name} TEXT`).join(", ")})`);
+    const record = JSON.stringify(Object.fromEntries(names.map((name) => [name, name])));
     expect(await send(columns("wide"), new Array<string>(1000).fill(record))).toEqual(new Map());
     expect(await sql(path, "SELECT count(*), count(c119) FROM wide")).toEqual([[1000n, 1000n]]);
   });

@@ -35,10 +35,10 @@ async function run(name: string): Promise<void> {
     // `ours.*` records a deviation listed in docs/compatibility.md.
     const wanted = await dir.read(existsSync(dir.file(`ours.${output}`)) ? `ours.${output}` : expected);
     if (output !== "dump.sql") {
-      const got = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
-      expect(comparable(got, output), output).toEqual(comparable(wanted, output));
+      const actual = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
+      expect(comparable(actual, output), output).toEqual(comparable(wanted, output));
     } else {
-      const database = ["cp.db", "d.db", "a.db"].find((one) => existsSync(dir.file(one))) ?? "s.db";
+      const database = ["cp.db", "d.db", "a.db"].find((candidate) => existsSync(dir.file(candidate))) ?? "s.db";
       // The recorder generated the route's name.
       const named = wanted.replace(/ui_collector_route_[0-9a-f]+/g, "r");
       const sql = named.replace(/^(?:DELETE FROM|INSERT INTO) "sqlite_sequence".*$/gm, "");

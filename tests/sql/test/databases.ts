@@ -110,10 +110,11 @@ export async function openSink({ url }: Pick<Database, "url">, options: object =
     details: () => publisher.status?.().details,
     warnings: () => log.entries.filter(({ level }) => level === "warn").map(({ message }) => message),
     send(...messages: (string | Message)[]): Promise<string[]> {
-      const batch = batchOf(messages.map((one) => (typeof one === "string" ? new Message(one) : one)));
+      const batch = batchOf(messages.map((message) => (typeof message === "string" ? new Message(message) : message)));
       return publisher.send(batch, new AbortController().signal).then(
         (outcomes) =>
-          outcomes?.map((one) => (one.type === "failed" ? describe(one.error) : "ok")) ?? messages.map(() => "ok"),
+          outcomes?.map((outcome) => (outcome.type === "failed" ? describe(outcome.error) : "ok")) ??
+          messages.map(() => "ok"),
         (error) => messages.map(() => describe(error)),
       );
     },

@@ -98,11 +98,11 @@ function randomStatement(random: Random, rows: string[][]): string {
   const tenant = pick(random, ["a", "b"]);
   const id = pick(
     random,
-    range.filter((one) => !rows.some((row) => row[0] === tenant && row[1] === one)),
+    range.filter((item) => !rows.some((row) => row[0] === tenant && row[1] === item)),
   );
   const code = pick(
     random,
-    range.filter((one) => !rows.some((row) => row[2] === one)),
+    range.filter((item) => !rows.some((row) => row[2] === item)),
   );
   const n = pick(random, ["NULL", integer(random, 0, 1e6)]);
   const big = `repeat('${integer(random, 1e5, 9e5)}', ${pick(random, [1, 600, 600])})`;

@@ -1,4 +1,4 @@
-import { type Consumer, type Delivery, endOfInput, type EndpointStatus } from "@mqb/core/plugin";
+import { type Consumer, type Delivery, type EndpointStatus, endOfInput } from "@mqb/core/plugin";
 import { once } from "@mqb/sdk";
 import { changedTable, INSERT } from "./chunk.ts";
 import { type CommitResult, DeliveryQueue, EMPTY_DELIVERY } from "./delivery-queue.ts";

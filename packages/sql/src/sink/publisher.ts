@@ -1,21 +1,21 @@
 import {
   ACCEPTED,
   codeOf,
+  errors as commonErrors,
   describeError,
   type EndpointStatus,
-  errors as commonErrors,
   failed,
   kindOf,
   type MessageBatch,
-  orAborted,
   type Outcome,
+  orAborted,
   type Publisher,
   replied,
   type TableDescription,
 } from "@mqb/sdk";
 import { Attempt, type BatchWriter } from "./attempt.ts";
-import type { SchemaCache } from "./schema-cache.ts";
 import type { Preparation } from "./schema/table-schema.ts";
+import type { SchemaCache } from "./schema-cache.ts";
 
 export interface PublisherSetup {
   readonly writers: SchemaCache<BatchWriter>;

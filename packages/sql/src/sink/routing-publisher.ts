@@ -1,7 +1,7 @@
 import {
   ACCEPTED,
-  type EndpointStatus,
   errors as commonErrors,
+  type EndpointStatus,
   failed,
   kindOf,
   type MessageBatch,

@@ -1,4 +1,4 @@
-import { checkpointErrors, type ConnectorContext, type CursorReader, cursorSource, parseTypedPosition } from "@mqb/sdk";
+import { type ConnectorContext, type CursorReader, checkpointErrors, cursorSource, parseTypedPosition } from "@mqb/sdk";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";

@@ -1,4 +1,4 @@
-import { type Slab, slabBatch, type SlabFields } from "@mqb/core/unstable";
+import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
 import type { MessageBatch, Metadata, Page } from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";

@@ -2,17 +2,17 @@ import { slabBatch } from "@mqb/core/unstable";
 import {
   batchOf,
   type Consumer,
+  errors as commonErrors,
   type Delivery,
   describeError,
-  endOfInput,
   type EndpointStatus,
-  errors as commonErrors,
+  endOfInput,
   kindOf,
   type MessageBatch,
   type Metadata,
   Notifier,
-  once,
   type OpenContext,
+  once,
   type TableDescription,
 } from "@mqb/sdk";
 import type { PreparedScan, RowPage, SqlDatabase } from "../contract.ts";

@@ -1,4 +1,4 @@
-import { type Clock, kindOf, sleep, type StateEntry, type StateWrite, type WriteResult } from "@mqb/core/plugin";
+import { type Clock, kindOf, type StateEntry, type StateWrite, sleep, type WriteResult } from "@mqb/core/plugin";
 
 /** The maximum number of keys or writes per statement. */
 const MAX_BATCH_SIZE = 500;

@@ -2,11 +2,11 @@ import {
   type Clock,
   describeError,
   type ProbeResult,
-  silentLogger,
   type StateStore,
   type StoreContext,
   type StoreDefinition,
   type StoreOptions,
+  silentLogger,
 } from "@mqb/core/plugin";
 import { cursorTable, fitIdentifier } from "@mqb/sdk";
 import type { SqlDatabase, SqlDriver, SqlStateStore, TableInfo, TablePurpose } from "../contract.ts";

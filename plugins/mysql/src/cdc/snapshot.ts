@@ -1,7 +1,7 @@
 import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import {
-  changedTable,
   ChangeIds,
+  changedTable,
   consumeOf,
   INSERT,
   type MirrorTable,

@@ -1,4 +1,4 @@
-import { type Bound, type PreparedLookup, sqlErrors, type StatementPieces } from "@mqb/sql";
+import { type Bound, type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Field, Session } from "../client/session.ts";
 import { tokenEncoder } from "../convert.ts";

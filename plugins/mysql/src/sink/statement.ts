@@ -1,4 +1,4 @@
-import { type Bound, sqlErrors, type StatementPieces } from "@mqb/sql";
+import { type Bound, type StatementPieces, sqlErrors } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 
 /** A statement whose VALUES tuple is repeated for each row. */

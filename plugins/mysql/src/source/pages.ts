@@ -3,8 +3,8 @@ import {
   isUnique,
   PageBufferPool,
   type PageSource,
-  positionValues,
   type PreparedPages,
+  positionValues,
   sqlErrors,
 } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";

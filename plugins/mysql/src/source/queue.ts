@@ -1,4 +1,4 @@
-import { type Claim, claimMethods, retryOnDeadlock, sqlErrors, type SqlQueue } from "@mqb/sql";
+import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors } from "@mqb/sql";
 import type { MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";

@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { read } from "../ends.ts";
+import type { Capture } from "../../../../packages/sql/test/capture.ts";
+import { read } from "../endpoints.ts";
 import { freshDatabase, isMysql, sql } from "../server.ts";
 import { typesOf } from "../type-values.ts";
-import { Capture } from "./capture.ts";
+import { openCapture } from "./capture.ts";
 import { MIXED_ROWS } from "./mixed-rows.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -18,12 +19,12 @@ afterEach(async () => {
 });
 
 async function capture(options: Readonly<Record<string, unknown>> = {}, more = {}): Promise<Capture> {
-  const one = await Capture.open(
+  const result = await openCapture(
     { url: database.url, cursor_id: "c", checkpoint_store: "memory://", ...options },
     more,
   );
-  opened.push(one);
-  return one;
+  opened.push(result);
+  return result;
 }
 
 const texts = (messages: Iterable<{ text(): string }>): string[] => Array.from(messages, (message) => message.text());
@@ -53,7 +54,7 @@ it("delivers changes with their metadata in commit order", async () => {
   const form = (await isMysql()) ? /^[\da-f-]{36}:\d+$/ : /^\d+-\d+-\d+$/;
   expect(of("mysql.gtid").every((gtid) => form.test(gtid ?? ""))).toBe(true);
   expect(new Set(of("mysql.gtid")).size).toBe(5);
-  expect(of("mysql.position").every((place) => /^binlog\.\d{6}:\d+$/.test(place ?? ""))).toBe(true);
+  expect(of("mysql.position").every((position) => /^binlog\.\d{6}:\d+$/.test(position ?? ""))).toBe(true);
   expect(of("mqb.src.mysql_ordinal")).toEqual(["0", "1", "0", "0", "0", "0"]);
   expect(new Set(messages.map(({ id }) => id)).size).toBe(6);
 });
@@ -63,20 +64,20 @@ it("encodes every type like a cursor, in changes and in snapshots", async () => 
   const columns = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(`CREATE TABLE source (id INT PRIMARY KEY, ${columns})`);
   const source = await capture();
-  const most = Math.max(...types.map(([, values]) => values.length));
-  for (let id = 0; id <= most; id++) {
+  const max = Math.max(...types.map(([, values]) => values.length));
+  for (let id = 0; id <= max; id++) {
     const values = types.map(([, all]) => all[id] ?? "NULL");
     await rows(`SET sql_mode = ''; INSERT INTO source VALUES (${id}, ${values.join(", ")})`);
   }
-  const wanted = await read({ url: database.url, table: "source", cursor_column: "id" });
-  expect(texts(await source.take(most + 1))).toEqual(wanted);
+  const expected = await read({ url: database.url, table: "source", cursor_column: "id" });
+  expect(texts(await source.take(max + 1))).toEqual(expected);
   const snapshot = await capture({ consume: "snapshot" }, { draining: true });
-  expect(texts(await snapshot.drain())).toEqual(wanted);
+  expect(texts(await snapshot.drain())).toEqual(expected);
 });
 
 it("encodes JSON, integers after a YEAR and strings after a geometry like a cursor", async () => {
   const source = await capture();
   await rows(MIXED_ROWS);
-  const wanted = await read({ url: database.url, table: "t", cursor_column: "id" });
-  expect(texts(await source.take(wanted.length))).toEqual(wanted);
+  const expected = await read({ url: database.url, table: "t", cursor_column: "id" });
+  expect(texts(await source.take(expected.length))).toEqual(expected);
 });

@@ -5,9 +5,13 @@ import type { Session } from "../../src/client/session.ts";
 
 describe.each(["with", "without"])("a MySQL snapshot %s GTIDs", (mode) => {
   /** A fake server that advances to the next state after each delay. Returns the state in which the snapshot began. */
-  async function begun(ends: number[], inFlight: number[], signal = new AbortController().signal): Promise<number> {
+  async function snapshotStart(
+    ends: number[],
+    inFlight: number[],
+    signal = new AbortController().signal,
+  ): Promise<number> {
     let [now, began] = [0, -1];
-    const answer = (sql: string): unknown[] => {
+    const respond = (sql: string): unknown[] => {
       if (sql.includes("MASTER STATUS")) return ["binlog.000001", ends[now]];
       if (sql.includes("anonymous")) return ["", mode === "with" ? 0 : inFlight[now]];
       if (sql.includes("gtid_owned")) return [mode === "with" ? ":7#12".repeat(inFlight[now]!) : ""];
@@ -15,20 +19,20 @@ describe.each(["with", "without"])("a MySQL snapshot %s GTIDs", (mode) => {
       if (sql.startsWith("START")) began = now;
       return [];
     };
-    const session = { isMariaDb: false, query: async (sql: string) => ({ rows: [answer(sql)] }) };
+    const session = { isMariaDb: false, query: async (sql: string) => ({ rows: [respond(sql)] }) };
     expect((await beginSnapshot(session as unknown as Session, signal)).position).toBe(toPosition(1, ends[0]!));
     return began;
   }
 
   it.each([
-    ["begins at once when all is committed", [100], [0]],
-    ["waits for what is logged and not committed", [100, 100, 100], [2, 1, 0]],
-    ["does not wait for what was logged later", [100, 200, 300, 300], [1, 2, 3, 2]],
+    ["begins immediately if all transactions are committed", [100], [0]],
+    ["waits for transactions that are logged but not committed", [100, 100, 100], [2, 1, 0]],
+    ["does not wait for transactions that were logged later", [100, 200, 300, 300], [1, 2, 3, 2]],
   ])("%s", async (_, ends, inFlight) => {
-    expect(await begun(ends, inFlight)).toBe(ends.length - 1);
+    expect(await snapshotStart(ends, inFlight)).toBe(ends.length - 1);
   });
 
   it("stops waiting when the route stops", async () => {
-    await expect(begun([100], [1], AbortSignal.abort())).rejects.toMatchObject({ name: "AbortError" });
+    await expect(snapshotStart([100], [1], AbortSignal.abort())).rejects.toMatchObject({ name: "AbortError" });
   });
 });

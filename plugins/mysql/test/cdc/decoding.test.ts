@@ -37,16 +37,16 @@ describe("a recorded log", () => {
   it("decodes every type like a cursor", async () => {
     const types = Object.fromEntries(Object.keys(TYPES).map((type, i) => [`c${i}`, type]));
     const feed = await new Feed({ types }).all(recorded("every-type"));
-    const wanted = readFileSync(new URL("./streams/every-type.jsonl", import.meta.url), "utf8")
+    const expected = readFileSync(new URL("./streams/every-type.jsonl", import.meta.url), "utf8")
       .trimEnd()
       .split("\n");
-    expect(texts(feed.take())).toEqual(wanted);
+    expect(texts(feed.take())).toEqual(expected);
   });
 
   it("decodes the binary JSON, signedness and GTIDs of MySQL 8.4", async () => {
     const messages = (await new Feed({ isMariaDb: false }).all(recorded("mysql"))).take();
-    const wanted = readFileSync(new URL("./streams/mysql.jsonl", import.meta.url), "utf8");
-    expect(texts(messages)).toEqual(wanted.trimEnd().split("\n"));
+    const expected = readFileSync(new URL("./streams/mysql.jsonl", import.meta.url), "utf8");
+    expect(texts(messages)).toEqual(expected.trimEnd().split("\n"));
     expect(messages[0]!.metadata.get("mysql.gtid")).toMatch(/^[\da-f-]{36}:\d+$/);
   });
 

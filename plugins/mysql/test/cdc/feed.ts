@@ -30,7 +30,7 @@ const COLLATIONS = [
 ];
 
 /** A fake catalog. `types` maps column names to their types. */
-function answering(types: Readonly<Record<string, string>>): Session {
+function fakeCatalog(types: Readonly<Record<string, string>>): Session {
   return {
     isMariaDb: true,
     async query(sql: string) {
@@ -60,7 +60,7 @@ export class Feed {
       readonly types?: Readonly<Record<string, string>>;
     } = {},
   ) {
-    this.session = answering(options.types ?? {});
+    this.session = fakeCatalog(options.types ?? {});
     const host = {
       wants: () => true,
       tableOf: (map: TableMap) => this.tables.get(map),

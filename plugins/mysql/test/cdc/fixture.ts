@@ -1,33 +1,28 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Message, systemClock } from "@mqb/core/plugin";
+import { systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { type Address, type ConnectorFixture, type EnvironmentFault, fakeContext, TempDir } from "@mqb/testkit";
+import { editUrl, RECORD_FIXTURE } from "../../../../packages/sql/test/fixtures.ts";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import { pinCdc } from "../../src/cdc/open.ts";
 import plugin from "../../src/index.ts";
 import { freshName, SERVER, sql } from "../server.ts";
 
-function at(server: string, change: (url: URL) => void): string {
-  const url = new URL(server);
-  change(url);
-  return url.href;
-}
-
 // Opening takes a lease in the store before the server rejects the configuration.
 const STORE = { cursor_id: "c", checkpoint_store: join(tmpdir(), `mqb-test-${crypto.randomUUID()}.json`) };
 
-export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
-  ["a wrong password", { url: at(SERVER, (url) => void (url.password = "wrong")), ...STORE }],
-  ["an unknown user", { url: at(SERVER, (url) => void (url.username = "nobody")), ...STORE }],
-  ["an unknown database", { url: at(SERVER, (url) => void (url.pathname = "/nothing")), ...STORE }],
-  ["no database", { url: at(SERVER, (url) => void (url.pathname = "")), ...STORE }],
+export const INVALID_CONFIGS: NonNullable<ConnectorFixture["invalidConfigs"]> = [
+  ["a wrong password", { url: editUrl(SERVER, (url) => void (url.password = "wrong")), ...STORE }],
+  ["an unknown user", { url: editUrl(SERVER, (url) => void (url.username = "nobody")), ...STORE }],
+  ["an unknown database", { url: editUrl(SERVER, (url) => void (url.pathname = "/nothing")), ...STORE }],
+  ["no database", { url: editUrl(SERVER, (url) => void (url.pathname = "")), ...STORE }],
   ["a missing table", { url: SERVER, tables: ["not_there"], ...STORE }],
-  ["a table that cannot be one", { url: SERVER, tables: ["a.b.c"], ...STORE }],
+  ["a malformed table name", { url: SERVER, tables: ["a.b.c"], ...STORE }],
   ["no tables at all", { url: SERVER, tables: [], ...STORE }],
-  ["no place for the position", { url: SERVER, cursor_id: "c" }],
-  ["no name for the position", { url: SERVER, checkpoint_store: "state.json" }],
-  ["a number that no server has", { url: SERVER, server_id: 0, ...STORE }],
+  ["no checkpoint_store", { url: SERVER, cursor_id: "c" }],
+  ["no cursor_id", { url: SERVER, checkpoint_store: "state.json" }],
+  ["an invalid server_id", { url: SERVER, server_id: 0, ...STORE }],
 ].map(([name, config]) => ({ name: name as string, side: "input" as const, config }));
 
 /** The suite loads only the plugin under test, so positions are stored in files. */
@@ -65,12 +60,10 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
   const { hostname, port, password } = new URL(server);
   return {
     environmentFaults: faultsAt(server),
-    invalidConfigs: bad,
+    invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },
     detectsDeadPeer: true,
-    preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
-    message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
-    identify: (message) => (message.json() as { id: number }).id,
+    ...RECORD_FIXTURE,
     async fresh() {
       const table = freshName("cdc");
       await sql(
@@ -80,7 +73,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
       const dir = await TempDir.create();
       const config = (url: string) => ({
         input: {
-          url: at(url, (one) => void (one.username = table)),
+          url: editUrl(url, (copy) => void (copy.username = table)),
           tables: [table],
           consume: "capture_new",
           cursor_id: table,
@@ -94,7 +87,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
         ...config(server),
         via: ({ host, port: other }: Address) =>
           config(
-            at(server, (url) => {
+            editUrl(server, (url) => {
               url.hostname = host;
               url.port = String(other);
             }),

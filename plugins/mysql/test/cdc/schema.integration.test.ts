@@ -1,12 +1,13 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
+import type { Capture } from "../../../../packages/sql/test/capture.ts";
 import { freshDatabase, freshName, isMysql, sql } from "../server.ts";
-import { Capture } from "./capture.ts";
+import { openCapture } from "./capture.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 let source: Capture;
 const rows = (query: string) => sql(query, database.url);
 const open = async (more: Readonly<Record<string, unknown>> = {}) => {
-  source = await Capture.open({ url: database.url, cursor_id: "c", checkpoint_store: "memory://", ...more });
+  source = await openCapture({ url: database.url, cursor_id: "c", checkpoint_store: "memory://", ...more });
 };
 beforeEach(async () => {
   database = await freshDatabase();
@@ -130,7 +131,7 @@ it("formats addresses and ZEROFILL numbers like the server", async () => {
   ];
   for (const [id, address] of addresses.entries())
     await rows(`INSERT INTO t VALUES (${id}, '${address}', '1.0.0.0', UUID(), 5, 1.5, 7, x'0a', 'x ')`);
-  const wanted = await rows("SELECT a, b, c, d, e, f, LOWER(HEX(g)), h FROM t ORDER BY id");
+  const expected = await rows("SELECT a, b, c, d, e, f, LOWER(HEX(g)), h FROM t ORDER BY id");
   const got = (await source.take(addresses.length)).map((message) => message.json() as Record<string, unknown>);
-  expect(got.map(({ id: _, ...rest }) => Object.values(rest))).toEqual(wanted);
+  expect(got.map(({ id: _, ...rest }) => Object.values(rest))).toEqual(expected);
 });

@@ -3,9 +3,9 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { TempDir, testConnector } from "@mqb/testkit";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { send } from "../ends.ts";
+import { send } from "../endpoints.ts";
 import { freshDatabase, SPARE, sql } from "../server.ts";
-import { Capture } from "./capture.ts";
+import { openCapture } from "./capture.ts";
 import { fixtureAt, pin, withFiles } from "./fixture.ts";
 
 /** Tests that stop the server or change its global settings, on a dedicated server. */
@@ -15,24 +15,17 @@ const service = async (verb: string): Promise<void> => {
 };
 beforeAll(() => service("up"), 150_000);
 
-// Skips the cases that already run against the shared server.
-const disturbing = Object.assign(
-  ((name: string, ...rest: readonly unknown[]) => {
-    if (/server that is|survive a server restart/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
-  }) as typeof it,
-  it,
-);
-
 describe("a server that is stopped and killed", () => {
   const kill = async (): Promise<void> => {
     await service("kill");
     await service("up");
   };
   testConnector(
-    { describe, it: disturbing },
+    { describe, it },
     {
       plugin: withFiles,
       endpoint: "mysql_cdc",
+      subset: "restart",
       config: { input: { url: SPARE, cursor_id: "c", checkpoint_store: "state.json" } },
       fixture: fixtureAt(SPARE, {
         restart: () => service("restart"),
@@ -70,7 +63,7 @@ describe("server settings", () => {
     ["binlog_row_metadata", "MINIMAL"],
   ])("are rejected if the log lacks full rows: %s", async (name, value) => {
     await sql(`SET GLOBAL ${name} = ${value}`, SPARE);
-    const error = (await Capture.open(options()).catch((thrown: unknown) => thrown)) as Error;
+    const error = (await openCapture(options()).catch((thrown: unknown) => thrown)) as Error;
     expect(error).toMatchObject({ code: "MQB_MYSQL_SETTING", kind: "config" });
     expect(error.message).toContain(`${name} ${value}`);
   });
@@ -80,14 +73,14 @@ describe("server settings", () => {
     await sql("SET GLOBAL binlog_row_metadata = NO_LOG", SPARE);
     await rows("INSERT INTO t VALUES (1, 'x')");
     await sql("SET GLOBAL binlog_row_metadata = FULL", SPARE);
-    const unnamed = await Capture.open(options());
+    const unnamed = await openCapture(options());
     await expect(unnamed.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_COLUMN_NAMES", kind: "config" });
     await unnamed.close();
     await dir.remove();
     dir = await TempDir.create();
     await pin(options());
     await rows("SET binlog_row_image = MINIMAL; UPDATE t SET v = 'y' WHERE id = 1");
-    const partial = await Capture.open(options());
+    const partial = await openCapture(options());
     await expect(partial.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_ROW_DATA", kind: "config" });
     await partial.close();
     await dir.remove();
@@ -95,7 +88,7 @@ describe("server settings", () => {
     await pin(options());
     await rows("SET binlog_format = STATEMENT; CREATE TABLE other (id INT); INSERT INTO other VALUES (1)");
     await rows("INSERT INTO t VALUES (2, 'x')");
-    const statement = await Capture.open({ ...options(), tables: ["t"] });
+    const statement = await openCapture({ ...options(), tables: ["t"] });
     expect(await statement.take(1)).toHaveLength(1);
     await rows("SET binlog_format = STATEMENT; UPDATE t SET v = 'z'");
     await expect(statement.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_ROW_DATA", kind: "config" });
@@ -106,7 +99,7 @@ describe("server settings", () => {
     await rows("CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (1)");
     await sql("SET GLOBAL sql_select_limit = 1, GLOBAL sql_mode = 'EMPTY_STRING_IS_NULL'", SPARE);
     await send({ url: database.url, table: "t", columns: "auto" }, ['{"id":1,"v":""}']);
-    const source = await Capture.open({ ...options(), consume: "capture_all" });
+    const source = await openCapture({ ...options(), consume: "capture_all" });
     expect((await source.take(2)).map((message) => message.text())).toEqual(['{"id":1,"v":""}', '{"id":1}']);
     await source.close();
   });
@@ -115,7 +108,7 @@ describe("server settings", () => {
     await sql("SET GLOBAL log_bin_compress = ON, GLOBAL binlog_checksum = NONE", SPARE);
     await pin(options());
     await rows("INSERT INTO t VALUES (1, REPEAT('x', 5000)); UPDATE t SET v = REPEAT('y', 5000); DELETE FROM t");
-    const source = await Capture.open(options());
+    const source = await openCapture(options());
     const messages = await source.take(3);
     expect(messages.map((message) => (message.json() as { v: string }).v[0])).toEqual(["x", "y", "y"]);
     await sql("SET GLOBAL binlog_checksum = CRC32", SPARE);
@@ -134,14 +127,14 @@ describe("server settings", () => {
       return (await sql("SHOW BINARY LOGS", SPARE))[0]![0];
     };
     await expect.poll(purge, { timeout: 30_000, interval: 500 }).toBe(file);
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_PURGED", kind: "config" });
+    await expect(openCapture(options())).rejects.toMatchObject({ code: "MQB_MYSQL_PURGED", kind: "config" });
   });
 
   it("reports a second reader with the same server id", async () => {
-    const first = await Capture.open({ ...options(), server_id: 4711 });
+    const first = await openCapture({ ...options(), server_id: 4711 });
     const waiting = first.receive();
     waiting.catch(() => {});
-    const second = await Capture.open({ ...options(), cursor_id: "d", server_id: 4711 });
+    const second = await openCapture({ ...options(), cursor_id: "d", server_id: 4711 });
     await rows("INSERT INTO t VALUES (1, 'x')");
     expect(await second.take(1)).toHaveLength(1);
     await expect(waiting).rejects.toMatchObject({ kind: "connection" });

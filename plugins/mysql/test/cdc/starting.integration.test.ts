@@ -6,7 +6,7 @@ import { checkpointCdc } from "../../src/cdc/checkpoint.ts";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import { probeCdc } from "../../src/cdc/probe.ts";
 import { freshDatabase, freshName, isMysql, numbers, SERVER, sql } from "../server.ts";
-import { Capture } from "./capture.ts";
+import { openCapture } from "./capture.ts";
 import { pin, withFiles } from "./fixture.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -36,13 +36,13 @@ describe("the position", () => {
     await rows("INSERT INTO t VALUES (1, 1)");
     await pin(options());
     await rows("INSERT INTO t VALUES (2, 2), (3, 3); INSERT INTO t VALUES (4, 4)");
-    const first = await Capture.open(options());
+    const first = await openCapture(options());
     expect((await first.take(2, 2)).map((message) => message.text())).toEqual(['{"id":2,"v":2}', '{"id":3,"v":3}']);
     await first.close();
-    const second = await Capture.open(options());
+    const second = await openCapture(options());
     expect((await second.take(1)).map((message) => message.text())).toEqual(['{"id":4,"v":4}']);
     await second.close();
-    const third = await Capture.open(options(), { draining: true });
+    const third = await openCapture(options(), { draining: true });
     expect(await third.drain()).toEqual([]);
     await third.close();
   });
@@ -50,20 +50,20 @@ describe("the position", () => {
   it("is never inside a transaction, which is redelivered with the same ids", async () => {
     await pin(options());
     await rows("INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)");
-    const first = await Capture.open(options());
+    const first = await openCapture(options());
     const before = await first.take(1, 1);
     await first.close();
-    const second = await Capture.open(options());
+    const second = await openCapture(options());
     const again = await second.take(3);
     expect(again.map((message) => message.text())).toEqual(['{"id":1,"v":1}', '{"id":2,"v":2}', '{"id":3,"v":3}']);
     expect(again[0]!.id).toBe(before[0]!.id);
     await second.close();
     // The same process resumes at its exact row.
     await rows("INSERT INTO t VALUES (4, 4), (5, 5)");
-    const third = await Capture.open(options());
+    const third = await openCapture(options());
     await third.take(1, 1);
     await third.close();
-    const fourth = await Capture.open(options(), { session: third.session });
+    const fourth = await openCapture(options(), { session: third.session });
     expect((await fourth.take(1)).map((message) => message.text())).toEqual(['{"id":5,"v":5}']);
     await fourth.close();
   });
@@ -75,12 +75,12 @@ describe("the position", () => {
     const { value } = (await position.read())!;
     expect(value).toMatch(/^binlog\.\d{6}:\d+$/);
     await rows("INSERT INTO t VALUES (1, 1)");
-    const source = await Capture.open(options());
+    const source = await openCapture(options());
     await source.take(1);
     await source.close();
     expect((await position.read())!.value).not.toBe(value);
     await position.write(value);
-    const again = await Capture.open(options());
+    const again = await openCapture(options());
     expect(await again.take(1)).toHaveLength(1);
     await again.close();
     for (const wrong of ["x", "binlog.000001", "other.000001:4", "binlog.999999:4"])
@@ -100,20 +100,20 @@ describe("the position", () => {
       if (server !== undefined) await store.putMany([{ key: "mysql_cdc:c:server", value: entry(server) }]);
     };
     await put("binlog.999999:4");
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
+    await expect(openCapture(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     await put("other.000001:4");
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
+    await expect(openCapture(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     await put("binlog.000000:4");
-    const error = await Capture.open(options()).catch((thrown: unknown) => thrown);
+    const error = await openCapture(options()).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: "MQB_MYSQL_PURGED", kind: "config" });
     expect((error as { hint: string }).hint).toContain("mqb checkpoint reset");
     const [[file, byte] = []] = (await sql("SHOW BINARY LOGS")).slice(-1);
     await put(`${file}:${byte}`, "another one");
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
+    await expect(openCapture(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     // Not the start of an event, so the server would wait there indefinitely.
     const [[identity] = []] = await rows((await isMysql()) ? "SELECT @@server_uuid" : "SELECT @@server_uid");
     await put(`${file}:${Number(byte) - 3}`, identity!);
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
+    await expect(openCapture(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN_POSITION", kind: "config" });
     await expect(checkpoint().write(`${file}:${Number(byte) - 3}`)).rejects.toMatchObject({
       code: "MQB_CHECKPOINT_INVALID",
     });
@@ -122,11 +122,11 @@ describe("the position", () => {
 
   it("advances when only other tables change", async () => {
     await rows("CREATE TABLE other (id INT)");
-    const source = await Capture.open(options({ tables: ["t"], heartbeat_ms: 2000 }));
-    const place = () => source.details()["confirmed_position"];
-    const before = place();
+    const source = await openCapture(options({ tables: ["t"], heartbeat_ms: 2000 }));
+    const confirmedPosition = () => source.details()["confirmed_position"];
+    const before = confirmedPosition();
     await rows("INSERT INTO other VALUES (1)");
-    await expect.poll(place).not.toBe(before);
+    await expect.poll(confirmedPosition).not.toBe(before);
     const position = checkpoint();
     // Other tests write to this server, so the position keeps moving.
     await expect.poll(async () => (await position.read())?.value).not.toBe(before);
@@ -146,7 +146,7 @@ describe("a user without privileges", () => {
     url.password = "secret-word";
     const log = recordingLogger();
     const failing = async () => {
-      const error = (await Capture.open(options({ url: url.href })).catch((thrown: unknown) => thrown)) as Error;
+      const error = (await openCapture(options({ url: url.href })).catch((thrown: unknown) => thrown)) as Error;
       expect(error).toMatchObject({ code: "MQB_MYSQL_PERMISSION_DENIED", kind: "config" });
       expect((error as { hint?: string }).hint).toContain("GRANT REPLICATION SLAVE");
       expect(`${error.message} ${JSON.stringify(log)}`).not.toContain("secret-word");
@@ -155,7 +155,7 @@ describe("a user without privileges", () => {
     await sql(`GRANT REPLICATION CLIENT ON *.* TO ${user}`);
     await failing();
     await sql(`GRANT REPLICATION SLAVE ON *.* TO ${user}`);
-    const source = await Capture.open(options({ url: url.href }));
+    const source = await openCapture(options({ url: url.href }));
     await rows("INSERT INTO t VALUES (1, 1)");
     expect(await source.take(1)).toHaveLength(1);
     await source.close();
@@ -166,7 +166,7 @@ describe("a user without privileges", () => {
 it("reads the log over TLS", async () => {
   await pin(options());
   await rows(`INSERT INTO t SELECT seq, seq FROM ${numbers(1, 5000)}`);
-  const source = await Capture.open(options({ url: `${database.url}?ssl-mode=REQUIRED` }), { draining: true });
+  const source = await openCapture(options({ url: `${database.url}?ssl-mode=REQUIRED` }), { draining: true });
   expect(await source.drain()).toHaveLength(5000);
   await source.close();
 });
@@ -182,19 +182,19 @@ it("the probe passes a valid setup and names each problem", async () => {
     ["exists", true],
   ]);
   expect((await probe({ tables: ["nothing"] })).at(-1)).toMatchObject({ check: "readable", ok: false });
-  const away = new URL(SERVER);
-  away.port = "1";
-  expect(await probe({ url: away.href })).toMatchObject([{ check: "reachable", ok: false }]);
+  const unreachable = new URL(SERVER);
+  unreachable.port = "1";
+  expect(await probe({ url: unreachable.href })).toMatchObject([{ check: "reachable", ok: false }]);
 });
 
 it("delivers a large transaction incrementally, and advances the position only after it", async () => {
   await rows("CREATE TABLE big (id INT PRIMARY KEY, v VARCHAR(500))");
   await pin(options());
   await rows(`INSERT INTO big SELECT seq, REPEAT('x', 500) FROM ${numbers(1, 40000)}`);
-  const first = await Capture.open(options());
+  const first = await openCapture(options());
   expect((await first.take(5000)).length).toBeGreaterThanOrEqual(5000);
   await first.close();
-  const second = await Capture.open(options(), { draining: true });
+  const second = await openCapture(options(), { draining: true });
   expect((await second.drain()).map((message) => (message.json() as { id: number }).id)).toEqual(
     Array.from({ length: 40_000 }, (_, i) => i + 1),
   );

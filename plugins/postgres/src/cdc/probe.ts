@@ -6,7 +6,7 @@ import { type CdcConfig, slotOf } from "./config.ts";
 import { findPublication, findSlot } from "./server/catalog.ts";
 import { connect, disconnect } from "./server/connection.ts";
 import { findSelectedTables } from "./server/selected-tables.ts";
-import { checkServer, CURRENT_LSN } from "./server/server.ts";
+import { CURRENT_LSN, checkServer } from "./server/server.ts";
 import { checkSlot } from "./server/slot.ts";
 
 /** Checks the connection, the server's settings, the privileges, the publication and the slot. */

@@ -1,6 +1,6 @@
-import { type Claim, claimMethods, retryOnDeadlock, sqlErrors, type SqlQueue, type TableInfo } from "@mqb/sql";
+import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { PostgresPool } from "../client/pool.ts";
-import { arrayOf, lastRows, raw, type RawResult } from "../client/query.ts";
+import { arrayOf, lastRows, type RawResult, raw } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */

@@ -1,7 +1,7 @@
-import { type Claim, claimMethods, retryOnDeadlock, sqlErrors, type SqlQueue, type TableInfo } from "@mqb/sql";
+import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
-import { arrayOf, raw, type RawResult, rawRows } from "../client/query.ts";
+import { arrayOf, type RawResult, raw, rawRows } from "../client/query.ts";
 
 const field = "select_query";
 const BYTEA = 17;

@@ -32,10 +32,10 @@ describe("the position", () => {
     await transaction(feed, 10, [1]);
     feed.log.reached(50n);
     expect(feed.log.confirmed).toBe(5n);
-    const taken = feed.log.take(1)!;
+    const range = feed.log.take(1)!;
     feed.log.reached(60n);
     expect(feed.log.confirmed).toBe(5n);
-    feed.log.ack(taken, taken.to);
+    feed.log.ack(range, range.to);
     expect(feed.log.confirmed).toBe(60n);
   });
 
@@ -50,9 +50,9 @@ describe("the position", () => {
     const feed = new Feed();
     await transaction(feed, 10, [1]);
     await transaction(feed, 20, []);
-    const taken = feed.log.take(5)!;
+    const range = feed.log.take(5)!;
     expect(feed.log.confirmed).toBe(0n);
-    feed.log.ack(taken, taken.to);
+    feed.log.ack(range, range.to);
     expect(feed.log.confirmed).toBe(20n);
   });
 
@@ -74,9 +74,9 @@ it("redelivers from the first nacked row", async () => {
   const feed = new Feed();
   await transaction(feed, 10, [1, 2, 3]);
   await transaction(feed, 20, [4]);
-  const taken = feed.log.take(2)!;
+  const range = feed.log.take(2)!;
   feed.log.take(2);
-  feed.log.ack(taken, taken.from + 1);
+  feed.log.ack(range, range.from + 1);
   feed.log.rewind();
   expect(feed.take().map((message) => message.text())).toEqual(['{"id":2}', '{"id":3}', '{"id":4}']);
   expect(feed.log.confirmed).toBe(20n);

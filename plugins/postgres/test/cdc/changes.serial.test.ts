@@ -8,25 +8,25 @@ import pg from "pg";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import plugin from "../../src/index.ts";
 import { freshName } from "../server.ts";
-import { Capture } from "./capture.ts";
-import { said } from "./feed.ts";
-import { freshLab, type Lab } from "./slots.ts";
+import { openCapture } from "./capture.ts";
+import { summarize } from "./feed.ts";
+import { createSlotDatabase, type SlotDatabase } from "./slots.ts";
 
-let lab: Lab;
+let db: SlotDatabase;
 beforeEach(async () => {
-  lab = await freshLab();
+  db = await createSlotDatabase();
 });
-afterEach(() => lab.drop());
+afterEach(() => db.drop());
 
 type Options = Readonly<Record<string, unknown>>;
 
 function config(more: Options = {}): Options {
-  return { url: lab.url, publication: "p", slot_name: lab.slot, status_interval_ms: 2000, ...more };
+  return { url: db.url, publication: "p", slot_name: db.slot, status_interval_ms: 2000, ...more };
 }
 
 /** Makes the server stream a transaction in segments once it reaches 64 kB. */
-function inPieces(): Options {
-  const url = new URL(lab.url);
+function streamingConfig(): Options {
+  const url = new URL(db.url);
   url.searchParams.set("options", "-c logical_decoding_work_mem=64kB");
   return config({ url: url.href });
 }
@@ -35,20 +35,20 @@ const ids = (messages: readonly Message[]): number[] =>
   messages.map((message) => (message.json() as { id: number }).id);
 
 async function confirmed(): Promise<bigint> {
-  const [row] = await lab.sql(
+  const [row] = await db.sql(
     "SELECT (confirmed_flush_lsn - '0/0')::text FROM pg_replication_slots WHERE database = current_database()",
   );
   return BigInt(row![0]!);
 }
 
 async function table(): Promise<void> {
-  await lab.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");
+  await db.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");
 }
 
 describe("streamed transactions", () => {
   it("arrive complete and in commit order, without rolled-back changes", async () => {
     await table();
-    const capture = await Capture.open(inPieces());
+    const capture = await openCapture(streamingConfig());
     const clients = await Promise.all([0, 1, 2].map(() => connected()));
     const [one, two, three] = clients as [pg.Client, pg.Client, pg.Client];
     await one.query("BEGIN; INSERT INTO t SELECT n, repeat('a', 50) FROM generate_series(1, 3000) n");
@@ -59,7 +59,7 @@ describe("streamed transactions", () => {
     );
     await three.query("ROLLBACK");
     await two.query("COMMIT");
-    await lab.sql("INSERT INTO t VALUES (99999, 'small')");
+    await db.sql("INSERT INTO t VALUES (99999, 'small')");
     await one.query("COMMIT");
     const messages = await capture.take(6002);
     expect(ids(messages)).toEqual([
@@ -74,10 +74,10 @@ describe("streamed transactions", () => {
 
   it("resume after the last acked row when the connection is lost", async () => {
     await table();
-    const first = await Capture.open(inPieces());
-    await lab.sql("INSERT INTO t SELECT n, repeat('a', 50) FROM generate_series(1, 4000) n");
+    const first = await openCapture(streamingConfig());
+    await db.sql("INSERT INTO t SELECT n, repeat('a', 50) FROM generate_series(1, 4000) n");
     const taken = await first.take(1500, 500);
-    await lab.sql(
+    await db.sql(
       "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE database = current_database()",
     );
     await expect(
@@ -86,7 +86,7 @@ describe("streamed transactions", () => {
       kind: "connection",
     });
     await first.close();
-    const second = await Capture.open(inPieces(), { session: first.session });
+    const second = await openCapture(streamingConfig(), { session: first.session });
     const rest = await second.take(4000 - taken.length);
     expect(ids([...taken, ...rest])).toEqual(Array.from({ length: 4000 }, (_, n) => n + 1));
     await second.close();
@@ -94,7 +94,7 @@ describe("streamed transactions", () => {
 });
 
 async function connected(): Promise<pg.Client> {
-  const client = new pg.Client(lab.url);
+  const client = new pg.Client(db.url);
   await client.connect();
   return client;
 }
@@ -106,15 +106,15 @@ describe("unchanged TOAST values", () => {
     ["bytea", "decode(repeat(md5('x'), 500), 'hex')"],
     ["text[]", "array_fill(md5('x'), array[500])"],
   ])("are listed as unchanged, or included with REPLICA IDENTITY FULL: %s", async (type, value) => {
-    await lab.sql(
+    await db.sql(
       `CREATE TABLE t (id int PRIMARY KEY, title text, body ${type}); ALTER TABLE t ALTER body SET STORAGE external; CREATE PUBLICATION p FOR TABLE t`,
     );
-    const capture = await Capture.open(config());
-    await lab.sql(`INSERT INTO t VALUES (1, 'a', ${value}); UPDATE t SET title = 'b'`);
+    const capture = await openCapture(config());
+    await db.sql(`INSERT INTO t VALUES (1, 'a', ${value}); UPDATE t SET title = 'b'`);
     const [inserted, updated] = await capture.take(2);
     expect(updated!.metadata.get("postgres.unchanged")).toBe("body");
     expect(updated!.json()).toEqual({ id: 1, title: "b" });
-    await lab.sql("ALTER TABLE t REPLICA IDENTITY FULL; UPDATE t SET title = 'c'; UPDATE t SET body = NULL");
+    await db.sql("ALTER TABLE t REPLICA IDENTITY FULL; UPDATE t SET title = 'c'; UPDATE t SET body = NULL");
     const [full, nulled] = await capture.take(2);
     expect(full!.metadata.has("postgres.unchanged")).toBe(false);
     expect(full!.json()).toEqual({ ...(inserted!.json() as object), title: "c" });
@@ -125,14 +125,14 @@ describe("unchanged TOAST values", () => {
 
 describe("old rows", () => {
   it("contain the columns of the replica identity", async () => {
-    await lab.sql(
+    await db.sql(
       "CREATE TABLE t (id int PRIMARY KEY, code text NOT NULL UNIQUE, v text); ALTER TABLE t REPLICA IDENTITY USING INDEX t_code_key; CREATE TABLE n (v text); ALTER TABLE n REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE t, n",
     );
-    const capture = await Capture.open(config());
-    await lab.sql(
+    const capture = await openCapture(config());
+    await db.sql(
       "INSERT INTO t VALUES (1, 'a', 'x'); UPDATE t SET code = 'b'; DELETE FROM t; INSERT INTO n VALUES ('q'); DELETE FROM n",
     );
-    expect((await capture.take(5)).map(said)).toEqual([
+    expect((await capture.take(5)).map(summarize)).toEqual([
       'insert ["a"] {"id":1,"code":"a","v":"x"}',
       'update ["b"] ["a"] {"id":1,"code":"b","v":"x"}',
       'delete ["b"] {"id":null,"code":"b","v":null}',
@@ -144,12 +144,12 @@ describe("old rows", () => {
 });
 
 it("names partition changes by the partition, or by the root if the publication says so", async () => {
-  await lab.sql(
+  await db.sql(
     "CREATE TABLE t (id int, k int, PRIMARY KEY (id, k)) PARTITION BY LIST (k); CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2); CREATE PUBLICATION p FOR TABLE t; CREATE PUBLICATION root FOR TABLE t WITH (publish_via_partition_root)",
   );
-  const capture = await Capture.open(config());
-  const rooted = await Capture.open(config({ publication: "root", slot_name: `${lab.slot}_r` }));
-  await lab.sql("INSERT INTO t VALUES (1, 1); UPDATE t SET k = 2");
+  const capture = await openCapture(config());
+  const rooted = await openCapture(config({ publication: "root", slot_name: `${db.slot}_r` }));
+  await db.sql("INSERT INTO t VALUES (1, 1); UPDATE t SET k = 2");
   const names = (messages: readonly Message[]): (string | undefined)[] =>
     messages.map(({ metadata }) => `${metadata.get("postgres.operation")} ${metadata.get("postgres.table")}`);
   expect(names(await capture.take(3))).toEqual(["insert t1", "delete t1", "insert t2"]);
@@ -160,20 +160,20 @@ it("names partition changes by the partition, or by the root if the publication 
 
 it("delivers replicated changes, and ignores logical messages", async () => {
   await table();
-  const capture = await Capture.open(inPieces());
+  const capture = await openCapture(streamingConfig());
   const origin = freshName("origin");
-  await lab.sql(`SELECT pg_replication_origin_create('${origin}')`);
-  await lab.sql(
+  await db.sql(`SELECT pg_replication_origin_create('${origin}')`);
+  await db.sql(
     `SELECT pg_replication_origin_session_setup('${origin}'); INSERT INTO t VALUES (1, 'a');
      SELECT pg_logical_emit_message(true, 'p', 'in it'), pg_logical_emit_message(false, 'p', 'beside it');
      INSERT INTO t VALUES (2, 'b')`,
   );
   // Also in a streamed transaction.
-  await lab.sql(
+  await db.sql(
     `SELECT pg_replication_origin_session_setup('${origin}');
      INSERT INTO t SELECT n, repeat('x', 1000) FROM generate_series(3, 400) n; SELECT pg_logical_emit_message(true, 'p', 'x')`,
   );
-  await lab.sql(`SELECT pg_replication_origin_drop('${origin}')`);
+  await db.sql(`SELECT pg_replication_origin_drop('${origin}')`);
   expect(ids(await capture.take(400))).toEqual(Array.from({ length: 400 }, (_, i) => i + 1));
   await capture.close();
 });
@@ -181,12 +181,12 @@ it("delivers replicated changes, and ignores logical messages", async () => {
 describe("the slot", () => {
   it("stays before unacked changes, reports its lag and advances with an ack", async () => {
     await table();
-    const capture = await Capture.open(config());
+    const capture = await openCapture(config());
     const before = await confirmed();
-    await lab.sql("INSERT INTO t VALUES (1, 'a')");
+    await db.sql("INSERT INTO t VALUES (1, 'a')");
     const held = await capture.receive();
-    await lab.sql("CREATE TABLE other AS SELECT repeat('x', 1000) FROM generate_series(1, 3000)");
-    await lab.sql("INSERT INTO t VALUES (2, 'b')");
+    await db.sql("CREATE TABLE other AS SELECT repeat('x', 1000) FROM generate_series(1, 3000)");
+    await db.sql("INSERT INTO t VALUES (2, 'b')");
     const second = await capture.receive();
     expect(await confirmed()).toBeLessThan(before + 10_000n);
     expect(capture.details()["lag_bytes"]).toBeGreaterThan(1_000_000);
@@ -199,21 +199,21 @@ describe("the slot", () => {
 
   it("reports its lag while reading is paused", async () => {
     await table();
-    const capture = await Capture.open(config());
+    const capture = await openCapture(config());
     for (let n = 0; n < 10; n++)
-      await lab.sql(`INSERT INTO t SELECT ${n} * 1000 + i, repeat('x', 1000) FROM generate_series(1, 1000) i`);
+      await db.sql(`INSERT INTO t SELECT ${n} * 1000 + i, repeat('x', 1000) FROM generate_series(1, 1000) i`);
     await eventually(() => Number(capture.details()["unsettled"]) >= 4000, "the rows that are read");
-    await lab.sql("CREATE TABLE other AS SELECT repeat('x', 1000) FROM generate_series(1, 60000)");
-    await eventually(() => Number(capture.details()["lag_bytes"]) > 60_000_000, "how much the server keeps");
+    await db.sql("CREATE TABLE other AS SELECT repeat('x', 1000) FROM generate_series(1, 60000)");
+    await eventually(() => Number(capture.details()["lag_bytes"]) > 60_000_000, "the reported lag");
     expect(ids(await capture.take(10_000))).toHaveLength(10_000);
     await capture.close();
   });
 
   it("of an idle table follows the server's log", async () => {
     await table();
-    const capture = await Capture.open(config());
+    const capture = await openCapture(config());
     const before = await confirmed();
-    await lab.sql(
+    await db.sql(
       "CREATE UNLOGGED TABLE u (v text); CREATE TABLE busy AS SELECT repeat('x', 1000) v FROM generate_series(1, 8000)",
     );
     await eventually(async () => (await confirmed()) > before + 4_000_000n, "the slot to follow");
@@ -222,22 +222,22 @@ describe("the slot", () => {
 
   it("redelivers nothing after a restart, and unacked changes after a kill", async () => {
     await table();
-    const first = await Capture.open(config());
-    await lab.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 4) n");
+    const first = await openCapture(config());
+    await db.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 4) n");
     const delivery = await first.receive();
     expect(delivery.batch.length).toBe(4);
-    await lab.sql(
+    await db.sql(
       "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE database = current_database()",
     );
     await expect(first.receive()).rejects.toMatchObject({ kind: "connection" });
     await first.close();
     const active = "SELECT 1 FROM pg_replication_slots WHERE database = current_database() AND active";
-    await eventually(async () => (await lab.sql(active)).length === 0, "the end of the server's process");
-    const again = await Capture.open(config());
+    await eventually(async () => (await db.sql(active)).length === 0, "the end of the server's process");
+    const again = await openCapture(config());
     expect(ids(await again.take(4))).toEqual([1, 2, 3, 4]);
     await again.close();
     for (let n = 0; n < 3; n++) {
-      const capture = await Capture.open(config(), { draining: true });
+      const capture = await openCapture(config(), { draining: true });
       expect(await capture.drain()).toEqual([]);
       await capture.close();
     }
@@ -246,8 +246,8 @@ describe("the slot", () => {
 
 it("redelivers a nacked change and all later ones", async () => {
   await table();
-  const capture = await Capture.open(config());
-  await lab.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 6) n");
+  const capture = await openCapture(config());
+  await db.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 6) n");
   const [first, second] = [await capture.receive(3), await capture.receive(3)];
   await first.commit([{ type: "ack" }, nack(new Error("no")), { type: "ack" }]);
   await second.commit();
@@ -258,8 +258,8 @@ it("redelivers a nacked change and all later ones", async () => {
 it("names file parts by the positions of their changes", async () => {
   await using dir = await TempDir.create();
   await table();
-  await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'pgoutput')`);
-  await lab.sql("INSERT INTO t VALUES (1, 'a'), (2, 'b')");
+  await db.sql(`SELECT pg_create_logical_replication_slot('${db.slot}', 'pgoutput')`);
+  await db.sql("INSERT INTO t VALUES (1, 'a'), (2, 'b')");
   const bridge = createBridge({ registry: createRegistry([standard, file, plugin]) });
   const path = dir.file("parts");
   const output = { file: { path, format: "raw", name_by: "source_position" } };
@@ -275,7 +275,7 @@ it("names file parts by the positions of their changes", async () => {
   }
   const names = (await readdir(path)).filter((name) => name.startsWith("part-"));
   expect(names).toHaveLength(1);
-  expect(names[0]).toMatch(new RegExp(`^part-postgres_cdc-${lab.slot}-\\d{20}-0{10}-0{20}-0{19}1\\.`));
+  expect(names[0]).toMatch(new RegExp(`^part-postgres_cdc-${db.slot}-\\d{20}-0{10}-0{20}-0{19}1\\.`));
   expect(await readFile(dir.file(`parts/${names[0]}`), "utf8")).toBe('{"id":1,"v":"a"}\n{"id":2,"v":"b"}\n');
 });
 
@@ -294,16 +294,16 @@ it("keeps all changes in order during a sink outage and a restart", async () => 
   const first = bridge.route("first", options);
   await first.start();
   sink.failWhen(() => new Error("503"));
-  await lab.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 5) n");
+  await db.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 5) n");
   // The slot may advance over unrelated WAL, but not past this transaction.
-  const [afterInsert] = await lab.sql("SELECT (pg_current_wal_lsn() - '0/0')::text");
+  const [afterInsert] = await db.sql("SELECT (pg_current_wal_lsn() - '0/0')::text");
   await sink.sent(3);
   await first.stop();
   expect(sink.messages).toEqual([]);
   expect(await confirmed()).toBeLessThan(BigInt(afterInsert![0]!));
   const second = bridge.route("second", options);
   await second.start();
-  await lab.sql("INSERT INTO t VALUES (6, 'y')");
+  await db.sql("INSERT INTO t VALUES (6, 'y')");
   await sink.sent(6);
   expect(sink.messages).toEqual([]);
   sink.failWhen(undefined);

@@ -9,18 +9,18 @@ import { createSlot } from "../../src/cdc/server/slot.ts";
 const TARGET = "postgres://h:5432/d";
 
 /** A fake server with one response for every query. */
-function answering(answer: () => unknown): pg.Client {
-  return { query: async () => answer() } as unknown as pg.Client;
+function fakeClient(respond: () => unknown): pg.Client {
+  return { query: async () => respond() } as unknown as pg.Client;
 }
 
-function saying(code: string, message: string): Error {
+function serverError(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
 }
 
 it.each(["replica", "minimal"])("rejects a server with wal_level %s and names the remedy", async (level) => {
   await expect(
     checkServer(
-      answering(() => ({ rows: [[level]] })),
+      fakeClient(() => ({ rows: [[level]] })),
       TARGET,
     ),
   ).rejects.toMatchObject({
@@ -30,7 +30,7 @@ it.each(["replica", "minimal"])("rejects a server with wal_level %s and names th
     hint: expect.stringContaining("ALTER SYSTEM SET wal_level = logical"),
   });
   await checkServer(
-    answering(() => ({ rows: [["logical"]] })),
+    fakeClient(() => ({ rows: [["logical"]] })),
     TARGET,
   );
 });
@@ -38,28 +38,28 @@ it.each(["replica", "minimal"])("rejects a server with wal_level %s and names th
 it.each([
   ["53400", "all replication slots are in use", "MQB_POSTGRES_SLOT_LIMIT", "config", "max_replication_slots"],
   ["42501", "must be superuser or replication role", "MQB_POSTGRES_PERMISSION_DENIED", "config", "REPLICATION"],
-])("reports a failed slot creation with a remedy: %s", async (code, words, ours, kind, remedy) => {
-  const making = createSlot(
-    answering(() => {
-      throw saying(code, words);
+])("reports a failed slot creation with a remedy: %s", async (code, text, expectedCode, kind, remedy) => {
+  const creating = createSlot(
+    fakeClient(() => {
+      throw serverError(code, text);
     }),
     { slot: "orders", exports: false },
     TARGET,
     { clock: new FakeClock(), log: silentLogger },
   );
-  await expect(making).rejects.toMatchObject({
-    code: ours,
+  await expect(creating).rejects.toMatchObject({
+    code: expectedCode,
     kind,
-    message: expect.stringContaining(words),
+    message: expect.stringContaining(text),
     hint: expect.stringContaining(remedy),
   });
 });
 
 it.each([
-  ["of which the server has removed changes", "55000", 'can no longer get changes from replication slot "orders"'],
-  ["that exceeded what may be kept", "55000", "This slot has been invalidated because it exceeded the maximum size."],
-])("a slot %s ends the route with a remedy", (_, code, words) => {
-  expect(classifyCdcError(saying(code, words), TARGET, "orders")).toMatchObject({
+  ["whose changes the server has removed", "55000", 'can no longer get changes from replication slot "orders"'],
+  ["that exceeded its size limit", "55000", "This slot has been invalidated because it exceeded the maximum size."],
+])("a slot %s ends the route with a remedy", (_, code, text) => {
+  expect(classifyCdcError(serverError(code, text), TARGET, "orders")).toMatchObject({
     code: "MQB_POSTGRES_SLOT_INVALIDATED",
     kind: "permanent",
     hint: expect.stringContaining("capture_all"),

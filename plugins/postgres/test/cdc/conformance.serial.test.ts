@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { Message } from "@mqb/core/plugin";
 import { type Address, type ConnectorFixture, type EnvironmentFault, eventually, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
+import { editUrl, RECORD_FIXTURE } from "../../../../packages/sql/test/fixtures.ts";
 import plugin from "../../src/index.ts";
 import { freshName, SERVER, SPARE, sql } from "../server.ts";
 
@@ -16,27 +16,21 @@ function through(url: string, { host, port }: Address): string {
   return other.href;
 }
 
-function at(change: (url: URL) => void): string {
-  const url = new URL(SERVER);
-  change(url);
-  return url.href;
-}
-
-const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
-  ["a wrong password", { url: at((url) => void (url.password = "wrong")), publication: "p" }],
-  ["an unknown user", { url: at((url) => void (url.username = "nobody")), publication: "p" }],
-  ["no password", { url: at((url) => void (url.password = "")), publication: "p" }],
-  ["no user", { url: at((url) => void (url.username = "")), publication: "p" }],
-  ["an unknown database", { url: at((url) => void (url.pathname = "/nothing")), publication: "p" }],
+const INVALID_CONFIGS: NonNullable<ConnectorFixture["invalidConfigs"]> = [
+  ["a wrong password", { url: editUrl(SERVER, (url) => void (url.password = "wrong")), publication: "p" }],
+  ["an unknown user", { url: editUrl(SERVER, (url) => void (url.username = "nobody")), publication: "p" }],
+  ["no password", { url: editUrl(SERVER, (url) => void (url.password = "")), publication: "p" }],
+  ["no user", { url: editUrl(SERVER, (url) => void (url.username = "")), publication: "p" }],
+  ["an unknown database", { url: editUrl(SERVER, (url) => void (url.pathname = "/nothing")), publication: "p" }],
   ["a missing publication", { url: SERVER, publication: "not_there" }],
   ["a publication with a quote in its name", { url: SERVER, publication: `p"; DROP TABLE t` }],
-  ["a slot name of upper case", { url: SERVER, publication: "p", slot_name: "Slot" }],
+  ["an uppercase slot name", { url: SERVER, publication: "p", slot_name: "Slot" }],
   [
-    "a table that cannot be one",
+    "a malformed table name",
     { url: SERVER, publication: "p", create_publication: true, publication_tables: ["a.b.c"] },
   ],
   ["tables without create_publication", { url: SERVER, publication: "p", publication_tables: ["a"] }],
-  ["a temporary slot behind rows", { url: SERVER, publication: "p", consume: "capture_all", temporary_slot: true }],
+  ["a temporary slot with a snapshot", { url: SERVER, publication: "p", consume: "capture_all", temporary_slot: true }],
 ].map(([name, config]) => ({ name: name as string, side: "input" as const, config }));
 
 /** Each target has a role, a publication and a slot of the same name. */
@@ -63,12 +57,10 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
   const { hostname, port, password } = new URL(server);
   return {
     environmentFaults: faultsAt(server),
-    invalidConfigs: bad,
+    invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },
     detectsDeadPeer: true,
-    preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
-    message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
-    identify: (message) => (message.json() as { id: number }).id,
+    ...RECORD_FIXTURE,
     async fresh() {
       const name = freshName("cdc");
       await sql(
@@ -123,7 +115,7 @@ const service = (verb: string) => async (): Promise<void> => {
 };
 
 testConnector(
-  { describe: (title, body) => describe(`${title}, with a server that comes and goes`, body), it },
+  { describe: (title, body) => describe(`${title}, with server restarts`, body), it },
   {
     plugin,
     endpoint: "postgres_cdc",

@@ -1,14 +1,14 @@
 import type { ChangeLog } from "@mqb/sql";
 import { expect, it } from "vitest";
-import { CopyText } from "../../src/cdc/snapshot/copy-text.ts";
 import { relationOf } from "../../src/cdc/decode/relation.ts";
 import { RowWriter } from "../../src/cdc/decode/row-writer.ts";
+import { CopyText } from "../../src/cdc/snapshot/copy-text.ts";
 import { UserTypes } from "../../src/user-types.ts";
 
 it("reserves capacity for a snapshot row by its own size", () => {
-  const asked = new Set<number>();
+  const reserved = new Set<number>();
   const reserve = (bytes: number): never => {
-    asked.add(bytes);
+    reserved.add(bytes);
     throw new Error("measured");
   };
   const rows = new RowWriter({ reserve } as unknown as ChangeLog, false);
@@ -17,5 +17,5 @@ it("reserves capacity for a snapshot row by its own size", () => {
   const text = new CopyText(1);
   text.push(Buffer.from("same\n".repeat(10)));
   while (text.next()) expect(() => rows.row(relation, text.bytes, text.tuple, text.end, 0)).toThrow("measured");
-  expect(asked.size).toBe(1);
+  expect(reserved.size).toBe(1);
 });

@@ -3,7 +3,7 @@ import { hashId } from "@mqb/core/plugin";
 import { Fnv128 } from "@mqb/sql";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Feed, pgoutput, recorded, said } from "./feed.ts";
+import { Feed, pgoutput, recorded, summarize } from "./feed.ts";
 
 const CHANGES = [
   String.raw`insert [1] {"id":1,"v":"x\"y\\z\n","n":"1.50","f":0.5,"ok":true,"b":"ff00","tags":["a,b",null,"\""],"j":{"a": [1.50]}}`,
@@ -23,7 +23,7 @@ const CHANGES = [
 
 describe("a recorded stream", () => {
   it("is decoded across schema changes", async () => {
-    expect((await Feed.all(recorded("changes"))).map(said)).toEqual(CHANGES);
+    expect((await Feed.all(recorded("changes"))).map(summarize)).toEqual(CHANGES);
   });
 
   it("is decoded identically for any chunk boundaries", async () => {
@@ -32,13 +32,13 @@ describe("a recorded stream", () => {
     for (let at = 1; at < bytes.length; at += 61)
       expect((await Feed.all(bytes.subarray(0, at), bytes.subarray(at))).length).toBe(CHANGES.length);
     const single = await Feed.all(...Array.from(bytes, (_, i) => bytes.subarray(i, i + 1)));
-    expect(single.map(said)).toEqual(CHANGES);
+    expect(single.map(summarize)).toEqual(CHANGES);
   });
 
   it("gives each change its commit position and ordinal", async () => {
     const messages = await Feed.all(recorded("changes"));
-    const places = messages.map(({ metadata }) => metadata.get("mqb.src.postgres_ordinal"));
-    expect(places).toEqual(["0", "1", "2", "3", "4", "5", "6", "0", "1", "0", "0", "0", "1"]);
+    const ordinals = messages.map(({ metadata }) => metadata.get("mqb.src.postgres_ordinal"));
+    expect(ordinals).toEqual(["0", "1", "2", "3", "4", "5", "6", "0", "1", "0", "0", "0", "1"]);
     expect(new Set(messages.map(({ metadata }) => metadata.get("postgres.lsn"))).size).toBe(5);
     expect(new Set(messages.map(({ id }) => id)).size).toBe(messages.length);
   });
@@ -51,7 +51,7 @@ describe("a recorded stream", () => {
     const rows = messages.map((message) => (message.json() as { id: number }).id);
     const first = Array.from({ length: 602 }, (_, n) => n + 1);
     expect(rows).toEqual([9001, ...first, 1, 9002]);
-    expect(said(messages[603]!)).toBe('update [1] {"id":1,"v":"y"}');
+    expect(summarize(messages[603]!)).toBe('update [1] {"id":1,"v":"y"}');
     expect(messages[602]!.metadata.get("mqb.src.postgres_ordinal")).toBe("601");
     expect(readdirSync(dir.path)).toEqual([]);
   });
@@ -67,7 +67,7 @@ describe("a change", () => {
   async function changes(feed: Feed, ...messages: readonly Buffer[]): Promise<string[]> {
     for (const message of [pgoutput.begin(), pgoutput.relation(1, T), ...messages, pgoutput.commit(100)])
       await feed.message(message);
-    return feed.take().map(said);
+    return feed.take().map(summarize);
   }
 
   it("names the columns omitted as unchanged", async () => {

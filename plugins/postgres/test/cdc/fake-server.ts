@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 
 const READY = Buffer.from("Z\0\0\0\x05I");
-const LET_IN = Buffer.concat([Buffer.from("R\0\0\0\x08\0\0\0\0K\0\0\0\x0c\0\0\0\x2a\0\0\0\x01"), READY]);
+const LOGIN_OK = Buffer.concat([Buffer.from("R\0\0\0\x08\0\0\0\0K\0\0\0\x0c\0\0\0\x2a\0\0\0\x01"), READY]);
 const COPY_BOTH = Buffer.from("W\0\0\0\x07\0\0\0");
 const ENDED = Buffer.concat([Buffer.from("c\0\0\0\x04C\0\0\0\x0bCOPY 0\0"), READY]);
 const [QUERY, DATA, DONE, TERMINATE] = [81, 100, 99, 88];
@@ -53,23 +53,23 @@ export class FakeServer {
 
   private serve(socket: Socket): void {
     let bytes = Buffer.alloc(0);
-    let isIn = false;
+    let isLoggedIn = false;
     socket.on("error", () => {});
     socket.on("data", (chunk: Buffer) => {
       bytes = Buffer.concat([bytes, chunk]);
       for (;;) {
-        const head = isIn ? 1 : 0;
+        const head = isLoggedIn ? 1 : 0;
         if (bytes.length < head + 4 || bytes.length < head + bytes.readUInt32BE(head)) return;
         const size = head + bytes.readUInt32BE(head);
-        if (isIn) this.heard(socket, bytes[0]!, bytes.subarray(5, size));
-        else socket.write(LET_IN);
-        isIn = true;
+        if (isLoggedIn) this.onMessage(socket, bytes[0]!, bytes.subarray(5, size));
+        else socket.write(LOGIN_OK);
+        isLoggedIn = true;
         bytes = bytes.subarray(size);
       }
     });
   }
 
-  private heard(socket: Socket, kind: number, body: Buffer): void {
+  private onMessage(socket: Socket, kind: number, body: Buffer): void {
     if (kind === QUERY) {
       this.socket = socket;
       socket.write(COPY_BOTH);

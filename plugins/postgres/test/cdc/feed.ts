@@ -50,21 +50,21 @@ export class Feed {
 
   async message(bytes: Buffer, at = 0, end = bytes.length): Promise<void> {
     this.decoder.message(bytes, at, end);
-    this.answer();
+    this.resolveTypes();
     const { replay } = this.decoder;
     if (!replay) return;
     this.decoder.beginReplay(replay);
-    for await (const { bytes: kept, ranges } of replay.spool.messages()) {
+    for await (const { bytes: spooled, ranges } of replay.spool.messages()) {
       for (let i = 0; i < ranges.length; i += 2) {
-        this.decoder.replayed(kept, ranges[i]!, ranges[i + 1]!);
-        this.answer();
+        this.decoder.replayed(spooled, ranges[i]!, ranges[i + 1]!);
+        this.resolveTypes();
       }
       this.log.release(replay.lsn);
     }
     this.decoder.endReplay(replay);
   }
 
-  private answer(): void {
+  private resolveTypes(): void {
     for (const { type } of this.decoder.pendingRelation?.columns ?? []) this.types.set(type, this.catalog.get(type));
     this.decoder.resolveRelation();
   }
@@ -72,12 +72,12 @@ export class Feed {
   /** Returns all ready rows as messages. */
   take(): Message[] {
     const messages: Message[] = [];
-    for (let taken = this.log.take(1000); taken; taken = this.log.take(1000)) {
-      const { chunk, from, to } = taken;
+    for (let range = this.log.take(1000); range; range = this.log.take(1000)) {
+      const { chunk, from, to } = range;
       const slab = { bytes: chunk.bytes, starts: chunk.starts.subarray(from, to), ends: chunk.ends.subarray(from, to) };
       const options = { ids: this.ids, names: METADATA_NAMES, source: "s", sourceMetadata: true, isSnapshot: false };
       messages.push(...slabBatch(slab, new ChangeFields(chunk, from, options)));
-      this.log.ack(taken, to);
+      this.log.ack(range, to);
     }
     return messages;
   }
@@ -90,11 +90,11 @@ export class Feed {
 }
 
 /** As text: the operation, the key and the payload. */
-export function said(message: Message): string {
+export function summarize(message: Message): string {
   const { metadata } = message;
   const more = ["postgres.old_key", "postgres.unchanged"]
     .map((name) => metadata.get(name))
-    .filter((one) => one !== undefined);
+    .filter((item) => item !== undefined);
   return [metadata.get("postgres.operation"), metadata.get("postgres.key") ?? "-", ...more, message.text()].join(" ");
 }
 

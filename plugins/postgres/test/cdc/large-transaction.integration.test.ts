@@ -1,8 +1,8 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
-import { Capture } from "./capture.ts";
-import { freshLab } from "./slots.ts";
+import { openCapture } from "./capture.ts";
+import { createSlotDatabase } from "./slots.ts";
 
 /** `MQB_CDC_ROWS=5000000` takes some minutes and gigabytes of disk. */
 const ROWS = Number(process.env["MQB_CDC_ROWS"] ?? 100_000);
@@ -10,26 +10,26 @@ const WIDTH = 500;
 const MIB = 1024 * 1024;
 
 /** The bytes in reachable buffers. Another thread updates this count shortly after a collection. */
-async function held(): Promise<number> {
+async function retainedBytes(): Promise<number> {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;
-  let least = Number.POSITIVE_INFINITY;
-  for (let turn = 0; turn < 5; turn++) {
+  let min = Number.POSITIVE_INFINITY;
+  for (let round = 0; round < 5; round++) {
     collect();
     await new Promise((resolve) => setImmediate(resolve));
-    least = Math.min(least, process.memoryUsage().arrayBuffers);
+    min = Math.min(min, process.memoryUsage().arrayBuffers);
   }
-  return least;
+  return min;
 }
 
 it("reads a transaction of any size in bounded memory", async () => {
-  const lab = await freshLab();
+  const db = await createSlotDatabase();
   try {
-    await lab.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");
-    const capture = await Capture.open({ url: lab.url, publication: "p", slot_name: lab.slot });
-    const before = await held();
-    await lab.sql(`INSERT INTO t SELECT n, repeat('x', ${WIDTH}) FROM generate_series(1, ${ROWS}) n`);
-    let most = 0;
+    await db.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");
+    const capture = await openCapture({ url: db.url, publication: "p", slot_name: db.slot });
+    const before = await retainedBytes();
+    await db.sql(`INSERT INTO t SELECT n, repeat('x', ${WIDTH}) FROM generate_series(1, ${ROWS}) n`);
+    let max = 0;
     let count = 0;
     for (const share of [0.1, 0.5, 0.9, 1]) {
       while (count < ROWS * share) {
@@ -37,13 +37,13 @@ it("reads a transaction of any size in bounded memory", async () => {
         count += delivery.batch.length;
         await delivery.commit();
       }
-      most = Math.max(most, (await held()) - before);
+      max = Math.max(max, (await retainedBytes()) - before);
     }
     expect(count).toBe(ROWS);
     expect(Number(capture.details()["spooled_bytes"])).toBeGreaterThan((ROWS * WIDTH) / 2);
-    expect(most).toBeLessThan(16 * MIB);
+    expect(max).toBeLessThan(16 * MIB);
     await capture.close();
   } finally {
-    await lab.drop();
+    await db.drop();
   }
 }, 600_000);

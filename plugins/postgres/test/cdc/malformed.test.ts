@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { Feed, pgoutput, recorded } from "./feed.ts";
 
 /** Returns the decoding error, if any. Any other error fails the test. */
-async function faultOf(work: () => Promise<unknown>): Promise<string | undefined> {
+async function decodeErrorOf(work: () => Promise<unknown>): Promise<string | undefined> {
   try {
     await work();
     return undefined;
@@ -22,7 +22,7 @@ describe("a malformed stream", () => {
     ["a commit without its transaction", pgoutput.commit(10)],
     ["end of a stream segment without a start", Buffer.from("E")],
   ])("fails: %s", async (_, message) => {
-    expect(await faultOf(() => new Feed().message(message))).toBeDefined();
+    expect(await decodeErrorOf(() => new Feed().message(message))).toBeDefined();
   });
 
   it.each([
@@ -34,7 +34,7 @@ describe("a malformed stream", () => {
     const feed = new Feed();
     await feed.message(pgoutput.begin());
     await feed.message(pgoutput.relation(1, [["id", 23, true]]));
-    expect(await faultOf(() => feed.message(message))).toBeDefined();
+    expect(await decodeErrorOf(() => feed.message(message))).toBeDefined();
   });
 
   it("fails at any truncated message", async () => {
@@ -49,7 +49,7 @@ describe("a malformed stream", () => {
         const feed = new Feed();
         await feed.message(pgoutput.begin());
         await feed.message(pgoutput.relation(1, columns));
-        expect(await faultOf(() => feed.message(whole, 0, end)), `${whole[0]} up to ${end}`).toBeDefined();
+        expect(await decodeErrorOf(() => feed.message(whole, 0, end)), `${whole[0]} up to ${end}`).toBeDefined();
       }
     }
   });
@@ -62,7 +62,7 @@ describe("a malformed stream", () => {
       const bytes = Buffer.from(whole[round % 2]!);
       for (let n = 0; n < 3; n++) bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
       const feed = new Feed();
-      if ((await faultOf(() => feed.push(bytes))) !== undefined) faults++;
+      if ((await decodeErrorOf(() => feed.push(bytes))) !== undefined) faults++;
       await feed.spools.close();
     }
     expect(faults).toBeGreaterThan(8);

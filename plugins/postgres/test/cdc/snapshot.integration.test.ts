@@ -2,23 +2,24 @@ import type { Message } from "@mqb/core/plugin";
 import { TempDir } from "@mqb/testkit";
 import pg from "pg";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import type { Capture } from "../../../../packages/sql/test/capture.ts";
 import { freshName } from "../server.ts";
-import { Capture } from "./capture.ts";
-import { freshLab, type Lab } from "./slots.ts";
+import { openCapture } from "./capture.ts";
+import { createSlotDatabase, type SlotDatabase } from "./slots.ts";
 
-let lab: Lab;
+let db: SlotDatabase;
 beforeEach(async () => {
-  lab = await freshLab();
-  await lab.sql("CREATE TABLE a (id int PRIMARY KEY, v int); CREATE TABLE b (name text PRIMARY KEY, v int)");
-  await lab.sql("CREATE PUBLICATION p FOR TABLE a, b");
+  db = await createSlotDatabase();
+  await db.sql("CREATE TABLE a (id int PRIMARY KEY, v int); CREATE TABLE b (name text PRIMARY KEY, v int)");
+  await db.sql("CREATE PUBLICATION p FOR TABLE a, b");
 });
-afterEach(() => lab.drop());
+afterEach(() => db.drop());
 
 function config(more: Readonly<Record<string, unknown>> = {}): Readonly<Record<string, unknown>> {
   return {
-    url: lab.url,
+    url: db.url,
     publication: "p",
-    slot_name: lab.slot,
+    slot_name: db.slot,
     consume: "capture_all",
     ...more,
   };
@@ -27,7 +28,7 @@ function config(more: Readonly<Record<string, unknown>> = {}): Readonly<Record<s
 /** Applies the changes in order, and counts the inserts of rows that already existed. */
 class Replica {
   readonly rows = new Map<string, string>();
-  doubled = 0;
+  duplicates = 0;
   changes = 0;
 
   apply(message: Message): void {
@@ -35,14 +36,14 @@ class Replica {
     this.changes++;
     const key = `${metadata.get("postgres.table")}${metadata.get("postgres.key")}`;
     const operation = metadata.get("postgres.operation");
-    if (operation === "insert" && this.rows.has(key)) this.doubled++;
+    if (operation === "insert" && this.rows.has(key)) this.duplicates++;
     if (operation === "delete") this.rows.delete(key);
     else this.rows.set(key, message.text());
   }
 }
 
-async function truth(): Promise<Map<string, string>> {
-  const rows = await lab.sql(
+async function sourceRows(): Promise<Map<string, string>> {
+  const rows = await db.sql(
     "SELECT 'a[' || id || ']', '{\"id\":' || id || ',\"v\":' || v || '}' FROM a UNION ALL SELECT 'b[' || to_json(name) || ']', '{\"name\":' || to_json(name) || ',\"v\":' || v || '}' FROM b",
   );
   return new Map(rows.map(([key, text]) => [key!, text!]));
@@ -50,7 +51,7 @@ async function truth(): Promise<Map<string, string>> {
 
 /** Inserts, updates and deletes at random in separate transactions until it is stopped. */
 async function writer(seed: number, stopped: () => boolean): Promise<void> {
-  const client = new pg.Client(lab.url);
+  const client = new pg.Client(db.url);
   client.on("error", () => {});
   await client.connect();
   for (let n = 0; !stopped(); n++) {
@@ -68,7 +69,7 @@ async function writer(seed: number, stopped: () => boolean): Promise<void> {
 }
 
 async function fill(): Promise<void> {
-  await lab.sql(
+  await db.sql(
     "INSERT INTO a SELECT n, 0 FROM generate_series(1, 5000) n; INSERT INTO b SELECT 'é' || n, 0 FROM generate_series(1, 3000) n",
   );
 }
@@ -86,56 +87,56 @@ async function applyAll(capture: Capture, replica: Replica, limit = Number.POSIT
 describe("a snapshot under concurrent writes", () => {
   it("and the following changes deliver each row once, without a gap", async () => {
     await fill();
-    let over = false;
-    const writers = [1, 2, 3].map((seed) => writer(seed, () => over));
-    onTestFinished(() => void (over = true));
+    let isStopped = false;
+    const writers = [1, 2, 3].map((seed) => writer(seed, () => isStopped));
+    onTestFinished(() => void (isStopped = true));
     const replica = new Replica();
-    const capture = await Capture.open(config());
+    const capture = await openCapture(config());
     await applyAll(capture, replica, 12_000);
-    over = true;
+    isStopped = true;
     await Promise.all(writers);
     await capture.close();
-    const rest = await Capture.open(config({ consume: "capture_new" }), { session: capture.session, draining: true });
+    const rest = await openCapture(config({ consume: "capture_new" }), { session: capture.session, draining: true });
     await applyAll(rest, replica);
     await rest.close();
-    expect(replica.rows).toEqual(await truth());
-    expect(replica.doubled).toBe(0);
+    expect(replica.rows).toEqual(await sourceRows());
+    expect(replica.duplicates).toBe(0);
     expect(replica.changes).toBeGreaterThan(12_000);
   });
 
   it("converges after a restart in any phase", async () => {
     await using dir = await TempDir.create();
-    const kept = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
+    const withStore = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
     await fill();
-    let over = false;
-    const writers = [4, 5].map((seed) => writer(seed, () => over));
-    onTestFinished(() => void (over = true));
+    let isStopped = false;
+    const writers = [4, 5].map((seed) => writer(seed, () => isStopped));
+    onTestFinished(() => void (isStopped = true));
     const replica = new Replica();
     let rows = 0;
     for (const limit of [1200, 3000, 2500, 1000, 600]) {
-      const capture = await Capture.open(kept);
+      const capture = await openCapture(withStore);
       await applyAll(capture, replica, limit);
       rows += Number(capture.details()["rows"] ?? 0) > 0 ? 1 : 0;
       // Unacked messages may be redelivered.
       await capture.receive(50);
       await capture.close();
     }
-    over = true;
+    isStopped = true;
     await Promise.all(writers);
-    const capture = await Capture.open(kept, { draining: true });
+    const capture = await openCapture(withStore, { draining: true });
     await applyAll(capture, replica);
     expect(capture.details()["mode"]).toBe("stream");
     await capture.close();
-    expect(replica.rows).toEqual(await truth());
+    expect(replica.rows).toEqual(await sourceRows());
     expect(rows).toBeGreaterThan(1);
   });
 });
 
 it("repeats rows as changes if they changed during an interruption", async () => {
   await using dir = await TempDir.create();
-  const kept = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
-  await lab.sql("INSERT INTO a SELECT n, 0 FROM generate_series(1, 100) n");
-  const first = await Capture.open(kept);
+  const withStore = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
+  await db.sql("INSERT INTO a SELECT n, 0 FROM generate_series(1, 100) n");
+  const first = await openCapture(withStore);
   await first.take(40, 20);
   await first.close();
   for (const statement of [
@@ -145,9 +146,9 @@ it("repeats rows as changes if they changed during an interruption", async () =>
     "INSERT INTO a VALUES (101, 7), (102, 8)",
     "DELETE FROM a WHERE id = 102",
   ])
-    await lab.sql(statement);
-  const second = await Capture.open(kept, { draining: true });
-  const came = new Map<number, string[]>();
+    await db.sql(statement);
+  const second = await openCapture(withStore, { draining: true });
+  const received = new Map<number, string[]>();
   const ids = new Set<string>();
   const messages = await second.drain();
   await second.close();
@@ -155,7 +156,7 @@ it("repeats rows as changes if they changed during an interruption", async () =>
     const { id, v } = message.json() as { readonly id: number; readonly v: number | null };
     const { metadata } = message;
     const kind = metadata.get("postgres.snapshot") === "true" ? "row" : metadata.get("postgres.operation");
-    came.set(id, [...(came.get(id) ?? []), `${kind} ${v}`]);
+    received.set(id, [...(received.get(id) ?? []), `${kind} ${v}`]);
     ids.add(message.id);
   }
   expect(ids.size).toBe(messages.length);
@@ -168,18 +169,18 @@ it("repeats rows as changes if they changed during an interruption", async () =>
     [102, ["insert 8", "delete null"]],
   ];
   for (const [key, wanted] of changed) {
-    expect(came.get(key), `row ${key}`).toEqual(wanted);
-    came.delete(key);
+    expect(received.get(key), `row ${key}`).toEqual(wanted);
+    received.delete(key);
   }
   // The other remaining rows arrive once.
-  expect([...came].sort(([a], [b]) => a - b)).toEqual(
+  expect([...received].sort(([a], [b]) => a - b)).toEqual(
     Array.from({ length: 60 }, (_, i) => [41 + i, ["row 0"]]).filter(([key]) => key !== 95 && key !== 96),
   );
 });
 
 it("consume: snapshot delivers rows with their table and key, and creates no slot", async () => {
-  await lab.sql("INSERT INTO a VALUES (1, 10), (2, 20); INSERT INTO b VALUES (E'x\\ty\\\\z', 30)");
-  const capture = await Capture.open(config({ consume: "snapshot" }), { draining: true });
+  await db.sql("INSERT INTO a VALUES (1, 10), (2, 20); INSERT INTO b VALUES (E'x\\ty\\\\z', 30)");
+  const capture = await openCapture(config({ consume: "snapshot" }), { draining: true });
   const messages = await capture.drain();
   await capture.close();
   expect(
@@ -194,33 +195,33 @@ it("consume: snapshot delivers rows with their table and key, and creates no slo
     ["b", String.raw`["x\ty\\z"]`, String.raw`{"name":"x\ty\\z","v":30}`],
   ]);
   expect(messages[0]!.metadata.get("postgres.snapshot")).toBe("true");
-  expect(await lab.sql("SELECT 1 FROM pg_replication_slots WHERE database = current_database()")).toEqual([]);
+  expect(await db.sql("SELECT 1 FROM pg_replication_slots WHERE database = current_database()")).toEqual([]);
 });
 
 it("a snapshot applies the publication's column lists and row filters", async () => {
-  await lab.sql(
+  await db.sql(
     "CREATE TABLE c (id int PRIMARY KEY, shown text, hidden text); INSERT INTO c VALUES (1, 'a', 'x'), (2, 'b', 'y'); CREATE PUBLICATION few FOR TABLE c (id, shown) WHERE (id > 1)",
   );
-  const capture = await Capture.open(config({ consume: "snapshot", publication: "few" }), { draining: true });
+  const capture = await openCapture(config({ consume: "snapshot", publication: "few" }), { draining: true });
   expect((await capture.drain()).map((message) => message.text())).toEqual(['{"id":2,"shown":"b"}']);
   await capture.close();
 });
 
 it("a snapshot delivers rows of inheritance children and partitions once, under their published name", async () => {
-  await lab.sql(
+  await db.sql(
     "CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (PRIMARY KEY (id)) INHERITS (parent); INSERT INTO parent VALUES (1); INSERT INTO child VALUES (2)",
   );
-  await lab.sql(
+  await db.sql(
     "CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE part PARTITION OF whole FOR VALUES FROM (0) TO (9); INSERT INTO whole VALUES (3)",
   );
-  await lab.sql(
+  await db.sql(
     "CREATE PUBLICATION leaves FOR TABLE parent, whole; CREATE PUBLICATION root FOR TABLE parent, whole WITH (publish_via_partition_root)",
   );
   for (const [publication, table] of [
     ["leaves", "part"],
     ["root", "whole"],
   ]) {
-    const capture = await Capture.open(config({ consume: "snapshot", publication }), { draining: true });
+    const capture = await openCapture(config({ consume: "snapshot", publication }), { draining: true });
     const read = (await capture.drain()).map(
       (message) => `${message.metadata.get("postgres.table")} ${message.text()}`,
     );
@@ -231,15 +232,15 @@ it("a snapshot delivers rows of inheritance children and partitions once, under 
 
 it("a snapshot fails instead of omitting rows that row-level security hides", async () => {
   const user = freshName("user");
-  await lab.sql(`CREATE ROLE ${user} LOGIN REPLICATION PASSWORD 'x'`);
-  await lab.sql(
+  await db.sql(`CREATE ROLE ${user} LOGIN REPLICATION PASSWORD 'x'`);
+  await db.sql(
     `INSERT INTO a VALUES (1, 1), (2, 2); ALTER TABLE a ENABLE ROW LEVEL SECURITY; CREATE POLICY few ON a USING (id = 1); GRANT SELECT ON a, b TO ${user}`,
   );
-  const url = new URL(lab.url);
+  const url = new URL(db.url);
   url.username = user;
   url.password = "x";
-  const own = config({ url: url.href, consume: "snapshot" });
-  const rejected = await Capture.open(own, { draining: true });
+  const restricted = config({ url: url.href, consume: "snapshot" });
+  const rejected = await openCapture(restricted, { draining: true });
   await expect(rejected.drain()).rejects.toMatchObject({
     code: "MQB_POSTGRES_PERMISSION_DENIED",
     kind: "config",
@@ -247,9 +248,9 @@ it("a snapshot fails instead of omitting rows that row-level security hides", as
     hint: expect.stringContaining("BYPASSRLS"),
   });
   await rejected.close();
-  await lab.sql(`ALTER ROLE ${user} BYPASSRLS`);
-  const capture = await Capture.open(own, { draining: true });
+  await db.sql(`ALTER ROLE ${user} BYPASSRLS`);
+  const capture = await openCapture(restricted, { draining: true });
   expect(await capture.drain()).toHaveLength(2);
   await capture.close();
-  await lab.sql(`REVOKE ALL ON a, b FROM ${user}; DROP ROLE ${user}`);
+  await db.sql(`REVOKE ALL ON a, b FROM ${user}; DROP ROLE ${user}`);
 });

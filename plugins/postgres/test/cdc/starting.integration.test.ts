@@ -6,20 +6,20 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import plugin from "../../src/index.ts";
 import { freshName, sql } from "../server.ts";
-import { Capture } from "./capture.ts";
-import { dropSlots, freshLab, type Lab } from "./slots.ts";
+import { openCapture } from "./capture.ts";
+import { createSlotDatabase, dropSlots, type SlotDatabase } from "./slots.ts";
 
-let lab: Lab;
+let db: SlotDatabase;
 beforeEach(async () => {
-  lab = await freshLab();
-  await lab.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE TABLE two (a int, b int, PRIMARY KEY (a, b))");
+  db = await createSlotDatabase();
+  await db.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE TABLE two (a int, b int, PRIMARY KEY (a, b))");
 });
-afterEach(() => lab.drop());
+afterEach(() => db.drop());
 
 type Options = Readonly<Record<string, unknown>>;
 
 function config(more: Options = {}): Options {
-  return { url: lab.url, publication: "p", slot_name: lab.slot, ...more };
+  return { url: db.url, publication: "p", slot_name: db.slot, ...more };
 }
 
 function open(more: Options = {}): Promise<unknown> {
@@ -29,12 +29,12 @@ function open(more: Options = {}): Promise<unknown> {
 }
 
 async function slots(): Promise<unknown> {
-  return lab.sql("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()");
+  return db.sql("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()");
 }
 
 describe("startup fails with a remedy and creates nothing", () => {
   it("without a slot if create_slot is false", async () => {
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
     await expect(open({ slot_name: "gone", create_slot: false })).rejects.toMatchObject({
       code: "MQB_POSTGRES_NO_SLOT",
       kind: "config",
@@ -44,7 +44,7 @@ describe("startup fails with a remedy and creates nothing", () => {
   });
 
   it("with a temporary slot that it may not recreate", async () => {
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
     await expect(open({ temporary_slot: true, create_slot: false })).rejects.toMatchObject({
       kind: "config",
       message: expect.stringMatching(/temporary_slot.*create_slot: false/),
@@ -52,7 +52,7 @@ describe("startup fails with a remedy and creates nothing", () => {
   });
 
   it("with an empty publication and a snapshot", async () => {
-    await lab.sql("CREATE PUBLICATION p");
+    await db.sql("CREATE PUBLICATION p");
     await expect(open({ consume: "snapshot" })).rejects.toMatchObject({
       code: "MQB_POSTGRES_NO_TABLES",
       kind: "config",
@@ -69,11 +69,11 @@ describe("startup fails with a remedy and creates nothing", () => {
       code: "MQB_POSTGRES_NO_TABLE",
       message: expect.stringContaining('"nothing"'),
     });
-    expect(await lab.sql("SELECT pubname FROM pg_publication")).toEqual([]);
+    expect(await db.sql("SELECT pubname FROM pg_publication")).toEqual([]);
   });
 
   it("with tables to publish that have no replica identity", async () => {
-    await lab.sql(
+    await db.sql(
       "CREATE TABLE bare (id int) PARTITION BY RANGE (id); CREATE TABLE leaf PARTITION OF bare DEFAULT; CREATE TABLE late (id int PRIMARY KEY DEFERRABLE)",
     );
     const expectRejection = (options: object) =>
@@ -83,14 +83,14 @@ describe("startup fails with a remedy and creates nothing", () => {
       });
     await expectRejection({});
     await expectRejection({ publication_tables: ["bare", "late"] });
-    await lab.sql("CREATE PUBLICATION p");
+    await db.sql("CREATE PUBLICATION p");
     await expectRejection({ publication_tables: ["bare", "late"] });
-    await lab.sql("UPDATE bare SET id = 1; DELETE FROM late");
+    await db.sql("UPDATE bare SET id = 1; DELETE FROM late");
   });
 
   it("with a slot of another plugin, type or database", async () => {
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
-    await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'test_decoding')`);
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
+    await db.sql(`SELECT pg_create_logical_replication_slot('${db.slot}', 'test_decoding')`);
     await expect(open()).rejects.toMatchObject({
       code: "MQB_POSTGRES_SLOT_UNUSABLE",
       kind: "config",
@@ -100,7 +100,7 @@ describe("startup fails with a remedy and creates nothing", () => {
     await sql(`SELECT pg_create_physical_replication_slot('${physical}')`);
     await expect(open({ slot_name: physical })).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_UNUSABLE" });
     await sql(`SELECT pg_drop_replication_slot('${physical}')`);
-    const other = await freshLab();
+    const other = await createSlotDatabase();
     await other.sql(`SELECT pg_create_logical_replication_slot('${other.slot}', 'pgoutput')`);
     await expect(open({ slot_name: other.slot })).rejects.toMatchObject({
       code: "MQB_POSTGRES_SLOT_UNUSABLE",
@@ -110,9 +110,9 @@ describe("startup fails with a remedy and creates nothing", () => {
   });
 
   it("with a slot that is in use", async () => {
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
-    const first = await Capture.open(config());
-    const drain = Capture.open(config(), { draining: true });
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
+    const first = await openCapture(config());
+    const drain = openCapture(config(), { draining: true });
     await expect(drain).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_IN_USE", kind: "connection" });
     await first.close();
     await open();
@@ -121,8 +121,8 @@ describe("startup fails with a remedy and creates nothing", () => {
   it("for a user without the REPLICATION attribute", async () => {
     const user = freshName("user");
     await sql(`CREATE ROLE ${user} LOGIN PASSWORD 'x'`);
-    await lab.sql(`CREATE PUBLICATION p FOR TABLE t; GRANT SELECT ON t TO ${user}`);
-    const url = new URL(lab.url);
+    await db.sql(`CREATE PUBLICATION p FOR TABLE t; GRANT SELECT ON t TO ${user}`);
+    const url = new URL(db.url);
     url.username = user;
     url.password = "x";
     await expect(open({ url: url.href })).rejects.toMatchObject({
@@ -133,15 +133,15 @@ describe("startup fails with a remedy and creates nothing", () => {
     await expect(open({ url: url.href, publication: "q", create_publication: true })).rejects.toMatchObject({
       code: "MQB_POSTGRES_PERMISSION_DENIED",
     });
-    await lab.sql(`REVOKE ALL ON t FROM ${user}; DROP ROLE ${user}`);
+    await db.sql(`REVOKE ALL ON t FROM ${user}; DROP ROLE ${user}`);
   });
 
   it("with a stored position of another server", async () => {
     await using dir = await TempDir.create();
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
     await open();
-    const stored = { mqb_checkpoint: 1, source: `postgres_cdc:${lab.slot}`, value: "FFFF/0", updated_at_ms: 1 };
-    await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${lab.slot}`]: JSON.stringify(stored) }));
+    const stored = { mqb_checkpoint: 1, source: `postgres_cdc:${db.slot}`, value: "FFFF/0", updated_at_ms: 1 };
+    await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${db.slot}`]: JSON.stringify(stored) }));
     await expect(open({ checkpoint_store: `file://${dir.file("cp.json")}` })).rejects.toMatchObject({
       code: "MQB_CHECKPOINT_INVALID",
       message: expect.stringContaining("another server"),
@@ -150,9 +150,9 @@ describe("startup fails with a remedy and creates nothing", () => {
 
   it("with a stored position of another source", async () => {
     await using dir = await TempDir.create();
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
     const stored = { mqb_checkpoint: 1, source: "sqlx:orders:id", value: "int:3", updated_at_ms: 1 };
-    await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${lab.slot}`]: JSON.stringify(stored) }));
+    await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${db.slot}`]: JSON.stringify(stored) }));
     await expect(open({ checkpoint_store: `file://${dir.file("cp.json")}` })).rejects.toMatchObject({
       code: "MQB_CHECKPOINT_INVALID",
       message: expect.stringContaining("sqlx:orders:id"),
@@ -161,21 +161,21 @@ describe("startup fails with a remedy and creates nothing", () => {
 });
 
 it("warns once about tables whose updates PostgreSQL will reject", async () => {
-  await lab.sql("CREATE TABLE keyless (v text); CREATE PUBLICATION p FOR TABLE t, keyless");
-  const capture = await Capture.open(config());
+  await db.sql("CREATE TABLE keyless (v text); CREATE PUBLICATION p FOR TABLE t, keyless");
+  const capture = await openCapture(config());
   expect(capture.log.text()).toContain("public.keyless");
   expect(capture.log.text()).not.toMatch(/public\.t\b/);
   await capture.close();
-  const again = await Capture.open(config(), { session: capture.session });
+  const again = await openCapture(config(), { session: capture.session });
   expect(again.log.text()).not.toContain("public.keyless");
   await again.close();
 });
 
 it("creates the slot before reading, and resumes from it after a restart", async () => {
-  await lab.sql("CREATE PUBLICATION p FOR TABLE t");
+  await db.sql("CREATE PUBLICATION p FOR TABLE t");
   await open();
-  await lab.sql("INSERT INTO t VALUES (1, 'while nobody reads')");
-  const capture = await Capture.open(config());
+  await db.sql("INSERT INTO t VALUES (1, 'while nobody reads')");
+  const capture = await openCapture(config());
   expect((await capture.take(1)).map((message: Message) => message.text())).toEqual([
     '{"id":1,"v":"while nobody reads"}',
   ]);
@@ -183,13 +183,13 @@ it("creates the slot before reading, and resumes from it after a restart", async
 });
 
 it("drops a temporary slot after a graceful stop, unless changes are unacked", async () => {
-  await lab.sql("CREATE PUBLICATION p FOR TABLE t");
-  const left = await Capture.open(config({ temporary_slot: true }));
-  await lab.sql("INSERT INTO t VALUES (1, 'a')");
+  await db.sql("CREATE PUBLICATION p FOR TABLE t");
+  const left = await openCapture(config({ temporary_slot: true }));
+  await db.sql("INSERT INTO t VALUES (1, 'a')");
   await left.receive(1);
   await left.close();
-  expect(await slots()).toEqual([[lab.slot]]);
-  const taken = await Capture.open(config({ temporary_slot: true }));
+  expect(await slots()).toEqual([[db.slot]]);
+  const taken = await openCapture(config({ temporary_slot: true }));
   await taken.take(1);
   await taken.close();
   expect(await slots()).toEqual([]);
@@ -198,11 +198,11 @@ it("drops a temporary slot after a graceful stop, unless changes are unacked", a
 
 describe("a missing slot", () => {
   it("ends a route that has read it, because changes were missed", async () => {
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
-    const first = await Capture.open(config());
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
+    const first = await openCapture(config());
     await first.close();
-    await dropSlots(lab.url);
-    await expect(Capture.open(config(), { session: first.session })).rejects.toMatchObject({
+    await dropSlots(db.url);
+    await expect(openCapture(config(), { session: first.session })).rejects.toMatchObject({
       code: "MQB_POSTGRES_SLOT_DROPPED",
       kind: "permanent",
     });
@@ -210,19 +210,19 @@ describe("a missing slot", () => {
 
   it.each(["capture_all", "capture_new"])("prevents a start with %s until the checkpoint is reset", async (consume) => {
     await using dir = await TempDir.create();
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
-    const kept = config({ consume, checkpoint_store: `file://${dir.file("cp.json")}` });
-    await (await Capture.open(kept)).close();
-    await dropSlots(lab.url);
+    await db.sql("CREATE PUBLICATION p FOR TABLE t");
+    const withStore = config({ consume, checkpoint_store: `file://${dir.file("cp.json")}` });
+    await (await openCapture(withStore)).close();
+    await dropSlots(db.url);
     const gone = { code: "MQB_POSTGRES_SLOT_DROPPED", hint: expect.stringContaining("mqb checkpoint reset") };
-    await expect(Capture.open(kept)).rejects.toMatchObject(gone);
+    await expect(openCapture(withStore)).rejects.toMatchObject(gone);
     const { pin, checkpoint } = plugin.endpoints!["postgres_cdc"]!;
     const context = fakeContext({ clock: systemClock, plugins: [standard, plugin] });
-    await expect(pin!(cdcSchema.parse(kept), context)).rejects.toMatchObject(gone);
-    const stored = checkpoint!(cdcSchema.parse(kept), context)!;
+    await expect(pin!(cdcSchema.parse(withStore), context)).rejects.toMatchObject(gone);
+    const stored = checkpoint!(cdcSchema.parse(withStore), context)!;
     await stored.clear();
     await stored.close?.();
-    const second = await Capture.open(kept);
+    const second = await openCapture(withStore);
     expect(second.log.text()).toMatch(/created the replication slot.*create_slot: false/);
     await second.close();
   });

@@ -5,19 +5,19 @@ import { connect } from "../../src/cdc/server/connection.ts";
 import { StreamConsumer } from "../../src/cdc/stream/stream-consumer.ts";
 import { UserTypes } from "../../src/user-types.ts";
 import { FakeServer } from "./fake-server.ts";
-import { pgoutput, recorded, said } from "./feed.ts";
+import { pgoutput, recorded, summarize } from "./feed.ts";
 
 let server: FakeServer;
-const asked: (readonly number[])[] = [];
-let answer: () => void = () => {};
+const queried: (readonly number[])[] = [];
+let respond: () => void = () => {};
 
 beforeEach(async () => {
   server = await FakeServer.listen();
-  asked.length = 0;
+  queried.length = 0;
 });
 afterEach(() => server.close());
 
-async function opened(): Promise<StreamConsumer> {
+async function openStream(): Promise<StreamConsumer> {
   const signal = new AbortController().signal;
   const client = await connect({ url: server.url }, { path: "input", baseDir: "/", signal }, true);
   const types = new UserTypes();
@@ -35,9 +35,9 @@ async function opened(): Promise<StreamConsumer> {
     queryCatalog: async ({ columns }) => {
       const wanted = columns.map(({ type }) => type);
       if (wanted.every((type) => types.has(type))) return [];
-      asked.push(wanted);
+      queried.push(wanted);
       await new Promise<void>((resolve) => {
-        answer = resolve;
+        respond = resolve;
       });
       for (const type of wanted) if (!types.has(type)) types.set(type, { kind: "array", element: 23, delimiter: "," });
       return [];
@@ -66,7 +66,7 @@ async function take(consumer: StreamConsumer, count: number): Promise<Message[]>
 }
 
 it("reads a stream to its end, confirms acks and closes gracefully", async () => {
-  const consumer = await opened();
+  const consumer = await openStream();
   server.send(recorded("changes"));
   const messages = await take(consumer, 13);
   const last = consumer.status().details!["confirmed_lsn"];
@@ -81,19 +81,19 @@ it("reads a stream to its end, confirms acks and closes gracefully", async () =>
 });
 
 it("redelivers from a nacked change without advancing the position", async () => {
-  const consumer = await opened();
+  const consumer = await openStream();
   const messages = [pgoutput.begin(), pgoutput.relation(1, [["id", 23, true]]), pgoutput.insert(1, ["1"])];
   for (const message of [...messages, pgoutput.insert(1, ["2"]), pgoutput.commit(100)]) server.message(message);
   const delivery = await consumer.receive(10, new AbortController().signal);
   await delivery.commit([{ type: "ack" }, nack(new Error("no"))]);
   expect(consumer.status().details!["confirmed_lsn"]).toBe("0/0");
-  expect((await take(consumer, 1)).map(said)).toEqual(['insert [2] {"id":2}']);
+  expect((await take(consumer, 1)).map(summarize)).toEqual(['insert [2] {"id":2}']);
   expect(consumer.status().details!["confirmed_lsn"]).toBe("0/64");
   await consumer.close();
 });
 
 it("pauses the stream while it queries unknown types", async () => {
-  const consumer = await opened();
+  const consumer = await openStream();
   const table = pgoutput.relation(1, [
     ["id", 23, true],
     ["v", 20_000, false],
@@ -103,21 +103,21 @@ it("pauses the stream while it queries unknown types", async () => {
   const waiting = take(consumer, 1);
   await within(
     new Promise<void>((resolve) => {
-      const look = (): void => (asked.length > 0 ? resolve() : void setImmediate(look));
-      look();
+      const poll = (): void => (queried.length > 0 ? resolve() : void setImmediate(poll));
+      poll();
     }),
-    "the question",
+    "the catalog query",
     5000,
   );
-  expect(asked).toEqual([[23, 20_000]]);
+  expect(queried).toEqual([[23, 20_000]]);
   expect(consumer.status().details!["unsettled"]).toBe(0);
-  answer();
-  expect((await waiting).map(said)).toEqual(['insert [1] {"id":1,"v":[1,2]}']);
+  respond();
+  expect((await waiting).map(summarize)).toEqual(['insert [1] {"id":1,"v":[1,2]}']);
   await consumer.close();
 });
 
 it("fails pending receives when the server disconnects", async () => {
-  const consumer = await opened();
+  const consumer = await openStream();
   const waiting = consumer.receive(1, new AbortController().signal);
   await server.close();
   await expect(waiting).rejects.toMatchObject({ kind: "connection" });

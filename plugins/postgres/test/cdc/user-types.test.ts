@@ -2,7 +2,7 @@ import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { MAX_OPEN_BYTES } from "../../src/cdc/decode/decoder.ts";
 import type { UserType } from "../../src/user-types.ts";
-import { Feed, pgoutput, said } from "./feed.ts";
+import { Feed, pgoutput, summarize } from "./feed.ts";
 
 const [INT, TEXT, NUMERIC, BYTEA, BOX, JSONB] = [23, 25, 1700, 17, 603, 3802];
 const ID = ["id", INT, true] as const;
@@ -17,7 +17,7 @@ async function valueAs(type: UserType | undefined, text: string): Promise<string
   await feed.message(pgoutput.relation(1, [ID, ["v", 20_000, false]]));
   await feed.message(pgoutput.insert(1, ["1", text]));
   await feed.message(pgoutput.commit(100));
-  return said(feed.take()[0]!);
+  return summarize(feed.take()[0]!);
 }
 
 describe("a user-defined type", () => {
@@ -55,6 +55,9 @@ describe("a user-defined type", () => {
     await feed.message(pgoutput.relation(1, [ID, ["v", 20_000, false]]));
     await feed.message(pgoutput.insert(1, ["3", "{1,2}"]));
     await feed.message(pgoutput.commit(100));
-    expect(feed.take().slice(1).map(said)).toEqual(['insert [2] {"id":2,"v":"y"}', 'insert [3] {"id":3,"v":[1,2]}']);
+    expect(feed.take().slice(1).map(summarize)).toEqual([
+      'insert [2] {"id":2,"v":"y"}',
+      'insert [3] {"id":3,"v":[1,2]}',
+    ]);
   });
 });

@@ -12,19 +12,20 @@ import transform from "@mqb/transform";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../../src/index.ts";
-import { freshLab } from "./slots.ts";
+import { createSlotDatabase } from "./slots.ts";
 
 /**
  * Recorded runs of mq-bridge. For a deliberate difference, `ours.<file>` has mqb's output, and the reason is given here
  * and in docs/compatibility.md.
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
-  "646-cdc-toast-unchanged": "columns left out are named; with REPLICA IDENTITY FULL none is, also not in the key",
+  "646-cdc-toast-unchanged":
+    "omitted columns are listed; with REPLICA IDENTITY FULL none is omitted, even from the key",
   "647-cdc-every-type": "JSON keeps its digits, bytes are hex as everywhere, nested arrays are arrays",
-  "653-cdc-snapshot": "rows of a snapshot say of which table they are, and have ids that repeat",
+  "653-cdc-snapshot": "snapshot rows name their table and have stable ids",
   "654-cdc-capture-all-composite-key": "a table with a composite key is read instead of rejected",
-  "782-pg-cdc-to-pg-columns": "bytes and JSON texts survive the way from table to table",
-  "790-cdc-capture-all-then-changes": "rows are spelled as their changes are, and say of which table they are",
+  "782-pg-cdc-to-pg-columns": "bytes and JSON survive a copy between tables",
+  "790-cdc-capture-all-then-changes": "snapshot rows have the same format as changes and name their table",
   "795-cdc-server-time-zone": "times do not depend on the database's settings",
 };
 
@@ -80,7 +81,7 @@ function comparable(text: string, name: string, slot: string): unknown {
 async function listed(dir: TempDir): Promise<string> {
   const lines: string[] = [];
   for (const folder of ["f", "p"]) {
-    for (const name of (await readdir(dir.file(folder))).filter((one) => one.startsWith("part-")).sort())
+    for (const name of (await readdir(dir.file(folder))).filter((item) => item.startsWith("part-")).sort())
       lines.push(
         `# ${folder}/${name} content-type=binary/octet-stream metadata={}\n${await dir.read(`${folder}/${name}`)}`,
       );
@@ -91,7 +92,7 @@ async function listed(dir: TempDir): Promise<string> {
 /** Computes mq-bridge's ids independently of the source. */
 function expectIds(text: string, kind: string): void {
   let [ordinal, last] = [0, ""];
-  for (const line of text.split("\n").filter((one) => one !== "")) {
+  for (const line of text.split("\n").filter((item) => item !== "")) {
     const { message_id: id, metadata = {} } = JSON.parse(line) as Envelope;
     const lsn = metadata["postgres.lsn"];
     if (lsn === undefined || metadata["postgres.snapshot"] === "true") continue;
@@ -121,29 +122,29 @@ function fnv(bytes: Buffer): string {
 
 async function run(name: string): Promise<void> {
   await using dir = await TempDir.create();
-  const lab = await freshLab();
+  const db = await createSlotDatabase();
   try {
     await cp(new URL(`${name}/`, folder), dir.path, { recursive: true });
     const vector = JSON.parse(await dir.read("vector.json")) as Vector;
-    const own = (text: string): string => text.replaceAll("mqbs", lab.slot);
-    const config = own(await dir.read("config.yaml"))
-      .replaceAll("@PG@", lab.url)
+    const withSlot = (text: string): string => text.replaceAll("mqbs", db.slot);
+    const config = withSlot(await dir.read("config.yaml"))
+      .replaceAll("@PG@", db.url)
       .replaceAll("@W@", dir.path)
       .replace(/object_store: \{ url: "s3:\/\/vec\/(\w)"/g, (_, folder) => `file: { path: "${dir.file(folder)}"`);
     const routes = parse(config) as Readonly<Record<string, unknown>>;
     const steps = [...(vector.before ?? []), ...(vector.between ?? []), ...(vector.after ?? [])];
     for (const step of steps) {
-      const database = new URL(lab.url).pathname.slice(1);
-      const text = own(await dir.read(step.file)).replace(/\b(database|c) vec\b/g, `$1 ${database}`);
+      const database = new URL(db.url).pathname.slice(1);
+      const text = withSlot(await dir.read(step.file)).replace(/\b(database|c) vec\b/g, `$1 ${database}`);
       // Other tests use the same server.
       await writeFile(
         dir.file(step.file),
         text.replace(/from pg_replication_slots/g, "from pg_replication_slots where database = current_database()"),
       );
     }
-    for (const step of vector.before ?? []) await psql(lab.url, dir.file(step.file));
+    for (const step of vector.before ?? []) await psql(db.url, dir.file(step.file));
     for (const [n, { routes: names }] of vector.routes.entries()) {
-      if (n === 1) for (const step of vector.between ?? []) await psql(lab.url, dir.file(step.file));
+      if (n === 1) for (const step of vector.between ?? []) await psql(db.url, dir.file(step.file));
       const bridge = createBridge({ registry, baseDir: dir.path });
       for (const route of names) {
         const running = bridge.route(route, { startup_timeout_ms: 30_000, ...(routes[route] as object) });
@@ -156,21 +157,21 @@ async function run(name: string): Promise<void> {
       await bridge.stop();
     }
     for (const step of vector.after ?? []) {
-      const dump = await psql(lab.url, dir.file(step.file));
+      const dump = await psql(db.url, dir.file(step.file));
       if (step.stdout !== undefined) await writeFile(dir.file(step.stdout), dump);
     }
     if ("dump.s3.txt" in vector.outputs) await writeFile(dir.file("dump.s3.txt"), await listed(dir));
     for (const [output, { expected }] of Object.entries(vector.outputs)) {
-      const got = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
+      const actual = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
       const ours = new URL(`${name}/ours.${output}`, folder);
       if (process.env["MQB_RECORD"])
-        await writeFile(new URL(`${name}/got.${output}`, folder), got.replaceAll(lab.slot, "mqbs"));
+        await writeFile(new URL(`${name}/got.${output}`, folder), actual.replaceAll(db.slot, "mqbs"));
       const wanted = existsSync(ours) ? readFileSync(ours, "utf8") : await dir.read(expected);
-      expect(comparable(got, output, lab.slot), output).toEqual(comparable(wanted, output, "mqbs"));
-      if (output.endsWith(".jsonl")) expectIds(got, name.includes("sha256") ? "sha256" : "fnv1a");
+      expect(comparable(actual, output, db.slot), output).toEqual(comparable(wanted, output, "mqbs"));
+      if (output.endsWith(".jsonl")) expectIds(actual, name.includes("sha256") ? "sha256" : "fnv1a");
     }
   } finally {
-    await lab.drop();
+    await db.drop();
   }
 }
 
@@ -187,7 +188,7 @@ describe("recorded runs of mq-bridge", () => {
 
   it("have a reason for each deviation", () => {
     const different = names.filter((name) =>
-      readdirSync(new URL(`${name}/`, folder)).some((one) => one.startsWith("ours.")),
+      readdirSync(new URL(`${name}/`, folder)).some((candidate) => candidate.startsWith("ours.")),
     );
     expect(different).toEqual(Object.keys(DIFFERENT));
   });

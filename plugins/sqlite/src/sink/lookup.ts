@@ -1,4 +1,4 @@
-import { type Bound, type Encoder, type PreparedLookup, sqlErrors, type StatementPieces } from "@mqb/sql";
+import { type Bound, type Encoder, type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
 import { hasCast, textValue } from "../cast.ts";
 import type { Session } from "../client/session.ts";
 import { tokenEncoder } from "../convert.ts";

@@ -1,4 +1,4 @@
-import { type Claim, sqlErrors, type SqlQueue, type TableInfo } from "@mqb/sql";
+import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 import { affinityOf } from "../convert.ts";
 import { textAsBytes } from "./row-json.ts";

@@ -17,7 +17,7 @@ import type { FieldTypes } from "../convert.ts";
 import { hasChangeEvents } from "../mirror/writer.ts";
 import { appliesChanges, isMirror, writesColumns } from "../mode.ts";
 import { TableDdl } from "./ddl.ts";
-import { inferFields, type InferredType } from "./infer.ts";
+import { type InferredType, inferFields } from "./infer.ts";
 
 /** What a sink has learned about its table. It survives reconnects. */
 export interface SchemaState {

@@ -1,4 +1,4 @@
-import { type Clock, type Delivery, endOfInput, type EndpointStatus, isMqbError, type Logger } from "@mqb/core/plugin";
+import { type Clock, type Delivery, type EndpointStatus, endOfInput, isMqbError, type Logger } from "@mqb/core/plugin";
 import { errors as commonErrors } from "@mqb/sdk";
 import {
   type ChangeFilter,

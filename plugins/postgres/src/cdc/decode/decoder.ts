@@ -1,6 +1,6 @@
 import { type ChangeLog, DecodeError } from "@mqb/sql";
 import { UserTypes } from "../../user-types.ts";
-import { FieldReader, readDescription, type Relation, type RelationMessage, relationOf } from "./relation.ts";
+import { FieldReader, type Relation, type RelationMessage, readDescription, relationOf } from "./relation.ts";
 import { RowWriter } from "./row-writer.ts";
 import type { Spool, Spools } from "./spool.ts";
 

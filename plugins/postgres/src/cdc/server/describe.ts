@@ -1,5 +1,5 @@
 import type { TableDescription } from "@mqb/core/plugin";
-import { describeChangedTable, sourceTableName, type SourceTable } from "@mqb/sql";
+import { describeChangedTable, type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";
 import type { CdcConfig } from "../config.ts";

@@ -1,4 +1,4 @@
-import { type Delivery, endOfInput, type EndpointStatus, isMqbError } from "@mqb/core/plugin";
+import { type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/core/plugin";
 import { errors as commonErrors } from "@mqb/sdk";
 import {
   ChangeIds,

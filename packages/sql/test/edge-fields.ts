@@ -20,7 +20,7 @@ const STRINGS = [
 const NUMBERS = ["0", "-0", "-12", "1.0", "1.5", "1E2", "18446744073709551615", "9".repeat(21), "9".repeat(70)];
 
 /** JSON values at the limits of what a writer may copy without encoding. */
-export const ODD_FIELDS = [
+export const EDGE_FIELDS = [
   ...STRINGS.map((text) => JSON.stringify(text)),
   '"\\ud800"',
   ...NUMBERS,
@@ -31,10 +31,10 @@ export const ODD_FIELDS = [
 ];
 
 /** Writes two rows that contain the field twice, as bytes and through the encoder. Returns the results or errors. */
-export function bothWays(
+export function copyAndEncode(
   field: string,
   encode: Encoder,
-  begin: (ran: (text: string) => void) => RowWriter,
+  begin: (onRun: (text: string) => void) => RowWriter,
 ): Promise<unknown[]> {
   const bytes = Buffer.from(`{"a":${field}}`);
   const finder = compileFields([["a"]]);

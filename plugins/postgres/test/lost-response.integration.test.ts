@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => database.drop());
 
 /** A proxy that disconnects once instead of forwarding the response to a commit. */
-async function losingOneAnswer(): Promise<string> {
+async function dropOneResponse(): Promise<string> {
   const url = new URL(database.url);
   let state: "waiting" | "written" | "cut" = "waiting";
   const rewrite = (bytes: Buffer): Buffer => {
@@ -41,11 +41,11 @@ describe("rows whose commit response was lost", () => {
     ["twice when they are appended", "", {}, "1,1,2,2,3,3", twice],
     ["twice when they are copied", "", { bulk_copy: true }, "1,1,2,2,3,3", twice],
     ["once with a key", "PRIMARY KEY", { key: "id" }, "1,2,3", /effectively_once/],
-  ])("are stored %s, as the route logs at startup", async (_, constraint, options, ids, said) => {
+  ])("are stored %s, as the route logs at startup", async (_, constraint, options, ids, expectedLog) => {
     const table = freshName();
     await sql(`CREATE TABLE ${table} (id int ${constraint})`, database.url);
     const log = recordingLogger();
-    const sqlx = { url: await losingOneAnswer(), table, columns: "auto", ...options };
+    const sqlx = { url: await dropOneResponse(), table, columns: "auto", ...options };
     const route = createBridge({ registry: createRegistry([plugin, standard]), log }).route("r", {
       startup_timeout_ms: 60_000,
       input: { sqlx: { url: database.url, table: "source", cursor_column: "id" } },
@@ -57,6 +57,6 @@ describe("rows whose commit response was lost", () => {
     await eventually(() => route.status().accounting.delivered === 3, "the rows");
     expect(route.status().accounting).toMatchObject({ nacked: 3, dropped: 0 });
     expect(await sql(`SELECT string_agg(id::text, ',' ORDER BY id) FROM ${table}`, database.url)).toEqual([[ids]]);
-    expect(JSON.stringify(log.entries)).toMatch(said);
+    expect(JSON.stringify(log.entries)).toMatch(expectedLog);
   });
 });

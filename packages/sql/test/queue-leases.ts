@@ -1,0 +1,92 @@
+import { createBridge, createRegistry } from "@mqb/core";
+import type { Plugin } from "@mqb/core/plugin";
+import { eventually, FakeClock, texts } from "@mqb/testkit";
+import { describe, expect, it } from "vitest";
+
+interface QueueDatabase {
+  readonly plugin: Plugin;
+  /** The URL of a database without queue tables. */
+  url(): string;
+  /** Runs a statement through an independent client. */
+  sql(statement: string): Promise<unknown[][]>;
+  /** The column types of `payload` and `locked_until`. */
+  readonly types: { readonly bytes: string; readonly time: string };
+}
+
+const never = new AbortController().signal;
+
+/** A lease is identified by its expiry, which SQLite measures in milliseconds. */
+async function nextMillisecond(): Promise<void> {
+  const start = Date.now();
+  await eventually(() => Date.now() > start + 1, "a later time");
+}
+
+/** The behavior that all queue inputs share. */
+export function testQueueLeases({ plugin, url, sql, types }: QueueDatabase): void {
+  const [id, payload, lockedUntil] = ["id bigint PRIMARY KEY", `payload ${types.bytes}`, `locked_until ${types.time}`];
+
+  function open(table: string, clock?: FakeClock) {
+    const bridge = createBridge({ registry: createRegistry([plugin]), ...(clock && { clock }) });
+    return bridge.openConsumer({
+      sqlx: { url: url(), table, delete_after_read: true, polling_interval_ms: 5, shared: false },
+    });
+  }
+
+  async function createQueue(table: string): Promise<void> {
+    await sql(`CREATE TABLE ${table} (${id}, ${payload}, ${lockedUntil})`);
+    await sql(`INSERT INTO ${table} (id, payload) VALUES (1, 'a'), (2, 'b')`);
+  }
+
+  describe("a lease of rows", () => {
+    it("that has expired cannot be acked or nacked by its former owner", async () => {
+      await createQueue("q_expired");
+      const clock = new FakeClock();
+      const [former, current] = [await open("q_expired", clock), await open("q_expired")];
+      const stale = await former.receive(10, never);
+      await sql("UPDATE q_expired SET locked_until = '2020-01-01 00:00:00'");
+      await nextMillisecond();
+      const fresh = await current.receive(10, never);
+      expect(texts(stale.batch)).toEqual(["a", "b"]);
+      expect(texts(fresh.batch)).toEqual(["a", "b"]);
+      const leases = () => sql("SELECT id, locked_until FROM q_expired ORDER BY id");
+      const before = await leases();
+      // The former owner cannot renew it either.
+      await clock.advance(20_000);
+      await stale.commit([{ type: "ack" }, { type: "nack" }]);
+      expect(await leases()).toEqual(before);
+      await fresh.commit();
+      expect(await leases()).toEqual([]);
+      await Promise.all([former.close(), current.close()]);
+    });
+
+    it("is renewed every 20 s while in flight, and released immediately by a nack", async () => {
+      await createQueue("q_renewed");
+      const clock = new FakeClock();
+      const consumer = await open("q_renewed", clock);
+      const delivery = await consumer.receive(10, never);
+      const expiry = async () => (await sql("SELECT DISTINCT locked_until FROM q_renewed"))[0]![0];
+      const first = await expiry();
+      await nextMillisecond();
+      await clock.advance(20_000);
+      await eventually(async () => (await expiry()) !== first, "a renewed lease");
+      await delivery.commit([{ type: "nack" }, { type: "ack" }]);
+      const rows = await sql("SELECT id, locked_until FROM q_renewed");
+      expect(rows.map(([key, time]) => [String(key), time])).toEqual([["1", null]]);
+      await consumer.close();
+    });
+  });
+
+  it.each([
+    ["no lease column", `${id}, ${payload}`, "MQB_SQL_NO_COLUMN", /names "locked_until"/],
+    ["no payload", `${id}, ${lockedUntil}`, "MQB_SQL_NO_COLUMN", /names "payload"/],
+    ["an id that is not an integer", `id char(9), ${payload}, ${lockedUntil}`, "MQB_SQL_STATEMENT", /char/],
+  ])("a table with %s is rejected as a queue at startup", async (_, columns, code, message) => {
+    await sql("DROP TABLE IF EXISTS q_invalid");
+    await sql(`CREATE TABLE q_invalid (${columns})`);
+    await expect(open("q_invalid")).rejects.toMatchObject({
+      code,
+      kind: "config",
+      message: expect.stringMatching(message),
+    });
+  });
+}
