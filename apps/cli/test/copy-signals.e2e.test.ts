@@ -17,7 +17,7 @@ describe("a signal during a copy", () => {
     "%s: what was written is whole, without a gap or a repeat, and counted",
     async (signal) => {
       writeFileSync(join(scratch.path, "in.txt"), `${rows.join("\n")}\n`);
-      const target = "file:out.txt?format=raw|delay?delay_ms=5";
+      const target = "file:out.txt?format=raw|delay?delay_ms=50";
       const running = startCli(["copy", "file:in.txt?format=raw", target, "--drain", "--batch-size", "20"], {
         cwd: scratch.path,
       });

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runCli, startCli } from "./support/cli.ts";
@@ -6,8 +6,9 @@ import { folderPerTest } from "./support/folder.ts";
 
 const scratch = folderPerTest();
 
-const COUNT = 3000;
 const ROUNDS = 8;
+const ROWS_PER_ROUND = 400;
+const COUNT = ROUNDS * ROWS_PER_ROUND;
 const rows = Array.from({ length: COUNT }, (_, i) => `row ${i}`);
 const file = (name: string): string => join(scratch.path, name);
 
@@ -23,10 +24,10 @@ const GROUP = "file:in.txt?format=raw&mode=group_subscribe&group_id=g";
 
 /** Kills several copies at different times after they have made progress, then lets one finish. */
 async function killRepeatedly(source: string, target: string, written: () => number): Promise<void> {
-  writeFileSync(file("in.txt"), `${rows.join("\n")}\n`);
-  const args = ["copy", source, target, "--drain", "--batch-size", "50"];
-  let killed = 0;
+  const args = ["copy", source, target, "--batch-size", "50"];
   for (let round = 0; round < ROUNDS; round++) {
+    // Each copy has new rows and does not drain, so it is killed however late the signal is sent.
+    appendFileSync(file("in.txt"), `${rows.slice(round * ROWS_PER_ROUND, (round + 1) * ROWS_PER_ROUND).join("\n")}\n`);
     const before = written();
     const running = startCli(args, { cwd: scratch.path });
     const poller = setInterval(() => {
@@ -34,11 +35,11 @@ async function killRepeatedly(source: string, target: string, written: () => num
       clearInterval(poller);
       setTimeout(() => running.child.kill("SIGKILL"), round * 5);
     }, 2);
-    if ((await running.done).code === "SIGKILL") killed++;
+    const result = await running.done;
     clearInterval(poller);
+    expect(result).toMatchObject({ code: "SIGKILL" });
   }
-  expect(killed).toBeGreaterThan(ROUNDS / 2);
-  expect(await runCli(args, { cwd: scratch.path })).toMatchObject({ code: 0 });
+  expect(await runCli([...args, "--drain"], { cwd: scratch.path })).toMatchObject({ code: 0 });
 }
 
 describe("after a kill -9 at any moment a copy starts again", () => {

@@ -82,7 +82,7 @@ it("a copy to an unreachable sink times out and reports the cause", async () => 
     "file:in.txt",
     "late:",
     "--startup-timeout",
-    "1",
+    "4",
     "--plugin",
     fixture("late"),
     "--drain",
@@ -91,11 +91,11 @@ it("a copy to an unreachable sink times out and reports the cause", async () => 
 });
 
 it("a reloaded route keeps trying an unreachable sink, and can be replaced again", async () => {
-  const route = (output: string): string =>
-    `  orders:\n${FAST}    input: { file: { path: in.txt, format: raw, mode: subscribe } }\n    output: { ${output} }\n`;
+  const route = (output: string, timing = ""): string =>
+    `  orders:\n${timing}    input: { file: { path: in.txt, format: raw, mode: subscribe } }\n    output: { ${output} }\n`;
   folder.write("config.yml", configuration(route("file: { path: a.txt, format: raw }")));
   await running(async (run, health) => {
-    folder.write("config.yml", configuration(route("late: {}")));
+    folder.write("config.yml", configuration(route("late: {}", FAST)));
     run.child.kill("SIGHUP");
     await run.stderr(/route orders is not connected yet and keeps trying/);
     await run.stderr(/configuration reloaded added=0 changed=1/);

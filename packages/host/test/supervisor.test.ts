@@ -125,10 +125,12 @@ describe("route operations", () => {
     expect(await host.execute(operations.configApply, { document })).toMatchObject({ added: ["b"], removed: [] });
     send('{"n":1}\n{"n":2}');
     await arrives("b.txt", '{"n":2}\n');
-    expect(await host.execute(operations.routesList, {})).toMatchObject([
-      { name: "a", healthy: true, input: { type: "file" } },
-      { name: "b", messages: { filtered: 1 } },
-    ]);
+    await expect
+      .poll(() => host.execute(operations.routesList, {}))
+      .toMatchObject([
+        { name: "a", healthy: true, input: { type: "file" } },
+        { name: "b", messages: { filtered: 1 } },
+      ]);
     expect((await host.execute(operations.metrics, {})).text).toContain('mqb_route_up{route="b"} 1');
     await expect(host.execute(operations.routeStatus, { name: "c" })).rejects.toMatchObject({
       code: "MQB_HOST_NO_ROUTE",

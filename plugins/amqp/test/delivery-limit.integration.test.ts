@@ -55,9 +55,9 @@ describe("a quorum queue with a delivery limit of 2", () => {
       30_000,
     );
     await sink.sent(sink.sends.length + 2);
-    await expect.poll(state, { timeout: 30_000 }).toMatchObject({ messageCount: BODIES.length, consumerCount: 0 });
+    await expect.poll(state).toMatchObject({ messageCount: BODIES.length, consumerCount: 0 });
     sink.failWhen(undefined);
-    await expect.poll(state, { timeout: 30_000 }).toMatchObject({ messageCount: 0, consumerCount: 1 });
+    await expect.poll(state).toMatchObject({ messageCount: 0, consumerCount: 1 });
     await expect.poll(() => new Set(sink.messages.map((message) => message.text()))).toEqual(new Set(BODIES));
   });
 });

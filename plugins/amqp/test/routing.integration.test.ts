@@ -118,7 +118,7 @@ describe("existing queues", () => {
     sink.stall();
     await route.start();
     const state = () => withChannel((channel) => channel.queueDeclare(queue, { passive: true }));
-    await expect.poll(state, { timeout: 30_000 }).toMatchObject({ messageCount: 3 });
+    await expect.poll(state).toMatchObject({ messageCount: 3 });
   });
 });
 

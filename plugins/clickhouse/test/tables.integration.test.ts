@@ -143,7 +143,7 @@ describe("source", () => {
     const table = await createTable("c UInt8");
     await sql(`INSERT INTO ${table} VALUES (1), (2), (3)`);
     const consumer = await testBridge().bridge.openConsumer({ clickhouse: { url, table, cursor_column: "c" } });
-    await expect.poll(() => consumer.status?.().pending, { timeout: 30_000 }).toBe(3);
+    await expect.poll(() => consumer.status?.().pending).toBe(3);
     await consumer.close();
   });
 });

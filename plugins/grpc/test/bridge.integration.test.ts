@@ -94,14 +94,14 @@ describe("calls recorded from mq-bridge", () => {
     const first = await subscribeRaw(client, "default", "c1");
     await call("Publish", publish1!);
     await call("Publish", publish2!);
-    await expect.poll(() => first.received, { timeout: 20_000 }).toEqual([hex(got1!, "got "), hex(got2!, "got ")]);
+    await expect.poll(() => first.received).toEqual([hex(got1!, "got "), hex(got2!, "got ")]);
     await call("Acknowledge", ack!);
     await call("Acknowledge", unknown!);
     await expect(subscribeRaw(client, "default", "c1")).rejects.toThrow(second!.replace(/.*EXISTS /, ""));
     await expect(subscribeRaw(client, "unknown", "c2")).rejects.toThrow(missing!.replace(/.*FOUND /, ""));
     first.call.cancel();
     const again = await resubscribe(client, "c1");
-    await expect.poll(() => again, { timeout: 20_000 }).toEqual([hex(replay!, "replays: ")]);
+    await expect.poll(() => again).toEqual([hex(replay!, "replays: ")]);
   });
 });
 

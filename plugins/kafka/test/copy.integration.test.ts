@@ -35,7 +35,7 @@ const group = (topic: string): object => kafka(topic, { group_id: freshName() })
 const valuesOf = async (topic: string) => (await readAll(topic)).map(({ message }) => message.value?.toString());
 
 await withKafka(() => {
-  describe("a copy between topics", { timeout: 90_000 }, () => {
+  describe("a copy between topics", () => {
     it.each([{}, { transactional_id: freshName() }])(
       "preserves keys, tombstones, timestamps and headers (%#)",
       async (options) => {
@@ -110,7 +110,7 @@ await withKafka(() => {
     });
   });
 
-  describe("a record", { timeout: 90_000 }, () => {
+  describe("a record", () => {
     it("exposes its key, append time and position as metadata that headers cannot forge", async () => {
       const headers = { "mqb.kafka.null_key": "true", "mqb.kafka.tombstone": "true" };
       const configEntries = [{ name: "message.timestamp.type", value: "LogAppendTime" }];

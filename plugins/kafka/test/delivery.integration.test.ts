@@ -213,7 +213,7 @@ await withKafka(() => {
       expect(received.map((message) => message.text()).sort()).toEqual(["a", "b"]);
     });
 
-    it("reports an environment fault when its topic is deleted", { timeout: 90_000 }, async () => {
+    it("reports an environment fault when its topic is deleted", async () => {
       const topic = await topicOf(["a"]);
       const consumer = await openInput({ url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS });
       const first = await consumer.receive(10, signal());

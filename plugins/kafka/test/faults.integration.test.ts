@@ -10,7 +10,7 @@ import { drain, kafka, startRoute, topicWith } from "./routes.ts";
 import { addressOf, KAFKA_URL, withKafka } from "./server.ts";
 
 await withKafka(() => {
-  describe("an output", { timeout: 90_000 }, () => {
+  describe("an output", () => {
     it("starts although the first bootstrap address never responds", async () => {
       const silent = createServer((socket) => socket.on("error", () => {}).resume()).listen(0, "127.0.0.1");
       onTestFinished(() => void silent.close());

@@ -52,7 +52,7 @@ const AS_READ = {
 };
 
 await withKafka(() => {
-  it("binary, null and repeated headers survive a copy to another topic", { timeout: 60_000 }, async () => {
+  it("binary, null and repeated headers survive a copy to another topic", async () => {
     const [from, to] = [await topicWithHeaders(), freshName()];
     await copy(reading(from), { kafka: { url: KAFKA_URL, topic: to } });
     const headers = await headersIn(to);
@@ -60,7 +60,7 @@ await withKafka(() => {
     expect(Object.keys(headers)).toEqual(["trace", "sig", "tag", "nul"]);
   });
 
-  it("headers do not grow from topic to topic", { timeout: 60_000 }, async () => {
+  it("headers do not grow from topic to topic", async () => {
     const topics = [await topicWithHeaders(), freshName(), freshName(), freshName()];
     for (const [n, to] of topics.slice(1).entries())
       await copy(reading(topics[n]!), { kafka: { url: KAFKA_URL, topic: to } });
@@ -71,7 +71,7 @@ await withKafka(() => {
     expect(ids).toHaveLength(2);
   });
 
-  it("binary, null and repeated headers survive a copy through a file", { timeout: 60_000 }, async () => {
+  it("binary, null and repeated headers survive a copy through a file", async () => {
     await using dir = await TempDir.create();
     const [from, to] = [await topicWithHeaders(), freshName()];
     const path = dir.file("messages.jsonl");

@@ -6,7 +6,7 @@ import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 await withKafka(() => {
   describe("the lag in the status", () => {
-    it("grows while the sink is blocked", { timeout: 60_000 }, async () => {
+    it("grows while the sink is blocked", async () => {
       const topic = freshName();
       await createTopic(topic);
       const large = "x".repeat(40_000);

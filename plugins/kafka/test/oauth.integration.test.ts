@@ -5,7 +5,7 @@ import { drain, kafka, texts, topicWith } from "./routes.ts";
 import { withKafka } from "./server.ts";
 
 await withKafka(() => {
-  describe("SASL OAUTHBEARER", { timeout: 90_000 }, () => {
+  describe("SASL OAUTHBEARER", () => {
     it("writes and reads with client credentials, one token per endpoint", async () => {
       const { oauth2, state } = await tokenEndpoint();
       const options = {

@@ -31,7 +31,7 @@ async function afterTrickle() {
 }
 
 await withKafka(() => {
-  describe("under live traffic, an input", { timeout: 90_000 }, () => {
+  describe("under live traffic, an input", () => {
     it("fills a batch from all queued responses, and redelivers only the partition of a nack", async () => {
       const { topic, input } = await afterTrickle();
       const delivery = await input.receive(100, signal()).catch(emptyAtEnd);
@@ -66,7 +66,7 @@ await withKafka(() => {
     });
   });
 
-  describe("the start position", { timeout: 90_000 }, () => {
+  describe("the start position", () => {
     const base = Date.now() - 60_000;
     const records = [..."abc"].map((value, n) => ({ value, timestamp: `${base + n}` }));
 
@@ -110,7 +110,7 @@ await withKafka(() => {
     });
   });
 
-  describe("a topic pattern", { timeout: 90_000 }, () => {
+  describe("a topic pattern", () => {
     it("reads topics created later from their beginning", async () => {
       const stem = freshName();
       const sink = new CollectingPublisher();
@@ -132,7 +132,7 @@ await withKafka(() => {
     });
   });
 
-  it("warns once that tombstones become empty payloads", { timeout: 90_000 }, async () => {
+  it("warns once that tombstones become empty payloads", async () => {
     const topic = await topicWith([
       { key: "a", value: null },
       { key: "b", value: null },

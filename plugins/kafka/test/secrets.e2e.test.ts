@@ -12,7 +12,7 @@ const OPTIONS = JSON.stringify([
 it.each([
   ["check", "--config", "config.yml"],
   ["config", "show", "--config", "config.yml"],
-])("mqb %s hides secrets in rejected options", { timeout: 60_000 }, async (...args) => {
+])("mqb %s hides secrets in rejected options", async (...args) => {
   await using dir = await TempDir.create();
   await dir.write(
     "config.yml",

@@ -11,7 +11,7 @@ const COUNT = 400;
 
 await withKafka(() => {
   describe("a route that is stopped in the middle of a batch", () => {
-    it("leaves unhandled messages for the next run", { timeout: 90_000 }, async () => {
+    it("leaves unhandled messages for the next run", async () => {
       const topic = freshName();
       await createTopic(topic);
       await produce(

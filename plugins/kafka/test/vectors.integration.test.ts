@@ -52,7 +52,7 @@ interface Overrides extends Partial<Vector> {
 }
 
 await withKafka(() => {
-  it.each(names)("recorded run %s", { timeout: 60_000 }, async (name) => {
+  it.each(names)("recorded run %s", async (name) => {
     const unique = freshName("v");
     await using dir = await TempDir.create();
     const source = new URL(`${name}/`, vectors);

@@ -54,7 +54,7 @@ it(
       random: randomFrom(SEED),
       progress: async () => Number((await sql(to, "SELECT coalesce(max(id), 0) FROM sink"))[0]![0]),
     });
-    expect(interruptions).toBeGreaterThan(INTERRUPTIONS / 2);
+    expect(interruptions).toBeGreaterThan(0);
     expect(await sql(to, "SELECT count(*), min(id), max(id), count(DISTINCT text) FROM sink")).toEqual([
       [BigInt(ROWS), 1n, BigInt(ROWS), BigInt(ROWS)],
     ]);

@@ -37,7 +37,7 @@ async function setUp(definition = TARGET) {
   await source.connect();
   onTestFinished(async () => {
     const slots = `SELECT 1 FROM pg_replication_slots WHERE active AND database = '${name}'`;
-    await expect.poll(async () => (await admin.query(slots)).rowCount, { timeout: 30_000 }).toBe(0);
+    await expect.poll(async () => (await admin.query(slots)).rowCount).toBe(0);
     await source.end();
     await admin.query(`DROP DATABASE ${name} WITH (FORCE)`);
     await admin.end();

@@ -40,7 +40,7 @@ describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
       reconnect_interval_ms: 50,
     });
     await route.start();
-    await expect.poll(() => JSON.stringify(log.entries), { timeout: 30_000 }).toContain("partition");
+    await expect.poll(() => JSON.stringify(log.entries)).toContain("partition");
     await target.query("CREATE TABLE high PARTITION OF t DEFAULT");
     expect(await route.done).toMatchObject({ outcome: "completed", accounting: { dropped: 0 } });
     expect(await target.query("SELECT count(*), count(DISTINCT id) FROM t")).toEqual([`${ROWS}|${ROWS}`]);
@@ -73,6 +73,6 @@ describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
       server === "postgres"
         ? "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_type = 'client backend'"
         : `SELECT count(*) FROM information_schema.processlist WHERE db = '${source.name}'`;
-    await expect.poll(() => source.query(sessions), { timeout: 30_000 }).toEqual(["1"]);
+    await expect.poll(() => source.query(sessions)).toEqual(["1"]);
   });
 });

@@ -39,33 +39,29 @@ it.each([
   ["mariadb", "postgres"],
   ["mariadb", "mariadb"],
   ["mariadb", "sqlite"],
-] as const)(
-  "compares a copy from %s to %s by value, whatever the types and collations",
-  { timeout: 60_000 },
-  async (from, to) => {
-    const source = await createDatabase(from, ...TYPED[from]);
-    const target = await createDatabase(to);
-    const input = {
-      [isPostgres(from) ? "postgres_cdc" : "mysql_cdc"]: { url: source.url, tables: "*", consume: "snapshot" },
-    };
-    await drain({ input, output: { sqlx: { url: target.url } } });
-    expect(await verify(source, target)).toMatchObject([{ sourceRows: 4, targetRows: 4, examples: [] }]);
+] as const)("compares a copy from %s to %s by value, whatever the types and collations", async (from, to) => {
+  const source = await createDatabase(from, ...TYPED[from]);
+  const target = await createDatabase(to);
+  const input = {
+    [isPostgres(from) ? "postgres_cdc" : "mysql_cdc"]: { url: source.url, tables: "*", consume: "snapshot" },
+  };
+  await drain({ input, output: { sqlx: { url: target.url } } });
+  expect(await verify(source, target)).toMatchObject([{ sourceRows: 4, targetRows: 4, examples: [] }]);
 
-    await source.query("UPDATE t SET big = big - 1, price = price + 0.0001, bytes = '' WHERE big IS NOT NULL");
-    await source.query("UPDATE t SET id = 'c' WHERE id = 'A'");
-    await source.query("UPDATE t SET doc = NULL WHERE id = 'ä'");
-    await source.query("CREATE TABLE u (id int)");
-    const [t, u] = await verify(source, target);
-    expect(t).toMatchObject({ missing: 1, extra: 1, changed: 2 });
-    expect(t!.examples.map(({ kind, key, columns }) => `${kind} ${key} ${columns}`).sort()).toEqual([
-      'changed {"id":"a"} big,price,bytes',
-      'changed {"id":"ä"} doc',
-      'extra {"id":"A"} ',
-      'missing {"id":"c"} ',
-    ]);
-    expect(u).toMatchObject({ targetExists: false });
-  },
-);
+  await source.query("UPDATE t SET big = big - 1, price = price + 0.0001, bytes = '' WHERE big IS NOT NULL");
+  await source.query("UPDATE t SET id = 'c' WHERE id = 'A'");
+  await source.query("UPDATE t SET doc = NULL WHERE id = 'ä'");
+  await source.query("CREATE TABLE u (id int)");
+  const [t, u] = await verify(source, target);
+  expect(t).toMatchObject({ missing: 1, extra: 1, changed: 2 });
+  expect(t!.examples.map(({ kind, key, columns }) => `${kind} ${key} ${columns}`).sort()).toEqual([
+    'changed {"id":"a"} big,price,bytes',
+    'changed {"id":"ä"} doc',
+    'extra {"id":"A"} ',
+    'missing {"id":"c"} ',
+  ]);
+  expect(u).toMatchObject({ targetExists: false });
+});
 
 it("counts equal rows of a table without a key", async () => {
   const table = "CREATE TABLE t (v int)";

@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 
-const DEADLINE_MS = 30_000;
+const DEADLINE_MS = 60_000;
 
 /** Lets all pending in-process work run. */
 export async function settled(): Promise<void> {

@@ -29,7 +29,7 @@ interface Row {
 }
 
 describe("snapshots", () => {
-  it("deliver each row and change once under concurrent writes", { timeout: 60_000 }, async () => {
+  it("deliver each row and change once under concurrent writes", async () => {
     await rows(
       `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT NOT NULL); INSERT INTO t (v) SELECT 0 FROM ${numbers(1, 5000)}`,
     );

@@ -117,7 +117,7 @@ describe("server settings", () => {
     await source.close();
   });
 
-  it("that purge the log fail the start with a remedy", { timeout: 60_000 }, async () => {
+  it("that purge the log fail the start with a remedy", async () => {
     await pin(options());
     await rows("INSERT INTO t VALUES (1, 'x'); FLUSH BINARY LOGS");
     const [[file] = []] = await sql("SHOW MASTER STATUS", SPARE);

@@ -50,7 +50,7 @@ const nats: Transport = {
 
 function correlates({ name, endpoints }: Transport): void {
   describe(`${CLIENTS} concurrent clients with reordered replies over ${name}`, () => {
-    it("receive their own replies over HTTP", { timeout: 60_000 }, async () => {
+    it("receive their own replies over HTTP", async () => {
       await using routes = new Routes();
       const { to, input } = endpoints();
       const concurrent = { concurrency: CLIENTS, batch_size: 1 };
@@ -81,7 +81,7 @@ function correlates({ name, endpoints }: Transport): void {
       });
     });
 
-    it("receive their own replies over WebSocket", { timeout: 60_000 }, async () => {
+    it("receive their own replies over WebSocket", async () => {
       await using routes = new Routes();
       const { to, input } = endpoints();
       const concurrent = { concurrency: CLIENTS, batch_size: 1 };
