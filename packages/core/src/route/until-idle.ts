@@ -7,6 +7,8 @@ import { orAborted } from "./within.ts";
 
 /** Grace period for `receive` to settle after its signal aborts. */
 export const RECEIVE_GRACE_MS = 1000;
+/** A stalled process runs due timers before it reads its sockets. Waiting in steps makes a stall count as only one. */
+const IDLE_STEPS = 4;
 
 /**
  * Makes an unbounded source drainable: `receive` rejects with `endOfInput()` after `drainIdleMs` without a message or a
@@ -45,6 +47,10 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope): C
     if (unresponsive) throw unresponsive;
     const interrupt = new AbortController();
     const abandon = new AbortController();
+    let cancelTimer!: () => void;
+    const wait = (steps = IDLE_STEPS): void => {
+      cancelTimer = clock.timer(drainIdleMs / IDLE_STEPS, steps > 1 ? () => wait(steps - 1) : onIdle);
+    };
     const onIdle = (): void => {
       timedOut = true;
       interrupt.abort();
@@ -54,11 +60,11 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope): C
       cancelTimer();
       interrupt.abort(signal.reason);
     };
-    let cancelTimer = clock.timer(drainIdleMs, onIdle);
+    wait();
     restartTimer = () => {
       if (interrupt.signal.aborted) return;
       cancelTimer();
-      cancelTimer = clock.timer(drainIdleMs, onIdle);
+      wait();
     };
     idleSince ??= clock.monotonic();
     signal.addEventListener("abort", onAbort, { once: true });

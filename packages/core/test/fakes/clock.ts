@@ -44,7 +44,7 @@ export class FakeClock implements Clock {
     await settled();
     for (let next = this.next(end); next; next = this.next(end)) {
       this.timers = this.timers.filter((timer) => timer !== next);
-      this.time = next.at;
+      this.time = Math.max(this.time, next.at);
       next.fn();
       await settled();
     }

@@ -224,6 +224,17 @@ describe("a drain of an unbounded source", () => {
     expect(await h.route.done).toMatchObject({ outcome: "completed" });
   });
 
+  it("does not count a stall of the process as idle time", async () => {
+    const h = harness({ consumer: new FakeConsumer([]), input: endless, route: drain });
+    await h.route.start();
+    await settled();
+    h.clock.time += 5000;
+    await h.clock.advance(749);
+    expect(h.route.state).toBe("running");
+    await h.clock.advance(1);
+    expect(await h.route.done).toMatchObject({ outcome: "completed" });
+  });
+
   it("does not end while messages keep coming", async () => {
     const gates = [deferred(), deferred()];
     const consumer: FakeConsumer = new FakeConsumer(
