@@ -14,19 +14,19 @@ groups:
         annotations:
           summary: "Route {{ $labels.route }} is unhealthy; /health gives the cause"
       - alert: MqbMessagesDropped
-        expr: sum by (job, route) (increase(mqb_route_messages_total{fate=~"dropped|rejected"}[5m])) > 0
+        expr: sum by (job, route) (increase(mqb_route_messages_total{outcome=~"dropped|rejected"}[5m])) > 0
         labels: { severity: critical }
         annotations:
           summary: "Route {{ $labels.route }} dropped failed messages; add a dlq middleware to keep them"
       - alert: MqbDeadLetters
-        expr: sum by (job, route) (increase(mqb_route_messages_total{fate="dead_lettered"}[15m])) > 0
+        expr: sum by (job, route) (increase(mqb_route_messages_total{outcome="dead_lettered"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Route {{ $labels.route }} wrote dead letters"
       - alert: MqbRouteStalled
         expr: |
           max by (job, route) (mqb_endpoint_pending_messages{side="input"}) > 0
-          and sum by (job, route) (rate(mqb_route_messages_total{fate!="nacked"}[5m])) == 0
+          and sum by (job, route) (rate(mqb_route_messages_total{outcome!="nacked"}[5m])) == 0
         for: 10m
         labels: { severity: critical }
         annotations:

@@ -12,7 +12,7 @@ interface Parameters {
 const shapes: readonly [string, (p: Parameters) => string, string][] = [
   ["a parameter", (p) => `no file "${p.path}"`, 'no file "<path>"'],
   ["a method of a string or number", (p) => `${p.path.toUpperCase()} ${p.ms.toFixed(1)}`, "<path> <ms>"],
-  ["a joined list", (p) => `there are: ${p.known.join(", ") || "none"}`, "there are: <known>, …"],
+  ["a joined list", (p) => `available: ${p.known.join(", ") || "none"}`, "available: <known>, …"],
   [
     "a mapped list",
     (p) => p.problems.map((one) => `${one.path}: ${one.message}`).join("; "),

@@ -42,7 +42,7 @@ describe("metrics of a run", () => {
   it("include the names of mq-bridge and of mqb", async () => {
     await running(["--metrics-addr", "127.0.0.1:0"], async (port) => {
       folder.write("in.txt", "a\nb\n");
-      await expect.poll(async () => (await get(port, "/metrics")).text).toContain('fate="delivered"} 2\n');
+      await expect.poll(async () => (await get(port, "/metrics")).text).toContain('outcome="delivered"} 2\n');
       const { status, text } = await get(port, "/metrics");
       expect(status).toBe(200);
       expect(text).toContain('queue_messages_processed_total{route="orders",endpoint="output"} 2\n');

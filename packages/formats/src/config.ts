@@ -108,7 +108,7 @@ export const formatConfig = z
   .meta({
     description:
       "The record format. `normal`, `json` and `text` store the ID and metadata with the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` and `parquet` a row, and `json_array` an item of a JSON array.",
-    "x-mqb-elsewhere": {
+    "x-mqb-value-hints": {
       ndjson: "for plain JSON lines write raw",
       jsonl: "for plain JSON lines write raw",
     },

@@ -74,5 +74,5 @@ it("received equals settled plus in flight at every scrape, and message content 
   expect(late).not.toContain("user");
   expect(total(late, "mqb_route_drops_total")).toBe(USERS / 20);
   expect(total(late, "mqb_route_retries_total")).toBe(USERS / 50);
-  expect(late).toContain(`mqb_route_messages_total{route="r",fate="filtered"} ${USERS / 100}`);
+  expect(late).toContain(`mqb_route_messages_total{route="r",outcome="filtered"} ${USERS / 100}`);
 });

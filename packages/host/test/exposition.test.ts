@@ -40,7 +40,7 @@ describe("exported metrics", () => {
     'queue_message_processing_duration_seconds_sum{route="a",endpoint="input"} 0.5',
     'mqb_route_up{route="a"} 1',
     'mqb_route_received_total{route="a"} 10',
-    'mqb_route_messages_total{route="a",fate="dead_lettered"} 2',
+    'mqb_route_messages_total{route="a",outcome="dead_lettered"} 2',
     'mqb_route_in_flight_messages{route="a"} 1',
     'mqb_route_in_flight_bytes{route="a"} 100',
     'mqb_route_reconnects_total{route="a"} 3',

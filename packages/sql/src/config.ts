@@ -193,12 +193,12 @@ export const sqlxSchema = z
   .meta({
     "x-mqb-target": ["url", "table"],
     "x-mqb-source": {
-      named: ["url", "table"],
-      instead: {
+      identifiedBy: ["url", "table"],
+      variant: {
         when: "publication",
-        named: ["url"],
-        apart: ["slot_name"],
-        otherwise: { slot_name: "mq_bridge_slot" },
+        identifiedBy: ["url"],
+        mustDiffer: ["slot_name"],
+        defaults: { slot_name: "mq_bridge_slot" },
       },
     },
   });

@@ -115,18 +115,18 @@ export const aggregateSchema = z
   .meta({
     "x-mqb-sets": ["mqb.aggregate.late", "mqb.aggregate.skipped"],
     "x-mqb-order": [
-      { side: "output", others: ["retry"], handles: "before", otherwise: "each retry is aggregated again" },
+      { side: "output", others: ["retry"], handles: "before", consequence: "each retry is aggregated again" },
       {
         side: "output",
         others: ["encryption", "compression", "pack"],
         handles: "before",
-        otherwise: "it needs JSON but would receive the encoded payload",
+        consequence: "it needs JSON but would receive the encoded payload",
       },
       {
         side: "input",
         others: ["encryption", "compression", "unpack"],
         handles: "after",
-        otherwise: "it needs JSON but would receive the payload before it is decoded",
+        consequence: "it needs JSON but would receive the payload before it is decoded",
       },
     ],
   });

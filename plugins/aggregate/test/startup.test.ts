@@ -70,7 +70,7 @@ describe("aggregate configuration check", () => {
   });
 
   it.each([
-    ["median(v)", /median is unknown; there are: count, sum, .*decayed_sum/],
+    ["median(v)", /median is unknown; available: count, sum, .*decayed_sum/],
     ["sum", /sum is written sum\(path\)/],
     ["sum()", /sum\(path\)/],
     ["sum(a, b)", /sum\(path\)/],

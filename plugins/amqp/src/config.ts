@@ -59,7 +59,7 @@ const options = z.strictObject({
   }),
 });
 
-export const schema = options.meta({ "x-mqb-source": { named: ["url", "exchange", "queue", "routing_key"] } });
+export const schema = options.meta({ "x-mqb-source": { identifiedBy: ["url", "exchange", "queue", "routing_key"] } });
 
 /** The `amqp` endpoint as written in a configuration. */
 export type AmqpOptions = z.input<typeof schema>;

@@ -59,7 +59,7 @@ export const schema = z
       "x-mqb-template": true,
     }),
   })
-  .meta({ "x-mqb-source": { named: ["queue_url"] } });
+  .meta({ "x-mqb-source": { identifiedBy: ["queue_url"] } });
 
 /** The configuration of the `aws` endpoint. */
 export type AwsConfig = z.input<typeof schema>;

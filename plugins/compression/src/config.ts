@@ -40,7 +40,7 @@ export const compressionSchema = z
         side: "output",
         others: ["pack"],
         handles: "after",
-        otherwise: "each message is compressed alone, which saves less",
+        consequence: "each message is compressed alone, which saves less",
         level: "note",
       },
     ],

@@ -49,7 +49,7 @@ export const deduplicationSchema = z
     }),
   })
   .meta({
-    "x-mqb-order": [{ side: "input", others: ["aggregate"], handles: "before", otherwise: "duplicates are counted" }],
+    "x-mqb-order": [{ side: "input", others: ["aggregate"], handles: "before", consequence: "duplicates are counted" }],
     "x-mqb-identity": "key",
   });
 

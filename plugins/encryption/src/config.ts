@@ -26,13 +26,13 @@ export const encryptionSchema = z
     }),
   })
   .meta({
-    "x-mqb-defeats": { compression: "ciphertext does not compress" },
+    "x-mqb-disables": { compression: "ciphertext does not compress" },
     "x-mqb-order": [
       {
         side: "output",
         others: ["compression"],
         handles: "after",
-        otherwise: "ciphertext does not compress",
+        consequence: "ciphertext does not compress",
         level: "note",
       },
     ],

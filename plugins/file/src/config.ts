@@ -109,7 +109,7 @@ export const fileConfig = z
         "Source: action for an oversized record: fail the route with its offset, or skip it and log its size. `csv` only supports failing.",
     }),
   })
-  .meta({ "x-mqb-source": { named: ["path"], alone: ["delete"], apart: ["group_id"] } });
+  .meta({ "x-mqb-source": { identifiedBy: ["path"], exclusive: ["delete"], mustDiffer: ["group_id"] } });
 
 /** A validated configuration. */
 export type FileConfig = z.output<typeof fileConfig>;

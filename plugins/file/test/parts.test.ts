@@ -53,7 +53,7 @@ describe("a sink of part files", () => {
     const restarted = await workspace.sink(config, context);
     await restarted.send(at(1, "other"), at(3));
     await restarted.send(at(2, "other"), at(0, "other"));
-    expect(restarted.publisher.status!().details).toEqual({ recognised: 3 });
+    expect(restarted.publisher.status!().details).toEqual({ duplicates: 3 });
     const warnings = context.log.entries.filter(({ level }) => level === "warn");
     expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining("are skipped")]);
   });

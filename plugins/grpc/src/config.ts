@@ -15,7 +15,7 @@ export const schema = z.strictObject({
   url: z.string().meta({
     description: "`http://host:port` or `https://host:port` (also `grpc://` and `grpcs://`), or the listen address.",
     examples: ["http://localhost:50051"],
-    "x-mqb-listens": { side: "input", when: "server_mode", apart: ["topic"] },
+    "x-mqb-listens": { side: "input", when: "server_mode", mustDiffer: ["topic"] },
   }),
   topic: z.string().nullish().meta({
     description:

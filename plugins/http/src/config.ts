@@ -18,7 +18,7 @@ export const httpSchema = z.strictObject({
     .meta({
       description: "Input: the address to listen on, `host:port`. Output: the URL to send to.",
       examples: ["0.0.0.0:8080", "https://api.example/orders"],
-      "x-mqb-listens": { side: "input", server: "http", apart: ["path", "method"] },
+      "x-mqb-listens": { side: "input", server: "http", mustDiffer: ["path", "method"] },
     }),
   path: z
     .string()

@@ -47,7 +47,7 @@ export const schema = z
     internal_buffer_size: integer(1).nullish().meta({ description: "Accepted for mq-bridge; it has no effect." }),
     disable_status_inq: field(z.boolean(), false, { description: "Do not inquire the queue depth for the status." }),
   })
-  .meta({ "x-mqb-source": { named: ["url", "queue_manager", "queue", "topic"] } });
+  .meta({ "x-mqb-source": { identifiedBy: ["url", "queue_manager", "queue", "topic"] } });
 
 /** The configuration of the `ibmmq` endpoint. */
 export type IbmMqConfig = z.input<typeof schema>;

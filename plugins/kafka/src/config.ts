@@ -185,7 +185,7 @@ export const kafkaSchema = z
       examples: ["orders-to-billing-1"],
     }),
   })
-  .meta({ "x-mqb-source": { named: ["url", "topic"], apart: ["group_id"] } })
+  .meta({ "x-mqb-source": { identifiedBy: ["url", "topic"], mustDiffer: ["group_id"] } })
   .transform(({ url, brokers, ...rest }, context) => {
     const rejectOption = (at: string, message: string): never => {
       context.addIssue({ code: "custom", path: [at], message });

@@ -63,7 +63,7 @@ const options = z.strictObject({
   }),
 });
 
-export const schema = options.meta({ "x-mqb-source": { named: ["url", "topic"] } });
+export const schema = options.meta({ "x-mqb-source": { identifiedBy: ["url", "topic"] } });
 
 /** The configuration of the `mqtt` endpoint. */
 export type MqttConfig = z.input<typeof schema>;

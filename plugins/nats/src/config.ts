@@ -124,7 +124,7 @@ export const natsSchema = z
       description: "Share one connection between endpoints with the same connection settings.",
     }),
   })
-  .meta({ "x-mqb-source": { named: ["url", "subject"] } });
+  .meta({ "x-mqb-source": { identifiedBy: ["url", "subject"] } });
 
 /** The configuration of a `nats` endpoint. */
 export type NatsOptions = z.input<typeof natsSchema>;

@@ -65,7 +65,7 @@ const options = z.strictObject({
   }),
 });
 
-export const schema = options.meta({ "x-mqb-source": { named: ["url", "stream"] } });
+export const schema = options.meta({ "x-mqb-source": { identifiedBy: ["url", "stream"] } });
 
 /** The configuration of `redis_streams` as a user writes it. */
 export type RedisStreamsConfig = z.input<typeof schema>;

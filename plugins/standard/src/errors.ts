@@ -106,7 +106,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   RETRY_DELAY_TOO_LONG: errorRow<{ ms: number; maxMs: number }>({
     kind: "retryable",
     message: (p) => `the server requested a retry delay of ${p.ms} ms, which exceeds the limit of ${p.maxMs} ms`,
-    hint: "raise `max_asked_wait_ms` of the retry middleware",
+    hint: "raise `max_retry_after_ms` of the retry middleware",
   }),
   SEND_TIMEOUT: errorRow<{ ms: number }>({
     kind: "retryable",

@@ -8,13 +8,13 @@ export const NEEDS_JSON = [
     side: "output",
     others: ["encryption", "compression", "pack"],
     handles: "before",
-    otherwise: "it needs JSON but would receive the encoded payload",
+    consequence: "it needs JSON but would receive the encoded payload",
   },
   {
     side: "input",
     others: ["encryption", "compression", "unpack"],
     handles: "after",
-    otherwise: "it needs JSON but would receive the payload before it is decoded",
+    consequence: "it needs JSON but would receive the payload before it is decoded",
   },
 ];
 
@@ -58,7 +58,7 @@ export const transformSchema = z
       description:
         "A JSON Schema that the document is coerced to and validated against. Supports `type`, `properties`, `required`, `default`, `items`, `nullable`, `enum`, `contentMediaType` and `contentSchema`. Runs last.",
       examples: [{ type: "object", properties: { id: { type: "integer" } }, required: ["id"] }],
-      "x-mqb-text-hint": "write the schema itself, or name a file that holds it with schema_file",
+      "x-mqb-string-hint": "write the schema itself, or name a file that holds it with schema_file",
     }),
     schema_file: z
       .string()

@@ -44,7 +44,7 @@ describe("transform validation", () => {
 
   it("reports the cause and location of a schema error", () => {
     expect(schemaError({ properties: { a: { items: { type: "strng" } } } })).toMatch(
-      /type is "strng"; there are: .*\$\.a\[\]/,
+      /type is "strng"; available: .*\$\.a\[\]/,
     );
     expect(schemaError({ type: ["string", "integer"] })).toContain("more than one non-null type: string, integer");
     expect(schemaError({ type: 5 })).toContain("type must be a string");

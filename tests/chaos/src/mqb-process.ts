@@ -118,7 +118,7 @@ export class MqbProcess {
   private recordExit(running: RunningProcess, { code, signal }: ProcessEnd): void {
     const text = `${running.stdout}${running.stderr}--- ended with ${code ?? signal}\n`;
     appendFileSync(join(this.setup.directory, "mqb.log"), text);
-    this.reconnects += text.match(/next try in \d+ ms/g)?.length ?? 0;
+    this.reconnects += text.match(/retrying in \d+ ms/g)?.length ?? 0;
   }
 }
 

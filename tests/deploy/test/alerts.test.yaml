@@ -6,9 +6,9 @@ tests:
       - { series: 'mqb_route_up{job="mqb",route="b"}', values: 1x21 }
       - { series: 'mqb_endpoint_pending_messages{job="mqb",route="a",side="input"}', values: 5x21 }
       - { series: 'mqb_endpoint_pending_messages{job="mqb",route="b",side="input"}', values: 5x21 }
-      - { series: 'mqb_route_messages_total{job="mqb",route="a",fate="delivered"}', values: 7x21 }
-      - { series: 'mqb_route_messages_total{job="mqb",route="a",fate="nacked"}', values: 0+3x21 }
-      - { series: 'mqb_route_messages_total{job="mqb",route="b",fate="dropped"}', values: 0+1x21 }
+      - { series: 'mqb_route_messages_total{job="mqb",route="a",outcome="delivered"}', values: 7x21 }
+      - { series: 'mqb_route_messages_total{job="mqb",route="a",outcome="nacked"}', values: 0+3x21 }
+      - { series: 'mqb_route_messages_total{job="mqb",route="b",outcome="dropped"}', values: 0+1x21 }
     alert_rule_test:
       - eval_time: 20m
         alertname: MqbRouteUnhealthy

@@ -10,7 +10,7 @@ const PER_TEST = 30;
 const TIMEOUT_MS = 120_000;
 
 it.each(Array.from({ length: COUNT / PER_TEST }, (_, part) => part * PER_TEST))(
-  "explains the fate of every message of random pipelines, from seed %i on",
+  "explains the outcome of every message of random pipelines, from seed %i on",
   async (from) => {
     for (let seed = from; seed < from + PER_TEST; seed++) {
       const { pipeline, problems } = await runPipeline(seed);

@@ -2,7 +2,7 @@ import type { Problem, ResolvedEndpoint } from "@mqb/core";
 import { annotationOf, type EndpointComponent, type LintContext, settingOf } from "./context.ts";
 import { problem } from "./lint.ts";
 
-/** Warns about concurrency in a route with a component that requires ordering (`x-mqb-one-worker`). */
+/** Warns about concurrency in a route with a component that requires ordering (`x-mqb-sequential`). */
 export function requiresOrdering({ components, plan }: LintContext): Problem[] {
   const { concurrency } = plan.options;
   if (concurrency === 1) return [];

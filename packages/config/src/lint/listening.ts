@@ -16,7 +16,7 @@ interface ListenAnnotation {
   /** Endpoint types that use the same server can share an address. Default: the endpoint's name. */
   readonly server?: string;
   /** Endpoints of one server share an address when they differ in one of these. */
-  readonly apart?: readonly string[];
+  readonly mustDiffer?: readonly string[];
 }
 
 interface Address {
@@ -47,7 +47,7 @@ export function listening(routes: readonly LintContext[], services: Services): R
     const other = service ?? listener;
     if (!other) return [];
     const { route, component, field, annotation } = current;
-    const details = (annotation.apart ?? [])
+    const details = (annotation.mustDiffer ?? [])
       .map((name) => settingOf(component, name))
       .filter((value) => typeof value === "string");
     const canShare = details.length > 0 && listener !== undefined && serverOf(current) === serverOf(listener);
@@ -56,7 +56,7 @@ export function listening(routes: readonly LintContext[], services: Services): R
       [`${host}:${number}`, ...shared].join(" "),
     );
     const message = `${other.owner} already listens on ${otherAddress}${ownAddress === otherAddress ? "" : describeOverlap(other.host, ownAddress!)}`;
-    const hint = canShare ? `change one of: ${[field, ...(annotation.apart ?? [])].join(", ")}` : "use another port";
+    const hint = canShare ? `change one of: ${[field, ...(annotation.mustDiffer ?? [])].join(", ")}` : "use another port";
     return [{ route, problem: problem("error", "MQB_LINT_PORT", [...component.path, field], message, hint) }];
   });
 }
@@ -100,6 +100,6 @@ function serverOf({ annotation, component }: Listener): string {
 function collide(a: Listener, b: Listener): boolean {
   if (!overlap(a, b)) return false;
   const apart =
-    serverOf(a) === serverOf(b) && a.host === b.host ? [a, b].flatMap(({ annotation }) => annotation.apart ?? []) : [];
+    serverOf(a) === serverOf(b) && a.host === b.host ? [a, b].flatMap(({ annotation }) => annotation.mustDiffer ?? []) : [];
   return apart.every((field) => (settingOf(a.component, field) ?? null) === (settingOf(b.component, field) ?? null));
 }

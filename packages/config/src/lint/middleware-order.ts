@@ -17,7 +17,7 @@ interface OrderRule {
   /** When this middleware must run relative to the other. The last list entry runs first. */
   readonly handles: "before" | "after";
   /** The consequence of the wrong order, as a full sentence. */
-  readonly otherwise: string;
+  readonly consequence: string;
   readonly level?: "warning" | "note";
 }
 
@@ -29,13 +29,13 @@ export function middlewareOrder({ endpoints }: LintContext): Problem[] {
 
 function misplaced(middleware: Component, at: number, { middlewares }: EndpointComponent): Problem[] {
   const rules = annotationOf<readonly OrderRule[]>(middleware, "order") ?? [];
-  return rules.flatMap(({ side, others, handles, otherwise, level = "warning" }) => {
+  return rules.flatMap(({ side, others, handles, consequence, level = "warning" }) => {
     if (side !== middleware.side) return [];
     const violates = (other: Component, position: number): boolean =>
       others.includes(other.name) && (handles === "before" ? position > at : position < at);
     const other = middlewares.find(violates);
     if (!other) return [];
-    const message = `"${middleware.name}" handles messages ${handles === "before" ? "after" : "before"} "${other.name}": ${otherwise}`;
+    const message = `"${middleware.name}" handles messages ${handles === "before" ? "after" : "before"} "${other.name}": ${consequence}`;
     const hint = `middlewares run from last to first: put "${middleware.name}" ${handles === "before" ? "below" : "above"} "${other.name}"`;
     return [problem(level, "MQB_LINT_ORDER", middleware.path, message, hint)];
   });
@@ -47,7 +47,7 @@ interface InsideRule {
   /** Settings with which the middleware may wrap the composite endpoint. */
   readonly unless?: Readonly<Record<string, unknown>>;
   /** The consequence of violating the rule, as a full sentence. */
-  readonly otherwise: string;
+  readonly consequence: string;
 }
 
 export function wrapsComposite({ endpoints }: LintContext): Problem[] {
@@ -58,13 +58,13 @@ export function wrapsComposite({ endpoints }: LintContext): Problem[] {
 
 function checkWrapping(middleware: Component, { name }: EndpointComponent): Problem[] {
   const rules = annotationOf<readonly InsideRule[]>(middleware, "inside") ?? [];
-  return rules.flatMap(({ others, unless = {}, otherwise }) => {
+  return rules.flatMap(({ others, unless = {}, consequence }) => {
     if (
       !others.includes(name) ||
       Object.entries(unless).some(([field, value]) => settingOf(middleware, field) === value)
     )
       return [];
-    const message = `"${middleware.name}" wraps "${name}": ${otherwise}`;
+    const message = `"${middleware.name}" wraps "${name}": ${consequence}`;
     return [
       problem("warning", "MQB_LINT_ORDER", middleware.path, message, "move it to the middlewares of each nested input"),
     ];
@@ -96,7 +96,7 @@ function readsKey(text: string, key: string): boolean {
   return text.includes(`\${metadata:${key}}`) || text.includes(`\${metadata:${key} `);
 }
 
-/** Warns if a timeout (`x-mqb-gives-up`) is shorter than the delays of an inner middleware (`x-mqb-waits`). */
+/** Warns if a timeout (`x-mqb-send-timeout`) is shorter than the delays of an inner middleware (`x-mqb-send-delay`). */
 export function shortTimeout({ endpoints }: LintContext): Problem[] {
   return endpoints.filter(({ side }) => side === "output").flatMap(shortTimeoutsOf);
 }

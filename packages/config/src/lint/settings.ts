@@ -18,7 +18,7 @@ export function otherSide({ components }: LintContext): Problem[] {
   });
 }
 
-/** Warns about endpoint settings that a middleware makes ineffective (`x-mqb-defeats`). */
+/** Warns about endpoint settings that a middleware makes ineffective (`x-mqb-disables`). */
 export function ineffectiveSetting({ endpoints }: LintContext): Problem[] {
   return endpoints.flatMap((endpoint) =>
     endpoint.middlewares.flatMap((middleware) => {

@@ -31,7 +31,7 @@ export function sharedSource(routes: readonly LintContext[]): RouteProblem[] {
 }
 
 function incompatibleModes({ route, component, source }: Reader, other: Reader): RouteProblem[] {
-  return (source.alike ?? [])
+  return (source.mustMatch ?? [])
     .filter((field) => settingOf(component, field) !== settingOf(other.component, field))
     .map((field) => {
       const [on, off] = settingOf(component, field) === true ? [route, other.route] : [other.route, route];
@@ -42,7 +42,7 @@ function incompatibleModes({ route, component, source }: Reader, other: Reader):
 }
 
 function destructiveReads(reader: Reader, other: Reader): RouteProblem[] {
-  return (reader.source.alone ?? []).flatMap((field) => {
+  return (reader.source.exclusive ?? []).flatMap((field) => {
     const remover = [reader, other].find((item) => settingOf(item.component, field) === true);
     if (!remover) return [];
     const { route, component, source } = reader;
@@ -53,9 +53,9 @@ function destructiveReads(reader: Reader, other: Reader): RouteProblem[] {
 }
 
 function sharedPositions({ route, component, source }: Reader, other: Reader): RouteProblem[] {
-  return (source.apart ?? []).flatMap((field) => {
+  return (source.mustDiffer ?? []).flatMap((field) => {
     const [value, others] = [component, other.component].map(
-      (item) => settingOf(item, field) ?? source.otherwise?.[field],
+      (item) => settingOf(item, field) ?? source.defaults?.[field],
     );
     if (typeof value !== "string" || value !== others) return [];
     const message = `routes "${other.route}" and "${route}" read ${source.label} of "${component.name}" with one ${field}: they share one position, so each misses the messages that the other reads`;

@@ -41,7 +41,7 @@ function isSame(a: EndpointComponent, b: EndpointComponent): boolean {
   return source ? source.key === sourceOf(b)?.key : isDeepStrictEqual(a.config, b.config);
 }
 
-/** Warns if an output sends replies (`x-mqb-answers`) but the input does not support them. */
+/** Warns if an output sends replies (`x-mqb-replies`) but the input does not support them. */
 export function unsupportedReply({ endpoints, plan }: LintContext): Problem[] {
   if (plan.input.input!.replies) return [];
   return endpoints

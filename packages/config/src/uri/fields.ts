@@ -11,7 +11,7 @@ export interface UriField {
   readonly members: ReadonlyMap<string, UriField>;
   /** The field for additional properties. */
   readonly anyMember?: UriField;
-  /** Hints for invalid values that users commonly write, from `x-mqb-elsewhere`. */
+  /** Hints for invalid values that users commonly write, from `x-mqb-value-hints`. */
   readonly valueHints?: Readonly<Record<string, unknown>>;
   /** A valid value, for hints. */
   readonly example?: unknown;
@@ -67,7 +67,7 @@ function fieldOf(schema: JsonSchema, root: JsonSchema, depth: number): UriField 
     if (typeof others === "object" && others !== null) anyMember ??= fieldOf(others as JsonSchema, root, depth + 1);
   }
   const example = exampleOf(schema);
-  const valueHints = schema["x-mqb-elsewhere"];
+  const valueHints = schema["x-mqb-value-hints"];
   return {
     types: isAnything ? new Set() : types,
     choices: acceptsAnyString || isAnything ? [] : choices,

@@ -59,7 +59,7 @@ function parseTransport(
   const keys = Object.keys(raw).filter((key) => key !== "middlewares");
   const [name] = keys;
   if (keys.length > 1) {
-    const message = `an endpoint has one type; here are ${quoted(keys)}`;
+    const message = `an endpoint has one type, but found ${quoted(keys)}`;
     return report.error("MQB_CONFIG_TWO_ENDPOINTS", message, misplaced(keys, registry));
   }
   if (name !== undefined) return parseEntry(name, raw[name], [], report);
@@ -79,7 +79,7 @@ function parseMiddlewares(raw: unknown, problems: Problems): Parsed[] {
       if (one) parsed.push(one);
     } else {
       const none = `a middleware is a map with its name as the one key, not ${typeName(entry)}`;
-      const multipleKeys = `an entry of "middlewares" has one key; here are ${quoted(keys)}`;
+      const multipleKeys = `an entry of "middlewares" has one key, but found ${quoted(keys)}`;
       const [message, hint] =
         keys.length === 0 ? [none] : [multipleKeys, "start each middleware with a `-` of its own"];
       problems.at(position).error("MQB_CONFIG_TYPE", message, hint);

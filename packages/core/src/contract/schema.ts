@@ -39,27 +39,27 @@ export interface SchemaIssue {
  * - `x-mqb-endpoint`: a nested endpoint; `"input"`, `"output"` or `"same"` (the parent's side).
  * - `x-mqb-side`: the only side on which the field applies.
  * - `x-mqb-template`, `x-mqb-file`, `x-mqb-store`: a message template, file path or state store URL.
- * - `x-mqb-listens: { side?, when?, unless?, except?, server?, apart? }`: a listen address (on `side`, if flag `when` is
+ * - `x-mqb-listens: { side?, when?, unless?, except?, server?, mustDiffer? }`: a listen address (on `side`, if flag `when` is
  *   set and flag `unless` is not, and the value does not match the pattern `except`). Endpoints of one type or `server`
- *   can share it if they differ in an `apart` field.
- * - `x-mqb-elsewhere: { value: hint }`: hints for values that belong to another endpoint type.
- * - `x-mqb-text-hint`: the hint shown if a string is given.
- * - `x-mqb-waits`, `x-mqb-gives-up`: a send delay or send timeout in milliseconds.
+ *   can share it if they differ in an `mustDiffer` field.
+ * - `x-mqb-value-hints: { value: hint }`: hints for values that belong to another endpoint type.
+ * - `x-mqb-string-hint`: the hint shown if a string is given.
+ * - `x-mqb-send-delay`, `x-mqb-send-timeout`: a send delay or send timeout in milliseconds.
  *
  * On a configuration:
  * - `x-mqb-default-batch-size`: the sink's preferred batch size.
- * - `x-mqb-source`: detects conflicting readers. `named` fields identify the source, `alike` fields must match, `alone`
- *   flags need exclusive access, `apart` fields must differ, `otherwise` gives their defaults, and `instead` replaces
+ * - `x-mqb-source`: detects conflicting readers. `identifiedBy` fields identify the source, `mustMatch` fields must match, `exclusive`
+ *   flags need exclusive access, `mustDiffer` fields must differ, `defaults` gives their defaults, and `variant` replaces
  *   these rules if its field `when` is set.
- * - `x-mqb-order: [{ side, others, handles, otherwise, level? }]`: required order relative to other middlewares.
- * - `x-mqb-inside: [{ others, unless?, otherwise }]`: belongs inside these endpoints rather than around them.
+ * - `x-mqb-order: [{ side, others, handles, consequence, level? }]`: required order relative to other middlewares.
+ * - `x-mqb-inside: [{ others, unless?, consequence }]`: belongs inside these endpoints rather than around them.
  * - `x-mqb-sets`: the metadata keys that it sets.
  * - `x-mqb-identity`: the field that defines message identity (default: the message id).
- * - `x-mqb-defeats: { field: reason }`: endpoint fields that it makes ineffective.
- * - `x-mqb-one-worker`: the reason why it needs `concurrency: 1`.
+ * - `x-mqb-disables: { field: reason }`: endpoint fields that it makes ineffective.
+ * - `x-mqb-sequential`: the reason why it needs `concurrency: 1`.
  * - `x-mqb-splits: true`: it divides each batch among nested outputs.
  * - `x-mqb-target`: the fields that identify the table that an output writes to.
- * - `x-mqb-answers: true`: it replies to the sender.
+ * - `x-mqb-replies: true`: it replies to the sender.
  */
 export interface JsonSchema {
   readonly type?: string | readonly string[];

@@ -52,7 +52,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     "stop it first, or choose another name",
   ),
   NO_ROUTE: config<{ route: string; known: readonly string[] }>(
-    (p) => `no route named "${p.route}"; there are: ${p.known.join(", ") || "none"}`,
+    (p) => `no route named "${p.route}"; available: ${p.known.join(", ") || "none"}`,
   ),
   CANNOT_INJECT: config<{ route: string; reason: string }>(
     (p) => `cannot send a message into route "${p.route}": ${p.reason}`,
@@ -100,7 +100,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `${p.setting ? `set ${p.setting} on the input` : `ask for ${p.level}`}, or remove required_delivery`,
   ),
   NO_STORE: config<{ scheme: string; known: readonly string[]; install?: string }>(
-    (p) => `no state store for "${p.scheme}:" URLs; there are: ${p.known.join(", ") || "none"}`,
+    (p) => `no state store for "${p.scheme}:" URLs; available: ${p.known.join(", ") || "none"}`,
     (p) => (p.install ? `install ${p.install}` : "check the URL's scheme"),
   ),
   NO_EXPRESSIONS: config<{ path: string }>(

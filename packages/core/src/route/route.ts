@@ -262,7 +262,7 @@ export class Route {
       if (this.wasConnected) this.reconnects += 1;
       const pause = starting ? Math.max(0, Math.min(startPause, deadline - clock.monotonic())) : this.backoff.next();
       this.current = this.wasConnected ? "reconnecting" : "connecting";
-      log.warn(`route ${this.name}: ${describeError(error)}; next try in ${Math.round(pause)} ms`);
+      log.warn(`route ${this.name}: ${describeError(error)}; retrying in ${Math.round(pause)} ms`);
       await sleep(clock, pause, this.stopping.signal);
     }
     await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });

@@ -165,7 +165,7 @@ describe("a state store", () => {
     const { bridge } = await contexts({ sink: {} }, { stores });
     await expect(bridge.openStore("redis://user:pw@h")).rejects.toMatchObject({
       code: "MQB_CORE_NO_STORE",
-      message: 'no state store for "redis:" URLs; there are: memory',
+      message: 'no state store for "redis:" URLs; available: memory',
       hint: "check the URL's scheme",
     });
     const known = await contexts({ sink: {} }, {}, () => "@mqb/redis");

@@ -72,9 +72,9 @@ describe("creating a route", () => {
   it("is the only way to get one by name, and the error lists the names", () => {
     const { bridge, route } = harness();
     expect(bridge.get("r")).toBe(route);
-    expect(thrown(() => bridge.get("x"))).toMatchObject({ message: 'no route named "x"; there are: r' });
+    expect(thrown(() => bridge.get("x"))).toMatchObject({ message: 'no route named "x"; available: r' });
     const empty = createBridge({ registry: createRegistry([]) });
-    expect(thrown(() => empty.get("x"))).toMatchObject({ message: 'no route named "x"; there are: none' });
+    expect(thrown(() => empty.get("x"))).toMatchObject({ message: 'no route named "x"; available: none' });
   });
 });
 

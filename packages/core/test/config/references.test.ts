@@ -17,7 +17,7 @@ const ref: EndpointDefinition = {
     const endpoint = references.get(String(name));
     if (endpoint === undefined)
       throw new MqbError("MQB_FAKE_NO_REF", "config", `no endpoint "${name}"`, {
-        hint: `there are: ${references.names().join(", ")}`,
+        hint: `available: ${references.names().join(", ")}`,
       });
     return [{ path: String(name), side, endpoint }];
   },
@@ -42,7 +42,7 @@ describe("a reference", () => {
 
   it("to an unknown name is reported at its path with the known names", () => {
     expect(errorsOf({ output: { ref: "b" } }, { endpoints, references: { a: {} } })).toEqual([
-      'MQB_FAKE_NO_REF output.ref: no endpoint "b" (there are: a)',
+      'MQB_FAKE_NO_REF output.ref: no endpoint "b" (available: a)',
     ]);
   });
 

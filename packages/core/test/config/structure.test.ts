@@ -18,10 +18,10 @@ describe("the structure of an endpoint", () => {
 
   it("has one type, and an extra key gets a hint", () => {
     expect(errorsOf({ output: { memory: { topic: "b" }, file: { path: "f" } } })).toEqual([
-      'TWO_ENDPOINTS output: an endpoint has one type; here are "memory" and "file"',
+      'TWO_ENDPOINTS output: an endpoint has one type, but found "memory" and "file"',
     ]);
     expect(errorsOf({ output: { memory: { topic: "b" }, capacity: 5 } })).toEqual([
-      'TWO_ENDPOINTS output: an endpoint has one type; here are "memory" and "capacity" ("capacity" is not an endpoint; does it belong inside "memory"?)',
+      'TWO_ENDPOINTS output: an endpoint has one type, but found "memory" and "capacity" ("capacity" is not an endpoint; does it belong inside "memory"?)',
     ]);
   });
 
@@ -104,7 +104,7 @@ describe("a `middlewares` list", () => {
 
   it("has entries of one key", () => {
     expect(errorsOf(output([{ retry: {}, delay: { delay_ms: 1 } }]))).toEqual([
-      'TYPE output.middlewares[0]: an entry of "middlewares" has one key; here are "retry" and "delay" (start each middleware with a `-` of its own)',
+      'TYPE output.middlewares[0]: an entry of "middlewares" has one key, but found "retry" and "delay" (start each middleware with a `-` of its own)',
     ]);
     expect(errorsOf(output([{ retry: {} }, {}, 5, null])).map((text) => text.split(" (")[0])).toEqual([
       "TYPE output.middlewares[1]: a middleware is a map with its name as the one key, not a map",

@@ -52,7 +52,7 @@ describe("a route that lost its connection", () => {
     const { route, clock, log } = harness({ consumer, route: { reconnect_interval_ms: 1000 } });
     await route.start();
     await clock.advance(60_000);
-    const pauses = log.at("warn").map((line) => /next try in (\d+) ms/.exec(line)?.[1]);
+    const pauses = log.at("warn").map((line) => /retrying in (\d+) ms/.exec(line)?.[1]);
     expect(pauses).toEqual(["1000", "2000", "4000", "1000", "2000"]);
     await clock.run(route.stop());
   });
@@ -70,7 +70,7 @@ describe("a route that lost its connection", () => {
     });
     await route.start();
     await clock.advance(18_000);
-    const pauses = log.at("warn").map((line) => /next try in (\d+) ms/.exec(line)?.[1]);
+    const pauses = log.at("warn").map((line) => /retrying in (\d+) ms/.exec(line)?.[1]);
     expect(pauses).toEqual(["1000", "2000", "4000", "8000", "10000"]);
     expect(opened).toHaveLength(5);
     await clock.run(route.stop());

@@ -15,7 +15,7 @@ export interface Measurements {
 
 const QUANTILES = [0.5, 0.9, 0.95, 0.99, 0.999];
 
-/** Values of the `fate` label, with their keys in the accounting. */
+/** Values of the `outcome` label, with their keys in the accounting. */
 const OUTCOMES = [
   ["delivered", "delivered"],
   ["replied", "replied"],
@@ -97,7 +97,7 @@ export function exposition({ version, routes, sides, retries, now }: Measurement
     "counter",
     "Received messages by outcome",
     routes.flatMap((one) =>
-      OUTCOMES.map(([fate, key]) => ({ labels: { route: one.name, fate }, value: one.accounting[key] })),
+      OUTCOMES.map(([outcome, key]) => ({ labels: { route: one.name, outcome }, value: one.accounting[key] })),
     ),
   );
   family(

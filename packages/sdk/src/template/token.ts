@@ -71,7 +71,7 @@ function parseToken(written: string, env: Env): Token | string {
   const selector = spec.slice(spec.indexOf(":") + 1).trim();
   const invalid = (reason: string) => templateErrors.INVALID_TOKEN({ token: written, reason });
   if (filter !== undefined && filter !== "raw" && filter !== "base64") {
-    throw invalid(`unknown filter "${filter}"; there are: raw, base64`);
+    throw invalid(`unknown filter "${filter}"; available: raw, base64`);
   }
   switch (namespace) {
     case "payload":

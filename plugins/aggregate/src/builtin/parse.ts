@@ -54,7 +54,7 @@ export function parseBuiltin(field: string, source: string): Builtin {
   const [, name, argumentList] = /^\s*([A-Za-z_]\w*)\s*(?:\(([^()]*)\)\s*)?$/.exec(source) ?? [];
   if (name === undefined) throw invalid("it must be a name, or name(input, …)");
   const signature = BUILTINS.get(name);
-  if (!signature) throw invalid(`${name} is unknown; there are: ${[...BUILTINS.keys()].join(", ")}`);
+  if (!signature) throw invalid(`${name} is unknown; available: ${[...BUILTINS.keys()].join(", ")}`);
   const args =
     argumentList === undefined || argumentList.trim() === "" ? [] : argumentList.split(",").map((arg) => arg.trim());
   if (args.length !== signature.arity || args.includes("")) throw invalid(`${name} is written ${signature.usage}`);

@@ -116,7 +116,7 @@ class PartPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    const details = { recognised: this.duplicates, ...new Losses(this.target, this.context).counts };
+    const details = { duplicates: this.duplicates, ...new Losses(this.target, this.context).counts };
     return { healthy: !this.closed, target: this.target, details };
   }
 

@@ -59,7 +59,7 @@ export const cdcSchema = z
       description: "Deliver an update that changes the primary key as a delete and an insert.",
     }),
   })
-  .meta({ "x-mqb-source": { named: ["url"], apart: ["cursor_id"] } });
+  .meta({ "x-mqb-source": { identifiedBy: ["url"], mustDiffer: ["cursor_id"] } });
 
 export type CdcConfig = z.output<typeof cdcSchema>;
 /** The options of a `mysql_cdc` endpoint. */

@@ -94,7 +94,7 @@ export const cdcSchema = z
       description: "Deliver an update that changes the key as a delete and an insert.",
     }),
   })
-  .meta({ "x-mqb-source": { named: ["url", "publication"], apart: ["slot_name"] } });
+  .meta({ "x-mqb-source": { identifiedBy: ["url", "publication"], mustDiffer: ["slot_name"] } });
 
 export type CdcConfig = z.output<typeof cdcSchema>;
 /** The options of a `postgres_cdc` endpoint. */

@@ -11,17 +11,17 @@ export const bufferSchema = z
       description:
         "Maximum wait before a flush. With 0, an output only collects messages while the previous batch is in flight.",
       examples: [20],
-      "x-mqb-waits": true,
+      "x-mqb-send-delay": true,
     }),
   })
   .meta({
-    "x-mqb-one-worker": "batches may reach the destination in another order than they were read in",
+    "x-mqb-sequential": "batches may reach the destination in another order than they were read in",
     "x-mqb-order": [
       {
         side: "output",
         others: ["pack"],
         handles: "before",
-        otherwise: "each packed message contains only the messages of one send",
+        consequence: "each packed message contains only the messages of one send",
       },
     ],
   });

@@ -7,7 +7,7 @@ export const delaySchema = z.strictObject({
   delay_ms: milliseconds().meta({
     description: "Pause before each receive or send; 0 = none.",
     examples: [100],
-    "x-mqb-waits": true,
+    "x-mqb-send-delay": true,
   }),
 });
 

@@ -55,7 +55,7 @@ export const dlqSchema = fields
         side: "output",
         others: ["transform", "lookup", "aggregate", "timeout", "encryption", "compression", "pack"],
         handles: "before",
-        otherwise: "the messages that it rejects are not dead-lettered",
+        consequence: "the messages that it rejects are not dead-lettered",
       },
     ],
   });

@@ -33,7 +33,7 @@ export const memorySchema = z
         "Input: requeue messages that fail or are unsettled when the input closes; otherwise they are lost. Default: `true` for IPC, otherwise `false`.",
     }),
   })
-  .meta({ "x-mqb-source": { named: ["topic"], alike: ["subscribe_mode"] } })
+  .meta({ "x-mqb-source": { identifiedBy: ["topic"], mustMatch: ["subscribe_mode"] } })
   .transform(({ topic, url, capacity, enable_nack: nack, ...rest }, context) => {
     const reportIssue = (at: string, message: string): never => {
       context.addIssue({ code: "custom", path: [at], message });

@@ -9,7 +9,7 @@ const publisher: Publisher = {
 
 export const response = defineEndpoint({
   description: "Returns each message to its sender as the reply",
-  schema: z.strictObject({}).meta({ "x-mqb-answers": true }),
+  schema: z.strictObject({}).meta({ "x-mqb-replies": true }),
   structural: true,
   output: {
     capabilities: (): OutputCapabilities => ({

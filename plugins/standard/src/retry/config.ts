@@ -11,7 +11,7 @@ export const retrySchema = z.strictObject({
   jitter: field(decimal(0, 1), 0, {
     description: "Shortens each delay by a random fraction of up to this value, so that senders do not retry in step.",
   }),
-  max_asked_wait_ms: field(milliseconds(), 86_400_000, {
+  max_retry_after_ms: field(milliseconds(), 86_400_000, {
     description:
       "The longest delay that a server may request, for example with `Retry-After`. A longer request exhausts the retries immediately.",
   }),

@@ -97,7 +97,7 @@ class Attempts {
 
   /** Exhausts the messages whose requested delay exceeds the limit. Returns the longest delay of the others. */
   private exhaustLongDelays(): number {
-    const maxMs = this.settings.max_asked_wait_ms;
+    const maxMs = this.settings.max_retry_after_ms;
     let longest = 0;
     this.pending = this.pending.filter((index) => {
       const cause = this.errorAt(index);

@@ -9,12 +9,12 @@ export const timeoutSchema = z
     timeout_ms: milliseconds(1).meta({
       description: "Timeout for one send. Messages that are unconfirmed by then fail with a retryable error.",
       examples: [30_000],
-      "x-mqb-gives-up": true,
+      "x-mqb-send-timeout": true,
     }),
   })
   .meta({
     "x-mqb-order": [
-      { side: "output", others: ["retry"], handles: "after", otherwise: "all attempts share one timeout" },
+      { side: "output", others: ["retry"], handles: "after", consequence: "all attempts share one timeout" },
     ],
   });
 

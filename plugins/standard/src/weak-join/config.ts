@@ -40,7 +40,7 @@ export const weakJoinSchema = fields.meta({
     {
       others: ["sequence"],
       unless: { ack: "on_receive" },
-      otherwise: "a phase ends when it is fully acknowledged, which takes `timeout_ms` for incomplete groups",
+      consequence: "a phase ends when it is fully acknowledged, which takes `timeout_ms` for incomplete groups",
     },
   ],
 });

@@ -39,7 +39,7 @@ it("honors a requested retry delay, including one in the cause chain", async () 
 });
 
 it("is skipped if the requested delay exceeds the maximum: retryable messages fail at once", async () => {
-  const { sink, clock, publisher } = setUp({ max_asked_wait_ms: 10_000 });
+  const { sink, clock, publisher } = setUp({ max_retry_after_ms: 10_000 });
   const delayError = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_001 });
   sink.failAt([1], delayError);
   const outcomes = await within(publisher.send(messageBatch(3), NEVER), "the send ends");
@@ -54,7 +54,7 @@ it("is skipped if the requested delay exceeds the maximum: retryable messages fa
   expect(error.message).toBe("the server requested a retry delay of 10001 ms, which exceeds the limit of 10000 ms");
   expect([sink.sends.length, clock.pending]).toEqual([1, 0]);
   const atLimit = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_000 });
-  expect(await delays({ max_asked_wait_ms: 10_000 }, atLimit)).toEqual([10_000, 10_000]);
+  expect(await delays({ max_retry_after_ms: 10_000 }, atLimit)).toEqual([10_000, 10_000]);
 });
 
 it("still applies to the rest of a batch when one requested delay is too long", async () => {
@@ -63,7 +63,7 @@ it("still applies to the rest of a batch when one requested delay is too long", 
   const replies = [[retryAfter(3_600_000), retryAfter(500)]];
   const inner = { send: async () => replies.shift(), close: async () => {} };
   const clock = new FakeClock();
-  const publisher = retryPublisher(inner, retrySchema.parse({ max_asked_wait_ms: 10_000 }), clock);
+  const publisher = retryPublisher(inner, retrySchema.parse({ max_retry_after_ms: 10_000 }), clock);
   const sent = publisher.send(messageBatch(2), NEVER);
   await turns();
   await clock.advance(500);

@@ -15,7 +15,7 @@ it("has the defaults of mq-bridge, also for null", () => {
     max_interval_ms: 5000,
     multiplier: 2,
     jitter: 0,
-    max_asked_wait_ms: 86_400_000,
+    max_retry_after_ms: 86_400_000,
   };
   expect(retrySchema.parse({})).toEqual(defaults);
   expect(retrySchema.parse({ max_attempts: null, multiplier: null })).toEqual(defaults);
@@ -27,7 +27,7 @@ it.each([
   ["max_interval_ms", [-1, "5s"], /integer from 0 to 2147483647/],
   ["multiplier", [0.5, 0, -1, "2"], /number of at least 1/],
   ["jitter", [-0.1, 1.1, true], /number from 0 to 1/],
-  ["max_asked_wait_ms", [-1, "1d"], /integer from 0 to 2147483647/],
+  ["max_retry_after_ms", [-1, "1d"], /integer from 0 to 2147483647/],
 ])("rejects a %s out of range and reports the valid range", (field, values, allowed) => {
   for (const value of values) {
     const [problem, ...others] = check({ [field]: value });

@@ -70,7 +70,7 @@ class SchemaCompiler {
     const names = written === undefined ? [] : isJsonArray(written) ? written : [written];
     for (const name of names) {
       if (typeof name !== "string") throw this.invalid(path, "its type must be a string or a list of strings");
-      if (!TYPES.includes(name)) throw this.invalid(path, `its type is "${name}"; there are: ${TYPES.join(", ")}`);
+      if (!TYPES.includes(name)) throw this.invalid(path, `its type is "${name}"; available: ${TYPES.join(", ")}`);
     }
     const types = (names as TypeName[]).filter((name) => name !== "null");
     if (types.length > 1) throw this.invalid(path, `its type lists more than one non-null type: ${types.join(", ")}`);

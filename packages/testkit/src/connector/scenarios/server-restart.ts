@@ -56,8 +56,10 @@ async function intoServer(lab: ConnectorLab, restartServer: () => Promise<void>)
   await lab.withTimeout(route.start(), "the start of the route");
   await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.waitTimeoutMs);
   const restarted = restartServer();
-  source.allow(COUNT);
+  // The last message is held back, because the others may all be sent before the server goes down.
+  source.allow(COUNT - 1);
   await lab.withTimeout(restarted, "the restart of the server");
+  source.allow(COUNT);
   await eventually(() => source.acked >= COUNT, "every message to be acked", lab.waitTimeoutMs);
   await lab.withTimeout(route.stop(), "the stop of the route");
   deepEqual(

@@ -63,7 +63,7 @@ export class IpcConsumer implements Consumer {
     const { connected, invalidFrames } = this.server;
     return {
       ...status,
-      details: { ...details, connections: connected, ...(invalidFrames > 0 ? { refused: invalidFrames } : {}) },
+      details: { ...details, connections: connected, ...(invalidFrames > 0 ? { invalid_frames: invalidFrames } : {}) },
     };
   }
 

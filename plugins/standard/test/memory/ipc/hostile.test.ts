@@ -33,7 +33,7 @@ describe("a client that sends no frames", () => {
     ]);
     await publisher.send(text("still here"), NEVER);
     expect(await settle(consumer, 1)).toEqual(["still here"]);
-    expect(consumer.status?.()).toMatchObject({ healthy: true, details: { refused: 1 } });
+    expect(consumer.status?.()).toMatchObject({ healthy: true, details: { invalid_frames: 1 } });
   });
 
   it("and disconnects mid-frame delivers nothing", async () => {
