@@ -14,7 +14,13 @@ export const websocketSchema = z.strictObject({
       description:
         "The `host:port` to listen on (input), or the `ws://` or `wss://` URL of a server, optionally with credentials (input or output).",
       examples: ["0.0.0.0:9000", "wss://hub.example/feed"],
-      "x-mqb-listens": { side: "input", unless: "connect", except: REMOTE_URL.source, server: "http", mustDiffer: ["path"] },
+      "x-mqb-listens": {
+        side: "input",
+        unless: "connect",
+        except: REMOTE_URL.source,
+        server: "http",
+        mustDiffer: ["path"],
+      },
     }),
   connect: z
     .boolean()

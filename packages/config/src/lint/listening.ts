@@ -56,7 +56,9 @@ export function listening(routes: readonly LintContext[], services: Services): R
       [`${host}:${number}`, ...shared].join(" "),
     );
     const message = `${other.owner} already listens on ${otherAddress}${ownAddress === otherAddress ? "" : describeOverlap(other.host, ownAddress!)}`;
-    const hint = canShare ? `change one of: ${[field, ...(annotation.mustDiffer ?? [])].join(", ")}` : "use another port";
+    const hint = canShare
+      ? `change one of: ${[field, ...(annotation.mustDiffer ?? [])].join(", ")}`
+      : "use another port";
     return [{ route, problem: problem("error", "MQB_LINT_PORT", [...component.path, field], message, hint) }];
   });
 }
@@ -100,6 +102,8 @@ function serverOf({ annotation, component }: Listener): string {
 function collide(a: Listener, b: Listener): boolean {
   if (!overlap(a, b)) return false;
   const apart =
-    serverOf(a) === serverOf(b) && a.host === b.host ? [a, b].flatMap(({ annotation }) => annotation.mustDiffer ?? []) : [];
+    serverOf(a) === serverOf(b) && a.host === b.host
+      ? [a, b].flatMap(({ annotation }) => annotation.mustDiffer ?? [])
+      : [];
   return apart.every((field) => (settingOf(a.component, field) ?? null) === (settingOf(b.component, field) ?? null));
 }
