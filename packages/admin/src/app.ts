@@ -4,7 +4,6 @@ import { exactJson } from "@mqb/config";
 import { kindOf } from "@mqb/core/plugin";
 import type { Host, Operation, operations } from "@mqb/host";
 import { type Context, Hono } from "hono";
-import { bodyLimit } from "hono/body-limit";
 import { secureHeaders } from "hono/secure-headers";
 import { streamSSE } from "hono/streaming";
 import { type AccessPolicy, checkHost, checkOrigin, checkToken, reject } from "./access.ts";
@@ -70,17 +69,17 @@ export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed): H
 
   app.use(`${API}/*`, checkOrigin);
   app.use(checkToken(policy));
-  app.use(bodyLimit({ maxSize: MAX_BODY_BYTES, onError: (c) => invalid(c, 413, "the request body exceeds 2 MiB") }));
 
   for (const operation of exposed) {
     const path = `${API}/${operation.name}`;
     if (allowsGet(operation)) app.get(path, (c) => execute(c, operation, {}));
     app.post(path, async (c) => {
-      const body = await c.req.text();
+      const body = await readBody(c.req.raw);
+      if (body === undefined) return invalid(c, 413, "the request body exceeds 2 MiB");
       if (body === "") return await execute(c, operation, {});
       if (!/^application\/json\b/i.test(c.req.header("content-type") ?? ""))
         return invalid(c, 415, "the content type must be application/json");
-      const input = await c.req.json<Record<string, unknown>>().catch(() => undefined);
+      const input = parseInput(body);
       return input === undefined ? invalid(c, 400, "the body is not JSON") : await execute(c, operation, input);
     });
   }
@@ -104,4 +103,28 @@ export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed): H
     return reject(c, status, report);
   });
   return app;
+}
+
+/**
+ * Returns `undefined` if the body is too large. Hono's `bodyLimit` fails on a body without a length unless the adapter
+ * replaces the global `Request`.
+ */
+async function readBody({ headers, body }: Request): Promise<string | undefined> {
+  if (Number(headers.get("content-length")) > MAX_BODY_BYTES) return undefined;
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  // The excess is discarded, because canceling the stream would close the connection before the response is sent.
+  for await (const chunk of (body as ReadableStream<Uint8Array> | null) ?? []) {
+    size += chunk.length;
+    if (size <= MAX_BODY_BYTES) chunks.push(chunk);
+  }
+  return size > MAX_BODY_BYTES ? undefined : new TextDecoder().decode(Buffer.concat(chunks));
+}
+
+function parseInput(json: string): Record<string, unknown> | undefined {
+  try {
+    return JSON.parse(json) as Record<string, unknown>;
+  } catch {
+    return undefined;
+  }
 }

@@ -48,6 +48,14 @@ describe("the API", () => {
     expect((await send("/api/v1/config_reload")).status).toBe(404);
   });
 
+  it("accepts a body without a length, up to the limit", async () => {
+    const { call, send } = await start();
+    const chunked = { "transfer-encoding": "chunked" };
+    expect((await call("route_status", { name: "orders" }, chunked)).status).toBe(200);
+    expect((await send("/api/v1/config_reload", chunked, "")).status).toBe(200);
+    expect((await send("/api/v1/check", chunked, " ".repeat(2 * 1024 * 1024 + 1))).status).toBe(413);
+  });
+
   it("reports errors with a status, a code and a hint", async () => {
     const { send, call } = await start();
     const missing = await call("route_status", { name: "order" });
