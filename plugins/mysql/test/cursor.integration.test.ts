@@ -95,11 +95,11 @@ describe("rows in the order of a column", () => {
     expect(await read(input("seen", "id"))).toEqual(['{"id":1,"w":4}']);
   });
 
-  it("keep a position for each key, also for keys that differ only by case", async () => {
+  it("are not read with the position of a key that differs only by case", async () => {
     await rows("CREATE TABLE cased (id INT PRIMARY KEY); INSERT INTO cased VALUES (1), (2)");
     expect(await read(input("cased", "id", { cursor_id: "a" }))).toHaveLength(2);
     // mq-bridge's table layout ignores case in MySQL, which must not cause rows to be skipped.
-    expect(await read(input("cased", "id", { cursor_id: "A" }))).toHaveLength(2);
+    await expect(read(input("cased", "id", { cursor_id: "A" }))).rejects.toThrow("differs from it only by case");
     expect(await read(input("cased", "id", { cursor_id: "a" }))).toEqual([]);
   });
 });
