@@ -1,5 +1,4 @@
 import { cp, readdir, readFile } from "node:fs/promises";
-import { setTimeout as pause } from "node:timers/promises";
 import { type Bridge, createBridge, createRegistry, type Route } from "@mqb/core";
 import file from "@mqb/file";
 import standard from "@mqb/standard";
@@ -26,7 +25,6 @@ interface Operation {
   readonly topic: string;
   readonly group: string;
   readonly partitions: number;
-  readonly s_: number;
   readonly file: string;
   readonly n: number;
   readonly messages: readonly {
@@ -138,6 +136,7 @@ class Run {
   private readonly route: Route | undefined;
   private readonly dir: TempDir;
   private readonly unique: string;
+  private produced = 0;
   private failed = false;
   private stopped = false;
   private subscriberGroup: string | undefined;
@@ -168,30 +167,36 @@ class Run {
       case "kafka.create":
         return createTopic(topic, { numPartitions: operation.partitions });
       case "kafka.produce":
+        this.produced += operation.messages.length;
         return produceValues(operation);
       case "sleep":
-        return pause(1000 * operation.s_);
+        return this.caughtUp();
       case "stop":
         this.stopped = true;
         return void (await this.route!.stop());
       case "wait_offset":
-        return void (await eventually(
-          async () => {
-            const offsets = (await this.inspect({ ...operation, op: "kafka.offsets" })) as { offset: number }[];
-            return offsets.some(({ offset }) => offset >= operation.n);
-          },
-          "the commit",
-          20_000,
-        ));
+        return void (await eventually(async () => {
+          const offsets = (await this.inspect({ ...operation, op: "kafka.offsets" })) as { offset: number }[];
+          return offsets.some(({ offset }) => offset >= operation.n);
+        }, "the commit"));
       case "wait_lines":
         return void (await eventually(
           async () => (await this.dir.read(operation.file).catch(() => "")).split("\n").length > operation.n,
           "the lines",
-          20_000,
         ));
       default:
         this.observed[as!] = await this.inspect(operation);
     }
+  }
+
+  /** Replaces a recorded sleep: waits until the input has its partition and a group has handled every record. */
+  private async caughtUp(): Promise<void> {
+    await eventually(() => {
+      const { input, accounting } = this.route!.status();
+      const { assigned = [], mode } = (input?.details ?? {}) as { assigned?: string[]; mode?: string };
+      const hasReceivedAll = mode === "subscriber" || accounting.received >= this.produced;
+      return assigned.length > 0 && hasReceivedAll && accounting.inFlight === 0;
+    }, "the route to catch up");
   }
 
   private async inspect({ op, topic, group }: Operation): Promise<unknown> {

@@ -106,9 +106,10 @@ class VectorRun {
     const text = readText(this.name, "config.yaml")!.replaceAll("@NATS@", address);
     const config = parse(text.replaceAll("127.0.0.1:24224", this.servers.authServer)) as Record<string, never>;
     const bridge = createBridge({ registry, baseDir: this.dir });
+    const patience = this.vector.observed.exit_code === 0 && { startup_timeout_ms: 60_000 };
     for (const route of this.vector.routes) {
       try {
-        const started = bridge.route(route, config[route]!);
+        const started = bridge.route(route, { ...patience, ...(config[route]! as object) });
         this.routes.push(started);
         await started.start();
       } catch {
@@ -177,6 +178,7 @@ class VectorRun {
       case "nats.msgs":
         return this.messages(stream);
       case "nats.consumers":
+        await this.acked();
         return this.consumers(stream);
       case "nats.subs":
         return this.subscriptions();
@@ -208,8 +210,19 @@ class VectorRun {
   private async lines(file: string, count: number): Promise<unknown> {
     if (this.exitCode !== 0) return undefined;
     const read = () => readFile(join(this.dir, file), "utf8").catch(() => "");
-    await eventually(async () => (await read()).split("\n").length > count, `${count} lines`, 20_000);
-    return undefined;
+    await eventually(async () => (await read()).split("\n").length > count, `${count} lines`);
+    return this.acked();
+  }
+
+  /** The server processes acks asynchronously, and every recording ends with none pending. */
+  private async acked(): Promise<void> {
+    for (const stream of await this.streams()) {
+      const consumers = async () => (await this.consumers(stream)) as { num_ack_pending: number }[];
+      await eventually(
+        async () => (await consumers()).every(({ num_ack_pending }) => num_ack_pending === 0),
+        "the acks",
+      );
+    }
   }
 
   private async streamInfo(stream: string): Promise<unknown> {

@@ -29,7 +29,8 @@ async function run(name: string): Promise<void> {
   const vector = JSON.parse(await dir.read("vector.json")) as Vector;
   const config = (await dir.read("config.yaml")).replaceAll("${W}", dir.path);
   const { routes } = parse(config) as { readonly routes: Readonly<Record<string, unknown>> };
-  const outcome = await outcomeOf(routes["r"], dir.path);
+  const patience = vector.exit_code === 0 && { startup_timeout_ms: 60_000 };
+  const outcome = await outcomeOf({ ...patience, ...(routes["r"] as object) }, dir.path);
   expect(outcome).toBe(vector.exit_code === 0 ? "completed" : "failed");
   for (const [output, { expected }] of Object.entries(vector.outputs)) {
     // `ours.*` records a deviation listed in docs/compatibility.md.

@@ -34,6 +34,12 @@ function streamingConfig(): Options {
 const ids = (messages: readonly Message[]): number[] =>
   messages.map((message) => (message.json() as { id: number }).id);
 
+/** The server's process releases the slot after the client has seen the connection end. */
+async function slotReleased(): Promise<void> {
+  const active = "SELECT 1 FROM pg_replication_slots WHERE database = current_database() AND active";
+  await eventually(async () => (await db.sql(active)).length === 0, "the end of the server's process");
+}
+
 async function confirmed(): Promise<bigint> {
   const [row] = await db.sql(
     "SELECT (confirmed_flush_lsn - '0/0')::text FROM pg_replication_slots WHERE database = current_database()",
@@ -86,6 +92,7 @@ describe("streamed transactions", () => {
       kind: "connection",
     });
     await first.close();
+    await slotReleased();
     const second = await openCapture(streamingConfig(), { session: first.session });
     const rest = await second.take(4000 - taken.length);
     expect(ids([...taken, ...rest])).toEqual(Array.from({ length: 4000 }, (_, n) => n + 1));
@@ -185,10 +192,12 @@ describe("the slot", () => {
     const before = await confirmed();
     await db.sql("INSERT INTO t VALUES (1, 'a')");
     const held = await capture.receive();
+    // Other tests write to the same log, so the distance from `before` is unknown.
+    const [afterHeld] = await db.sql("SELECT (pg_current_wal_insert_lsn() - '0/0')::text");
     await db.sql("CREATE TABLE other AS SELECT repeat('x', 1000) FROM generate_series(1, 3000)");
     await db.sql("INSERT INTO t VALUES (2, 'b')");
     const second = await capture.receive();
-    expect(await confirmed()).toBeLessThan(before + 10_000n);
+    expect(await confirmed()).toBeLessThan(BigInt(afterHeld![0]!));
     expect(capture.details()["lag_bytes"]).toBeGreaterThan(1_000_000);
     await held.commit();
     await second.commit();
@@ -231,12 +240,12 @@ describe("the slot", () => {
     );
     await expect(first.receive()).rejects.toMatchObject({ kind: "connection" });
     await first.close();
-    const active = "SELECT 1 FROM pg_replication_slots WHERE database = current_database() AND active";
-    await eventually(async () => (await db.sql(active)).length === 0, "the end of the server's process");
+    await slotReleased();
     const again = await openCapture(config());
     expect(ids(await again.take(4))).toEqual([1, 2, 3, 4]);
     await again.close();
     for (let n = 0; n < 3; n++) {
+      await slotReleased();
       const capture = await openCapture(config(), { draining: true });
       expect(await capture.drain()).toEqual([]);
       await capture.close();
