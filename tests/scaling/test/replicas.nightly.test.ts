@@ -228,3 +228,31 @@ it.each(["postgres", "mariadb"] as const)(
     await leader.kill("SIGTERM");
   },
 );
+
+it("fences a suspended leader of mysql_cdc", { timeout: TEST_TIMEOUT_MS }, async () => {
+  const { url, append } = await createTable("mariadb");
+  await using store = await TempDir.create();
+  const input = { mysql_cdc: { url, cursor_id: "c", checkpoint_store: store.file("positions.json") } };
+  let capture = (): void => {};
+  const capturing = new Promise<void>((resolve) => void (capture = resolve));
+  const cluster = await createCluster(input, (ids) => capturing.then(() => append(ids)));
+  const leader = cluster.start();
+  await leader.line(/Started 1 of 1/).finally(capture);
+  const successor = cluster.start();
+  await successor.line(/is on standby/);
+  const resume = await cluster.suspend(leader);
+  await cluster.delivers(successor);
+  await cluster.stopWriting();
+  await cluster.caughtUp();
+  // The successor releases the lease, so that only the former leader could change the record.
+  await successor.kill("SIGTERM");
+  const offset = async () => Number(/\.\d+:(\d+)/.exec(await store.read("positions.json"))![1]);
+  const stored = await offset();
+  const logged = leader.stderr.length;
+
+  resume();
+  await eventually(() => leader.stderr.includes("has taken over", logged), "the loss of the lease", DEADLINE_MS);
+  expect(await offset()).toBeGreaterThanOrEqual(stored);
+  await leader.kill("SIGTERM");
+  expect(await offset()).toBeGreaterThanOrEqual(stored);
+});
