@@ -3,7 +3,7 @@
 export const columns = ["id", "amount", "created_at", "customer", "note", "status", "email"];
 
 /**
- * Endless rows of seven strings: integer, decimal amount, ISO time, name (now and then beyond ASCII), free text with
+ * Endless rows of seven strings: integer, decimal amount, ISO time, name (occasionally non-ASCII), free text with
  * commas and quotes (one in eight is empty, one in sixty has a line break), a status word, an address. About 112 bytes
  * a row as CSV.
  * @param {number} seed

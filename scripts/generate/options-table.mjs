@@ -120,7 +120,7 @@ function range(schema) {
 function describeWithoutOptions(schema) {
   const type = typeOf(schema, schema);
   if (type === "object" || type === "any") return "It takes no options.\n";
-  return `Type: ${type}${schema["description"] ? ` (${schema["description"]})` : ""}.\n`;
+  return `Type: ${type}.${schema["description"] ? ` ${sentence(schema["description"])}` : ""}\n`;
 }
 
 /**

@@ -10,7 +10,7 @@ const LOGIN = "mqb:test-password";
 /** @type {import("../services-lib/server.mjs").Server} */
 const main = {
   name: "clickhouse",
-  description: "The embedded ClickHouse engine (chdb) behind a test HTTP front, with a password and TLS",
+  description: "The embedded ClickHouse engine (chdb) behind a test HTTP server, with a password and TLS",
   ports: { main: 28123, tls: 28443 },
   conda: ["python=3.12", "pip"],
   isInstalled: (runtime) => existsSync(engine(runtime)),

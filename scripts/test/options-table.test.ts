@@ -76,9 +76,9 @@ describe("an options table", () => {
 
   it("states that there are no options", () => {
     expect(optionsTable(object({}))).toBe("It takes no options.\n");
-    expect(optionsTable({ "x-mqb-endpoint": "input", description: "the source" })).toBe(
-      "Type: endpoint (the source).\n",
+    expect(optionsTable({ "x-mqb-endpoint": "input", description: "The source" })).toBe(
+      "Type: endpoint. The source.\n",
     );
-    expect(optionsTable({ type: "string", description: "the name" })).toBe("Type: string (the name).\n");
+    expect(optionsTable({ type: "string", description: "The name." })).toBe("Type: string. The name.\n");
   });
 });

@@ -56,7 +56,7 @@ describe("mqb checkpoint", () => {
   });
 
   it.each(["x", "int:x", "int:-1", "text:4", "int:999"])(
-    "refuses the position %s and leaves the old one",
+    "rejects the position %s and keeps the previous one",
     async (value) => {
       folder.write("in.txt", "one\ntwo\n");
       await copied();

@@ -14,7 +14,7 @@ const rows = Array.from({ length: COUNT }, (_, i) => `row ${i}`);
 
 describe("a signal during a copy", () => {
   it.each(["SIGTERM", "SIGINT"] as const)(
-    "%s: what was written is whole, without a gap or a repeat, and counted",
+    "%s: the output has complete records, no gaps and no duplicates, and matches the summary",
     async (signal) => {
       writeFileSync(join(scratch.path, "in.txt"), `${rows.join("\n")}\n`);
       const target = "file:out.txt?format=raw|delay?delay_ms=50";

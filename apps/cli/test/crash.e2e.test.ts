@@ -5,17 +5,17 @@ import { folderPerTest } from "./support/folder.ts";
 const folder = folderPerTest();
 const CRASHING = fileURLToPath(new URL("fixtures/crashing.mjs", import.meta.url));
 
-const run = (say: string, env: Readonly<Record<string, string>> = {}) => {
+const run = (how: string, env: Readonly<Record<string, string>> = {}) => {
   folder.write(
     "config.yml",
-    `routes:\n  r: { startup_timeout_ms: 50, input: { crashing: { password: geheim-4711, how: ${say} } } }\n`,
+    `routes:\n  r: { startup_timeout_ms: 50, input: { crashing: { password: geheim-4711, how: ${how} } } }\n`,
   );
   return folder.mqb(["run", "--plugin", CRASHING, "--no-metrics"], env);
 };
 
 describe("an uncaught error", () => {
   it.each(["throws", "rejects"])(
-    "ends the process with 1 and tells no secret of the configuration: %s",
+    "exits with 1 without revealing a configured secret: %s",
     async (how) => {
       const { code, stdout, stderr } = await run(how);
       expect(code).toBe(1);

@@ -7,7 +7,7 @@ import { inProcessFolder } from "./support/in-process.ts";
 const folder = inProcessFolder();
 
 const PROBED_PLUGIN = fileURLToPath(new URL("fixtures/probed.mjs", import.meta.url));
-const route = (input: string): string => `routes:\n  r: { input: { patient: ${input} } }\n`;
+const route = (input: string): string => `routes:\n  r: { input: { probed: ${input} } }\n`;
 const runDoctor = async (input: string, ...args: string[]) => {
   folder.write("config.yml", route(input));
   return await folder.mqb(["doctor", "--plugin", PROBED_PLUGIN, ...args]);
@@ -36,14 +36,14 @@ describe("mqb doctor", () => {
 
   it("detects a route that reads its own output", async () => {
     const to = async (topic: string) => {
-      const end = (name: string): string => `{ patient: { say: topic, topic: ${name} } }`;
+      const end = (name: string): string => `{ probed: { result: topic, topic: ${name} } }`;
       folder.write("config.yml", `routes:\n  r:\n    input: ${end("a")}\n    output: ${end(topic)}\n`);
       return await folder.mqb(["doctor", "--plugin", PROBED_PLUGIN]);
     };
     const loop = await to("a");
     expect([loop.code, loop.stdout]).toEqual([
       4,
-      expect.stringMatching(/FAILED output\.patient loop: input\.patient reads from it/),
+      expect.stringMatching(/FAILED output\.probed loop: input\.probed reads from it/),
     ]);
     expect((await to("b")).code).toBe(0);
   });
@@ -74,7 +74,7 @@ describe("mqb doctor", () => {
   });
 
   it("prints one JSON document with --json", async () => {
-    const { code, stdout } = await runDoctor("{ say: denied, password: geheim-99 }", "--json");
+    const { code, stdout } = await runDoctor("{ result: denied, password: geheim-99 }", "--json");
     expect(code).toBe(4);
     expect(JSON.parse(stdout)).toEqual({
       ok: false,
@@ -85,8 +85,8 @@ describe("mqb doctor", () => {
           problems: [],
           targets: [
             {
-              path: "input.patient",
-              name: "patient",
+              path: "input.probed",
+              name: "probed",
               probed: true,
               checks: [
                 { check: "credentials", ok: false, detail: "the server refused *** as a password", hint: "ask" },
@@ -105,36 +105,36 @@ describe("mqb doctor", () => {
   });
 
   it("reports a probe that throws or times out as unreachable", async () => {
-    expect((await runDoctor("{ say: throw }")).stdout).toMatch(/FAILED input\.patient reachable: the line is dead/);
-    const silent = await runDoctor("{ say: nothing }", "--timeout", "1");
+    expect((await runDoctor("{ result: throw }")).stdout).toMatch(/FAILED input\.probed reachable: connection reset/);
+    const silent = await runDoctor("{ result: nothing }", "--timeout", "1");
     expect([silent.code, silent.stdout]).toEqual([4, expect.stringContaining("no response within 1000 ms")]);
   });
 
   it("compares the server's clock with the local one", async () => {
-    const ahead = await runDoctor("{ say: later }");
-    expect(ahead.stdout).toMatch(/FAILED input\.patient clock: the server's clock is \d+\.\d s ahead/);
-    expect((await runDoctor("{ say: now }")).stdout).toMatch(
-      /ok {5}input\.patient clock: the clocks are at most 0\.0 s apart/,
+    const ahead = await runDoctor("{ result: later }");
+    expect(ahead.stdout).toMatch(/FAILED input\.probed clock: the server's clock is \d+\.\d s ahead/);
+    expect((await runDoctor("{ result: now }")).stdout).toMatch(
+      /ok {5}input\.probed clock: the clocks are at most 0\.0 s apart/,
     );
   });
 
   it("does not open a source that has no probe", async () => {
-    folder.write("config.yml", `routes:\n  s: { input: { touchy: {} } }\n`);
+    folder.write("config.yml", `routes:\n  s: { input: { unprobed: {} } }\n`);
     const { code, stdout } = await folder.mqb(["doctor", "--plugin", PROBED_PLUGIN]);
-    expect(stdout).toMatch(/\? {5}input\.touchy: not probed/);
+    expect(stdout).toMatch(/\? {5}input\.unprobed: not probed/);
     expect(stdout).not.toContain("received");
     expect(code).toBe(0);
   });
 
   it("probes the state stores that the route uses", async () => {
-    const good = await runDoctor('{ say: now, checkpoints: "file:state/s.json" }');
-    expect(good.stdout).toMatch(/ok {5}input\.patient\.checkpoints exists: .*s\.json is created by the first write/);
+    const good = await runDoctor('{ result: now, checkpoints: "file:state/s.json" }');
+    expect(good.stdout).toMatch(/ok {5}input\.probed\.checkpoints exists: .*s\.json is created by the first write/);
     expect(good.code).toBe(0);
     folder.write("s.json", "no json");
-    expect((await runDoctor('{ say: now, checkpoints: "file:s.json" }')).stdout).toMatch(
-      /FAILED input\.patient\.checkpoints exists/,
+    expect((await runDoctor('{ result: now, checkpoints: "file:s.json" }')).stdout).toMatch(
+      /FAILED input\.probed\.checkpoints exists/,
     );
-    const none = await runDoctor('{ say: now, checkpoints: "ftp://h" }');
+    const none = await runDoctor('{ result: now, checkpoints: "ftp://h" }');
     expect([none.code, none.stdout]).toEqual([1, expect.stringMatching(/cannot start: .*no state store for "ftp:"/)]);
     expect(readdirSync(folder.path).sort()).toEqual(["config.yml", "s.json"]);
   });

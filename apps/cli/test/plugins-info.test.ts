@@ -37,15 +37,15 @@ describe("mqb plugins info", () => {
   });
 
   it("marks secret fields, also for a plugin without a schema file and with --json", async () => {
-    const text = await folder.mqb(["plugins", "info", "patient", "--plugin", PROBED_PLUGIN]);
+    const text = await folder.mqb(["plugins", "info", "probed", "--plugin", PROBED_PLUGIN]);
     expect(text.stdout).toMatch(/^ {4}password {2}string\n {8}Secret\.$/m);
-    const { stdout } = await folder.mqb(["plugins", "info", "patient", "--plugin", PROBED_PLUGIN, "--json"]);
+    const { stdout } = await folder.mqb(["plugins", "info", "probed", "--plugin", PROBED_PLUGIN, "--json"]);
     const [plugin] = JSON.parse(stdout);
-    expect(Object.keys(plugin.endpoints)).toEqual(["patient"]);
+    expect(Object.keys(plugin.endpoints)).toEqual(["probed"]);
     expect(
-      plugin.endpoints.patient.fields.map((one: { path: string; secret: boolean }) => [one.path, one.secret]),
+      plugin.endpoints.probed.fields.map((one: { path: string; secret: boolean }) => [one.path, one.secret]),
     ).toEqual([
-      ["say", false],
+      ["result", false],
       ["topic", false],
       ["password", true],
       ["checkpoints", false],

@@ -97,7 +97,7 @@ describe.each(SEEDS)("a sequence with its state on disk, killed at points from t
     const expectedRows = [0, 1, 2].flatMap((phase) => Array.from({ length: ROWS }, (_, n) => row(phase, n)));
     expect(new Set(written)).toEqual(new Set(expectedRows));
     const phases = written.map((text) => Number(text[1]));
-    expect(phases, "a phase that was left comes again").toEqual([...phases].sort());
+    expect(phases, "a finished phase is repeated").toEqual([...phases].sort());
     const counts = [0, 1, 2].map((phase) => phases.filter((one) => one === phase).length);
     // A phase without a position is reread after each kill, and its end may not be stored at a handover.
     expect(counts[0]).toBeLessThanOrEqual(ROWS * (killedIn[0]! + 1));

@@ -6,7 +6,7 @@ const route = (fields: string): string =>
 
 describe("substituted values get the type of their field", () => {
   it.each(["012345", "yes#1", "1e3", "null", "~", "true", "0x1F", " # x", "a: b", "- a", "*x", "{}"])(
-    "a text field keeps %j, with quotes and without",
+    "a string field preserves %j, quoted or unquoted",
     (value) => {
       for (const written of ["$P", "${P}", '"${P}"', "'${P}'", "${OTHER:-${P}"]) {
         const text = written.startsWith("${OTHER") ? 'csv: {separator: "${P}"}' : `csv: {separator: ${written}}`;

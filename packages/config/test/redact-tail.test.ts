@@ -5,7 +5,7 @@ const LITERALS = ['["a","b"]', '{"a b":{"c":[1,2]}}', '["say \\"hi\\""]', "[]", 
 const TAIL = ' failed: "it" was {cut} [1], see http://h/?x=1 | more & more';
 
 it.each(LITERALS)(
-  "a literal in a parameter ends at its last bracket, and what follows in the text stays: %s",
+  "a literal in a parameter ends at its last bracket, and the remaining text is preserved: %s",
   (literal) => {
     for (const text of [
       `read http://h/p?columns=${literal}${TAIL}`,

@@ -126,7 +126,7 @@ describe("an endpoint whose URL carries driver options", () => {
     });
   });
 
-  it("keeps a parameter that is named like an object field but is no JSON", () => {
+  it("keeps a parameter that is named like an object field but is not JSON", () => {
     expect(input("db://h/d?tls=true")).toEqual({ db: { url: "db://h/d?tls=true" } });
     expect(input('db://h/d?tls={"required":true}')).toEqual({ db: { url: "db://h/d", tls: { required: true } } });
   });

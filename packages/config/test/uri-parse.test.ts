@@ -5,7 +5,7 @@ const parse = (uri: string, environment: Record<string, string> = {}) => parseUr
 
 describe("parseUri", () => {
   it.each(["orders.csv", "./orders", "data/orders", "../a.b?format=csv", "/tmp/x?format=csv|retry"])(
-    "takes %s, a path without a scheme, for a file",
+    "treats %s, a path without a scheme, as a file",
     (path) => {
       expect(parse(path)).toEqual({ ...parse(`file:${path}`), shown: path, text: path, bare: true });
     },

@@ -124,7 +124,7 @@ describe("a plan of parts", () => {
 });
 
 describe("covered ranges", () => {
-  it("are what was added, in any order and overlap", () => {
+  it("equal the added ranges, regardless of order and overlap", () => {
     const covered = new CoveredRanges();
     const cover = (start: bigint, end: bigint) => covered.add({ topic: "t", partition: 0, start, end });
     cover(10n, 12n);

@@ -83,7 +83,7 @@ describe("a value that does not fit its field", () => {
 
 describe("a copy into its own source", () => {
   it.each([["file:a.jsonl"], ["file:./x/../a.jsonl"], ["a.jsonl"]])(
-    "is refused before it begins: %s",
+    "is rejected before it starts: %s",
     async (target) => {
       const { code, message } = await failure("file:a.jsonl", target);
       expect(code).toBe("MQB_HOST_COPY_ROUTE");

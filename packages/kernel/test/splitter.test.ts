@@ -57,7 +57,7 @@ describe.each(ENGINES)("splitting records (%s)", (engine) => {
     expect(slabs.map((slab) => slab.count)).toEqual([10, 10, 5]);
   });
 
-  it("finds short records after long ones, and the other way round", () => {
+  it("finds short records after long ones, and vice versa", () => {
     const lines = [500, 3, 700, 0, 2, 400_000, 5].flatMap((length) =>
       Array.from({ length: length > 1000 ? 2 : 40 }, () => "x".repeat(length)),
     );

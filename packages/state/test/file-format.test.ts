@@ -108,7 +108,7 @@ it("finds relative, absolute and encoded paths", async () => {
 });
 
 it.each(["file:", "file:///", "file:///a/", "file://host/a.json", "file://a.json", "file:a.json?ttl=5"])(
-  "refuses %s",
+  "rejects %s",
   async (url) => {
     await expect(open(url)).rejects.toMatchObject({ code: "MQB_STATE_INVALID_URL", kind: "config" });
   },

@@ -59,7 +59,7 @@ it("waits for a lock that is released in time", async () => {
   const written = store.putMany([text("a", "1")]);
   expect(await isPending(written)).toBe(true);
   await lock.release();
-  await within(written, "the write goes on");
+  await within(written, "the write to continue");
 });
 
 it("fails a write with a connection error that names the lock holder", async () => {

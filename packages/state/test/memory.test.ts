@@ -34,7 +34,7 @@ it("evicts expired entries without a warning", async () => {
 });
 
 it.each(["memory:?max_keys=0", "memory:?max_keys=many", "memory:?max_keys=1.5", "memory://x?ttl=5"])(
-  "refuses %s",
+  "rejects %s",
   (url) => {
     expect(() => store.open(url, context())).toThrow(expect.objectContaining({ code: "MQB_STATE_INVALID_URL" }));
   },

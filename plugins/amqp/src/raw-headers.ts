@@ -1,4 +1,4 @@
-// The only use of amqplib's private API. Its decoder rounds 64-bit integers, forgets the type of every number and
+// The only use of amqplib's private API. Its decoder rounds 64-bit integers, loses the type of every number and
 // replaces bytes that are not UTF-8, so headers are read from the frame. The typed-header tests fail if this breaks.
 import type { ChannelModel, MessageProperties } from "amqplib";
 

@@ -58,7 +58,7 @@ interface Difference {
 }
 
 const DIFFERENCES: Record<string, Difference> = {
-  // An output does not create an unbound queue beside an existing exchange.
+  // An output does not create an unbound queue in addition to an existing exchange.
   453: { omit: ["topology", "own_queue"] },
   // A missing exchange is created.
   454: { succeeds: true },

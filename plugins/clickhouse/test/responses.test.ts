@@ -8,7 +8,7 @@ import { openOutput } from "./servers.ts";
 const PARSE_ERROR = "Code: 27. DB::Exception: Cannot parse input. (CANNOT_PARSE_INPUT_ASSERTION_FAILED)\n";
 const MEMORY_ERROR = "Code: 241. DB::Exception: Memory limit exceeded. (MEMORY_LIMIT_EXCEEDED)\n";
 
-/** Opens an output on a stub, for responses that the engine's test front does not produce. */
+/** Opens an output on a stub, for responses that the test server does not produce. */
 async function openOnStub(
   respond: (response: ServerResponse) => unknown,
   options: object | ((url: string) => object) = {},

@@ -6,7 +6,7 @@ const MIB = 1024 * 1024;
 const TIMEOUT_MS = 60_000;
 
 it.each(["gzip", "zstd"] as const)(
-  "a bomb in %s is refused without a limit being set, and the messages beside it are not",
+  "a %s bomb is rejected by the default limit, without affecting other messages",
   async (algorithm) => {
     const [bomb, good] = await compressedMessages(algorithm, [
       new Message(Buffer.alloc(17 * MIB)),

@@ -50,7 +50,7 @@ describe.each(CIPHERS)("a file that is encrypted with %s", (cipher) => {
     ["normal", "json", "text", "raw", "csv"].flatMap((format) =>
       ["none", "gzip", "lz4", "zstd"].map((compression) => [format, compression] as const),
     ),
-  )("gives back what was written: %s, %s", async (format, compression) => {
+  )("round-trips: %s, %s", async (format, compression) => {
     await using dir = await TempDir.create();
     const settings = { path: "out.enc", format, compression, encryption };
     const bytes = await write(dir, settings);
@@ -236,9 +236,9 @@ describe("an encrypted file", () => {
     [{ mode: "group_subscribe", group_id: "g" }, "file.encryption works with mode: consume only"],
     [{ mode: "consume", delete: true }, "file.encryption cannot be combined with delete: true"],
     [{ delete: true }, "file.encryption cannot be combined with delete: true"],
-  ])("is not read with %j", (more, says) => {
+  ])("is not read with %j", (more, expected) => {
     const bridge = createBridge({ registry });
-    expect(() => bridge.route("r", { input: { file: { ...settings, ...more } } })).toThrow(says);
+    expect(() => bridge.route("r", { input: { file: { ...settings, ...more } } })).toThrow(expected);
   });
 
   it("is rejected without the encryption plugin", async () => {

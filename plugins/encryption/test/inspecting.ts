@@ -2,7 +2,7 @@ import { inspect } from "node:util";
 import { isMqbError } from "@mqb/core/plugin";
 
 export function codeOf(error: unknown): string {
-  if (!isMqbError(error)) throw new TypeError(`no error of mqb: ${inspect(error)}`);
+  if (!isMqbError(error)) throw new TypeError(`not an MqbError: ${inspect(error)}`);
   return error.code;
 }
 

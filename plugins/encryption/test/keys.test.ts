@@ -46,11 +46,11 @@ describe("a key", () => {
     ["base64 without its end", KEY.slice(0, -1), "KEY_TEXT encryption.key"],
     ["base64 for URLs", KEY.replace("A", "-"), "KEY_TEXT encryption.key"],
     ["empty", "", "KEY_TEXT encryption.key"],
-    ["part of a text", `x\${env:MQB_TEST_KEY}`, "KEY_TEXT encryption.key"],
-  ])("is rejected at the check: %s", (_, key, says) => {
+    ["part of a string", `x\${env:MQB_TEST_KEY}`, "KEY_TEXT encryption.key"],
+  ])("is rejected at the check: %s", (_, key, expected) => {
     const [one, ...more] = problems({ key });
     expect(more).toEqual([]);
-    expect(one).toContain(`error MQB_ENCRYPTION_${says}`);
+    expect(one).toContain(`error MQB_ENCRYPTION_${expected}`);
     if (key.trim() !== "") expect(one).not.toContain(key);
   });
 

@@ -35,7 +35,7 @@ describe("recorded runs of mq-bridge", () => {
     const { routes } = parse(await dir.read("config.yaml")) as { routes: Record<string, unknown> };
 
     const dropping = DROPPING.test(name);
-    if (dropping) expect(vector.exit_code, "exit code of the original").toBe(0);
+    if (dropping) expect(vector.exit_code, "exit code of mq-bridge").toBe(0);
     expect(await run(routes["r"], dir.path), "exit code").toBe(dropping ? 1 : vector.exit_code);
     for (const [output, { compare, expected }] of Object.entries(vector.outputs)) {
       const [got, want] = await Promise.all([readFile(dir.file(output)), readFile(new URL(expected!, source))]);

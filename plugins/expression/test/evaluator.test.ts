@@ -113,7 +113,7 @@ describe("hostile input", () => {
     ["a number", "number(x)", `${"1".repeat(5_000_000)}x`],
     ["a number with underscores", "isNumeric(x)", `1${"_".repeat(5_000_000)}x`],
     ["a compared text", "x > 100", `${"1".repeat(5_000_000)}x`],
-    ["a text of blanks", 'trim(x) == ""', " ".repeat(5_000_000)],
+    ["a string of spaces", 'trim(x) == ""', " ".repeat(5_000_000)],
   ])("handles %s of millions of characters in linear time", (_, source, text) => {
     let ended = false;
     try {

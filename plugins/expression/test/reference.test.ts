@@ -6,7 +6,7 @@ import { languageReference } from "../src/reference.ts";
 const { functions, loops, methods } = languageReference();
 
 it.each([...functions, ...loops, ...methods])(
-  "the example of $name gives what is written: $example",
+  "the example of $name returns the documented result: $example",
   ({ name, example, result }) => {
     expect(example).toMatch(new RegExp(`\\b${name}\\(`));
     expect(compileExpression(example).evaluate(parseJson(Buffer.from("{}")))).toBe(result);

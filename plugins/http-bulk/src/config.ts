@@ -116,7 +116,7 @@ const query = z.strictObject({
   found: pointer("A value that is `true` unless the entry is a miss.").nullish(),
   error: pointer("A value that exists if the entry failed.").nullish(),
   index: pointer("The entry's number, from 1. Default: entries match by position.").nullish(),
-  stop_reason: pointer("A text to include in the error for unmatched entries.").nullish(),
+  stop_reason: pointer("A string to include in the error for unmatched entries.").nullish(),
   per_message: flag(false, "Send one request per message."),
   max_messages: integer(1).nullish().meta({ description: "Maximum number of messages per request." }),
   concurrency: integer(1)

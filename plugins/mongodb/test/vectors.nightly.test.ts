@@ -174,7 +174,7 @@ describe("a work queue behaves as in vector", () => {
 
     const fresh = ["claim_token", "locked_until"];
     const [one, two, locked] = recorded(677, "seen").documents.map(({ lock_in_s: _, ...document }) => document);
-    // Difference: mq-bridge never claims document 4, so it stays in the queue for ever.
+    // Difference: mq-bridge never claims document 4, so it stays in the queue permanently.
     const expired = { ...one, _id: 4, v: "expired" };
     expect(masked(seen, ...fresh)).toEqual(masked([one!, two!, locked!, expired], ...fresh));
     expect(seen[0]!["claim_token"]).toMatch(UUID7);

@@ -13,7 +13,7 @@ const vectors = new URL("./vectors/", import.meta.url);
 
 /** Deliberate differences. The `ours.*` files contain mqb's output. */
 const DIFFERENT: Readonly<Record<string, string>> = {
-  "065-num-transform-to-string": "a number becomes a text without loss: what a double cannot hold keeps its digits",
+  "065-num-transform-to-string": "a number is converted to a string exactly, even if it exceeds double precision",
   "067-num-expression-identity": "numbers that an expression only passes on keep their digits, at any size",
   "069-num-expression-arith": "a quotient is rounded to the nearest double",
   "093-expr-meta-number-literal": "metadata compared with a number is read as one in every expression, as documented",

@@ -23,7 +23,7 @@ function prepared(vector: string) {
 
 describe("messages between this program and mq-bridge", () => {
   it.each(["345-ipc-out-ipc", "346-ipc-out-unix"])(
-    "%s: the bytes on the socket are those of the original",
+    "%s: the bytes on the socket match those of mq-bridge",
     async (vector) => {
       using at = prepared(vector);
       writeFileSync(join(at.path, "input.jsonl"), recorded(vector, "input.jsonl"));

@@ -146,7 +146,7 @@ function misplaced(pipeline: Pipeline, { sink, other, dead }: World, id: number,
   const at = [sink, other].filter(({ arrived }) => arrived.has(id)).length;
   if (pipeline.filters && k === FILTERED_KIND) return at > 0 ? [`message ${id} passed the filter`] : [];
   if (id % POISON === 0) {
-    if (at > 0) return [`message ${id} was taken by a sink that refuses it`];
+    if (at > 0) return [`message ${id} was accepted by a sink that should reject it`];
     const isKept = !pipeline.deadLetters || dead.arrived.has(id);
     return isKept ? [] : [`message ${id} was refused and has no dead letter`];
   }

@@ -70,7 +70,7 @@ describe("the built CLI prints no part of a secret", () => {
 describe("a plugin crash prints no part of a secret", () => {
   const document = all.find(({ name }) => name.startsWith("from_mongodb,"))!;
 
-  it.each(["throws", "rejects", "rejects with a value", "throws a text"])("that %s", async (how) => {
+  it.each(["throws", "rejects", "rejects with a value", "throws a string"])("that %s", async (how) => {
     for (const level of ["info", "trace"]) {
       const { code, stdout, stderr } = await run(document, ["run"], { PLUGIN_CRASH: how, RUST_LOG: level });
       expect([code, stderr]).toEqual([1, expect.stringContaining("error: unexpected:")]);

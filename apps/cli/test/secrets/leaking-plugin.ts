@@ -24,7 +24,7 @@ const CRASHES: Readonly<Record<string, (error: Error, config: unknown) => void>>
     }),
   rejects: (error) => void Promise.reject(error),
   "rejects with a value": (_, config) => void Promise.reject(config as Error),
-  "throws a text": (_, config) =>
+  "throws a string": (_, config) =>
     void setImmediate(() => {
       throw stringsOf(config).join(" ");
     }),

@@ -51,7 +51,7 @@ export class HealthMonitor {
       if (failure) failure.since = this.clock.monotonic();
   }
 
-  /** An open connection failed. Cleared by progress, or when the next connection outlasts its probation. */
+  /** An open connection failed. Cleared by progress, or when the next connection stays open long enough. */
   connectionFailed(error: unknown): void {
     const count = (this.connectionFailure?.count ?? 0) + 1;
     this.connectionFailure = { error, count, since: this.clock.monotonic() };

@@ -24,7 +24,7 @@ describe("a field", () => {
 
   it("must be valid, and its value is not quoted", () => {
     expect(errorsOf({ output: { file: { path: 12345 } } })).toEqual([
-      'VALUE output.file.path: "path" of "file" is a number that does not fit: expected a text',
+      'VALUE output.file.path: "path" of "file" is a number that does not fit: expected a string',
     ]);
     expect(errorsOf({ output: { file: "secret" } })).toEqual([
       'VALUE output.file: "file" is a string that does not fit: expected a map',

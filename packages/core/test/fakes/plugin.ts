@@ -40,7 +40,7 @@ export function fields(names: readonly string[], required: readonly string[] = [
         const record = value as Record<string, unknown>;
         const invalid = required
           .filter((name) => typeof record[name] !== "string")
-          .map((name) => ({ message: "expected a text", path: [name] }));
+          .map((name) => ({ message: "expected a string", path: [name] }));
         const unknown = Object.keys(record).filter((key) => !names.includes(key));
         const issues = [...invalid, ...(unknown.length > 0 ? [{ message: "unknown", path: [], keys: unknown }] : [])];
         return issues.length > 0 ? { issues } : { value };

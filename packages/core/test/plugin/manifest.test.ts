@@ -40,7 +40,7 @@ describe("the manifest of a package", () => {
   });
 
   it.each([[{}], [{ apiVersion: 2 }], [{ apiVersion: "1" }]])(
-    "%j has an API version that core does not take",
+    "%j has an unsupported API version",
     (mqb) => {
       expect(() => readManifest({ mqb }, "p")).toThrow(expect.objectContaining({ code: "MQB_CORE_API_VERSION" }));
     },

@@ -18,7 +18,7 @@ async function abortRoute(input: { readonly redelivery: "none" | "in-process" | 
 
 describe("in-flight messages when a route is aborted", () => {
   it.each([[{ redelivery: "durable" }], [{ redelivery: "in-process" }]] as const)(
-    "returns to a source that takes it back: %j",
+    "is nacked if the source can redeliver it: %j",
     async (input) => {
       const { result, errors } = await abortRoute(input);
       expect(result.accounting).toMatchObject({ received: 2, nacked: 2, dropped: 0, inFlight: 0 });

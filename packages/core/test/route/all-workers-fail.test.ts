@@ -7,7 +7,7 @@ import { until } from "../fakes/until.ts";
 
 describe("a route of which every worker has failed", () => {
   it.each([false, true])(
-    "gives all batches back and reconnects instead of hanging (commits in order: %s)",
+    "nacks all batches and reconnects instead of hanging (ordered commits: %s)",
     async (orderedCommit) => {
       const steps = [["a"], ["b"], ["c"]];
       const consumers = [new FakeConsumer(steps), new FakeConsumer(steps)];

@@ -14,7 +14,7 @@ const drain = { exit_on_empty: true };
 const busy = failed(new MqbError("X", "retryable", "busy"));
 
 /** An offset-based source that rewinds to the first nack and discards later in-flight messages. */
-function positioned(texts: readonly string[]): FakeConsumer {
+function offsetConsumer(texts: readonly string[]): FakeConsumer {
   let [next, epoch] = [0, 0];
   const receive: Step = (max) => {
     if (next >= texts.length) throw endOfInput();
@@ -150,10 +150,10 @@ describe("a drain of a bounded source", () => {
   });
 
   it.each([1, 4])(
-    "gives up a source that stays before what comes back, also when the sink takes the rest (concurrency %i)",
+    "fails if a nacked message blocks the source position, even if the sink accepts the rest (concurrency %i)",
     async (concurrency) => {
       let attempts = 0;
-      const consumer = positioned(["good", "good", "bad", "good", "good", "good", "good", "good", "good", "good"]);
+      const consumer = offsetConsumer(["good", "good", "bad", "good", "good", "good", "good", "good", "good", "good"]);
       const publisher = new FakePublisher((batch) => {
         const texts = [...batch].map((message) => message.text());
         if (texts.includes("bad")) attempts += 1;
@@ -171,7 +171,7 @@ describe("a drain of a bounded source", () => {
     },
   );
 
-  it("continues while the position of such a source advances", async () => {
+  it("continues while the source position advances", async () => {
     const consumer = new FakeConsumer(
       Array.from({ length: 30 }, () => ["good", "bad"]),
       { ends: true },

@@ -61,7 +61,7 @@ describe("a handler", () => {
     ],
     ["rejects", () => Promise.reject(new Error("boom"))],
     [
-      "throws a text",
+      "throws a string",
       () => {
         throw "boom";
       },

@@ -96,7 +96,7 @@ describe("a limit", () => {
   });
 
   it.each([[1], [7], [10], [33]])(
-    "of %i is exact behind an input middleware that makes three of one",
+    "of %i is exact after an input middleware that splits each message into three",
     async (limit) => {
       const h = harness({
         consumer: numbers(),

@@ -141,7 +141,7 @@ describe("a malformed result from the sink", () => {
 
 describe("a source that cannot redeliver", () => {
   it.each(["retryable", "connection"] as const)(
-    "loses what is nacked for a %s error: it counts as dropped",
+    "counts a message that is nacked for a %s error as dropped",
     async (kind) => {
       const consumer = new FakeConsumer([["a", "b"]]);
       const publisher = new FakePublisher(() => [ACCEPTED, failed(error(kind))]);

@@ -88,7 +88,7 @@ describe("an error of a commit", () => {
     ["end", "reconnecting"],
     ["permanent", "failed"],
     ["config", "failed"],
-  ] as const)("that is of the kind %s makes the route %s", async (kind, state) => {
+  ] as const)("of kind %s leaves the route %s", async (kind, state) => {
     const consumer = new FakeConsumer([["a"]]);
     consumer.onCommit = () => Promise.reject(new MqbError("X", kind, "not taken"));
     const { route, clock } = harness({ consumer });

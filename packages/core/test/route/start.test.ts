@@ -62,7 +62,7 @@ describe("a start", () => {
 
 describe("a start with an invalid configuration", () => {
   it.each(["config", "permanent"] as const)(
-    "fails at once with the real error (%s), and never tries again",
+    "fails immediately with the underlying error (%s), without retrying",
     async (kind) => {
       const error = new MqbError("MQB_FAKE_WRONG", kind, "bad filter");
       for (const side of ["consumer", "publisher"] as const) {
@@ -93,7 +93,7 @@ describe("a start with an invalid configuration", () => {
 });
 
 describe("a start with an unreachable endpoint", () => {
-  it("tries until the start timeout, then fails with the real cause", async () => {
+  it("retries until the startup timeout, then fails with the underlying cause", async () => {
     let attempts = 0;
     const { route, clock } = harness({
       publisher: () => {

@@ -83,7 +83,7 @@ describe("stop", () => {
     expect(await route.stop()).toBe(results[0]);
   });
 
-  it("before a drain has ended by itself does not change how a completed one ended", async () => {
+  it("does not change the outcome of a completed drain", async () => {
     const { route } = harness({ consumer: new FakeConsumer([], { ends: true }), route: { exit_on_empty: true } });
     await route.start();
     await route.done;

@@ -19,7 +19,7 @@ import {
   scatter,
 } from "@mqb/core/plugin";
 
-/** `{}` and nothing else. */
+/** A schema that accepts only `{}`. */
 export const NO_OPTIONS: ConfigSchema<Record<string, never>> = {
   "~standard": {
     version: 1,

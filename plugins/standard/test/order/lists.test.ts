@@ -122,7 +122,7 @@ describe("the middleware lists in the documentation", () => {
   );
 
   it.runIf(has("aggregate", "deduplication"))(
-    "[aggregate, deduplication]: duplicates are dropped and not counted; the other way round they are counted first",
+    "[aggregate, deduplication]: duplicates are dropped and not counted; in the reverse order they are counted first",
     async () => {
       const aggregate = {
         aggregate: { consistency: "single_writer", key: "${payload:of}", into: "seen", fields: { n: "count" } },
@@ -143,7 +143,7 @@ describe("the middleware lists in the documentation", () => {
   );
 
   it.runIf(has("deduplication"))(
-    "[deduplication, id]: the id is there when the key is read; the other way round it is not",
+    "[deduplication, id]: the id is set before the key is read; in the reverse order it is not",
     async () => {
       const deduplication = { deduplication: { store: "memory://", ttl_seconds: 60, key: "${metadata:mqb.id}" } };
       const id = { id: "${payload:id}" };

@@ -34,7 +34,7 @@ const failOften = (often: number, error: unknown) => {
 };
 
 it.each([1, 8])(
-  "gives each leg every message exactly once while legs fail now and then: concurrency %d",
+  "delivers every message to each leg exactly once despite intermittent failures: concurrency %d",
   async (concurrency) => {
     const { a, b, bridge } = await setUp(25);
     a.failWhen(failOften(13, busy));
