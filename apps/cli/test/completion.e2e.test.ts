@@ -57,7 +57,7 @@ describe("bash completes", () => {
   });
 });
 
-it.runIf(isInstalled("zsh"))("zsh takes the script, and registers it", async () => {
+it.runIf(isInstalled("zsh"))("zsh loads and registers the script", async () => {
   const script = `autoload -U compinit; compinit -u -d ./dump; source ./mqb.zsh; print -r -- $_comps[mqb]`;
   expect((await shell("zsh", ["-f", "-c", script])).trim()).toContain("_mqb");
 });

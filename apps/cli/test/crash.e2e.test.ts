@@ -14,15 +14,12 @@ const run = (how: string, env: Readonly<Record<string, string>> = {}) => {
 };
 
 describe("an uncaught error", () => {
-  it.each(["throws", "rejects"])(
-    "exits with 1 without revealing a configured secret: %s",
-    async (how) => {
-      const { code, stdout, stderr } = await run(how);
-      expect(code).toBe(1);
-      expect(stderr).toContain("error: unexpected: cannot log in with ***");
-      expect(stdout + stderr).not.toContain("geheim");
-    },
-  );
+  it.each(["throws", "rejects"])("exits with 1 without revealing a configured secret: %s", async (how) => {
+    const { code, stdout, stderr } = await run(how);
+    expect(code).toBe(1);
+    expect(stderr).toContain("error: unexpected: cannot log in with ***");
+    expect(stdout + stderr).not.toContain("geheim");
+  });
 
   it("includes a stack trace only at the debug level", async () => {
     expect((await run("throws")).stderr).not.toMatch(/^\s+at /m);

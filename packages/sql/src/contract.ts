@@ -335,7 +335,7 @@ export interface ScanSource {
 
 export interface PreparedScan {
   readonly table: TableInfo;
-  /** Passes the rows to `onPage` as JSON objects, and reads on only when it resolves. */
+  /** Passes the rows to `onPage` as JSON objects, and continues only when it resolves. */
   run(onPage: (page: RowPage) => Promise<void>, signal: AbortSignal): Promise<void>;
 }
 

@@ -171,7 +171,7 @@ function stackIn(texts: readonly string[]): { readonly reason?: string } {
 
 function polluted(): string | undefined {
   const names = Object.getOwnPropertyNames(Object.prototype).filter((name) => !KNOWN.has(name));
-  return names.length === 0 ? undefined : `Object.prototype has got ${names.join(", ")}`;
+  return names.length === 0 ? undefined : `Object.prototype was polluted with ${names.join(", ")}`;
 }
 
 const KNOWN = new Set(Object.getOwnPropertyNames(Object.prototype));

@@ -39,10 +39,7 @@ describe("the manifest of a package", () => {
     );
   });
 
-  it.each([[{}], [{ apiVersion: 2 }], [{ apiVersion: "1" }]])(
-    "%j has an unsupported API version",
-    (mqb) => {
-      expect(() => readManifest({ mqb }, "p")).toThrow(expect.objectContaining({ code: "MQB_CORE_API_VERSION" }));
-    },
-  );
+  it.each([[{}], [{ apiVersion: 2 }], [{ apiVersion: "1" }]])("%j has an unsupported API version", (mqb) => {
+    expect(() => readManifest({ mqb }, "p")).toThrow(expect.objectContaining({ code: "MQB_CORE_API_VERSION" }));
+  });
 });

@@ -20,7 +20,7 @@ const STATUSES: readonly (readonly [ErrorCode, readonly number[]])[] = [
 ];
 
 /**
- * Returns the error for a failure with an HTTP status. Only 400, 409, 413 and 422 blame the message; 408, 425, 429 and
+ * Returns the error for a failure with an HTTP status. Only 400, 409, 413 and 422 reject the message; 408, 425, 429 and
  * most 5xx statuses are retryable, and any other status is an environment fault.
  */
 export function errorForStatus(status: number, failure: Failure, options: { retryAfterMs?: number } = {}): MqbError {

@@ -35,7 +35,7 @@ export const NO_OPTIONS: ConfigSchema<Record<string, never>> = {
 export type InputWrap = (inner: Consumer, context: OpenContext) => Consumer;
 export type OutputWrap = (inner: Publisher, context: OpenContext) => Publisher;
 
-/** A plugin with one middleware, `mw`, made of the given sides. */
+/** A plugin with one middleware, `mw`, that has the given sides. */
 export function middlewarePlugin(
   sides: { readonly input?: InputWrap | undefined; readonly output?: OutputWrap | undefined },
   more: Partial<MiddlewareDefinition<Record<string, never>>> = {},
