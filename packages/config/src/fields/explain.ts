@@ -122,9 +122,9 @@ function hintFor({ value, isSecret, owner }: VisitedValue, field: Field): string
   if (accepts("array") && field.options.some((option) => isListOf(option, value))) return "write it as a list: [ … ]";
   if (typeof value === "string") {
     if (isSecret) return undefined;
-    const elsewhere = (field.annotations["elsewhere"] as Readonly<Record<string, string>> | undefined)?.[value];
+    const elsewhere = (field.annotations["value-hints"] as Readonly<Record<string, string>> | undefined)?.[value];
     if (elsewhere !== undefined) return elsewhere;
-    const instead = field.annotations["text-hint"];
+    const instead = field.annotations["string-hint"];
     if (typeof instead === "string" && !accepts("string")) return instead;
     const near = nearest(value, field.choices) ?? field.choices.find((choice) => equalsLoosely(choice, value));
     if (near !== undefined) return `did you mean "${near}"?`;

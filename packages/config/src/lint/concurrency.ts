@@ -7,7 +7,7 @@ export function requiresOrdering({ components, plan }: LintContext): Problem[] {
   const { concurrency } = plan.options;
   if (concurrency === 1) return [];
   return components.flatMap((component) => {
-    const reason = annotationOf<string>(component, "one-worker");
+    const reason = annotationOf<string>(component, "sequential");
     if (reason === undefined) return [];
     const message = `"${component.name}" in a route with concurrency ${concurrency}: ${reason}`;
     return [

@@ -103,11 +103,11 @@ export function shortTimeout({ endpoints }: LintContext): Problem[] {
 
 function shortTimeoutsOf({ middlewares }: EndpointComponent): Problem[] {
   return middlewares.flatMap((outer, index) =>
-    timesOf(outer, "gives-up").flatMap((limit) => {
+    timesOf(outer, "send-timeout").flatMap((limit) => {
       // The last entry is the outermost, so earlier entries run inside it.
       const waits = middlewares
         .slice(0, index)
-        .flatMap((component) => timesOf(component, "waits").map((wait) => ({ ...wait, component })));
+        .flatMap((component) => timesOf(component, "send-delay").map((wait) => ({ ...wait, component })));
       const total = waits.reduce((sum, { ms }) => sum + ms, 0);
       if (total < limit.ms || total === 0) return [];
       const innerDelays = waits

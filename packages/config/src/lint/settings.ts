@@ -22,9 +22,9 @@ export function otherSide({ components }: LintContext): Problem[] {
 export function ineffectiveSetting({ endpoints }: LintContext): Problem[] {
   return endpoints.flatMap((endpoint) =>
     endpoint.middlewares.flatMap((middleware) => {
-      const defeats = annotationOf<Readonly<Record<string, string>>>(middleware, "defeats") ?? {};
+      const disables = annotationOf<Readonly<Record<string, string>>>(middleware, "disables") ?? {};
       return endpoint.leaves.flatMap(({ path, value, field }) => {
-        const reason = path.length === 1 ? defeats[String(path[0])] : undefined;
+        const reason = path.length === 1 ? disables[String(path[0])] : undefined;
         if (reason === undefined || value === field.fallback || value === "none" || value === false) return [];
         const message = `"${path[0]}" of "${endpoint.name}" has no effect with the middleware "${middleware.name}": ${reason}`;
         return [problem("warning", "MQB_LINT_INEFFECTIVE", [...endpoint.path, ...path], message, "use one of the two")];

@@ -45,7 +45,7 @@ function isSame(a: EndpointComponent, b: EndpointComponent): boolean {
 export function unsupportedReply({ endpoints, plan }: LintContext): Problem[] {
   if (plan.input.input!.replies) return [];
   return endpoints
-    .filter((endpoint) => annotationOf<boolean>(endpoint, "answers") === true)
+    .filter((endpoint) => annotationOf<boolean>(endpoint, "replies") === true)
     .map((endpoint) => {
       const message = `"${endpoint.name}" replies to the sender, but "${plan.input.type}" does not support replies, so they are dropped`;
       return problem(
