@@ -158,12 +158,12 @@ describe("a source that rejects on abort", () => {
   });
 
   it("propagates other errors and unexpected abort errors", async () => {
-    const cut = new MqbError("TEST_CUT", "connection", "cut");
+    const connectionLost = new MqbError("TEST_CONNECTION_LOST", "connection", "connection lost");
     const failing = await openReceiver(
-      waiting(() => cut),
+      waiting(() => connectionLost),
       INPUT,
     );
-    await expect(failing.receive({ signal: AbortSignal.abort() })).rejects.toBe(cut);
+    await expect(failing.receive({ signal: AbortSignal.abort() })).rejects.toBe(connectionLost);
     const unexpected = abortError();
     const { bridge } = source(unexpected);
     const receiver = await openReceiver(bridge, INPUT);
@@ -187,13 +187,13 @@ describe("a loop over batches", () => {
   });
 
   it("propagates source errors", async () => {
-    const cut = new MqbError("TEST_CUT", "connection", "cut");
-    const { bridge } = source(["a"], cut);
+    const connectionLost = new MqbError("TEST_CONNECTION_LOST", "connection", "connection lost");
+    const { bridge } = source(["a"], connectionLost);
     await using receiver = await openReceiver(bridge, INPUT);
     const loop = async (): Promise<void> => {
       for await (const message of receiver) expect(message.text()).toBe("a");
     };
-    await expect(loop()).rejects.toBe(cut);
+    await expect(loop()).rejects.toBe(connectionLost);
   });
 
   it("rejects a wrong number of dispositions", async () => {

@@ -67,7 +67,7 @@ function sinks(behaviours: ((batch: MessageBatch) => Promise<readonly Outcome[] 
   return { bridge, opened };
 }
 
-const cut = new MqbError("TEST_CUT", "connection", "cut");
+const connectionLost = new MqbError("TEST_CONNECTION_LOST", "connection", "connection lost");
 const bad = new MqbError("TEST_BAD", "permanent", "bad");
 
 it("rejects a failed message and reports batch outcomes by index", async () => {
@@ -83,10 +83,14 @@ it("rejects a failed message and reports batch outcomes by index", async () => {
 });
 
 it("opens the sink again after its connection was lost", async () => {
-  const { bridge, opened } = sinks([() => Promise.reject(cut), async () => [failed(cut)], async () => undefined]);
+  const { bridge, opened } = sinks([
+    () => Promise.reject(connectionLost),
+    async () => [failed(connectionLost)],
+    async () => undefined,
+  ]);
   const sender = await openSender(bridge, TOPIC);
-  await expect(sender.send("a")).rejects.toBe(cut);
-  await expect(sender.send("b")).rejects.toBe(cut);
+  await expect(sender.send("a")).rejects.toBe(connectionLost);
+  await expect(sender.send("b")).rejects.toBe(connectionLost);
   await sender.send("c");
   expect(opened.map(({ closed }) => closed)).toEqual([true, true, false]);
   await sender.close();

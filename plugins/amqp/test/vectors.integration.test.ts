@@ -282,7 +282,7 @@ it.each(readdirSync(VECTORS))("%s", async (name) => {
 
   const lines = linesOf(read("expected.out.jsonl"));
   difference.lines?.(lines);
-  // An ack that is in transit when the connection is cut causes a redelivery.
+  // An ack that is in transit when the connection is lost causes a redelivery.
   const actual = linesOf(output("out.jsonl")).filter(
     (line, i, all) => !name.includes("reconnect") || line.payload !== all[i - 1]?.payload,
   );

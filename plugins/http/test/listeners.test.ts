@@ -92,7 +92,7 @@ describe("routes that share a listener", () => {
     const two = bridge.route("two", { input: input("/y"), output: { response: {} } } as never);
     await two.start();
     await one.start();
-    sink.rejectNext(new MqbError("TEST_CUT", "connection", "cut"));
+    sink.rejectNext(new MqbError("TEST_CONNECTION_LOST", "connection", "connection lost"));
     await sendRequest(`http://127.0.0.1:${port}/x`, { body: "lost" });
     await expect.poll(async () => (await sendRequest(`http://127.0.0.1:${port}/x`)).status).toBe(503);
     await one.stop();

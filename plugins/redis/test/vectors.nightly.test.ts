@@ -200,7 +200,7 @@ it.each(recorded.map((one) => [one.name, one] as const))("%s", async (name, orig
     else if (op === "service") proxy.disconnect();
     else if (op === "wait_lines") {
       await expect.poll(() => route.status().accounting.delivered, POLL).toBeGreaterThanOrEqual(n);
-      // An ack that is in transit when the connection is cut causes a redelivery.
+      // An ack that is in transit when the connection is lost causes a redelivery.
       const pending = async () => (await admin.xpending(`${prefix}v527`, `mq-bridge-${prefix}v527`))[0];
       if (id === "527") await expect.poll(pending, POLL).toBe(0);
     } else if (op !== "sleep") throw new Error(`unknown operation ${op}`);

@@ -1,6 +1,6 @@
 import { batchOf, type Consumer, type Delivery, endOfInput, type Message } from "@mqb/core/plugin";
 import type { Random } from "@mqb/testkit";
-import { cut, type Faults } from "./faults.ts";
+import { connectionLost, type Faults } from "./faults.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { type Entry, entriesOf, type Source } from "./source.ts";
 
@@ -37,7 +37,7 @@ export class OrderedSource implements Source {
     let generation = 0;
     return {
       receive: async (max): Promise<Delivery> => {
-        if (this.faults.strikes(this.chances.brokenRead)) throw cut();
+        if (this.faults.shouldFail(this.chances.brokenRead)) throw connectionLost();
         if (next === this.entries.length) throw endOfInput();
         const from = next;
         const delivered = this.entries.slice(from, from + max);
@@ -47,7 +47,7 @@ export class OrderedSource implements Source {
           batch: batchOf(delivered.map(({ message }) => message)),
           commit: async (dispositions) => {
             if (closed || own !== generation) return;
-            if (this.faults.strikes(this.chances.lostCommit)) throw cut();
+            if (this.faults.shouldFail(this.chances.lostCommit)) throw connectionLost();
             if (from > this.committed) this.violations.push(`position ${from} was committed before ${this.committed}`);
             const nacked = delivered.findIndex((_, index) => dispositions?.[index]?.type === "nack");
             this.committed = from + (nacked < 0 ? delivered.length : nacked);

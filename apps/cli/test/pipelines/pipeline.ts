@@ -19,7 +19,7 @@ export interface Pipeline {
   /** The probabilities of transient failures per message and per batch. */
   readonly faults: {
     readonly busy: number;
-    readonly cut: number;
+    readonly disconnect: number;
     readonly lostCommit: number;
     readonly brokenRead: number;
   };
@@ -93,7 +93,7 @@ export function generatePipeline(random: Random): Pipeline {
     deadLetters,
     faults: {
       busy: faulty ? random() * 0.2 : 0,
-      cut: faulty && chance(0.4) ? 0.1 : 0,
+      disconnect: faulty && chance(0.4) ? 0.1 : 0,
       lostCommit: faulty && chance(0.3) ? 0.1 : 0,
       brokenRead: faulty && chance(0.3) ? 0.05 : 0,
     },

@@ -70,7 +70,7 @@ class World {
     this.source = new (pipeline.ordered ? OrderedSource : Queue)(pipeline, faults, random);
     this.sink = new Sink(faults, pipeline.faults);
     this.other = new Sink(faults, pipeline.faults);
-    this.dead = new Sink(faults, { busy: 0, cut: pipeline.faults.cut / 2 }, true);
+    this.dead = new Sink(faults, { busy: 0, disconnect: pipeline.faults.disconnect / 2 }, true);
     const fakes = fakePlugin({
       source: { consumer: () => this.source.open(), input: { orderedCommit: pipeline.ordered } },
       sink: { publisher: () => this.sink.open() },

@@ -1,5 +1,5 @@
 import { ACCEPTED, failed, type Message, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import { busy, cut, type Faults, poisonError } from "./faults.ts";
+import { busy, connectionLost, type Faults, poisonError } from "./faults.ts";
 import { POISON } from "./pipeline.ts";
 
 /** Records the ids that arrive, rejects poison messages, and fails transiently at random. */
@@ -7,23 +7,23 @@ export class Sink {
   /** How often each id arrived. */
   readonly arrived = new Map<number, number>();
   private readonly faults: Faults;
-  private readonly chances: { readonly busy: number; readonly cut: number };
-  private readonly takesPoison: boolean;
+  private readonly chances: { readonly busy: number; readonly disconnect: number };
+  private readonly acceptsPoison: boolean;
 
-  constructor(faults: Faults, chances: { readonly busy: number; readonly cut: number }, takesPoison = false) {
+  constructor(faults: Faults, chances: { readonly busy: number; readonly disconnect: number }, acceptsPoison = false) {
     this.faults = faults;
     this.chances = chances;
-    this.takesPoison = takesPoison;
+    this.acceptsPoison = acceptsPoison;
   }
 
   open(): Publisher {
     return {
       send: async (batch: MessageBatch) => {
-        if (this.faults.strikes(this.chances.cut)) throw cut();
+        if (this.faults.shouldFail(this.chances.disconnect)) throw connectionLost();
         const outcomes = Array.from(batch, (message): Outcome => {
           const id = idOf(message);
-          if (!this.takesPoison && id % POISON === 0) return failed(poisonError());
-          if (this.faults.strikes(this.chances.busy)) return failed(busy());
+          if (!this.acceptsPoison && id % POISON === 0) return failed(poisonError());
+          if (this.faults.shouldFail(this.chances.busy)) return failed(busy());
           this.arrived.set(id, (this.arrived.get(id) ?? 0) + 1);
           return ACCEPTED;
         });

@@ -1,6 +1,6 @@
 import { batchOf, type Consumer, type Delivery, endOfInput, hashId, Message } from "@mqb/core/plugin";
 import type { Random } from "@mqb/testkit";
-import { cut, type Faults } from "./faults.ts";
+import { connectionLost, type Faults } from "./faults.ts";
 import type { Pipeline } from "./pipeline.ts";
 
 /** A source message and its content. */
@@ -63,7 +63,7 @@ export class Queue implements Source {
     };
     return {
       receive: async (max): Promise<Delivery> => {
-        if (this.faults.strikes(this.chances.brokenRead)) throw cut();
+        if (this.faults.shouldFail(this.chances.brokenRead)) throw connectionLost();
         if (this.queue.length === 0) throw endOfInput();
         const messages = this.queue.splice(0, max);
         for (const message of messages) inFlight.add(message);
@@ -74,7 +74,7 @@ export class Queue implements Source {
             if (settled) this.violations.push("a delivery was committed twice");
             settled = true;
             if (closed) return;
-            if (this.faults.strikes(this.chances.lostCommit)) throw cut();
+            if (this.faults.shouldFail(this.chances.lostCommit)) throw connectionLost();
             for (const [index, message] of messages.entries()) {
               if (dispositions?.[index]?.type === "nack") requeue(message);
               else if (inFlight.delete(message)) this.acked.add(message);

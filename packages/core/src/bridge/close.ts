@@ -22,10 +22,10 @@ export async function closeEndpoint(end: Closable, name: string, { route, bridge
 
 /** Disposes the session values of a route that has ended. */
 export async function disposeSessions({ sessions, ...scope }: RouteScope & Pick<OpenScope, "sessions">): Promise<void> {
-  for (const [place, session] of sessions) {
+  for (const [path, session] of sessions) {
     for (const value of session.values()) {
       const dispose = (value as Partial<AsyncDisposable> | undefined)?.[Symbol.asyncDispose];
-      if (dispose) await closeEndpoint({ close: () => Promise.resolve(dispose.call(value)) }, place, scope);
+      if (dispose) await closeEndpoint({ close: () => Promise.resolve(dispose.call(value)) }, path, scope);
     }
     session.clear();
   }
