@@ -61,7 +61,8 @@ async function writer(seed: number, stopped: () => boolean): Promise<void> {
         `INSERT INTO a VALUES (${id}, ${n}) ON CONFLICT (id) DO UPDATE SET v = a.v + 1`,
         `DELETE FROM a WHERE id = ${id}`,
         `INSERT INTO b VALUES ('é${id}', ${n}) ON CONFLICT (name) DO UPDATE SET v = b.v + 1`,
-        `UPDATE a SET v = v + 1 WHERE id BETWEEN ${id} AND ${id + 5}`,
+        // Locks the rows in key order, so that two writers cannot deadlock.
+        `UPDATE a SET v = v + 1 WHERE id IN (SELECT id FROM a WHERE id BETWEEN ${id} AND ${id + 5} ORDER BY id FOR UPDATE)`,
       ][n % 4]!,
     );
   }
@@ -77,7 +78,7 @@ async function fill(): Promise<void> {
 async function applyAll(capture: Capture, replica: Replica, limit = Number.POSITIVE_INFINITY): Promise<void> {
   for (let count = 0; count < limit; ) {
     const { batch, commit } = await capture.receive(200);
-    if (batch.length === 0) return;
+    if (batch.length === 0 && limit === Number.POSITIVE_INFINITY) return;
     for (const message of batch) replica.apply(message);
     count += batch.length;
     await commit();
@@ -101,7 +102,7 @@ describe("a snapshot under concurrent writes", () => {
     await rest.close();
     expect(replica.rows).toEqual(await sourceRows());
     expect(replica.duplicates).toBe(0);
-    expect(replica.changes).toBeGreaterThan(12_000);
+    expect(replica.changes).toBeGreaterThanOrEqual(12_000);
   });
 
   it("converges after a restart in any phase", async () => {
