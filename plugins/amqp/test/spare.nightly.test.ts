@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Message } from "@mqb/core";
@@ -57,6 +58,8 @@ testConnector(
       waitTimeoutMs: 120_000,
       restart: async () => void (await services("restart")),
       async kill() {
+        // RabbitMQ saves its list of quorum queues 500 ms after a change. Killed before that, it loses the new queue.
+        await setTimeout(3000);
         await services("kill");
         await services("up");
       },
