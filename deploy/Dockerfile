@@ -3,7 +3,8 @@ FROM node:24-bookworm-slim AS build
 WORKDIR /src
 COPY . .
 RUN node scripts/bootstrap.mjs
-RUN .cache/pnpm-*/node_modules/.bin/pnpm --filter @mqb/all deploy --legacy --prod /opt/mqb
+# Injection makes `deploy` use the lockfile and the local packages, instead of resolving them from the registry.
+RUN .cache/pnpm-*/node_modules/.bin/pnpm --config.inject-workspace-packages=true --filter @mqb/all deploy --prod /opt/mqb
 
 FROM node:24-bookworm-slim
 COPY --from=build /opt/mqb /opt/mqb

@@ -8,12 +8,13 @@ const TOKEN = "test-token";
 export default {
   name: "kubernetes",
   description: "The Kubernetes API server without nodes, and helm, kubectl, promtool and actionlint",
+  // For promtool, which the conda-forge package lacks.
+  packages: ["prometheus"],
   conda: [
     "kubernetes-server=1.34.3",
     "kubernetes-client=1.34.3",
     "kubernetes-helm=4.2.0",
     "etcd=3.4.16",
-    "prometheus=2.34",
     "docker-compose",
     "actionlint=1.7.12",
   ],

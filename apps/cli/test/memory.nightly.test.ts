@@ -52,7 +52,7 @@ it("one very long line is skipped, and no other line is lost", async () => {
   writeSync(fd, `\n${"2".repeat(10)}\n`);
   closeSync(fd);
   const finished = await copy("file:in.txt?format=raw&on_oversize=skip", "file:out.txt?format=raw");
-  expect(finished).toMatchObject({ code: 0, stdout: expect.stringMatching(/^copied 3 rows/) });
+  expect(finished).toMatchObject({ code: 0, stdout: expect.stringMatching(/^copied 3 of 4 rows/) });
   expect(finished.stderr).toMatch(/record of 83886080 bytes at byte 3145740/);
   expect(
     readFileSync(file("out.txt"), "latin1")

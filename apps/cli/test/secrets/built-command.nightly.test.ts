@@ -17,8 +17,10 @@ beforeAll(async () => {
     platform: "node",
     format: "esm",
     conditions: ["@mqb/source"],
-    // The plugin inspects the workspace.
     define: {
+      // The built CLI cannot import TypeScript.
+      "process.env.PLUGIN_ENTRY": '"dist/index.js"',
+      // The plugin inspects the workspace.
       "import.meta.url": JSON.stringify(new URL("../../../../packages/config/test/x", import.meta.url).href),
     },
     logLevel: "warning",
@@ -60,6 +62,7 @@ describe("the built CLI prints no part of a secret", () => {
       for (const command of [COMMANDS[0]!, COMMANDS[1 + (index % (COMMANDS.length - 1))]!]) {
         const { stdout, stderr } = await run(document, command, { RUST_LOG: "trace" });
         expect(stdout + stderr).not.toBe("");
+        expect(stdout + stderr).not.toContain("MQB_HOST_PLUGIN_LOAD");
         lines.push(...leaks(stdout, stderr));
       }
       expect(lines).toEqual([]);

@@ -48,11 +48,12 @@ const SCHEMES: Readonly<Record<string, SchemeDefinition>> = {
 
 /** Connectors that the tests use with their real schemas. They fail when they are opened or probed. */
 const REAL = ["@mqb/amqp", "@mqb/aws", "@mqb/ibmmq", "@mqb/mongodb"];
+const ENTRY = process.env["PLUGIN_ENTRY"] ?? "src/index.ts";
 
 const base = thirdPartyPlugin(opened);
 const endpoints: Record<string, EndpointDefinition> = { ...base.endpoints };
 for (const { folder } of workspacePlugins().filter(({ name }) => REAL.includes(name))) {
-  const { default: plugin } = (await import(new URL("src/index.ts", folder).href)) as { default: Plugin };
+  const { default: plugin } = (await import(new URL(ENTRY, folder).href)) as { default: Plugin };
   for (const [name, { input, output, ...definition }] of Object.entries(plugin.endpoints ?? {})) {
     endpoints[name] = {
       ...definition,
