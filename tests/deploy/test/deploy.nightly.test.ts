@@ -27,10 +27,10 @@ function sh(command: string, input = "", cwd = root): string {
 async function scrape(mqb: string, directory: TempDir): Promise<string> {
   await directory.write("in.txt", "a\n");
   const input = { file: { path: "in.txt", format: "raw" }, middlewares: [{ metrics: {} }] };
-  await directory.write(
-    "mqb.yaml",
-    JSON.stringify({ routes: { a: { input, output: { file: { path: "out.txt" } } } } }),
-  );
+  // A memory topic reports a backlog, which a file does not.
+  const b = { input: { memory: { topic: "b" } }, output: null };
+  const routes = { a: { input, output: { file: { path: "out.txt" } } }, b };
+  await directory.write("mqb.yaml", JSON.stringify({ routes }));
   const child = spawn(mqb, ["run", "--metrics-addr", "127.0.0.1:0"], { cwd: directory.path });
   let log = "";
   child.stderr.on("data", (chunk: Buffer) => (log += chunk.toString()));
@@ -98,7 +98,9 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
       `promtool check rules ${await directory.write("rules.yaml", JSON.stringify({ groups: [{ name: "g", rules }] }))}`,
     );
     const alerts = readFileSync(`${root}/deploy/monitoring/alerts.yaml`, "utf8");
-    for (const name of (dashboard + alerts).match(/mqb_\w+/g)!) expect(metrics).toContain(`# TYPE ${name} `);
+    // Some metrics exist only after a failure.
+    const known = metrics + readFileSync(`${root}/packages/host/test/golden/metrics.txt`, "utf8");
+    for (const name of (dashboard + alerts).match(/mqb_\w+/g)!) expect(known).toContain(`# TYPE ${name} `);
   });
 
   it("the Compose files and GitHub workflows are valid", () => {
