@@ -203,8 +203,11 @@ export type Coercion =
   | { readonly type: "string"; readonly length: number; readonly padded: boolean }
   /** MySQL's ENUM and SET read a number as the position of a label. */
   | { readonly type: "label"; readonly labels: readonly string[] }
-  /** `strings`: whether the driver's encoder treats a string as JSON text or as a JSON string. */
-  | { readonly type: "json"; readonly strings: "parse" | "keep" };
+  /**
+   * `strings`: whether the driver's encoder treats a string as JSON text or as a JSON string.
+   * `rejectsNumbers`: the server accepts a number only as JSON text.
+   */
+  | { readonly type: "json"; readonly strings: "parse" | "keep"; readonly rejectsNumbers?: boolean };
 
 /** A statement as SQL fragments and parameters: encoded column values, or strings whose type the server infers. */
 export type Sql = readonly (

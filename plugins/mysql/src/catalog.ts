@@ -49,7 +49,7 @@ function coercionOf(base: string, declared: string): Coercion | undefined {
   if (base === "decimal") return { type: "decimal", scale };
   if (/^(?:datetime|timestamp|time)$/.test(base))
     return { type: "time", scale, dropsZone: true, dropsDate: base === "time" };
-  if (base === "json") return { type: "json", strings: "parse" };
+  if (base === "json") return { type: "json", strings: "parse", rejectsNumbers: true };
   if (base === "varchar") return { type: "string", length: scale, padded: false };
   if (base === "char") return { type: "trimmed" };
   if (base === "binary") return { type: "binary", length: scale };

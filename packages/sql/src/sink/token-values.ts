@@ -38,7 +38,7 @@ export class TokenValues {
     // A string token for a JSON column is JSON text on every database.
     this.coerced = columns.map((column) =>
       column?.coercion?.type === "json"
-        ? { ...column, coercion: { type: "json", strings: "parse" } }
+        ? { ...column, coercion: { ...column.coercion, strings: "parse" } }
         : column?.coercion && column,
     );
     this.statement = statement;

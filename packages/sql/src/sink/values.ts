@@ -120,6 +120,8 @@ export function adaptValue(
       throw errors.INEXACT({ column: name, reason: "it is not a four-digit year" });
     }
     case "json":
+      if (kind === FieldKind.number && coercion.rejectsNumbers)
+        return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
       return kind === FieldKind.string ? adaptJsonString(name, coercion.strings, text, context) : undefined;
     default:
       return undefined;
