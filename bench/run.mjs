@@ -18,7 +18,7 @@ const BROKERS = {
   grpc: undefined,
   "http-bulk": "meilisearch",
   kafka: "kafka",
-  mongodb: "mongodb",
+  mongodb: "mongodb-spare",
   mqtt: "mosquitto",
   nats: "nats",
   "object-store": "minio",
