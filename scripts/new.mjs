@@ -87,7 +87,9 @@ function keyOf(packageName) {
 /** @param {string} text the package.json of a template, which is private */
 function published(text) {
   const { private: _, ...manifest } = JSON.parse(text);
-  return `${JSON.stringify(manifest, undefined, 2)}\n`;
+  // All published packages share one version.
+  const { version } = JSON.parse(readFileSync(join(root, "packages/core/package.json"), "utf8"));
+  return `${JSON.stringify({ ...manifest, version }, undefined, 2)}\n`;
 }
 
 /**
