@@ -38,7 +38,11 @@ export class PigeonholeClient {
     await Promise.all(entries.map((entry) => writeFile(pathOf(entry), entry.bytes, { flush: true })));
     for (const entry of entries) await rename(pathOf(entry), pathOf(entry) + EXTENSION);
     const directory = await open(this.directory);
-    await directory.sync().finally(() => directory.close());
+    try {
+      await directory.sync();
+    } finally {
+      await directory.close();
+    }
   }
 
   async remove(name: string): Promise<void> {
