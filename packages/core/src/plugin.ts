@@ -26,6 +26,7 @@ export { batchOf, type MessageBatch } from "./message/batch.ts";
 export * from "./message/id.ts";
 export * from "./message/message.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
-export { Accounting, type AccountingSnapshot, type Settlement } from "./route/accounting.ts";
+export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/accounting.ts";
+export { type FailureAction, FailurePolicy } from "./route/failure-policy.ts";
 export type { Handler, HandlerErrorPolicy } from "./route/handler.ts";
 export { orAborted } from "./route/within.ts";

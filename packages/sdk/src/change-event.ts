@@ -1,4 +1,4 @@
-import type { Metadata } from "@mqb/core/plugin";
+import type { ControlKey, Metadata, OpenContext } from "@mqb/core/plugin";
 import { changeErrors } from "./errors.ts";
 
 /** Metadata keys of a change event. Every CDC source sets them in addition to its system-specific metadata. */
@@ -10,6 +10,53 @@ export const CHANGE_METADATA = {
   unchanged: "mqb.change.unchanged",
   position: "mqb.change.position",
 } as const;
+
+const ENABLED_BY = "a change data capture input, or apply_changes: true";
+
+/** The `controlMetadata` of a plugin whose sink can apply change events. */
+export const CHANGE_CONTROL_KEYS: readonly ControlKey[] = [
+  {
+    key: CHANGE_METADATA.operation,
+    effect: "upserts or deletes a row, or empties the table",
+    hostileValue: "truncate",
+  },
+  { key: CHANGE_METADATA.table, effect: "selects the table", hostileValue: "public.hostile" },
+  { key: CHANGE_METADATA.key, effect: "selects the row", hostileValue: '{"id":1}' },
+  { key: CHANGE_METADATA.previousKey, effect: "removes the row with that key", hostileValue: '{"id":2}' },
+  { key: CHANGE_METADATA.unchanged, effect: "keeps the stored values of fields", hostileValue: '["payload"]' },
+  { key: CHANGE_METADATA.position, effect: "skips a change that was already applied", hostileValue: "0" },
+].map((control) => ({ ...control, enabledBy: ENABLED_BY }));
+
+/**
+ * What a sink that can apply change events does with one.
+ * - `apply`: it upserts, deletes or truncates.
+ * - `append`: it writes the event as an ordinary record.
+ * - `reject`: the message fails, because its sender is not known to be a change stream.
+ */
+export type ChangeMode = "apply" | "append" | "reject";
+
+/**
+ * Decides how a sink treats change events. Declare the capability `appliesChanges` if the result is `apply`.
+ * @param applyChanges The sink's option `apply_changes`, which must have no default.
+ */
+export function changeMode(
+  applyChanges: boolean | null | undefined,
+  { routeInput }: Pick<OpenContext, "routeInput">,
+): ChangeMode {
+  if (applyChanges === false) return "append";
+  return applyChanges || routeInput?.changes ? "apply" : "reject";
+}
+
+/**
+ * Returns the change that a sink must apply for a message, or `undefined` to write it as an ordinary record.
+ *
+ * @throws `MQB_CHANGE_NOT_ENABLED` (permanent) for an event in the mode `reject`; `MQB_CHANGE_INVALID` (permanent).
+ */
+export function changeToApply(metadata: Metadata, mode: ChangeMode): ChangeEvent | undefined {
+  if (mode === "apply") return readChangeEvent(metadata);
+  if (mode === "reject" && metadata.has(CHANGE_METADATA.operation)) throw changeErrors.NOT_ENABLED({});
+  return undefined;
+}
 
 const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
 

@@ -46,6 +46,7 @@ export const errors = defineErrors("MQB", {
     "raise the limit, or add a dlq middleware to keep such messages",
   ),
   REJECTED: common("permanent", (target) => `the message was rejected by ${target}`),
+  NOT_ATTEMPTED: common("connection", (target) => `not written to ${target}, because an earlier message failed`),
   ABORTED: common("retryable", (target) => `the operation on ${target} was aborted`),
   CLOSED: common("connection", (target) => `${target} is closed`),
   FINISHED: common("end", (target) => `${target} was read completely`),
@@ -53,12 +54,17 @@ export const errors = defineErrors("MQB", {
 
 export type ErrorCode = keyof typeof errors;
 
-/** Errors thrown by `readChangeEvent`. */
+/** Errors thrown by `readChangeEvent` and `changeToApply`. */
 export const changeErrors = defineErrors("MQB_CHANGE", {
   INVALID: errorRow<{ key: string; expected: string }>({
     kind: "permanent",
     message: (p) => `invalid change event: metadata ${p.key} must be ${p.expected}`,
     hint: "forward the mqb.change.* metadata of the CDC source unmodified",
+  }),
+  NOT_ENABLED: errorRow<Record<string, never>>({
+    kind: "permanent",
+    message: () => "the message is a change event (mqb.change.operation), but the input is not a change stream",
+    hint: "set apply_changes: true on the output if every sender may delete data, or apply_changes: false to append events",
   }),
 });
 

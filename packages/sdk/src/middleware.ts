@@ -3,6 +3,7 @@ import {
   ACK,
   batchOf,
   type Consumer,
+  codeOf,
   type Disposition,
   FILTERED,
   failed,
@@ -14,6 +15,7 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
+import { errors } from "./errors.ts";
 import { wrapConsumer, wrapPublisher } from "./wrap.ts";
 
 /** The `input` and `output` members of a middleware definition. */
@@ -135,10 +137,11 @@ function flatMapPublisher(inner: Publisher, step: Step): Publisher {
   });
 }
 
-const PRECEDENCE = { filtered: 0, accepted: 1, replied: 2, dead_lettered: 3 };
+const PRECEDENCE = { filtered: 0, deduplicated: 1, accepted: 2, replied: 3, dead_lettered: 4 };
 
 /** A transient failure of one part outranks a permanent failure of another, because it must be retried. */
 function precedence(outcome: Outcome): number {
   if (outcome.type !== "failed") return PRECEDENCE[outcome.type];
-  return kindOf(outcome.error, "retryable") === "permanent" ? 4 : 5;
+  if (codeOf(outcome.error) === errors.NOT_ATTEMPTED.code) return 5;
+  return kindOf(outcome.error, "retryable") === "permanent" ? 6 : 7;
 }

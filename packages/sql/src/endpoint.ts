@@ -65,7 +65,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   },
 });
 
-function inputCapabilities(config: SqlxConfig): InputCapabilities {
+function inputCapabilities(config: SqlxConfig): Partial<InputCapabilities> {
   if (config.publication != null) return CHANGES;
   const isCursor = config.cursor_column != null;
   return {

@@ -147,7 +147,7 @@ export class Portions {
 
   private reportDropped(count: number, firstId: string, firstError: unknown): void {
     const { accounting, log, route } = this.context;
-    accounting.reject(count, firstId, firstError, { log: false, tolerated: true });
+    accounting.reject(count, firstId, firstError, { log: false, onError: "drop" });
     log.warn(`${count} message(s) were dropped; the first one: ${describeError(firstError)}`, { route });
   }
 }

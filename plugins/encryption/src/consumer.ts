@@ -38,7 +38,7 @@ export function decryptReceived(
       const kept = opened.kept.filter((index) => index < end);
       if (kept.length < end)
         accounting.reject(end - kept.length, delivery.batch.id(firstFailed), opened.failure, {
-          tolerated: onError === "drop",
+          onError: onError === "drop" ? "drop" : undefined,
         });
       return {
         ...(stop ? {} : recycle),

@@ -14,7 +14,7 @@ export const http = defineEndpoint<HttpConfig>({
   children: ({ stream_response_to: to }, side) =>
     side === "output" && to !== undefined ? [{ path: "stream_response_to", side: "output", endpoint: to }] : [],
   input: {
-    capabilities: (config): InputCapabilities => ({
+    capabilities: (config): Partial<InputCapabilities> => ({
       // The client receives an error status and retries.
       redelivery: config.fire_and_forget ? "none" : "durable",
       orderedCommit: false,

@@ -23,7 +23,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
     return { ...written, group_id: id };
   },
   input: {
-    capabilities: (config): InputCapabilities => ({
+    capabilities: (config): Partial<InputCapabilities> => ({
       // A subscriber redelivers after a nack or reconnect, but not after a crash.
       redelivery: config.group_id != null ? "durable" : "in-process",
       orderedCommit: true,

@@ -80,7 +80,7 @@ function toDelivery({ delivery, enriched }: EnrichedDelivery, { accounting }: Lo
   }
   if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions) };
   for (const { index, error } of failed) accounting.drop(1, delivery.batch.id(index), error);
-  for (const { index, error } of rejected) accounting.reject(1, delivery.batch.id(index), error, { tolerated: true });
+  for (const { index, error } of rejected) accounting.reject(1, delivery.batch.id(index), error, { onError: "drop" });
   accounting.settle("filtered", dropped);
   return {
     batch,

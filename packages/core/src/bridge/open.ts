@@ -59,7 +59,11 @@ export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void
 /** Opens a sink with its middlewares: the first entry of the list is next to the transport. */
 export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope): Promise<Publisher> {
   const { definition, config, middlewares } = resolved;
-  const scope = preservePayload(middlewares) ? outer : { ...outer, describeInput: undefined };
+  const scope = {
+    ...outer,
+    describeInput: preservePayload(middlewares) ? outer.describeInput : undefined,
+    stopsAtFailure: outer.stopsAtFailure && !middlewares.some((one) => one.definition.deadLetters),
+  };
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
   const transport = await openUnlessAborted(scope, () => definition.output!.open(config, context));
   const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, context) => {
@@ -162,8 +166,10 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
       await one.definition.pin?.(one.config, contextFor(one, "input", scope));
     },
     async openPublisher(endpoint, relative) {
-      const describeInput = side === "output" && of.definition.preservesPayload ? scope.describeInput : undefined;
-      return await openPublisher(child(endpoint, "output", relative), { ...scope, describeInput });
+      const forwards = side === "output" && of.definition.preservesPayload;
+      const describeInput = forwards ? scope.describeInput : undefined;
+      const stopsAtFailure = forwards && "type" in of && scope.stopsAtFailure;
+      return await openPublisher(child(endpoint, "output", relative), { ...scope, describeInput, stopsAtFailure });
     },
     describeInput: scope.describeInput ?? (async () => []),
     openStore: (url, storeOptions) => openStore(url, bridge, storeOptions),

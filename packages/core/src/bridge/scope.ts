@@ -28,6 +28,8 @@ export interface OpenScope
     | "willReconnect"
     | "reachedEnd"
     | "standby"
+    | "routeInput"
+    | "stopsAtFailure"
   > {
   readonly bridge: BridgeScope;
   /** By path; outlives reconnects. */

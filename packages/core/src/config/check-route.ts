@@ -1,3 +1,4 @@
+import type { OnError } from "../contract/config-types.ts";
 import type { References } from "../contract/definition.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
@@ -14,6 +15,8 @@ export interface RoutePlan {
   readonly input: ResolvedEndpoint;
   readonly output: ResolvedEndpoint;
   readonly guarantee: InferredGuarantee;
+  /** The failure policy: `options.onError`, or the default for this output. */
+  readonly onError: OnError;
 }
 
 export interface CheckedRoute {
@@ -49,6 +52,7 @@ function planOf(
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
     upstream: { type: input.type, input: input.input!, middlewares, concurrency: options.concurrency },
+    routeInput: input.input!,
   };
   const output = resolveEndpoint(raw["output"], "output", { ...scope, ...upstream }, problems.at("output"));
   if (!input || !output) return undefined;
@@ -60,7 +64,8 @@ function planOf(
     problems.add({ level: "error", code, path: ["required_delivery"], message, hint: hint! });
   }
   const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
-  return { name, options: { ...options, batchSize }, input, output, guarantee };
+  const onError = options.onError ?? (output.output!.appliesChanges ? "fail" : "drop");
+  return { name, options: { ...options, batchSize }, input, output, guarantee, onError };
 }
 
 /** Reports a sink that requires positions from a source that has none. */

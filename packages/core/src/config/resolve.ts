@@ -55,7 +55,8 @@ export interface ResolvedEndpoint {
   readonly children: readonly ResolvedEndpoint[];
 }
 
-export interface ResolveScope extends Pick<CheckContext, "route" | "draining" | "allowFaultInjection" | "upstream"> {
+export interface ResolveScope
+  extends Pick<CheckContext, "route" | "draining" | "allowFaultInjection" | "upstream" | "routeInput"> {
   readonly registry: Registry;
   readonly references: References;
 }
@@ -163,10 +164,10 @@ function checkConfig(
   for (const { path, url } of storeFields(definition.schema, config)) {
     guarded(report.at(...path), () => findStore(url, scope.registry));
   }
-  const { route, draining, allowFaultInjection } = scope;
+  const { route, draining, allowFaultInjection, routeInput } = scope;
   const expressions = (): ExpressionCompiler => expressionsOf(scope.registry, formatPath(report.path));
   const upstream = ancestors.length === 1 ? scope.upstream : undefined;
-  const known = { side, route, draining, allowFaultInjection, middlewares, ...(upstream && { upstream }) };
+  const known = { side, route, draining, allowFaultInjection, routeInput, middlewares, ...(upstream && { upstream }) };
   const context: CheckContext = { ...known, children: resolved, expressions, service: scope.registry.service };
   for (const diagnostic of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(diagnostic);
   return { config, context, children };

@@ -1,4 +1,4 @@
-import type { Guarantee, RouteConfig } from "../contract/config-types.ts";
+import type { Guarantee, OnError, RouteConfig } from "../contract/config-types.ts";
 import { suggest } from "./nearest.ts";
 import type { Problems } from "./problem.ts";
 import { typeName } from "./value-type.ts";
@@ -9,10 +9,13 @@ export interface RouteOptions extends Readonly<Record<keyof typeof NUMBERS, numb
   readonly allowFaultInjection: boolean;
   readonly description: string;
   readonly requiredDelivery?: Guarantee;
+  /** As configured. `RoutePlan.onError` includes the default. */
+  readonly onError?: OnError;
 }
 
 const MAX_TIMER = 2 ** 31 - 1;
 const GUARANTEES: readonly Guarantee[] = ["at_most_once", "at_least_once", "effectively_once"];
+const POLICIES: readonly OnError[] = ["drop", "fail"];
 
 /** Integer options with their defaults and bounds. */
 const NUMBERS = {
@@ -36,6 +39,7 @@ export const ROUTE_FIELDS: readonly (keyof RouteConfig)[] = [
   ...Object.values(NUMBERS).map(([field]) => field),
   ...FLAGS,
   "required_delivery",
+  "on_error",
 ];
 
 export function isRouteField(name: string): boolean {
@@ -67,9 +71,13 @@ export function readRouteOptions(raw: Readonly<Record<string, unknown>>, problem
   };
   const description = optionValue("description") ?? "";
   if (typeof description !== "string") reportInvalid("description", `must be a string, not ${typeName(description)}`);
-  const required = GUARANTEES.find((level) => level === optionValue("required_delivery"));
-  if (!required && optionValue("required_delivery") !== undefined)
-    reportInvalid("required_delivery", `is one of ${GUARANTEES.join(", ")}`);
+  const choice = <T>(field: keyof RouteConfig, values: readonly T[]): T | undefined => {
+    const chosen = values.find((value) => value === optionValue(field));
+    if (!chosen && optionValue(field) !== undefined) reportInvalid(field, `is one of ${values.join(", ")}`);
+    return chosen;
+  };
+  const required = choice("required_delivery", GUARANTEES);
+  const onError = choice("on_error", POLICIES);
   const numbers = Object.entries(NUMBERS).map(([name, row]) => [name, number(row)]);
   return {
     ...(Object.fromEntries(numbers) as Record<keyof typeof NUMBERS, number>),
@@ -77,5 +85,6 @@ export function readRouteOptions(raw: Readonly<Record<string, unknown>>, problem
     allowFaultInjection: flag("allow_fault_injection"),
     description: String(description),
     ...(required ? { requiredDelivery: required } : {}),
+    ...(onError ? { onError } : {}),
   };
 }

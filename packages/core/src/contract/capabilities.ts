@@ -31,6 +31,21 @@ export interface InputCapabilities {
    * Default: `false`, in which case the runtime treats an idle timeout as the end.
    */
   readonly bounded: boolean;
+  /**
+   * The source itself creates change events (`mqb.change.*`), so sinks apply them without `apply_changes: true`. A source
+   * that only forwards the metadata of other senders must not declare it. Default: `false`.
+   */
+  readonly changes: boolean;
+  /**
+   * Senders are clients that connect to mqb and wait for the result. Under the policy `fail`, a failed message is nacked
+   * with its `permanent` error, which the source returns to that client, and the route continues. Default: `false`.
+   */
+  readonly listener: boolean;
+  /**
+   * An ack consumes the message or stores a position beyond it, so that the next run does not read it. Default: `true`.
+   * A source that reads the same messages in every run declares `false`.
+   */
+  readonly advances: boolean;
 }
 
 /** What a sink supports. An endpoint declares only what differs from the defaults, which promise nothing. */
@@ -46,6 +61,8 @@ export interface OutputCapabilities {
   readonly idempotent: boolean;
   /** `send` can return `replied` outcomes. Default: `false`. */
   readonly replies: boolean;
+  /** The sink applies change events (see `changeMode` in `@mqb/sdk`), so the route's policy defaults to `fail`. */
+  readonly appliesChanges?: boolean;
   /**
    * Set if the sink needs source positions. The value is the responsible setting, such as `name_by: source_position`,
    * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.
@@ -82,6 +99,9 @@ export function resolveInputCapabilities(declared: Partial<InputCapabilities>): 
     stableIds: declared.stableIds ?? false,
     replies: declared.replies ?? false,
     bounded: declared.bounded ?? false,
+    changes: declared.changes ?? false,
+    listener: declared.listener ?? false,
+    advances: declared.advances ?? true,
   };
 }
 

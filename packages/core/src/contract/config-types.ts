@@ -64,6 +64,14 @@ export interface CustomConfig {
 
 export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
 
+/**
+ * What happens to a message that fails permanently and is not dead-lettered.
+ * - `drop`: it is logged, counted and settled as `reject`, and the route continues.
+ * - `fail`: it stays at the source, and the route stops. A listener returns the error to the caller and continues. An input
+ *   that cannot redeliver drops the message.
+ */
+export type OnError = "drop" | "fail";
+
 /** A route configuration. */
 export interface RouteConfig {
   readonly input: EndpointConfig<"input"> | UriConfig;
@@ -88,6 +96,8 @@ export interface RouteConfig {
   readonly exit_on_empty?: boolean;
   /** Fails startup if the inferred delivery guarantee is weaker. */
   readonly required_delivery?: Guarantee;
+  /** The failure policy. Default: `fail` if the output applies change events, otherwise `drop`. */
+  readonly on_error?: OnError;
   /** Reading pauses while this many payload bytes are in flight. Default: 64 MiB. */
   readonly max_in_flight_bytes?: number;
 }

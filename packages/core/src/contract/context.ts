@@ -18,6 +18,13 @@ export interface OpenContext {
   readonly side: Side;
   /** For an output endpoint: its resolved capabilities, including changes made by its middlewares. */
   readonly declared?: OutputCapabilities;
+  /** For an output at any depth: the capabilities of the route's input. Absent for a publisher outside a route. */
+  readonly routeInput?: InputCapabilities | undefined;
+  /**
+   * For a sink: a permanent failure stops the route, and the source redelivers from that message on. Write nothing after
+   * it, and fail the rest of the batch with `errors.NOT_ATTEMPTED`, so that the next run neither repeats nor reorders them.
+   */
+  readonly stopsAtFailure?: boolean | undefined;
   /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
   readonly signal: AbortSignal;
   readonly log: Logger;

@@ -25,7 +25,7 @@ export interface References {
 export interface ResolvedChild extends ChildEndpoint, ChildDescription {}
 
 /** Passed to `check`, `capabilities` and `hints`. Compile expressions in `check` to report errors before startup. */
-export interface CheckContext extends Pick<OpenContext, "expressions" | "service"> {
+export interface CheckContext extends Pick<OpenContext, "expressions" | "service" | "routeInput"> {
   readonly side: Side;
   /** The route name, which is the default topic, queue or collection name. */
   readonly route: string;

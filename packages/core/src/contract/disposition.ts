@@ -1,9 +1,13 @@
 import type { Message } from "../message/message.ts";
 
-/** How a received message is settled at its source. A reply is also an ack. */
+/**
+ * How a received message is settled at its source. A reply is also an ack. `reject` means that the route dropped the
+ * message: a source passes that on if its system can keep the message, as a dead-letter exchange does, and otherwise acks.
+ */
 export type Disposition =
   | { readonly type: "ack" }
   | { readonly type: "nack"; readonly error?: unknown }
+  | { readonly type: "reject"; readonly error?: unknown }
   | { readonly type: "reply"; readonly message: Message };
 
 export const ACK: Disposition = { type: "ack" };
@@ -13,6 +17,17 @@ export function nack(error: unknown): Disposition {
   return { type: "nack", error };
 }
 
+export function reject(error: unknown): Disposition {
+  return { type: "reject", error };
+}
+
+const DISPOSITION_RANK = { ack: 0, reply: 1, reject: 2, nack: 3 };
+
+/** Settles a message that became several parts: nack outranks reject, reply and ack, in that order. The first wins a tie. */
+export function mergeDispositions(first: Disposition, second: Disposition): Disposition {
+  return DISPOSITION_RANK[second.type] > DISPOSITION_RANK[first.type] ? second : first;
+}
+
 export function reply(message: Message): Disposition {
   return { type: "reply", message };
 }
@@ -20,16 +35,19 @@ export function reply(message: Message): Disposition {
 /**
  * The result of sending one message. `filtered` and `dead_lettered` mean that a middleware diverted it; the source is
  * acked. A `filtered` outcome with an `error` counts as rejected: the message failed, and `on_error: drop` removed it.
+ * `deduplicated` means that the server reported a duplicate and stored nothing.
  */
 export type Outcome =
   | { readonly type: "accepted" }
   | { readonly type: "replied"; readonly message: Message }
   | { readonly type: "filtered"; readonly error?: unknown }
+  | { readonly type: "deduplicated" }
   | { readonly type: "dead_lettered" }
   | { readonly type: "failed"; readonly error: unknown };
 
 export const ACCEPTED: Outcome = { type: "accepted" };
 export const FILTERED: Outcome = { type: "filtered" };
+export const DEDUPLICATED: Outcome = { type: "deduplicated" };
 export const DEAD_LETTERED: Outcome = { type: "dead_lettered" };
 
 export function replied(message: Message): Outcome {

@@ -21,6 +21,18 @@ export interface StoreDefinition {
   probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
 }
 
+/** A metadata key that changes what a plugin, or the server that it writes to, does with a message. */
+export interface ControlKey {
+  /** The name, or a prefix followed by `*`. */
+  readonly key: string;
+  /** What the key causes, such as `selects the request method`. */
+  readonly effect: string;
+  /** The configuration without which a sender's value has no effect. Omit it only if the effect is harmless. */
+  readonly enabledBy?: string;
+  /** The most harmful valid value. The conformance suite sends it to every connector. */
+  readonly hostileValue: string;
+}
+
 export interface PluginDefinition {
   /** The package name, used in error messages. */
   readonly name: string;
@@ -32,6 +44,8 @@ export interface PluginDefinition {
   readonly schemes?: Readonly<Record<string, SchemeDefinition>>;
   readonly expressions?: ExpressionCompiler;
   readonly services?: Partial<PluginServices>;
+  /** Every metadata key that the plugin interprets. */
+  readonly controlMetadata?: readonly ControlKey[];
 }
 
 /** The result of `definePlugin`. It is branded, so that other copies of core recognize it. */

@@ -47,6 +47,14 @@ export const coreErrors = defineErrors("MQB_CORE", {
   INVALID_ENDPOINT: config<{ problems: readonly ProblemSummary[] }>(
     (p) => `the endpoint cannot be opened: ${formatProblems(p.problems)}`,
   ),
+  MESSAGE_FAILED: permanent<{ record: string; side: "input" | "output" | "component" }>(
+    (p) => `${p.record} failed and stays at the source`,
+    (p) => {
+      if (p.side === "component") return "correct the record, or set on_error: drop on the middleware to discard it";
+      const dlq = p.side === "input" ? "move the middleware to the output and add a dlq" : "add a dlq to the output";
+      return `correct the record, ${dlq}, or discard it with the route's on_error: drop (mqb copy --on-error drop)`;
+    },
+  ),
   ROUTE_EXISTS: config<{ route: string }>(
     (p) => `there is a route named "${p.route}" already`,
     "stop it first, or choose another name",

@@ -1,4 +1,8 @@
+import type { OnError } from "../contract/config-types.ts";
+import { type Disposition, nack, reject } from "../contract/disposition.ts";
+import { coreErrors } from "../errors/errors.ts";
 import type { DropOptions, Drops } from "./drops.ts";
+import { FailurePolicy } from "./failure-policy.ts";
 
 const SETTLEMENTS = [
   "delivered",
@@ -28,6 +32,23 @@ export interface SourceActivity {
   rereads: number;
 }
 
+/** The options of {@link Accounting.reject}. */
+export interface RejectOptions extends Omit<DropOptions, "tolerated"> {
+  /** The component's own `on_error`. Default: the route's policy. */
+  readonly onError?: OnError | undefined;
+}
+
+/** The parts of an `Accounting` that default to those of its parent. */
+interface AccountingParts {
+  readonly drops?: Drops | undefined;
+  readonly policy?: FailurePolicy;
+  /** Not inherited. */
+  readonly source?: SourceActivity;
+}
+
+/** Outside a route, failed messages are dropped unless the component's `on_error` is `fail`. */
+const STANDALONE_POLICY = new FailurePolicy({ redelivery: "durable", listener: false }, "drop");
+
 /**
  * A route's message counters. `received` always equals `inFlight` plus the sum of all settlements. `inFlight` is
  * counted rather than derived, so that a lost message is detectable.
@@ -39,15 +60,17 @@ export class Accounting {
   private readonly parent: Accounting | undefined;
   /** Records failure causes. `undefined` for an endpoint opened outside a route. */
   readonly drops: Drops | undefined;
+  readonly policy: FailurePolicy;
   private closed = false;
   private closing = false;
   readonly source: SourceActivity;
 
   /** Counts are also added to `parent`. */
-  constructor(parent?: Accounting, drops = parent?.drops, source: SourceActivity = { reads: 0, acks: 0, rereads: 0 }) {
+  constructor(parent?: Accounting, { drops, policy, source }: AccountingParts = {}) {
     this.parent = parent;
-    this.drops = drops;
-    this.source = source;
+    this.drops = drops ?? parent?.drops;
+    this.policy = policy ?? parent?.policy ?? STANDALONE_POLICY;
+    this.source = source ?? { reads: 0, acks: 0, rereads: 0 };
   }
 
   /** Counts messages read from the source or created by splitting a message. */
@@ -67,13 +90,27 @@ export class Accounting {
   }
 
   /**
-   * Counts invalid messages that an input middleware removes and acks. Unlike `filtered`, this is a failure: it appears in
-   * the route's status and makes a drain exit non-zero unless it is `tolerated`.
-   * @param id The id of the first rejected message.
+   * Applies the failure policy to invalid messages that an input or input middleware removes, and settles them. Unlike
+   * `filtered`, this is a failure: it appears in the route's status and can make a drain exit with 1.
+   * @param id The id of the first of the messages.
+   * @returns The disposition with which the caller must commit them.
+   * @throws `MQB_CORE_MESSAGE_FAILED` (permanent) if the route must stop. Let it reject `receive`, and commit nothing.
    */
-  reject(count: number, id: string, error: unknown, options?: DropOptions): void {
-    if (!this.closed && count > 0) this.drops?.add(id, error, count, options);
+  reject(count: number, id: string, error: unknown, { onError, ...options }: RejectOptions = {}): Disposition {
+    const action = this.policy.action(onError);
+    if (action === "stop") {
+      const record = options.location ?? `message ${id}`;
+      throw coreErrors.MESSAGE_FAILED({ record, side: onError ? "component" : "input" }, { cause: error });
+    }
+    const records = !this.closed && count > 0;
+    if (action === "return") {
+      if (records) this.drops?.logNack(count, id, error);
+      this.settle("nacked", count);
+      return nack(error);
+    }
+    if (records) this.drops?.add(id, error, count, { ...options, tolerated: action === "tolerate" });
     this.settle("rejected", count);
+    return reject(error);
   }
 
   /** Called by the route when it starts to stop or reconnect. */
@@ -123,7 +160,7 @@ export class Accounting {
  */
 export class NestedAccounting extends Accounting {
   constructor(parent: Accounting) {
-    super(parent, parent.drops, parent.source);
+    super(parent, { source: parent.source });
   }
 
   override receive(): void {}
@@ -139,7 +176,7 @@ export class NestedAccounting extends Accounting {
  * the output tell an idle source from one whose messages were filtered.
  */
 export function sideInputAccounting({ source }: Accounting): Accounting {
-  return new Accounting(undefined, undefined, {
+  const shared: SourceActivity = {
     acks: 0,
     rereads: 0,
     get reads() {
@@ -148,5 +185,6 @@ export function sideInputAccounting({ source }: Accounting): Accounting {
     set reads(value) {
       source.reads = value;
     },
-  });
+  };
+  return new Accounting(undefined, { source: shared });
 }

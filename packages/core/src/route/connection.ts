@@ -62,6 +62,8 @@ export class Connection {
       allowFaultInjection,
       positions,
       accounting,
+      routeInput: plan.input.input!,
+      stopsAtFailure: accounting.policy.action() === "stop",
       sessions,
       willReconnect: () => this.willReconnect(),
       reachedEnd: () => this.reachedEnd,
@@ -116,7 +118,7 @@ export class Connection {
       if (policy) {
         waitingFor = "the dead-letter endpoint";
         const endpoint = resolveToOpen(policy.deadLetter, "output", ["onHandlerError", "deadLetter"], this.scope);
-        this.deadLetter = await openPublisher(endpoint, this.scope);
+        this.deadLetter = await openPublisher(endpoint, { ...this.scope, stopsAtFailure: false });
       }
       waitingFor = "the input";
       this.consumer = await openConsumer(plan.input, this.scope, this.injector);

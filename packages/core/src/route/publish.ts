@@ -1,4 +1,15 @@
-import { ACCEPTED, ACK, type Disposition, FILTERED, NACK, nack, type Outcome, reply } from "../contract/disposition.ts";
+import {
+  ACCEPTED,
+  ACK,
+  type Disposition,
+  FILTERED,
+  NACK,
+  nack,
+  type Outcome,
+  reject,
+  reply,
+} from "../contract/disposition.ts";
+import { coreErrors } from "../errors/errors.ts";
 import { isExhausted, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Accounting } from "./accounting.ts";
@@ -7,6 +18,7 @@ import type { Accounting } from "./accounting.ts";
 export interface BatchResult {
   /** `undefined` = everything acked. */
   readonly dispositions: readonly Disposition[] | undefined;
+  /** Messages that the source will redeliver. Excludes those whose error a listener returns to the caller. */
   readonly nacked: number;
   /** Messages that reached the sink. */
   readonly delivered: number;
@@ -21,12 +33,13 @@ const SETTLEMENTS = {
   accepted: "delivered",
   replied: "replied",
   filtered: "filtered",
+  deduplicated: "deduplicated",
   dead_lettered: "deadLettered",
 } as const;
 
 /**
- * Converts outcomes to dispositions and updates the accounting. Permanent failures are logged and acked; other failures
- * are nacked, and count as dropped if the source cannot redeliver.
+ * Converts outcomes to dispositions and updates the accounting. Permanent failures follow the route's failure policy;
+ * other failures are nacked, and count as dropped if the source cannot redeliver.
  */
 export function classifyOutcomes(
   batch: MessageBatch,
@@ -36,9 +49,46 @@ export function classifyOutcomes(
 ): BatchResult {
   // Allocated lazily, because most batches are fully acked.
   let dispositions: Disposition[] | undefined;
-  const counts = { delivered: 0, replied: 0, filtered: 0, deadLettered: 0, dropped: 0, nacked: 0 };
+  const counts = { delivered: 0, replied: 0, filtered: 0, deduplicated: 0, deadLettered: 0, dropped: 0, nacked: 0 };
   let fatal: BatchResult["fatal"];
+  /** Set if the failure policy stops the route. It outranks `fatal`, which may be a consequence of the same failure. */
+  let stop: BatchResult["fatal"];
   let first: { readonly index: number; readonly error: unknown } | undefined;
+
+  function drop(index: number, error: unknown, tolerated: boolean): void {
+    counts.dropped += 1;
+    accounting.drops?.add(batch.id(index), error, 1, { location: batch.locate?.(index), tolerated });
+  }
+
+  function settleInvalid(index: number, error: unknown): Disposition {
+    const action = accounting.policy.action();
+    if (action === "drop" || action === "tolerate") {
+      drop(index, error, action === "tolerate");
+      return reject(error);
+    }
+    if (action === "return") return accounting.reject(1, batch.id(index), error);
+    if (!stop) {
+      const record = batch.locate?.(index) ?? `message ${batch.id(index)}`;
+      stop = { kind: "config", error: coreErrors.MESSAGE_FAILED({ record, side: "output" }, { cause: error }) };
+    }
+    counts.nacked += 1;
+    first ??= { index, error };
+    return nack(error);
+  }
+
+  function settleFailed(index: number, error: unknown): Disposition {
+    const kind = kindOf(error, "retryable");
+    if (kind === "permanent" && !isExhausted(error)) return settleInvalid(index, error);
+    if (kind === "connection" || kind === "config" || kind === "end") fatal ??= { error, kind };
+    // Without redelivery a nack loses the message, which is intended only if the sink has ended.
+    if (!redelivers && kind !== "end") drop(index, error, false);
+    else {
+      counts.nacked += 1;
+      first ??= { index, error };
+    }
+    return nack(error);
+  }
+
   for (let i = 0; i < batch.length; i++) {
     const outcome = outcomes[i]!;
     // Branch-free: after a filter, the two outcomes alternate unpredictably.
@@ -48,29 +98,18 @@ export function classifyOutcomes(
     counts.filtered += filtered;
     if (accepted + filtered > 0) continue;
     let disposition = ACK;
-    if (outcome.type === "filtered" && outcome.error !== undefined) {
-      accounting.reject(1, batch.id(i), outcome.error, { tolerated: true });
-    } else if (outcome.type !== "failed") {
+    if (outcome.type === "failed") disposition = settleFailed(i, outcome.error);
+    else if (outcome.type === "filtered" && outcome.error !== undefined) {
+      disposition = accounting.reject(1, batch.id(i), outcome.error, { onError: "drop" });
+    } else {
       const settlement = SETTLEMENTS[outcome.type];
       if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
       counts[settlement] += 1;
       if (outcome.type === "replied") disposition = reply(outcome.message);
-    } else {
-      const kind = kindOf(outcome.error, "retryable");
-      const permanent = kind === "permanent" && !isExhausted(outcome.error);
-      if (!permanent) disposition = nack(outcome.error);
-      if (kind === "connection" || kind === "config" || kind === "end") fatal ??= { error: outcome.error, kind };
-      // Without redelivery a nack loses the message, which is intended only if the sink has ended.
-      if (permanent || (!redelivers && kind !== "end")) {
-        counts.dropped += 1;
-        accounting.drops?.add(batch.id(i), outcome.error, 1, { location: batch.locate?.(i) });
-      } else {
-        counts.nacked += 1;
-        first ??= { index: i, error: outcome.error };
-      }
     }
     if (disposition !== ACK) (dispositions ??= new Array<Disposition>(batch.length).fill(ACK))[i] = disposition;
   }
+  fatal = stop ?? fatal;
   if (first && !fatal) accounting.drops?.logNack(counts.nacked, batch.id(first.index), first.error);
   for (const settlement of Object.keys(counts) as (keyof typeof counts)[])
     accounting.settle(settlement, counts[settlement]);

@@ -12,6 +12,7 @@ import { Accounting } from "./accounting.ts";
 import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Drops } from "./drops.ts";
+import { FailurePolicy } from "./failure-policy.ts";
 import type { Handler, HandlerErrorPolicy } from "./handler.ts";
 import { HealthMonitor } from "./health.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
@@ -19,7 +20,7 @@ import { HEALTHY_STATES, type RouteResult, type RouteState, type RouteStatus } f
 
 export interface RouteRunOptions {
   readonly handler?: Handler;
-  /** Without a policy, a permanent handler error drops the message and any other error nacks it. */
+  /** Without a policy, a permanent handler error follows the route's `on_error`, and any other error nacks the message. */
   readonly onHandlerError?: HandlerErrorPolicy;
   /** Ends the route after exactly this many delivered messages. A positive integer. */
   readonly limit?: number;
@@ -83,7 +84,8 @@ export class Route {
     this.failIfStuck = run.failIfStuck ?? false;
     this.limitsRetries = plan.options.exitOnEmpty;
     this.drops = new Drops(plan.name, bridge.log);
-    this.accounting = new Accounting(undefined, this.drops);
+    const policy = new FailurePolicy(plan.input.input!, plan.onError, plan.options.onError === "drop");
+    this.accounting = new Accounting(undefined, { drops: this.drops, policy });
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
     const { handler, onHandlerError, limit = Number.POSITIVE_INFINITY } = run;
     const remaining = (): number => limit - this.delivered();

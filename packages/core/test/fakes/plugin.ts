@@ -14,6 +14,9 @@ export const INPUT: InputCapabilities = {
   stableIds: false,
   positions: "none",
   bounded: true,
+  changes: false,
+  listener: false,
+  advances: true,
 };
 
 export const OUTPUT: OutputCapabilities = {

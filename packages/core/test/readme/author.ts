@@ -25,7 +25,7 @@ const shelf = defineEndpoint<Settings>({
   description: "Topics in a map",
   schema,
   input: {
-    capabilities: (): InputCapabilities => ({
+    capabilities: (): Partial<InputCapabilities> => ({
       redelivery: "durable",
       orderedCommit: false,
       replies: false,

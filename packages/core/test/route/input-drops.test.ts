@@ -9,7 +9,7 @@ const broken = coreErrors.HANDLER_FAILED({ route: "orders", id: "1" });
 it("messages dropped by an input middleware are reported with their cause", () => {
   const log = new FakeLogger();
   const drops = new Drops("orders", log);
-  const route = new Accounting(undefined, drops);
+  const route = new Accounting(undefined, { drops });
   const connection = new Accounting(route);
   connection.receive(5);
   connection.drop(3, "id-7", broken);
@@ -24,7 +24,7 @@ it("messages dropped by an input middleware are reported with their cause", () =
 
 it("late drops from a closed connection are not reported", () => {
   const drops = new Drops("orders", new FakeLogger());
-  const connection = new Accounting(new Accounting(undefined, drops));
+  const connection = new Accounting(new Accounting(undefined, { drops }));
   connection.close(true);
   connection.drop(1, "id-1", broken);
   expect(drops.list()).toEqual([]);

@@ -76,7 +76,7 @@ export class EndOfStream extends MqbError {
   }
 }
 
-const INPUT: InputCapabilities = {
+const INPUT: Partial<InputCapabilities> = {
   redelivery: "durable",
   orderedCommit: true,
   replies: false,

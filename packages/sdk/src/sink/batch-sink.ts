@@ -93,6 +93,10 @@ class SendResult {
   outcomes: Outcome[] | undefined;
   /** The first failure that is not the message's fault. */
   transient: MqbError | undefined;
+  /** The lowest index of an invalid message. */
+  firstInvalid = Infinity;
+  /** The outcome of the messages that were not written because they follow `firstInvalid`. */
+  skipped: Outcome | undefined;
   private readonly size: number;
 
   constructor(size: number) {
@@ -104,7 +108,8 @@ class SendResult {
   }
 
   fail(indices: readonly number[], error: MqbError): void {
-    if (error.kind !== "permanent") this.transient ??= error;
+    if (error.kind === "permanent") this.firstInvalid = Math.min(this.firstInvalid, indices[0]!);
+    else this.transient ??= error;
     const outcome = failed(error);
     for (const index of indices) this.set(index, outcome);
   }
@@ -167,6 +172,7 @@ class BatchPublisher<Item> implements Publisher {
     const chunks: Chunk<Item>[] = [];
     const open = new Map<string | undefined, Chunk<Item> & { bytes: number }>();
     for (let index = 0; index < batch.length; index++) {
+      if (index > result.firstInvalid && this.skipAfterFailure([index], result)) continue;
       try {
         const record = writer.toRecord(batch, index);
         const size = measures ? (writer.sizeOf?.(record) ?? batch.payload(index).length) : 0;
@@ -194,6 +200,7 @@ class BatchPublisher<Item> implements Publisher {
   private async writeChunk({ records, indices }: Chunk<Item>, result: SendResult, signal: AbortSignal): Promise<void> {
     const blocker = result.transient ?? this.failure;
     if (blocker) return result.fail(indices, blocker);
+    if (this.skipAfterFailure(indices, result)) return;
     const { connection } = this;
     try {
       const outcomes = await this.write(records, signal);
@@ -210,6 +217,14 @@ class BatchPublisher<Item> implements Publisher {
       await this.writeChunk({ records: records.slice(0, half), indices: indices.slice(0, half) }, result, signal);
       await this.writeChunk({ records: records.slice(half), indices: indices.slice(half) }, result, signal);
     }
+  }
+
+  /** Fails the messages at `indices` unwritten if they follow one that stops the route. See `OpenContext.stopsAtFailure`. */
+  private skipAfterFailure(indices: readonly number[], result: SendResult): boolean {
+    if (!this.context.stopsAtFailure || indices[0]! < result.firstInvalid) return false;
+    result.skipped ??= failed(errors.NOT_ATTEMPTED({ target: this.connection.target }));
+    for (const index of indices) result.set(index, result.skipped);
+    return true;
   }
 
   private async write(records: readonly Item[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {

@@ -7,13 +7,14 @@ import { errors } from "../errors.ts";
 import { type SourceTable, sourceTableName } from "./table-pattern.ts";
 
 /** The capabilities of every change source. */
-export const CHANGES: InputCapabilities = {
+export const CHANGES: Partial<InputCapabilities> = {
   redelivery: "durable",
   orderedCommit: true,
   replies: false,
   stableIds: true,
   positions: "replayable",
   bounded: true,
+  changes: true,
 };
 
 /** The values of the `consume` option of a CDC endpoint. */

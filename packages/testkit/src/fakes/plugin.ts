@@ -33,6 +33,9 @@ export const INPUT: InputCapabilities = {
   stableIds: true,
   positions: "none",
   bounded: true,
+  changes: false,
+  listener: false,
+  advances: true,
 };
 export const OUTPUT: OutputCapabilities = {
   confirms: true,

@@ -238,7 +238,7 @@ export class FileConsumer implements Consumer {
       const error = fileErrors.OVERSIZE_SKIPPED({ path, offset, size });
       log.warn(error.message, { offset, size });
       accounting.receive(1);
-      accounting.reject(1, freshId(), error, { log: false, tolerated: true });
+      accounting.reject(1, freshId(), error, { log: false, onError: "drop" });
       this.records += 1;
       await this.acks.skip(decoded.offset, this.generation, this.records);
       return;

@@ -37,7 +37,7 @@ export function filterConsumer(inner: Consumer, matcher: MessageFilter, context:
     const { kept, rejected = [] } = batch.length > 0 ? matcher.apply(batch) : {};
     if (!kept) return { delivery, batch, kept };
     const [first] = rejected;
-    if (first) accounting.reject(rejected.length, batch.id(first.index), first.error, { log: false, tolerated: true });
+    if (first) accounting.reject(rejected.length, batch.id(first.index), first.error, { log: false, onError: "drop" });
     accounting.settle("filtered", batch.length - kept.length - rejected.length);
     return { delivery, batch: batch.select(kept), kept };
   };

@@ -23,7 +23,7 @@ export const memory = defineEndpoint({
   description: "An in-memory topic that connects routes, or a local socket that connects processes",
   schema: memorySchema,
   input: {
-    capabilities: (config): InputCapabilities => ({
+    capabilities: (config): Partial<InputCapabilities> => ({
       // A subscriber's unsettled messages survive a reconnect but not a route restart. IPC has no acks, so messages
       // that a process has read are lost if it exits.
       redelivery: redeliveryOf(config),

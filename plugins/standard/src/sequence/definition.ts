@@ -43,6 +43,9 @@ function capabilitiesOf(children: readonly ResolvedChild[]): InputCapabilities {
       (["none", "transient"] as const).find((level) => all.some((item) => item.positions === level)) ?? "replayable",
     // The sequence reports its own end; an idle phase does not end it.
     bounded: true,
+    changes: all.some((item) => item.changes),
+    listener: all.every((item) => item.listener),
+    advances: all.some((item) => item.advances),
   };
 }
 

@@ -18,7 +18,7 @@ export const staticEndpoint = defineEndpoint({
   schema: staticSchema,
   structural: true,
   input: {
-    capabilities: (): InputCapabilities => ({
+    capabilities: (): Partial<InputCapabilities> => ({
       redelivery: "durable",
       orderedCommit: false,
       replies: false,

@@ -18,7 +18,7 @@ export const streamBuffer = defineEndpoint({
   schema: streamBufferSchema,
   structural: true,
   input: {
-    capabilities: (): InputCapabilities => ({
+    capabilities: (): Partial<InputCapabilities> => ({
       redelivery: "durable",
       orderedCommit: false,
       replies: false,

@@ -19,6 +19,7 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
     replies: all.some((item) => item.replies),
     ordered: all.some((item) => item.ordered),
     idempotent: all.every((item) => item.idempotent),
+    ...(all.some((item) => item.appliesChanges) && { appliesChanges: true }),
     ...(requiresPositions === undefined ? {} : { requiresPositions }),
   };
 }

@@ -100,7 +100,7 @@ export class UnpackingConsumer implements Consumer {
     const { accounting } = this.context;
     if (rejected > 0) {
       this.dropped.add(rejected, first);
-      accounting.reject(rejected, firstId, first, { log: false, tolerated: true });
+      accounting.reject(rejected, firstId, first, { log: false, onError: "drop" });
     }
     accounting.settle("filtered", batch.length - nonEmpty - rejected);
     accounting.receive(total - nonEmpty);

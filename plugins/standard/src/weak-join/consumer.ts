@@ -22,7 +22,7 @@ export type JoinContext = Pick<
   "accounting" | "clock" | "draining" | "below" | "log" | "route"
 >;
 
-const TOLERATED = { log: false, tolerated: true };
+const TOLERATED = { log: false, onError: "drop" } as const;
 const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
@@ -190,7 +190,7 @@ export class JoinConsumer implements Consumer {
     const { members } = group;
     const superseded = branch_by == null ? 0 : members.length - new Set(members.map(({ branch }) => branch)).size;
     if (superseded > 0)
-      accounting.reject(superseded, members[0]!.message.id, errors.JOIN_SUPERSEDED({}), { tolerated: true });
+      accounting.reject(superseded, members[0]!.message.id, errors.JOIN_SUPERSEDED({}), { onError: "drop" });
     // The joined message replaces its members.
     accounting.settle("filtered", members.length - 1 - superseded);
     if (this.joiner.invalidUtf8 === 0 || this.warnedOfUtf8) return;
