@@ -129,7 +129,12 @@ export const hostErrors = defineErrors("MQB_HOST", {
     kind: "permanent",
     message: (p) => `copy did not deliver every row it read (${p.rows}): ${p.causes}`,
     hint: (p) =>
-      `${p.delivered === 0 ? "no row arrived: check that the target accepts the source's format; " : ""}append |dlq?endpoint=file:dead.jsonl to the target to keep rejected rows`,
+      `${p.delivered === 0 ? "no row arrived: check that the target accepts the source's format; " : ""}append '|dlq?endpoint=file:dead.jsonl' to the target to keep rejected rows, or discard them with --on-error drop`,
+  }),
+  COPY_STOPPED: errorRow<{ rows: string; remedies: readonly string[] }>({
+    kind: "permanent",
+    message: (p) => `copy failed after ${p.rows}`,
+    hint: (p) => p.remedies.join("; "),
   }),
   RESUME_UNSUPPORTED: errorRow<{ source: string }>({
     kind: "config",

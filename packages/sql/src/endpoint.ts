@@ -9,6 +9,7 @@ import { probe } from "./probe.ts";
 import { appliesChanges, isMirror } from "./sink/mode.ts";
 import { tailOf } from "./statement/insert.ts";
 import { parseStatement } from "./statement/parse.ts";
+import { isQueue } from "./statement/select.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
 export const sqlx = defineEndpoint<SqlxConfig>({
@@ -75,6 +76,7 @@ function inputCapabilities(config: SqlxConfig): Partial<InputCapabilities> {
     stableIds: false,
     positions: isCursor ? "replayable" : "none",
     bounded: true,
+    advances: isCursor ? config.cursor_id != null : isQueue(config),
   };
 }
 

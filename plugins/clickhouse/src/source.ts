@@ -20,7 +20,7 @@ const CURSOR_TYPE = /^(?:U?Int\d+|Decimal|String|FixedString|UUID|Date|Date32|Da
 
 /** Reads a table in the order of `cursor_column`. */
 export const source: Source<Config, Client> = cursorSource<Config, Client>({
-  capabilities: () => ({}),
+  capabilities: ({ cursor_id, checkpoint_store }) => ({ advances: cursor_id != null && checkpoint_store != null }),
   hints: ({ cursor_id, checkpoint_store }) =>
     cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
   resume(written, id) {
@@ -95,7 +95,15 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
           const reason = `more than ${max} rows have the same value in the cursor column "${name}"`;
           throw errors.INVALID_CONFIG({ target, reason }, { hint: "raise batch_size, or use a unique column" });
         }
-        return { batch: batchOf(rows.map((row) => new Message(row))), position: positionOf(rows.at(-1)!) };
+        return {
+          batch: batchOf(rows.map((row) => new Message(row))),
+          position: positionOf(rows.at(-1)!),
+          positionBefore(index) {
+            const own = positionOf(rows[index]!);
+            const last = rows.slice(0, index).findLast((row) => positionOf(row) !== own);
+            return last && positionOf(last);
+          },
+        };
       },
       async describe() {
         const described = await client.objects<DescribedColumn>(`DESCRIBE TABLE ${quoteTable(config.table)}`, {

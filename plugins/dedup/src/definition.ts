@@ -41,6 +41,8 @@ export const deduplication = defineMiddleware({
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: open,
+  // A stored key hides its message from the next run.
+  inputCapabilities: (inner, { store }) => ({ ...inner, advances: inner.advances || !store?.startsWith("memory:") }),
   check,
 });
 

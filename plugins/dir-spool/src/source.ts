@@ -34,11 +34,12 @@ export const source = pollSource<Config, Spool, Chunk>({
     positions: "transient",
     stableIds: config.metadata_extension !== "",
     bounded: true,
+    advances: config.drain_on_read,
   }),
   toMessage: ({ message }) => message,
   async open(context) {
     const { client: spool, config, log, target } = context;
-    await spool.create();
+    await spool.provision(context);
     if (config.drain_on_read) return new SpoolReader(context, await claimRole(context, config.consumer_file));
     const holder = await readHolder(spool.path(config.consumer_file));
     if (holder?.isAlive) log.warn(`${target} is being drained by ${holder.description}; this reader will miss chunks`);

@@ -37,6 +37,7 @@ export const file = defineEndpoint<FileConfig>({
       stableIds: !config.infer_format && config.format !== "parquet" && isEnvelope(formatOf(config.format)),
       positions: modeOf(config) === "consume" && !deletes(config) && !isStdin(config.path) ? "replayable" : "transient",
       bounded: true,
+      advances: modeOf(config) === "group_subscribe" || deletes(config) || isStdin(config.path),
     }),
     open: openSource,
   },

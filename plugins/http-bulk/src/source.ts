@@ -16,7 +16,7 @@ import {
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
-import { advance, cursorOf, END, formatPosition, readRequest } from "./cursor.ts";
+import { advance, cursorOf, END, formatPosition, isCounting, readRequest } from "./cursor.ts";
 import { readErrors } from "./errors.ts";
 import { arrayAt, at, numberOf, textOf, tryParse } from "./json.ts";
 import { StreamReader } from "./stream.ts";
@@ -27,9 +27,10 @@ const MAX_EMPTY_PAGES = 100;
 /** Reads pages or a stream from a cursor. */
 export const source: Source<Api, HttpClient> = cursorSource<Api, HttpClient>({
   capabilities({ read }) {
-    if (!read?.stream) return {};
+    const advances = read?.cursor_id != null && read.checkpoint_store != null;
+    if (!read?.stream) return { advances };
     const resumes = read.stream === "sse" || `${read.path}${read.body}`.includes("{cursor}");
-    return { bounded: false, redelivery: resumes ? "durable" : "none" };
+    return { advances, bounded: false, redelivery: resumes ? "durable" : "none" };
   },
   hints: ({ read }) => (read?.cursor_id != null && read.checkpoint_store != null ? { scaling: "standby" } : {}),
   checkpoint({ url, read }, context) {
@@ -92,7 +93,12 @@ class PageReader implements CursorReader {
     }
     this.emptyPages = items.length === 0 ? this.emptyPages + 1 : 0;
     const batch = batchOf(items.slice(start, start + max).map((item) => new Message(this.payloadOf(item))));
-    return { batch, position: start + max < items.length ? formatPosition(cursor, start + max) : next };
+    const position = start + max < items.length ? formatPosition(cursor, start + max) : next;
+    // Any other cursor may not distinguish the items of a page.
+    if (!isCounting(this.rules)) return { batch, position };
+    const positionBefore = (index: number): string =>
+      formatPosition(advance(cursor, start + index, undefined, this.rules, this.context.target));
+    return { batch, position, positionBefore };
   }
 
   isFinished(): boolean {

@@ -31,6 +31,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
       stableIds: true,
       positions: "replayable",
       bounded: true,
+      advances: config.group_id != null,
     }),
     hints: (config) => (config.group_id == null ? { durableSetting: "group_id" } : { scaling: "shared" }),
     open: reopening(openConsumer),

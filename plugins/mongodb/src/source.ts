@@ -19,7 +19,12 @@ function capture(): Source<Config, MongoClient> {
     capabilities(config) {
       const mode = modeOf(config);
       const restartsAtEnd = (mode === "capture_new" || mode === "subscriber") && !config.cursor_id;
-      return { redelivery: restartsAtEnd ? "in-process" : "durable", positions: "replayable", stableIds: true };
+      return {
+        advances: usesChangeStream(config) && Boolean(config.cursor_id),
+        redelivery: restartsAtEnd ? "in-process" : "durable",
+        positions: "replayable",
+        stableIds: true,
+      };
     },
     checkpoint: (...args) => (checkpoint = checkpointOf(...args)),
     open: async (context, position) => (await import("./capture.ts")).openCapture(context, position, checkpoint),

@@ -48,7 +48,10 @@ function parsePosition(text = ""): Position {
 }
 
 export const source = cursorSource<Config, Client>({
-  capabilities: ({ format }) => ({ stableIds: format !== "parquet" && isEnvelope(formatOf(format)) }),
+  capabilities: ({ format, cursor_id, checkpoint_store }) => ({
+    stableIds: format !== "parquet" && isEnvelope(formatOf(format)),
+    advances: cursor_id != null && checkpoint_store != null,
+  }),
   hints: ({ cursor_id, checkpoint_store }) =>
     cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
   resume(written, id) {
@@ -151,7 +154,17 @@ class ObjectReader implements CursorReader {
       byteLength += page.batch.byteLength;
     }
     if (pages.length === 1) return first;
-    return { batch: batchOf(pages.flatMap(({ batch }) => [...batch])), position: pages.at(-1)!.position };
+    return {
+      batch: batchOf(pages.flatMap(({ batch }) => [...batch])),
+      position: pages.at(-1)!.position,
+      positionBefore(index) {
+        let rest = index;
+        let at = 0;
+        while (rest > pages[at]!.batch.length) rest -= pages[at++]!.batch.length;
+        const page = pages[at]!;
+        return rest === page.batch.length ? page.position : page.positionBefore?.(rest);
+      },
+    };
   }
 
   private async *objects(after: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
@@ -214,9 +227,12 @@ class ObjectReader implements CursorReader {
           const indices = Uint32Array.from({ length: batch.length }, (_, index) => index);
           [batch, held] = [batch.select(indices.subarray(0, this.max)), batch.select(indices.subarray(this.max))];
         } else held = await next();
+        const start = records;
         records += batch.length;
         const isLast = !held && !failure;
-        yield { batch, position: formatPosition(isLast ? { after: key } : { after, key, version, records }) };
+        const positionBefore = (index: number) => formatPosition({ after, key, version, records: start + index });
+        const position = isLast ? formatPosition({ after: key }) : positionBefore(batch.length);
+        yield { batch, position, positionBefore };
       }
       if (failure) throw failure.error;
       return records > skip;

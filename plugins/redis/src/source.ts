@@ -14,6 +14,7 @@ export const source: Source<Config, Redis> = {
       orderedCommit: false,
       stableIds: true,
       bounded: !subscriber_mode || read_from_start,
+      advances: !subscriber_mode,
     }),
     hints: ({ subscriber_mode }) =>
       subscriber_mode

@@ -13,6 +13,7 @@ export const source = pollSource<Config, string, Row>({
     orderedCommit: false,
     stableIds: true,
     bounded: true,
+    advances: config.delete_after_read === true,
   }),
   hints: () => ({ durableSetting: "delete_after_read: true" }),
   toMessage: ({ id, metadata, payload }) =>

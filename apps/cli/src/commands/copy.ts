@@ -19,6 +19,7 @@ interface CopyOptions {
   readonly concurrency?: number;
   readonly batchSize?: number;
   readonly resume?: boolean;
+  readonly onError?: "drop" | "fail";
   readonly startupTimeout?: number;
   readonly verbose?: true;
 }
@@ -51,6 +52,10 @@ Set a nested field with a dot (\`csv.separator=auto\`) or as JSON. \`$VAR\` and 
     integerOption("--batch-size <n>", "messages per batch (default: the target's preference, or 1024)", 1, 100_000_000),
     new Option("--resume", "continue the previous copy with the same source, target and filter; not for files"),
     new Option("--no-resume", "neither read nor store the source's position"),
+    new Option(
+      "--on-error <policy>",
+      "drop a rejected row, or fail and leave it at the source (default: fail if the source consumes it or stores a position)",
+    ).choices(["drop", "fail"]),
     integerOption(
       "--startup-timeout <secs>",
       "how long to wait for both endpoints to connect (default: 15)",
@@ -77,6 +82,7 @@ Set a nested field with a dot (\`csv.separator=auto\`) or as JSON. \`$VAR\` and 
       drain: options.follow ? false : options.drain,
       if_exists: (["overwrite", "append"] as const).find((mode) => options[mode]),
       batch_size: options.batchSize,
+      on_error: options.onError,
       startup_timeout: options.startupTimeout,
     };
     let hasProgressLine = false;

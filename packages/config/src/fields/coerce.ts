@@ -15,7 +15,7 @@ export interface CoercedRoute {
 
 const NONE_OMITTED: CoercedRoute["omitted"] = new Map();
 /** Route options of type string. The others are numbers or booleans. */
-const STRING_OPTIONS = ["description", "required_delivery"];
+const STRING_OPTIONS = ["description", "required_delivery", "on_error"];
 const OMITTED = Symbol("omitted");
 
 /**

@@ -37,6 +37,11 @@ export function routeProperties(): Properties {
     ),
     exit_on_empty: flag("Stop at the first empty batch.", false),
     allow_fault_injection: flag("Enables the `random_panic` middleware.", false),
+    on_error: orVariable({
+      description:
+        "For a message that fails permanently and is not dead-lettered: `drop` logs and discards it, `fail` leaves it at the source and stops the route. Default: `fail` if the output applies change events, otherwise `drop`.",
+      enum: ["drop", "fail", null],
+    }),
     required_delivery: orVariable({
       description: "Fail at startup if the inferred guarantee is weaker.",
       enum: ["at_most_once", "at_least_once", "effectively_once", null],

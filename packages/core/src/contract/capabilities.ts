@@ -43,7 +43,7 @@ export interface InputCapabilities {
   readonly listener: boolean;
   /**
    * An ack consumes the message or stores a position beyond it, so that the next run does not read it. Default: `true`.
-   * A source that reads the same messages in every run declares `false`.
+   * A source that leaves its messages in place and stores no position declares `false`.
    */
   readonly advances: boolean;
 }

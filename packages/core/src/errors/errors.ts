@@ -50,9 +50,10 @@ export const coreErrors = defineErrors("MQB_CORE", {
   MESSAGE_FAILED: permanent<{ record: string; side: "input" | "output" | "component" }>(
     (p) => `${p.record} failed and stays at the source`,
     (p) => {
-      if (p.side === "component") return "correct the record, or set on_error: drop on the middleware to discard it";
+      if (p.side === "component")
+        return "correct the record, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)";
       const dlq = p.side === "input" ? "move the middleware to the output and add a dlq" : "add a dlq to the output";
-      return `correct the record, ${dlq}, or discard it with the route's on_error: drop (mqb copy --on-error drop)`;
+      return `correct the record, ${dlq} (mqb copy: append '|dlq?endpoint=file:dead.jsonl' to the target), or discard it with the route's on_error: drop (mqb copy: --on-error drop)`;
     },
   ),
   ROUTE_EXISTS: config<{ route: string }>(

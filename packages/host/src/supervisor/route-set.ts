@@ -52,6 +52,8 @@ export class RouteSet {
   readonly bridge: Bridge;
   readonly log: Logger;
   private readonly context: HostContext;
+  /** The drops of ended routes under `on_error: fail`, including routes that were restarted or removed since. */
+  readonly losses: string[] = [];
   private readonly entries = new Map<string, SupervisedRoute>();
   private readonly onEnd: () => void;
   /** The registry of the route that is being created, or of the last one. */
@@ -240,6 +242,7 @@ export class RouteSet {
     const message = `route ${entry.configured.name} ${outcome}`;
     if (outcome === "failed") entry.failure = describeError(error);
     else if (lost) entry.failure = lost;
+    if (lost && entry.route?.plan.onError === "fail") this.losses.push(`route ${entry.configured.name}: ${lost}`);
     // The route has already logged why it failed.
     if (outcome === "failed" || !lost) this.log.info(message, counts);
     else this.log.error(`${message}: ${lost}`, counts);

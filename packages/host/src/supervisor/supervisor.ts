@@ -297,9 +297,9 @@ export class Supervisor {
     } finally {
       signal.removeEventListener("abort", notify);
     }
-    if (signal.aborted) return await this.shutDown(routes);
-    await routes.stopAll();
-    const reasons = routes.failures();
+    const isSignaled = signal.aborted;
+    await (isSignaled ? this.shutDown(routes) : routes.stopAll());
+    const reasons = [...new Set([...(isSignaled ? [] : routes.failures()), ...routes.losses])];
     if (reasons.length > 0) throw hostErrors.ROUTES_FAILED({ reasons });
   }
 

@@ -11,7 +11,7 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   schema: cdcSchema,
   aliases: ["mysql-cdc"],
   input: {
-    capabilities: () => CHANGES,
+    capabilities: (config) => ({ ...CHANGES, advances: consumeOf(config) !== "snapshot" }),
     hints: (config) => (consumeOf(config) === "snapshot" ? {} : { scaling: "standby" }),
     open: openCdc,
   },

@@ -35,7 +35,14 @@ class SourceState {
 
 /** Reads a JetStream pull consumer and acknowledges each message individually. */
 export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
-  capabilities: () => ({ redelivery: "durable", orderedCommit: false, replies: true, stableIds: true, bounded: true }),
+  capabilities: (config) => ({
+    redelivery: "durable",
+    orderedCommit: false,
+    replies: true,
+    stableIds: true,
+    bounded: true,
+    advances: !config.subscriber_mode,
+  }),
   toMessage: ({ message }) => message,
   async open(context) {
     const { config, session } = context;
@@ -104,10 +111,19 @@ class StreamPoller implements Poller<Received> {
     return this.puller.next(max, signal, expectsMore, this.context.draining ? DRAIN_POLL_MS : undefined);
   }
 
-  async ack(items: readonly Received[]): Promise<void> {
+  ack(items: readonly Received[]): Promise<void> {
+    return this.settle(items, "");
+  }
+
+  /** Like an ack, but the server also publishes a MSG_TERMINATED advisory, from which a dead-letter stream is built. */
+  reject(items: readonly Received[]): Promise<void> {
+    return this.settle(items, "+TERM");
+  }
+
+  private async settle(items: readonly Received[], body: string): Promise<void> {
     for (const { sequence } of items) this.unsettled.delete(sequence);
     try {
-      for (const item of items) this.respond(item, "");
+      for (const item of items) this.respond(item, body);
       await this.context.client.flush();
     } catch (error) {
       // The acks may not have arrived.

@@ -11,7 +11,7 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   schema: cdcSchema,
   aliases: ["postgres-cdc"],
   input: {
-    capabilities: () => CHANGES,
+    capabilities: (config) => ({ ...CHANGES, advances: consumeOf(config) !== "snapshot" }),
     hints(config) {
       if (config.temporary_slot) return { ephemeralSetting: "temporary_slot" };
       // The slot excludes a second reader only while it streams, so reading the tables needs the lease in the store.

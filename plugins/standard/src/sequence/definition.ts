@@ -20,7 +20,7 @@ export const sequence = defineEndpoint({
   schema: sequenceSchema,
   structural: true,
   input: {
-    capabilities: (_, { children }) => capabilitiesOf(children),
+    capabilities: (settings, { children }) => capabilitiesOf(settings, children),
     open,
   },
   checkpoint,
@@ -31,7 +31,7 @@ export const sequence = defineEndpoint({
 });
 
 /** Offers the guarantees that all phases share, and has the requirements of any phase. */
-function capabilitiesOf(children: readonly ResolvedChild[]): InputCapabilities {
+function capabilitiesOf(settings: SequenceSettings, children: readonly ResolvedChild[]): InputCapabilities {
   const all = children.map((child) => child.input).filter((item) => item !== undefined);
   return {
     redelivery:
@@ -45,7 +45,7 @@ function capabilitiesOf(children: readonly ResolvedChild[]): InputCapabilities {
     bounded: true,
     changes: all.some((item) => item.changes),
     listener: all.every((item) => item.listener),
-    advances: all.some((item) => item.advances),
+    advances: settings.cursor_id != null || all.some((item) => item.advances),
   };
 }
 

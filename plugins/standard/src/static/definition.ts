@@ -25,6 +25,7 @@ export const staticEndpoint = defineEndpoint({
       stableIds: false,
       positions: "none",
       bounded: true,
+      advances: false,
     }),
     open(config, context) {
       // A source never encodes the body; `raw` only applies to replies.

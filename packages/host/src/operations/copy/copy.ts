@@ -1,7 +1,7 @@
-import { createBridge, type Route, type RouteResult } from "@mqb/core";
-import { describeError, type Logger, sleep } from "@mqb/core/plugin";
+import { coreErrors, createBridge, type Route, type RouteResult } from "@mqb/core";
+import { codeOf, describeError, type Logger, sleep } from "@mqb/core/plugin";
 import * as z from "zod";
-import { errorChain, hostErrors } from "../../errors.ts";
+import { errorChain, hintOf, hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
 import { countsOf, countsSchema, describeCounts } from "./counts.ts";
 import { overwriting } from "./files.ts";
@@ -40,6 +40,8 @@ export const copy = defineOperation({
     const summary = { ...counts, elapsed_ms: context.clock.monotonic() - started, uses_stdout: prepared.usesStdout };
     if (prepared.usesStdout && isBrokenPipe(result.error)) return { ...summary, outcome: "output_closed" as const };
     const rows = describeCounts(counts);
+    if (codeOf(result.error) === coreErrors.MESSAGE_FAILED.code)
+      throw hostErrors.COPY_STOPPED({ rows, remedies: remediesFor(result, prepared) }, { cause: result.error });
     if (result.outcome === "failed")
       throw new Error(`copy failed after ${rows}: ${describeError(result.error)}`, { cause: result.error });
     const tolerated = result.drops.reduce((sum, drop) => sum + (drop.tolerated ? drop.count : 0), 0);
@@ -50,6 +52,14 @@ export const copy = defineOperation({
     return { ...summary, outcome: context.signal.aborted && isEmpty(result) ? ("stopped" as const) : result.outcome };
   },
 });
+
+/** The hint of the failure's cause, the ways forward, and how the next run keeps the rows of this one. */
+function remediesFor({ error, accounting }: RouteResult, { plan, needsAppend }: PreparedCopy): string[] {
+  const remedies = [hintOf((error as Error).cause), hintOf(error)].filter((hint) => hint !== undefined);
+  if (needsAppend && accounting.delivered > 0 && plan.input.input!.advances)
+    remedies.push("run the next copy with --append, because the source does not repeat the rows that were written");
+  return remedies;
+}
 
 /** Runs the route, and again while the source is empty and `wait` has not elapsed. */
 async function runCopy(

@@ -53,6 +53,12 @@ export function checkFiles(
   return undefined;
 }
 
+/** Whether a repetition of this copy requires `--append` to keep what the target file holds. */
+export function needsAppend(target: ParsedUri, plan: RoutePlan, { if_exists: flag, resume }: CopyInput): boolean {
+  if (pathOf(plan.output) === undefined) return false;
+  return flag === "overwrite" || (target.bare === true && flag === undefined && !resume);
+}
+
 /**
  * Empties the file at `path` and starts `route`. The previous content is restored if the route does not start, or fails
  * before it has delivered a message, so that a source that cannot be read does not destroy the target.
@@ -69,13 +75,15 @@ export async function overwriting(path: string, route: Route, clock: Clock): Pro
     if (hasContent(backup)) renameSync(backup, file);
     throw hostErrors.CANNOT_WRITE({ path, reason: systemReason(cause) });
   }
+  // The source may have consumed the rows that were written, so the backup must never replace them.
+  const isUnwritten = (): boolean => route.status().accounting.delivered === 0 && !hasContent(file);
   try {
     await route.start();
   } catch (error) {
-    renameSync(backup, file);
+    if (isUnwritten()) renameSync(backup, file);
+    else rmSync(backup);
     throw error;
   }
-  const isUnwritten = (): boolean => route.status().accounting.delivered === 0 && !hasContent(file);
   const ended = new AbortController();
   void route.done.then(() => ended.abort());
   while (isUnwritten() && (await sleep(clock, FIRST_ROW_POLL_MS, ended.signal)));

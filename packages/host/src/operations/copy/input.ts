@@ -11,6 +11,10 @@ export const copyInput = z.strictObject({
   concurrency: z.int().min(1).max(1_000_000).optional().describe("Batches in flight. Default: 4."),
   batch_size: z.int().min(1).max(100_000_000).optional().describe("Default: the target's preference, or 1024"),
   resume: z.boolean().optional().describe("true continues the previous copy; false ignores any stored position"),
+  on_error: z
+    .enum(["drop", "fail"])
+    .optional()
+    .describe("For a rejected row. Default: fail if the source consumes it or stores a position, otherwise drop."),
   startup_timeout: z.int().min(1).max(86_400).optional().describe("Seconds to wait for connections. Default: 15."),
 });
 

@@ -15,9 +15,16 @@ import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
 import { discoverPlugins } from "../../plugins/discover.ts";
 import { loadRegistry } from "../../plugins/load.ts";
-import { checkFiles, endsAtEof } from "./files.ts";
+import { checkFiles, endsAtEof, needsAppend } from "./files.ts";
 import type { CopyInput } from "./input.ts";
-import { copyIdentity, type ResumeKind, resumeInput, resumesByDefault, withoutPosition } from "./resume.ts";
+import {
+  copyIdentity,
+  type ResumeKind,
+  resumeInput,
+  resumesByDefault,
+  withoutDeadLetters,
+  withoutPosition,
+} from "./resume.ts";
 
 export const COPY_ROUTE = "copy";
 const DEFAULTS = { concurrency: 4, batch_size: 1024 };
@@ -37,6 +44,8 @@ export interface PreparedCopy {
   readonly draining: boolean;
   /** The file to empty before the copy starts. */
   readonly overwrites: string | undefined;
+  /** The same command, run again, would reject or empty the target file. */
+  readonly needsAppend: boolean;
 }
 
 type Endpoint = Readonly<Record<string, unknown>>;
@@ -57,31 +66,33 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
   const names = [namesInUri(source, "input"), namesInUri(target, "output"), forFilter];
   const registry = await loadRegistry(discoverPlugins(context), ...names);
   const unfiltered = endpointFromUri(options.source, "input", registry, environment);
-  const input = filter === undefined ? unfiltered : withFilter(unfiltered, filter, registry);
+  const input = filter === undefined ? unfiltered : withFilter(unfiltered, filter, options.on_error, registry);
   const output = endpointFromUri(options.target, "output", registry, environment);
   redactor.learn([unfiltered, output]);
 
   const draining = options.wait !== undefined || (options.drain ?? endsAtEof(source));
   const { concurrency, batch_size, startup_timeout = STARTUP_TIMEOUT_SECS } = options;
-  const check = (from: Endpoint): ReturnType<typeof checkRoute> =>
+  const check = (from: Endpoint, to = output, onError = options.on_error): ReturnType<typeof checkRoute> =>
     checkRoute(registry, {
       input: from,
-      output,
+      output: to,
+      ...(onError !== undefined && { on_error: onError }),
       exit_on_empty: draining,
       ...(concurrency !== undefined && { concurrency }),
       ...(batch_size !== undefined && { batch_size }),
       startup_timeout_ms: startup_timeout * 1000,
     });
-  let route: ReturnType<typeof checkRoute>;
+  let from = options.resume === false ? withoutPosition(input, registry) : input;
   let resume: ResumeKind = "off";
   if (options.resume ?? resumesByDefault(input, registry)) {
+    const destination = withoutDeadLetters(output, registry);
     // The id excludes secrets, and only a checked route identifies them.
-    const draft = check(resumeInput(input, COPY_ROUTE, output, registry).input);
-    const id = copyIdentity({ source: unfiltered, destination: output, filter }, draft.plan);
-    const resumed = resumeInput(input, id, output, registry);
-    resume = resumed.kind;
-    route = check(resumed.input);
-  } else route = check(options.resume === false ? withoutPosition(input, registry) : input);
+    const draft = check(resumeInput(input, COPY_ROUTE, output, registry).input, destination);
+    const id = copyIdentity({ source: unfiltered, destination, filter }, draft.plan);
+    ({ input: from, kind: resume } = resumeInput(input, id, output, registry));
+  }
+  let route = check(from);
+  if (options.on_error === undefined && stopsByDefault(route.plan)) route = check(from, output, "fail");
   const { plan } = route;
   redactor.addLater(() => secretsOfPlan(plan));
   checkStdio(plan, context);
@@ -95,7 +106,17 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
     usesStdout: exactJson(output).includes('"/dev/stdout"'),
     draining,
     overwrites: checkFiles({ source, target }, plan, options, context.cwd),
+    needsAppend: needsAppend(target, plan, options),
   };
+}
+
+/**
+ * Whether a dropped row would be missing from every later run as well. A source that retains nothing once the process
+ * has ended is excluded, because stopping would lose the row and those after it.
+ */
+function stopsByDefault({ input }: RoutePlan): boolean {
+  const { advances, redelivery, listener } = input.input!;
+  return advances && (redelivery === "durable" || listener);
 }
 
 function checkRoute(registry: Registry, route: Endpoint): Pick<PreparedCopy, "config" | "plan" | "warnings"> {
@@ -135,7 +156,7 @@ function memoryTopics({ type, config, children }: ResolvedEndpoint): string[] {
 }
 
 /** Adds the filter so that it runs before all middlewares except `buffer`. The last entry of the list runs first. */
-function withFilter(input: Endpoint, expression: string, registry: Registry): Endpoint {
+function withFilter(input: Endpoint, expression: string, onError: CopyInput["on_error"], registry: Registry): Endpoint {
   if (!registry.expressions || !registry.middleware("filter")) throw hostErrors.FILTER_MISSING({});
   try {
     registry.expressions.predicate(expression);
@@ -144,7 +165,8 @@ function withFilter(input: Endpoint, expression: string, registry: Registry): En
   }
   const middlewares = (input["middlewares"] as readonly Endpoint[] | undefined) ?? [];
   const index = middlewares.findLastIndex((middleware) => !Object.hasOwn(middleware, "buffer")) + 1;
-  return { ...input, middlewares: middlewares.toSpliced(index, 0, { filter: expression }) };
+  const filter = onError === "drop" ? { expression, on_error: onError } : expression;
+  return { ...input, middlewares: middlewares.toSpliced(index, 0, { filter }) };
 }
 
 function formatProblem({ path, message, hint }: Problem): string {

@@ -34,6 +34,14 @@ export function copyIdentity({ source, destination, filter }: CopyKey, plan: Rou
   return `copy-${digest.slice(0, 32)}`;
 }
 
+/** The output without its dead-letter middlewares. A copy that adds one after a failure must keep its position. */
+export function withoutDeadLetters(output: Endpoint, registry: Registry): Endpoint {
+  const { middlewares = [], ...endpoint } = output as { readonly middlewares?: readonly Endpoint[] };
+  const isDeadLetter = (name: string): boolean => registry.middleware(name)?.definition.deadLetters === true;
+  const others = middlewares.filter((middleware) => !Object.keys(middleware).some(isDeadLetter));
+  return others.length === 0 ? endpoint : { ...endpoint, middlewares: others };
+}
+
 /**
  * Configures the input to store its position under `id`.
  * @throws A `config` error if the source cannot resume.
