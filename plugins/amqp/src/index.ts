@@ -1,6 +1,7 @@
 import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
 import { client } from "./client.ts";
 import { type AmqpOptions, check, schema } from "./config.ts";
+import { controlMetadata } from "./control.ts";
 import { classify } from "./errors.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
@@ -18,6 +19,7 @@ declare module "@mqb/core/plugin" {
 const plugin: Plugin = definePlugin({
   name: "@mqb/amqp",
   apiVersion: API_VERSION,
+  controlMetadata,
   ...defineConnector({
     name: "amqp",
     description: "RabbitMQ queues and exchanges (AMQP 0-9-1).",

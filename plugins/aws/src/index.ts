@@ -1,6 +1,7 @@
 import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
 import { type Client, close, connect } from "./client.ts";
 import { type AwsConfig, type Config, check, schema } from "./config.ts";
+import { controlMetadata } from "./control.ts";
 import { codeFor } from "./errors.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
@@ -17,6 +18,7 @@ declare module "@mqb/core/plugin" {
 const plugin: Plugin = definePlugin({
   name: "@mqb/aws",
   apiVersion: API_VERSION,
+  controlMetadata,
   ...defineConnector<Config, Client>({
     name: "aws",
     description: "Amazon SQS queues and Amazon SNS topics",

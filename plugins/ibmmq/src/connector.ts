@@ -1,6 +1,7 @@
 import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
 import { Client, type StartHelper } from "./client.ts";
 import { type Config, check, connectionName, destinationOf, schema } from "./config.ts";
+import { controlMetadata } from "./control.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
 
@@ -38,5 +39,5 @@ export function createPlugin(startHelper: StartHelper): Plugin {
     source,
     sink,
   });
-  return definePlugin({ name: "@mqb/ibmmq", apiVersion: API_VERSION, ...connector });
+  return definePlugin({ name: "@mqb/ibmmq", apiVersion: API_VERSION, controlMetadata, ...connector });
 }

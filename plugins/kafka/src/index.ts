@@ -1,4 +1,5 @@
 import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { controlMetadata } from "./control.ts";
 import { kafka } from "./endpoint.ts";
 import type { KafkaOptions } from "./config.ts";
 import { kafkaScheme } from "./uri.ts";
@@ -15,6 +16,7 @@ declare module "@mqb/core/plugin" {
 export default definePlugin({
   name: "@mqb/kafka",
   apiVersion: API_VERSION,
+  controlMetadata,
   endpoints: { kafka },
   schemes: { kafka: kafkaScheme },
 });

@@ -9,6 +9,7 @@ import {
 } from "@mqb/sdk";
 import { Client } from "./client.ts";
 import { brokerOf, type Config, check, type MqttConfig, schema, topicOf } from "./config.ts";
+import { controlMetadata } from "./control.ts";
 import { classify } from "./errors.ts";
 import { sink } from "./sink.ts";
 import { pin, source } from "./source.ts";
@@ -54,5 +55,11 @@ const mqtt: EndpointDefinition<Config> = {
 };
 
 /** The `mqtt` endpoint. */
-const plugin: Plugin = definePlugin({ name: "@mqb/mqtt", apiVersion: API_VERSION, endpoints: { mqtt }, schemes });
+const plugin: Plugin = definePlugin({
+  name: "@mqb/mqtt",
+  apiVersion: API_VERSION,
+  controlMetadata,
+  endpoints: { mqtt },
+  schemes,
+});
 export default plugin;

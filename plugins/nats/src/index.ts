@@ -2,6 +2,7 @@ import { API_VERSION, defineConnector, definePlugin, errors } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { client, type NatsClient } from "./client.ts";
 import { type NatsConfig, type NatsOptions, natsSchema } from "./config.ts";
+import { controlMetadata } from "./control.ts";
 import { coreSource } from "./source/core.ts";
 import { classify } from "./errors.ts";
 import { probe } from "./probe.ts";
@@ -23,6 +24,7 @@ const sourceFor = (config: NatsConfig) => (config.no_jetstream ? coreSource : st
 export default definePlugin({
   name: "@mqb/nats",
   apiVersion: API_VERSION,
+  controlMetadata,
   ...defineConnector<NatsConfig, NatsClient>({
     name: "nats",
     description: "NATS JetStream streams and core NATS subjects, with request/reply",

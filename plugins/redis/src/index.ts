@@ -2,6 +2,7 @@ import { API_VERSION, defineConnector, definePlugin, isTemplate, type Plugin } f
 import type { Redis } from "ioredis";
 import { close, connect } from "./client.ts";
 import { type Config, check, type RedisStreamsConfig, schema, streamOf } from "./config.ts";
+import { controlMetadata } from "./control.ts";
 import { classify } from "./errors.ts";
 import { probe } from "./probe.ts";
 import { sink } from "./sink.ts";
@@ -21,6 +22,7 @@ declare module "@mqb/core/plugin" {
 const plugin: Plugin = definePlugin({
   name: "@mqb/redis",
   apiVersion: API_VERSION,
+  controlMetadata,
   ...defineConnector<Config, Redis>({
     name: "redis_streams",
     aliases: ["redis"],
