@@ -7,6 +7,9 @@ import type { TlsConfig, TlsRole } from "./config.ts";
 import { errors } from "./errors.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 
+/** AEAD suites with forward secrecy, as in Mozilla's intermediate profile. All suites of TLS 1.3 qualify. */
+const LISTENER_SUITES = { ciphers: "ECDHE+AESGCM:ECDHE+CHACHA20", minVersion: "TLSv1.2" } as const;
+
 /** The location and role of a `tls` block. */
 export interface TlsLocation {
   /** The directory that relative paths are resolved against. */
@@ -28,6 +31,9 @@ export interface TlsMaterial {
   readonly rejectUnauthorized: boolean;
   /** Set for a listener with `ca_file`, which requires client certificates. */
   readonly requestCert?: true;
+  /** Set for a listener. */
+  readonly ciphers?: string;
+  readonly minVersion?: "TLSv1.2";
   readonly secureContext?: SecureContext;
 }
 
@@ -47,7 +53,12 @@ export async function readTls(
   const ca = await authorities(tls, location);
   const identity = await readIdentity(tls, location);
   if (location.role === "listener") {
-    return { ...identity, ...(ca && { ca, requestCert: true }), rejectUnauthorized: ca !== undefined };
+    return {
+      ...identity,
+      ...LISTENER_SUITES,
+      ...(ca && { ca, requestCert: true }),
+      rejectUnauthorized: ca !== undefined,
+    };
   }
   // Loading the system's authorities takes about 100 ms, so skip it if nothing is verified.
   const trusted = ca ?? (tls.accept_invalid_certs === true ? undefined : await systemAuthorities());

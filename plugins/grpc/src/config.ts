@@ -1,8 +1,18 @@
 import { type Address, checkTls, formatAddress, maskLogin, parseAddress, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds } from "@mqb/sdk";
+import {
+  type CheckContext,
+  checkTrust,
+  type Diagnostic,
+  errors,
+  field,
+  integer,
+  milliseconds,
+  trustMetadataField,
+} from "@mqb/sdk";
 import * as z from "zod";
 
 export const DEFAULT_TOPIC = "default";
+export const TOPIC_KEY = "mq_bridge.topic";
 export const DEFAULT_MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
 
 const INPUT = { "x-mqb-side": "input" } as const;
@@ -20,9 +30,10 @@ export const schema = z.strictObject({
   topic: z.string().nullish().meta({
     description:
       "The topic of the Bridge service. An output accepts a template and defaults to `default`. An input defaults to the route name, and falls back to `default`.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
   server_mode: field(z.boolean(), false, { ...INPUT, description: "Listen on `url` and host the Bridge service." }),
+  trust_metadata: trustMetadataField(),
   consumer_id: name.meta({
     ...INPUT,
     description: "Identifies a subscription, so that the server redelivers after a restart. Default: generated.",
@@ -190,12 +201,15 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
     if (!hasLocalDescriptor(config)) forbid("error", ["reflection"], "cannot describe the method of a server");
     const unused = ["initial_stream_window_size", "initial_connection_window_size", "consumer_id"] as const;
     forbid("warning", unused, "has no effect on a server");
+    const trust = { trusted: config.trust_metadata, authenticated: secure && Boolean(config.tls?.ca_file) };
+    diagnostics.push(...checkTrust(trust, "require client certificates with tls.ca_file"));
   } else if (dynamic) {
     const keys = Object.keys({ ...config.metadata, ...config.binary_metadata });
     if (!secure && (config.bearer_token || config.api_key || keys.some((key) => CREDENTIAL.test(key)))) {
       report("error", "url", "grpc sends credentials only over TLS", "use an https:// URL");
     }
   }
+  if (side === "input" && !isServer) forbid("warning", ["trust_metadata"], "has no effect on a subscription");
   forbid("warning", ["timeout_ms"], "is deprecated", "use connect_timeout_ms and request_timeout_ms");
   forbid("warning", ["server_streaming"], "is deprecated and ignored");
   return diagnostics;

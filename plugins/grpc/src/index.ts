@@ -14,7 +14,7 @@ import {
   type Subscription,
 } from "@mqb/sdk";
 import type { Channel } from "./client.ts";
-import { type Config, check, type GrpcConfig, isDynamic, schema, targetOf } from "./config.ts";
+import { type Config, check, type GrpcConfig, isDynamic, schema, TOPIC_KEY, targetOf } from "./config.ts";
 import { classify } from "./errors.ts";
 import type { Listener } from "./server/listener.ts";
 import type { Request } from "./sink.ts";
@@ -60,7 +60,10 @@ const definition: ClientDefinition<Config, Client> = {
 
 const source = pushSource<Config, Client, Item>({
   capabilities(config) {
-    if (config.server_mode) return { redelivery: "durable", orderedCommit: false, replies: true };
+    if (config.server_mode) {
+      const untrusted = !config.trust_metadata;
+      return { redelivery: "durable", orderedCommit: false, replies: true, listener: true, untrusted };
+    }
     if (isDynamic(config)) return { redelivery: "in-process", orderedCommit: false, bounded: true };
     return { redelivery: config.consumer_id ? "durable" : "in-process", orderedCommit: false, stableIds: true };
   },
@@ -118,5 +121,13 @@ const plugin: Plugin = definePlugin({
   // The default probe would report success for a channel that has not connected yet.
   endpoints: { grpc: { ...endpoints["grpc"]!, probe } },
   schemes,
+  controlMetadata: [
+    {
+      key: TOPIC_KEY,
+      effect: "selects the route of a Bridge server; an output always replaces it",
+      enabledBy: "a `topic` template that reads it",
+      hostileValue: "other",
+    },
+  ],
 });
 export default plugin;

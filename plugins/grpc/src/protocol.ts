@@ -1,8 +1,8 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { linkFiles, parseProto } from "@mqb/protobuf";
-import { asBuffer, idFromText, Message, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { acceptMetadata, asBuffer, idFromText, Message, outgoingMetadata } from "@mqb/sdk";
+import { TOPIC_KEY } from "./config.ts";
 
-export const TOPIC_KEY = "mq_bridge.topic";
 export const CONSUMER_KEY = "mq_bridge.consumer_id";
 
 const BRIDGE = `syntax = "proto3";
@@ -117,11 +117,10 @@ export function entryValue(entries: Entries | undefined, key: string): string | 
   return entries?.findLast((entry) => entry.key === key)?.value;
 }
 
-export function toMessage({ payload, id, metadata }: BridgeMessage): Message {
-  // A peer must not forge source metadata, which outputs trust.
-  const pairs = new Map(
-    metadata.filter(({ key }) => !key.startsWith(SOURCE_PREFIX)).map(({ key, value }) => [key, value]),
-  );
+/** @param trusted Whether the peer may set `mqb.*` metadata. */
+export function toMessage({ payload, id, metadata }: BridgeMessage, trusted: boolean): Message {
+  const received = metadata.map(({ key, value }) => [key, value] as const);
+  const pairs = acceptMetadata(received, trusted);
   return new Message(payload, pairs, id === "" ? undefined : idFromText(id));
 }
 

@@ -7,9 +7,11 @@ import {
   errors,
   failed,
   idFromText,
+  kindOf,
   Message,
   type MessageId,
   type Outcome,
+  REJECTION_PREFIX,
   replied,
   type Writer,
 } from "@mqb/sdk";
@@ -45,6 +47,7 @@ function bridgeWriter(context: Context): Writer<Request> {
     name.trim() === "" ? "it is empty" : undefined,
   );
   const notAccepted = (reason: string): Outcome => {
+    if (reason.startsWith(REJECTION_PREFIX)) return failed(errors.REJECTED({ target, reason }));
     const isUnrouted = /^No route for topic/.test(reason);
     return failed((isUnrouted ? errors.NOT_FOUND : grpcErrors.NOT_ACCEPTED)({ target, reason }));
   };
@@ -60,7 +63,8 @@ function bridgeWriter(context: Context): Writer<Request> {
     for (const response of responses) {
       const { result } = wire.response.decode(response);
       if (result.case === "error") unanswered ??= notAccepted(result.value);
-      if (result.case === "reply") outcomes.set(idFromText(result.value.id), replied(toMessage(result.value)));
+      if (result.case === "reply")
+        outcomes.set(idFromText(result.value.id), replied(toMessage(result.value, config.trust_metadata)));
       if (result.case === "ack") {
         const { id, status, reason } = result.value;
         outcomes.set(idFromText(id), status === ACKED ? ACCEPTED : notAccepted(reason || "it was nacked"));
@@ -68,6 +72,8 @@ function bridgeWriter(context: Context): Writer<Request> {
     }
     return records.map(({ id }) => outcomes.get(id) ?? (unanswered ??= notAccepted(NO_RESPONSE)));
   }
+
+  const blocksLater = (error: unknown): boolean => context.stopsAtFailure || kindOf(error, "retryable") !== "permanent";
 
   return {
     details: () => ({ mode: "client" }),
@@ -81,7 +87,7 @@ function bridgeWriter(context: Context): Writer<Request> {
       let failure: Outcome | undefined;
       for (const run of withDistinctIds(records)) {
         const results = failure ? run.map(() => failure!) : await publish(run, signal);
-        failure ??= results.find(({ type }) => type === "failed");
+        failure ??= results.find((result) => result.type === "failed" && blocksLater(result.error));
         for (const result of results) outcomes.push(result);
       }
       return outcomes;

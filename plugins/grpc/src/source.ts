@@ -56,7 +56,7 @@ async function subscribeTo(topic: string, context: Context, inbox: Inbox<Receive
   call.on("data", (bytes: Buffer) => {
     try {
       const received = wire.message.decode(bytes);
-      inbox.push({ id: received.id, message: toMessage(received) });
+      inbox.push({ id: received.id, message: toMessage(received, true) });
     } catch (error) {
       inbox.fail(error);
     }

@@ -4,7 +4,8 @@ import { Message } from "@mqb/core";
 import { type Address, type EnvironmentFault, type TestTarget, testConnector } from "@mqb/testkit";
 import { afterAll, describe, it } from "vitest";
 import plugin from "../src/index.ts";
-import { ACKED, bridgePath, CONSUMER_KEY, entryValue, TOPIC_KEY, wire } from "../src/protocol.ts";
+import { ACKED, bridgePath, CONSUMER_KEY, entryValue, wire } from "../src/protocol.ts";
+import { TOPIC_KEY } from "../src/config.ts";
 import { rawServer, unusedAddress } from "./support.ts";
 
 describe("a server with a Bridge output as its client", () => {

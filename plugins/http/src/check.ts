@@ -1,6 +1,7 @@
 import { type CheckContext, type Diagnostic, isMqbError, type Side } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { parseListenAddress } from "@mqb/net/http-listener";
+import { checkTrust } from "@mqb/sdk";
 import { parseTarget } from "./sink/target.ts";
 import type { HttpConfig } from "./config.ts";
 import { checkStreamable } from "./source/streamable.ts";
@@ -18,6 +19,10 @@ export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnosti
 function checkInput(config: HttpConfig): Diagnostic[] {
   const diagnostics = diagnose("url", () => parseListenAddress(config.url));
   diagnostics.push(...diagnose("receive_streamable", () => checkStreamable(config)));
+  // A webhook signature does not count, because it covers only the body.
+  const authenticated = Boolean(config.basic_auth ?? (config.tls?.required && config.tls.ca_file));
+  const remedy = "set basic_auth, or require client certificates with tls.ca_file";
+  diagnostics.push(...checkTrust({ trusted: config.trust_metadata, authenticated }, remedy));
   if (config.workers > 0) {
     diagnostics.push({
       level: "note",

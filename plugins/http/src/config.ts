@@ -1,7 +1,8 @@
 import { CODEC_NAMES } from "@mqb/codecs";
 import { tlsSchema } from "@mqb/net";
 import { oauth2Schema, proxySchema } from "@mqb/net/http-client";
-import { field, integer, milliseconds } from "@mqb/sdk";
+import { originsSchema } from "@mqb/net/http-listener";
+import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";
 import { signatureSchema } from "./webhook/config.ts";
 
@@ -137,6 +138,13 @@ export const httpSchema = z.strictObject({
   proxy: proxySchema.meta({ ...proxySchema.meta(), ...output }),
   webhook_signature: signatureSchema.nullish().meta({
     description: "Input: verify request signatures, and respond with 401 if one is invalid. Output: sign requests.",
+  }),
+  trust_metadata: trustMetadataField(),
+  allowed_origins: originsSchema.nullish().meta({
+    description:
+      "The web pages that may send requests, or `*`; others get 403. Default: any, except on a loopback address, where only the `access-control-allow-origin` of `custom_headers` may.",
+    examples: [["https://app.example"]],
+    ...input,
   }),
   custom_headers: z
     .record(name, z.string().meta({ secret: true }))

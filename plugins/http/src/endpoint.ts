@@ -21,7 +21,10 @@ export const http = defineEndpoint<HttpConfig>({
       replies: !config.fire_and_forget,
       stableIds: false,
       positions: "none",
+      metadataKeys: ["*", "mqb.src.http_*"],
       bounded: false,
+      listener: true,
+      untrusted: !config.trust_metadata,
     }),
     hints: (config) => ({
       scaling: "shared",

@@ -1,4 +1,5 @@
 import { definePlugin } from "@mqb/core/plugin";
+import { controlMetadata } from "./control-metadata.ts";
 import { http } from "./endpoint.ts";
 import type { HttpOptions } from "./config.ts";
 import { httpScheme, httpsScheme } from "./uri.ts";
@@ -17,5 +18,6 @@ export default definePlugin({
   name: "@mqb/http",
   apiVersion: 1,
   endpoints: { http },
+  controlMetadata,
   schemes: { http: httpScheme, https: httpsScheme },
 });

@@ -120,6 +120,13 @@ describe("with TLS", () => {
     expect(sink.messages[0]!.metadata.get("tls_cipher_suite")).toMatch(/^TLS_AES/);
   });
 
+  it.each(["auto", "http1_only"] as const)("offers only AEAD suites with forward secrecy (%s)", async (protocol) => {
+    await using server = await listening({ tls, server_protocol: protocol }, { response: {} });
+    const ciphers = "ALL:!ECDHE+AESGCM:!ECDHE+CHACHA20";
+    await expect(requestTls(server.port, { maxVersion: "TLSv1.2", ciphers })).rejects.toThrow(/handshake failure/);
+    expect((await requestTls(server.port, { maxVersion: "TLSv1.2" })).status).toBe(200);
+  });
+
   it("a client without a trusted certificate is rejected", async () => {
     await using server = await listening({ tls: { ...tls, ca_file: pem.ca } }, { response: {} });
     await expect(requestTls(server.port, {})).rejects.toThrow();

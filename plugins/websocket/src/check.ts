@@ -1,5 +1,5 @@
 import { checkTls } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, isMqbError } from "@mqb/sdk";
+import { type CheckContext, checkTrust, type Diagnostic, errors, isMqbError } from "@mqb/sdk";
 import { isClientSource, listenAddress, serverUrl } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";
 
@@ -20,15 +20,20 @@ function checkClient({ url, tls }: WebSocketSettings): readonly Diagnostic[] {
 
 function checkClientSource(config: WebSocketSettings): readonly Diagnostic[] {
   const hint = "put the path and credentials in the url, or set connect: false to listen";
-  const misplaced = (["path", "basic_auth", "max_connections"] as const)
-    .filter((name) => config[name] != null)
+  const misplaced = (["path", "basic_auth", "max_connections", "trust_metadata", "allowed_origins"] as const)
+    .filter((name) => config[name] != null && config[name] !== false)
     .map((name) => invalid(name, `${name} applies to a listener, but this input connects to a server`, hint));
   return [...checkClient(config), ...misplaced];
 }
 
-function checkListener({ url, tls, path, first_message }: WebSocketSettings): readonly Diagnostic[] {
+function checkListener(config: WebSocketSettings): readonly Diagnostic[] {
+  const { url, tls, path, first_message } = config;
   const address = listenAddress(url);
   const diagnostics = [...checkTls(address.scheme === "wss" ? { ...tls, required: true } : tls, ["tls"], "listener")];
+  const isSecure = address.scheme === "wss" || tls?.required === true;
+  const authenticated = Boolean(config.basic_auth ?? (isSecure && tls?.ca_file));
+  const remedy = "set basic_auth, or require client certificates with tls.ca_file";
+  diagnostics.push(...checkTrust({ trusted: config.trust_metadata, authenticated }, remedy));
   if (address.path !== undefined && path)
     diagnostics.push(invalid("path", `the address "${url}" already contains a path`, "remove one of the two paths"));
   if (first_message != null)

@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import type { Duplex } from "node:stream";
 import { readTls, tlsFailure } from "@mqb/net";
 import { type ClientDefinition, type ConnectContext, errors, type MqbError } from "@mqb/sdk";
 import { redactUrl, serverUrl } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";
 import { MAX_BUFFERED_BYTES } from "./convert.ts";
 import { Heartbeat } from "./heartbeat.ts";
+import { isLink, LINK_HEADER, LINK_VERSION } from "./link.ts";
 import { Peer } from "./peer.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -40,13 +40,14 @@ async function connect(config: WebSocketSettings, context: ConnectContext): Prom
     perMessageDeflate: false,
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     maxPayload: config.max_message_bytes,
+    ...(context.side === "output" && { headers: { [LINK_HEADER]: LINK_VERSION } }),
     ...material,
   });
-  let stream: Duplex | undefined;
+  let handshake: IncomingMessage | undefined;
   let rejection: MqbError | undefined;
   socket.on("error", fail);
   socket.on("open", () => socket.pause());
-  socket.on("upgrade", (response) => (stream = response.socket));
+  socket.on("upgrade", (response) => (handshake = response));
   socket.on("unexpected-response", (_, response) => {
     rejection = handshakeError(target, response);
     socket.terminate();
@@ -61,9 +62,11 @@ async function connect(config: WebSocketSettings, context: ConnectContext): Prom
     const reason = `it was closed with code ${code}${text.length > 0 ? ` (${text.toString()})` : ""}`;
     fail(errors.CONNECTION_LOST({ target, reason }));
   });
-  return new Peer(socket, stream!, new Heartbeat(clock, config.ping_interval_ms), () =>
+  const peer = new Peer(socket, handshake!.socket, new Heartbeat(clock, config.ping_interval_ms), () =>
     fail(errors.CONNECTION_LOST({ target, reason: "the server does not respond to pings" })),
   );
+  peer.isLink = isLink(handshake!);
+  return peer;
 }
 
 function handshakeError(target: string, { statusCode: status = 0, headers }: IncomingMessage): MqbError {

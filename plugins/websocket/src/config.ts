@@ -1,5 +1,6 @@
 import { tlsSchema } from "@mqb/net";
-import { field, integer, milliseconds } from "@mqb/sdk";
+import { originsSchema } from "@mqb/net/http-listener";
+import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";
 import { REMOTE_URL } from "./address.ts";
 
@@ -83,6 +84,16 @@ export const websocketSchema = z.strictObject({
       description: "Listener: the user and password that clients must send in the handshake.",
       examples: [["app", "${WS_PASSWORD}"]],
     }),
+  trust_metadata: trustMetadataField({
+    ...input,
+    description:
+      "Listener: accept the ids and metadata, including `mqb.*`, that the `websocket` output of another mqb process sends.",
+  }),
+  allowed_origins: originsSchema.nullish().meta({
+    ...input,
+    description: "Listener: the web pages that may connect, or `*`; others get 403. Default: none.",
+    examples: [["https://app.example"]],
+  }),
   max_connections: integer(1)
     .nullish()
     .meta({ ...input, description: "Listener: maximum number of clients; further ones get 503. Default: no limit." }),

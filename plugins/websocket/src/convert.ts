@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import type { Message, Metadata } from "@mqb/sdk";
 import type { WebSocketSettings } from "./config.ts";
 
-const MESSAGE_TYPE = "ws_message_type";
+export const MESSAGE_TYPE = "ws_message_type";
 
 /** Payload bytes that a source buffers before it pauses reading. */
 export const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;
@@ -26,7 +26,7 @@ export function frameMetadata(entries: readonly (readonly [string, string])[]): 
 /** The arguments of `WebSocket.send`. */
 export type Frame = readonly [payload: Uint8Array, options: { readonly binary: boolean }];
 
-const TEXT = { binary: false };
+export const TEXT = { binary: false };
 const BINARY = { binary: true };
 
 /** Uses a text frame unless the metadata requests binary or the payload is not UTF-8, which RFC 6455 forbids in text. */

@@ -2,6 +2,7 @@ import { acquireClient, API_VERSION, defineEndpoint, definePlugin } from "@mqb/s
 import { check } from "./check.ts";
 import { serverClient } from "./client.ts";
 import { type WebSocketSettings, websocketSchema } from "./config.ts";
+import { MESSAGE_TYPE } from "./convert.ts";
 import { reservePath } from "./listener.ts";
 import { probe } from "./probe.ts";
 import { sink } from "./sink.ts";
@@ -28,5 +29,6 @@ export default definePlugin({
   name: "@mqb/websocket",
   apiVersion: API_VERSION,
   endpoints: { websocket },
+  controlMetadata: [{ key: MESSAGE_TYPE, effect: "selects a text or binary frame", hostileValue: "binary" }],
   schemes: { ws: defineScheme("ws"), wss: defineScheme("wss") },
 });

@@ -5,6 +5,8 @@ import { formatAddress } from "@mqb/net";
 import {
   BASIC_CHALLENGE,
   basicAuth,
+  FOREIGN_ORIGIN,
+  isForeignOrigin,
   type Listener,
   openListener,
   rejectUpgrade,
@@ -19,6 +21,7 @@ import {
   type Inbox,
   Message,
   type OpenContext,
+  rejectionText,
   type Shared,
   type Subscription,
 } from "@mqb/sdk";
@@ -28,11 +31,13 @@ import type { WebSocketSettings } from "./config.ts";
 import { MAX_BUFFERED_BYTES, type Received } from "./convert.ts";
 import { Handshake } from "./handshake.ts";
 import { Heartbeat } from "./heartbeat.ts";
+import { isLink, LINK_HEADER, LINK_VERSION, LinkReader } from "./link.ts";
 import { Peer } from "./peer.ts";
 
 /** Grace period for clients to complete the closing handshake. */
 const CLOSE_TIMEOUT_MS = 700;
 const GOING_AWAY = 1001;
+const PROTOCOL_ERROR = 1002;
 const RESERVATION_KEY = "websocket mount";
 
 /** Makes a shared listener respond to the route's path with 503 instead of 404 while its output is connecting. */
@@ -88,18 +93,37 @@ export async function serveClients(
   let rejected = 0;
   let undeliveredReplies = 0;
 
+  const acceptsLink = (request: IncomingMessage): boolean => config.trust_metadata && isLink(request);
+  server.on("headers", (headers, request) => {
+    if (acceptsLink(request)) headers.push(`${LINK_HEADER}: ${LINK_VERSION}`);
+  });
+
   function accept(socket: WebSocket, stream: Duplex, request: IncomingMessage): void {
     const handshake = new Handshake(request, config.message_id_header);
     const peer = new Peer(socket, stream, heartbeat);
-    socket.on("message", (data: Buffer, binary) =>
-      inbox.push({ peer, message: new Message(data, handshake.metadata(binary), handshake.nextId()) }),
-    );
+    const link = acceptsLink(request) ? new LinkReader() : undefined;
+    const receive = (data: Buffer, binary: boolean): void => {
+      const metadata = handshake.metadata(binary);
+      try {
+        const message = link ? link.read(data, metadata) : new Message(data, metadata, handshake.nextId());
+        if (message) inbox.push({ peer, message });
+      } catch {
+        socket.off("message", receive);
+        peer.close(PROTOCOL_ERROR, "invalid link preamble", { bytes: MAX_BUFFERED_BYTES });
+      }
+    };
+    socket.on("message", receive);
     socket.on("close", () => peers.delete(peer));
     peers.add(peer);
     peer.setPaused(paused);
   }
 
   function upgrade(request: IncomingMessage, stream: Duplex, head: Buffer): void {
+    if (isForeignOrigin(request, config.allowed_origins ?? [])) {
+      rejected += 1;
+      rejectUpgrade(stream, 403, `${FOREIGN_ORIGIN}\n`);
+      return;
+    }
     const credentials = authenticate?.(request.headers.authorization) ?? "valid";
     if (credentials === "valid" && peers.size < (config.max_connections ?? Infinity)) {
       server.handleUpgrade(request, stream, head, (socket) => accept(socket, stream, request));
@@ -142,6 +166,12 @@ export async function serveClients(
     },
     reply({ peer }, message) {
       if (!peer.reply(message)) undeliveredReplies += 1;
+    },
+    release({ peer, message }, error) {
+      const text = rejectionText(error);
+      if (text === undefined) return false;
+      if (!peer.reply(new Message(JSON.stringify({ error: text, message_id: message.id })))) undeliveredReplies += 1;
+      return true;
     },
     details: () => ({
       mode: config.execution_mode,

@@ -10,6 +10,8 @@ const MAX_UNSENT_BYTES = 1024 * 1024;
 /** An open connection to a client or server, with keepalive and backpressure. */
 export class Peer implements Monitored {
   active = true;
+  /** Each payload that this process sends is preceded by its id and metadata. */
+  isLink = false;
   readonly socket: WebSocket;
   readonly stream: Duplex;
   private readonly onTimeout: (() => void) | undefined;

@@ -1,14 +1,21 @@
 import type {} from "@mqb/core/unstable";
 import { batchSink } from "@mqb/sdk";
 import type { WebSocketSettings } from "./config.ts";
-import { type Frame, toFrame } from "./convert.ts";
+import { type Frame, TEXT, toFrame } from "./convert.ts";
+import { toPreamble } from "./link.ts";
 import type { Peer } from "./peer.ts";
 
 /** Bounds the data that one batch queues on the socket. */
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
 
+interface Outgoing {
+  readonly frame: Frame;
+  /** Set on a link to another mqb process. */
+  readonly preamble: Buffer | undefined;
+}
+
 /** Sends each message as one frame. A write completes when the operating system has it: WebSocket has no acks. */
-export const sink = batchSink<WebSocketSettings, Peer, Frame>({
+export const sink = batchSink<WebSocketSettings, Peer, Outgoing>({
   // A client masks each payload into a new buffer.
   capabilities: () => ({ ordered: false, unsafeBufferReuse: true }),
   open({ client: server, log, route, target }) {
@@ -21,8 +28,12 @@ export const sink = batchSink<WebSocketSettings, Peer, Frame>({
     server.setPaused(false);
     return {
       limits: { bytes: MAX_WRITE_BYTES },
-      toRecord: (batch, index) => toFrame(batch.payload(index), batch.metadata(index)),
-      write: (frames) =>
+      toRecord(batch, index) {
+        const metadata = batch.metadata(index);
+        const preamble = server.isLink ? toPreamble(batch.id(index), metadata) : undefined;
+        return { frame: toFrame(batch.payload(index), metadata), preamble };
+      },
+      write: (records) =>
         new Promise<void>((resolve) => {
           // After a failure the socket's close event fails the write, with the server's close code.
           const written = (error?: Error): void => {
@@ -32,8 +43,10 @@ export const sink = batchSink<WebSocketSettings, Peer, Frame>({
             resolve();
           };
           stream.cork();
-          for (const [i, frame] of frames.entries())
-            socket.send(...frame, i === frames.length - 1 ? written : undefined);
+          for (const [i, { frame, preamble }] of records.entries()) {
+            if (preamble) socket.send(preamble, TEXT);
+            socket.send(...frame, i === records.length - 1 ? written : undefined);
+          }
           stream.uncork();
         }),
       details: () => ({ mode: "client", unsent_bytes: socket.bufferedAmount, ...(ignored > 0 && { ignored }) }),

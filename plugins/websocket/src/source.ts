@@ -17,10 +17,12 @@ import { listenerClient, serveClients } from "./listener.ts";
 import type { Peer } from "./peer.ts";
 
 /** WebSocket has no acks, so a message is redelivered only while the process runs. */
-const capabilities = (): Partial<InputCapabilities> => ({
+const capabilities = (config: WebSocketSettings): Partial<InputCapabilities> => ({
   redelivery: "in-process",
   orderedCommit: false,
   replies: true,
+  listener: !isClientSource(config),
+  untrusted: !isClientSource(config) && !config.trust_metadata,
 });
 
 const clientSource = pushSource<WebSocketSettings, Peer, Received>({

@@ -1,3 +1,5 @@
+import type { Idempotence, MessagePart, ReplayHazard } from "./effects.ts";
+
 /**
  * What a source supports. The runtime, the delivery guarantee, the conformance suite and the docs are derived from it.
  * An endpoint declares only what differs from the defaults, which promise nothing.
@@ -19,11 +21,27 @@ export interface InputCapabilities {
    * Whether the source can add its position (`mqb.src.*` metadata) to each message.
    * - `none` (default): it cannot.
    * - `transient`: it can, but a message may have a different position when it is read again.
-   * - `replayable`: a message has the same position every time it is read.
+   * - `replayable`: a message has the same position every time it is read. A row's number in a snapshot does not.
    */
   readonly positions: "none" | "transient" | "replayable";
   /** A message has the same id when it is redelivered or read again. Default: `false`. */
   readonly stableIds: boolean;
+  /**
+   * The `mqb.src.*` keys that describe where a message was read, such as its offset or routing key. The source adds them
+   * if `OpenContext.positions` is set. Handler results and split parts inherit them. An entry may be a prefix that ends
+   * with `*`. Default: `mqb.src.*` for a source with positions, otherwise none.
+   */
+  readonly originKeys?: readonly string[] | undefined;
+  /**
+   * All other metadata keys that a message can have. `*` stands for any key outside `mqb.src.*`, as with headers. A
+   * destination or key that needs another one is a configuration error. Default: any key.
+   */
+  readonly metadataKeys?: readonly string[] | undefined;
+  /**
+   * Further parts that can differ when a message is read again. It need not list the `mqb.src.*` keys outside
+   * `originKeys`, which are assumed to differ.
+   */
+  readonly volatile?: readonly MessagePart[] | undefined;
   /** A `reply` disposition reaches the sender of the message. Default: `false`. */
   readonly replies: boolean;
   /**
@@ -42,10 +60,20 @@ export interface InputCapabilities {
    */
   readonly listener: boolean;
   /**
+   * Senders may not set `mqb.*` metadata. A middleware that restores metadata from a payload must then remove it too, with
+   * `acceptMetadata` of `@mqb/sdk`.
+   */
+  readonly untrusted?: boolean;
+  /**
    * An ack consumes the message or stores a position beyond it, so that the next run does not read it. Default: `true`.
    * A source that leaves its messages in place and stores no position declares `false`.
    */
   readonly advances: boolean;
+  /**
+   * Messages are rows that can be read again after an update, as with a cursor on `updated_at`. A sink that chooses how it
+   * writes upserts them by the `primaryKey` of the input's description. Default: `false`.
+   */
+  readonly rereadsRows?: boolean;
 }
 
 /** What a sink supports. An endpoint declares only what differs from the defaults, which promise nothing. */
@@ -57,8 +85,12 @@ export interface OutputCapabilities {
    * concurrent sends declares `false`.
    */
   readonly ordered: boolean;
-  /** Writing the same message twice has the same effect as writing it once. Default: `false`. */
-  readonly idempotent: boolean;
+  /** Set if writing a message again has no effect, provided that the listed parts are unchanged. Default: `false`. */
+  readonly idempotent: Idempotence | false;
+  /** For a sink that is not idempotent: why, and the setting that would change it. */
+  readonly hazard?: ReplayHazard | undefined;
+  /** The sink changes nothing, as with a query. Default: `false`. */
+  readonly readOnly?: boolean;
   /** `send` can return `replied` outcomes. Default: `false`. */
   readonly replies: boolean;
   /** The sink applies change events (see `changeMode` in `@mqb/sdk`), so the route's policy defaults to `fail`. */
@@ -92,6 +124,7 @@ export interface EndpointHints {
 /** Applies the defaults to the capabilities that a source declares. */
 export function resolveInputCapabilities(declared: Partial<InputCapabilities>): InputCapabilities {
   return {
+    ...((declared.positions ?? "none") !== "none" && { originKeys: ["mqb.src.*"] }),
     ...declared,
     redelivery: declared.redelivery ?? "none",
     orderedCommit: declared.orderedCommit ?? true,

@@ -1,11 +1,10 @@
-import { createPrivateKey } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
-import { formatAddress, readTls } from "@mqb/net";
-import { type ConnectContext, describeError, errors } from "@mqb/sdk";
+import { formatAddress } from "@mqb/net";
+import { type ConnectContext, describeError, errors, REJECTION_PREFIX } from "@mqb/sdk";
 import { transportOptions } from "../client.ts";
-import { type Config, DEFAULT_TOPIC, parseUrl, topicName } from "../config.ts";
+import { type Config, DEFAULT_TOPIC, parseUrl, TOPIC_KEY, topicName } from "../config.ts";
 import type { Method } from "../method.ts";
 import {
   type Ack,
@@ -20,10 +19,10 @@ import {
   REFLECTION_PATHS,
   type ReflectionRequest,
   type ReflectionResponse,
-  TOPIC_KEY,
   wire,
 } from "../protocol.ts";
 import { reflect } from "../reflection.ts";
+import { credentialsOf } from "./credentials.ts";
 import type { SubscribeCall, Subscribers } from "./subscribers.ts";
 
 /** A stream is not read while its client leaves this many responses unread. */
@@ -229,7 +228,9 @@ function unaryHandler(topic: Topic, method: Method): grpc.handleUnaryCall<Buffer
     }
     topic.receive({ payload, id: "", metadata: [{ key: TOPIC_KEY, value: method.path }] }, ({ result }) => {
       if (result.case === "ack" && result.value.status === NACKED) {
-        return done({ code: grpc.status.INTERNAL, details: result.value.reason! });
+        const details = result.value.reason!;
+        const code = details.startsWith(REJECTION_PREFIX) ? grpc.status.INVALID_ARGUMENT : grpc.status.INTERNAL;
+        return done({ code, details });
       }
       try {
         done(null, result.case === "reply" ? method.response.fromJson(result.value.payload) : Buffer.alloc(0));
@@ -239,15 +240,4 @@ function unaryHandler(topic: Topic, method: Method): grpc.handleUnaryCall<Buffer
       }
     });
   };
-}
-
-async function credentialsOf(config: Config, context: ConnectContext): Promise<grpc.ServerCredentials> {
-  const place = { baseDir: context.baseDir, path: `${context.path}.tls`, role: "listener" } as const;
-  const tls = await readTls({ ...config.tls, required: parseUrl(config).secure }, place);
-  if (!tls) return grpc.ServerCredentials.createInsecure();
-  // The library cannot decrypt a key.
-  const key = createPrivateKey({ key: tls.key!, ...(tls.passphrase && { passphrase: tls.passphrase }) });
-  const pem = key.export({ type: "pkcs8", format: "pem" });
-  const identity = { private_key: Buffer.from(pem), cert_chain: Buffer.from(tls.cert!) };
-  return grpc.ServerCredentials.createSsl(tls.ca ? Buffer.from(tls.ca as string) : null, [identity], tls.requestCert);
 }

@@ -1,4 +1,4 @@
-import type { ConnectorContext, Inbox, Message, Subscription } from "@mqb/sdk";
+import { type ConnectorContext, type Inbox, type Message, rejectionText, type Subscription } from "@mqb/sdk";
 import { type Config, isDynamic, topicName } from "../config.ts";
 import { loadMethod } from "../method.ts";
 import { ACKED, fromMessage, toMessage } from "../protocol.ts";
@@ -35,7 +35,7 @@ export async function serve(
       const { id } = received;
       const item: Published = {
         id,
-        message: toMessage(received),
+        message: toMessage(received, config.trust_metadata),
         respond(response) {
           cancelTimer?.();
           if (unanswered.delete(item)) respond(response);
@@ -45,7 +45,7 @@ export async function serve(
         ? clock.timer(timeoutMs, () => item.respond(nacked(id, "Timed out waiting for the route")))
         : undefined;
       unanswered.add(item);
-      subscribers.publish(() => (id === "" ? { ...received, id: item.message.id } : received));
+      subscribers.publish(() => ({ ...fromMessage(item.message), id: id || item.message.id }));
       inbox.push(item);
     },
   };
@@ -64,6 +64,11 @@ export async function serve(
     reply: ({ id, respond }, reply) => respond({ result: { case: "reply", value: { ...fromMessage(reply), id } } }),
     ack(items) {
       for (const { id, respond } of items) respond({ result: { case: "ack", value: { id, status: ACKED } } });
+    },
+    release({ id, respond }, error) {
+      const text = rejectionText(error);
+      if (text !== undefined) respond(nacked(id, text));
+      return text !== undefined;
     },
     nack(items) {
       for (const { id, respond } of items) respond(nacked(id, "Downstream processing failed"));

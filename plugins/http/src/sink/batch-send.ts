@@ -3,6 +3,7 @@ import {
   ACCEPTED,
   type Clock,
   failed,
+  kindOf,
   type MessageBatch,
   MqbError,
   type Outcome,
@@ -88,7 +89,7 @@ export class BatchSend implements ExchangeEvents {
   }
 
   started(exchange: ClientExchange): BodySink | undefined {
-    const { stream, maxResponseBytes, passThroughStatus, target } = this.publisher.settings;
+    const { stream, maxResponseBytes, passThroughStatus, target, trustsMetadata } = this.publisher.settings;
     const isSuccess = exchange.status < 300 || passThroughStatus;
     if (!stream || !isSuccess || needsNewToken(exchange)) return undefined;
     const done = (outcome: Outcome): void => this.finish(exchange, outcome);
@@ -101,6 +102,7 @@ export class BatchSend implements ExchangeEvents {
       signal,
       clock,
       dropped,
+      trustsMetadata,
       display: target.display,
       done,
     });
@@ -228,7 +230,7 @@ export class BatchSend implements ExchangeEvents {
 
   private complete(exchange: ClientExchange, body: Uint8Array, wasDecoded: boolean): void {
     const { status, headers, index } = exchange;
-    const { stream } = this.publisher.settings;
+    const { stream, trustsMetadata } = this.publisher.settings;
     const error = this.statusError(exchange, body);
     if (error) {
       this.finish(exchange, failed(error));
@@ -238,7 +240,7 @@ export class BatchSend implements ExchangeEvents {
       this.finish(exchange, ACCEPTED);
       return;
     }
-    const request = { batch: this.batch, index, dropped: this.publisher.dropped };
+    const request = { batch: this.batch, index, dropped: this.publisher.dropped, trustsMetadata };
     this.finish(exchange, replied(new ReplySource(request, status, headers, body, wasDecoded).message()));
   }
 
@@ -304,11 +306,20 @@ export class BatchSend implements ExchangeEvents {
     if (outcome.type === "failed" && this.publisher.settings.passThroughStatus) markBadGateway(outcome.error);
     this.outcomes[index] = outcome;
     this.unsettled -= 1;
+    if (outcome.type === "failed") this.skipRestAfter(outcome.error);
     if (this.unsettled === 0) {
       this.signal.removeEventListener("abort", this.aborted);
       this.publisher.finished(this, this.lastError);
       this.resolve(this.outcomes);
     } else this.fill();
+  }
+
+  private skipRestAfter(error: unknown): void {
+    const { stopsAtFailure, target } = this.publisher.settings;
+    if (!stopsAtFailure || kindOf(error, "retryable") !== "permanent") return;
+    this.outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: target.display })), this.next);
+    this.unsettled -= this.batch.length - this.next;
+    this.next = this.batch.length;
   }
 
   private readonly aborted = (): void => {

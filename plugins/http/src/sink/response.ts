@@ -1,7 +1,14 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Message, type MessageBatch, type MessageId, type MessageSource, type Metadata } from "@mqb/core/plugin";
+import { acceptMetadata } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
-import { decodeValue, SOURCE_PREFIX, STATUS, VERSION } from "../wire/headers.ts";
+import { decodeValue, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
+
+/** How the headers of a response become metadata. */
+export interface ResponseOptions {
+  readonly dropped: DroppedHeaders;
+  readonly trustsMetadata: boolean;
+}
 
 /** A response as a message with the id of its request. The metadata is created on first access. */
 export class ReplySource implements MessageSource {
@@ -11,10 +18,10 @@ export class ReplySource implements MessageSource {
   private readonly headers: IncomingHttpHeaders;
   private readonly body: Uint8Array;
   private readonly wasDecoded: boolean;
-  private readonly dropped: DroppedHeaders;
+  private readonly options: ResponseOptions;
 
   constructor(
-    request: { readonly batch: MessageBatch; readonly index: number; readonly dropped: DroppedHeaders },
+    request: ResponseOptions & { readonly batch: MessageBatch; readonly index: number },
     status: number,
     headers: IncomingHttpHeaders,
     body: Uint8Array,
@@ -22,7 +29,7 @@ export class ReplySource implements MessageSource {
   ) {
     this.batch = request.batch;
     this.index = request.index;
-    this.dropped = request.dropped;
+    this.options = request;
     this.status = status;
     this.headers = headers;
     this.body = body;
@@ -42,7 +49,7 @@ export class ReplySource implements MessageSource {
   }
 
   metadata(): Metadata {
-    const metadata = responseMetadata(this.status, this.headers, this.dropped);
+    const metadata = responseMetadata(this.status, this.headers, this.options);
     if (this.wasDecoded) {
       metadata.delete("content-encoding");
       metadata.delete("content-length");
@@ -55,17 +62,19 @@ export class ReplySource implements MessageSource {
 export function responseMetadata(
   status: number,
   headers: IncomingHttpHeaders,
-  dropped: DroppedHeaders,
+  { dropped, trustsMetadata }: ResponseOptions,
 ): Map<string, string> {
-  const metadata = new Map<string, string>();
+  const received = new Map<string, string>();
   for (const [name, value] of Object.entries(headers)) {
-    if (value === undefined || name.startsWith(SOURCE_PREFIX)) continue;
+    if (value === undefined) continue;
     const values = typeof value === "string" ? [value] : value;
     const text = name === "set-cookie" ? values.join("\n") : (values.at(-1) ?? "");
     if (name !== "set-cookie" && values.some((other) => other !== text)) dropped.repeated(name);
     // undici decodes header bytes as Latin-1.
-    metadata.set(name, decodeValue(text) ?? text);
+    received.set(name, decodeValue(text) ?? text);
   }
+  const metadata = acceptMetadata(received, trustsMetadata);
+  for (const key of OWN_KEYS) metadata.delete(key);
   metadata.set(VERSION, "HTTP/1.1");
   metadata.set(STATUS, String(status));
   return metadata;

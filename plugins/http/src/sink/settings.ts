@@ -16,6 +16,9 @@ export interface SinkSettings {
   readonly timeoutMs: number;
   readonly concurrency: number;
   readonly passThroughStatus: boolean;
+  readonly trustsMetadata: boolean;
+  /** See `OpenContext.stopsAtFailure`. Requests that are in flight still complete. */
+  readonly stopsAtFailure: boolean;
   /** The route reads from an HTTP input whose callers wait for the outcome. */
   readonly hasWaitingCallers: () => boolean;
   /** The codec of request bodies, and the minimum size to compress. */

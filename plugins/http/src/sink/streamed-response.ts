@@ -20,10 +20,9 @@ import {
   type StreamFormat,
   type StreamItem,
 } from "../stream/splitter.ts";
-import type { DroppedHeaders } from "../wire/dropped-headers.ts";
-import { responseMetadata } from "./response.ts";
+import { type ResponseOptions, responseMetadata } from "./response.ts";
 
-export interface StreamOptions {
+export interface StreamOptions extends ResponseOptions {
   readonly batch: MessageBatch;
   /** Receives the items. */
   readonly stream: Publisher;
@@ -31,7 +30,6 @@ export interface StreamOptions {
   readonly limit: number;
   readonly signal: AbortSignal;
   readonly clock: Clock;
-  readonly dropped: DroppedHeaders;
   /** The URL for errors. */
   readonly display: string;
   readonly done: (outcome: Outcome) => void;
@@ -65,7 +63,7 @@ export class StreamedResponse implements BodySink {
     this.splitter = createSplitter(format, options.limit);
     const request = options.batch.metadata(index);
     this.id = options.batch.id(index).replaceAll("-", "");
-    const metadata = responseMetadata(status, headers, options.dropped);
+    const metadata = responseMetadata(status, headers, options);
     metadata.set("correlation_id", request.get("correlation_id") ?? this.id);
     metadata.set("http_stream_id", this.id);
     metadata.set("http_stream_format", format);

@@ -1,6 +1,13 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { CODINGS, codingsOf } from "@mqb/codecs/content-encoding";
-import { BASIC_CHALLENGE, isDisconnected, type Request, type Response, respondEarly } from "@mqb/net/http-listener";
+import {
+  BASIC_CHALLENGE,
+  FOREIGN_ORIGIN,
+  isDisconnected,
+  type Request,
+  type Response,
+  respondEarly,
+} from "@mqb/net/http-listener";
 import type { SourceContext } from "./context.ts";
 import type { Owner } from "./entry.ts";
 import { Exchange } from "./exchange.ts";
@@ -99,6 +106,7 @@ export class Admission {
     const { auth, maxBodyBytes, streamable } = this.context.settings;
     const { headers } = request;
     if (this.closeReason !== undefined) return { status: 503, text: this.closeReason, headers: RETRY_AFTER };
+    if (this.context.settings.isForeign(request)) return { status: 403, text: FOREIGN_ORIGIN };
     if (auth) {
       const credentials = auth(headers.authorization);
       if (credentials === "malformed") return { status: 400, text: "Malformed credentials" };

@@ -88,7 +88,7 @@ export class Exchange implements Entry, MessageSource {
   }
 
   metadata(): Metadata {
-    return (this.cachedMetadata ??= requestMetadata(this.request, this.tls, this.context.dropped));
+    return (this.cachedMetadata ??= requestMetadata(this.request, this.tls, this.context));
   }
 
   accepted(): void {

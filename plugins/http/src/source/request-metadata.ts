@@ -1,36 +1,23 @@
 import type { Request } from "@mqb/net/http-listener";
+import { acceptMetadata } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
   decodeValue,
   isSensitive,
   METHOD,
+  OWN_KEYS,
   PATH,
   QUERY,
   SOURCE_PREFIX,
   TRAILER_PREFIX,
   VERSION,
 } from "../wire/headers.ts";
+import type { SourceContext } from "./context.ts";
 import type { TlsInfo } from "./tls-info.ts";
 
 const COOKIE_SEPARATORS: ReadonlyMap<string, string> = new Map([
   ["cookie", "; "],
   ["set-cookie", "\n"],
-]);
-
-/** Metadata that the listener sets. Headers with these names are ignored. */
-const RESERVED: ReadonlySet<string> = new Set([
-  METHOD,
-  PATH,
-  QUERY,
-  VERSION,
-  "http_status_code",
-  "http_stream_end",
-  "http_stream_error",
-  "http_stream_format",
-  "http_stream_id",
-  "http_stream_index",
-  "tls_cipher_suite",
-  "tls_protocol_version",
 ]);
 
 /**
@@ -40,11 +27,17 @@ const RESERVED: ReadonlySet<string> = new Set([
 export function requestMetadata(
   request: Request,
   tls: TlsInfo | undefined,
-  dropped: DroppedHeaders,
+  { dropped, settings }: Pick<SourceContext, "dropped" | "settings">,
 ): Map<string, string> {
   const metadata = new Map<string, string>();
-  addRaw(metadata, request.rawHeaders, "", dropped);
-  if (request.rawTrailers.length > 0) addRaw(metadata, request.rawTrailers, TRAILER_PREFIX, dropped);
+  const add = (raw: readonly string[], prefix: string): void => {
+    for (const [name, value] of acceptMetadata(readHeaders(raw, dropped), settings.trustsMetadata)) {
+      if (name.startsWith(TRAILER_PREFIX) || OWN_KEYS.has(name)) continue;
+      metadata.set(isSensitive(name) ? `${SOURCE_PREFIX}http_${name}` : prefix + name, value);
+    }
+  };
+  add(request.rawHeaders, "");
+  if (request.rawTrailers.length > 0) add(request.rawTrailers, TRAILER_PREFIX);
   const { path, query } = targetOf(request.url ?? "/");
   metadata.set(METHOD, request.method ?? "GET");
   metadata.set(PATH, path);
@@ -57,25 +50,25 @@ export function requestMetadata(
   return metadata;
 }
 
-function addRaw(metadata: Map<string, string>, raw: readonly string[], prefix: string, dropped: DroppedHeaders): void {
+function readHeaders(raw: readonly string[], dropped: DroppedHeaders): Map<string, string> {
+  const headers = new Map<string, string>();
   for (let i = 0; i < raw.length; i += 2) {
     let name = raw[i]!.toLowerCase();
     if (name.startsWith(":")) {
       if (name !== ":authority") continue;
       name = "host";
     }
-    if (name.startsWith(SOURCE_PREFIX) || name.startsWith(TRAILER_PREFIX) || RESERVED.has(name)) continue;
     const value = decodeValue(raw[i + 1]!);
     if (value === undefined) {
       dropped.notText(name);
       continue;
     }
-    const key = isSensitive(name) ? `${SOURCE_PREFIX}http_${name}` : prefix + name;
-    const previous = metadata.get(key);
+    const previous = headers.get(name);
     const separator = previous === undefined ? undefined : COOKIE_SEPARATORS.get(name);
     if (previous !== undefined && previous !== value && separator === undefined) dropped.repeated(name);
-    metadata.set(key, separator === undefined ? value : previous + separator + value);
+    headers.set(name, separator === undefined ? value : previous + separator + value);
   }
+  return headers;
 }
 
 /** Splits a request target in origin or absolute form. */

@@ -3,6 +3,7 @@ import type { Codings } from "@mqb/codecs/content-encoding";
 import { asBuffer, kindOf, type Message } from "@mqb/core/plugin";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
+import { rejectionText } from "@mqb/sdk";
 import { isBadGateway } from "../wire/bad-gateway.ts";
 import { negotiateEncoding } from "./accept-encoding.ts";
 import { type HeadOptions, replyHead } from "./reply-head.ts";
@@ -14,6 +15,12 @@ const ACCEPTED = "Message accepted for processing";
 const OCTET_STREAM = "application/octet-stream";
 /** Bodies up to this size share one write with the headers, which saves about 20% per request. */
 const SINGLE_WRITE_BYTES = 4096;
+
+/** The response to a nacked message. */
+export interface Failure {
+  readonly status: number;
+  readonly text: string;
+}
 
 /** Writes the responses of one source. */
 export class Responder {
@@ -44,15 +51,18 @@ export class Responder {
     this.accept(request, response, message, ACCEPTED);
   }
 
-  /** Responds with 502 for a transient failure if statuses are passed through, and otherwise with 500. */
   failed(request: Request, response: Response, message: Message, error: unknown): void {
-    const badGateway = this.reportsBadGateway(error);
-    respond(response, badGateway ? 502 : 500, FAILED, this.extraHeaders(request, message));
+    const { status, text } = this.failureOf(error);
+    respond(response, status, text, this.extraHeaders(request, message));
   }
 
-  reportsBadGateway(error: unknown): boolean {
-    if (error === undefined || !(this.settings.passThroughStatus || isBadGateway(error))) return false;
-    return ["retryable", "connection"].includes(kindOf(error, "retryable"));
+  /** 422 for an invalid message, 502 for a transient failure if statuses are passed through, and otherwise 500. */
+  failureOf(error: unknown): Failure {
+    const rejection = rejectionText(error);
+    if (rejection !== undefined) return { status: 422, text: rejection };
+    const passesThrough = error !== undefined && (this.settings.passThroughStatus || isBadGateway(error));
+    const isTransient = ["retryable", "connection"].includes(kindOf(error, "retryable"));
+    return { status: passesThrough && isTransient ? 502 : 500, text: FAILED };
   }
 
   reject(request: Request, response: Response, status: number, text: string, headers: OutgoingHttpHeaders = {}): void {

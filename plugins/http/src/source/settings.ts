@@ -1,4 +1,4 @@
-import { type BasicAuth, basicAuth } from "@mqb/net/http-listener";
+import { type BasicAuth, basicAuth, isForeignOrigin, isLocalRequest, type Request } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../config.ts";
 import { type SignatureCheck, signatureCheck } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
@@ -24,6 +24,9 @@ export interface SourceSettings {
   readonly auth: BasicAuth | undefined;
   readonly signature: SignatureCheck | undefined;
   readonly customHeaders: readonly HeaderPair[];
+  readonly trustsMetadata: boolean;
+  /** Whether a request comes from a web page that may not send any. */
+  readonly isForeign: (request: Request) => boolean;
 }
 
 const MAX_QUEUE_TIMEOUT_MS = 2000;
@@ -47,5 +50,17 @@ export function sourceSettings(config: HttpConfig): SourceSettings {
     auth: config.basic_auth ? basicAuth(config.basic_auth) : undefined,
     signature: config.webhook_signature ? signatureCheck(config.webhook_signature) : undefined,
     customHeaders: customHeaders(config),
+    trustsMetadata: config.trust_metadata,
+    isForeign: originCheck(config),
   };
+}
+
+/** A public listener may serve any page, but a page must not reach the services of its visitor's machine by default. */
+function originCheck(config: HttpConfig): SourceSettings["isForeign"] {
+  const { allowed_origins: allowed } = config;
+  if (allowed) return (request) => isForeignOrigin(request, allowed);
+  const cors = customHeaders(config).flatMap(([name, value]) =>
+    name === "access-control-allow-origin" ? [value] : [],
+  );
+  return (request) => isForeignOrigin(request, cors) && isLocalRequest(request);
 }

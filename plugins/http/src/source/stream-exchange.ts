@@ -168,7 +168,7 @@ export class StreamExchange {
   }
 
   private describe(): Metadata {
-    const metadata = requestMetadata(this.request, this.context.tls.of(this.request), this.context.dropped);
+    const metadata = requestMetadata(this.request, this.context.tls.of(this.request), this.context);
     if (!metadata.has("correlation_id")) metadata.set("correlation_id", this.id);
     metadata.set("http_stream_id", this.id);
     metadata.set("http_stream_format", this.format);

@@ -3,7 +3,7 @@ import type { Disposition, Message } from "@mqb/core/plugin";
 import { isDisconnected, type Request, type Response } from "@mqb/net/http-listener";
 import type { StreamFormat } from "../stream/splitter.ts";
 import { replyHead } from "./reply-head.ts";
-import { FAILED, type Responder } from "./responder.ts";
+import { FAILED, type Failure, type Responder } from "./responder.ts";
 
 /** The response to a streamed request: the replies to its items, in order and in the format of the request. */
 export class StreamResponse {
@@ -13,12 +13,12 @@ export class StreamResponse {
   private readonly responder: Responder;
   /** Frames that wait for earlier items; `null` if an item has no frame. */
   private readonly held = new Map<number, Frame | null>();
-  /** Items that failed before the headers were sent. */
-  private earlyFailures: number[] = [];
+  /** The error frames of items that failed before the headers were sent. */
+  private earlyFailures: Buffer[] = [];
   private next = 0;
   private failures = 0;
-  /** Whether all failures qualify for 502. */
-  private badGateway = true;
+  /** The response that all failures have in common, or else 500. */
+  private common: Failure | undefined;
 
   constructor(request: Request, response: Response, format: StreamFormat, responder: Responder) {
     this.request = request;
@@ -30,14 +30,14 @@ export class StreamResponse {
   settle(index: number, received: Message, disposition: Disposition | undefined): void {
     let frame: Frame | null = null;
     if (disposition?.type === "reply") frame = { received, reply: disposition.message };
-    else if (disposition?.type === "nack") frame = { badGateway: this.responder.reportsBadGateway(disposition.error) };
+    else if (disposition?.type === "nack") frame = this.responder.failureOf(disposition.error);
     this.held.set(index, frame);
     for (let held = this.held.get(this.next); held !== undefined; held = this.held.get(this.next)) {
       this.held.delete(this.next);
       const at = this.next++;
       if (held === null || isDisconnected(this.response)) continue;
       if ("reply" in held) this.reply(held.received, held.reply);
-      else this.fail(at, held.badGateway);
+      else this.fail(at, held);
     }
   }
 
@@ -45,9 +45,9 @@ export class StreamResponse {
   end(): void {
     const { request, response } = this;
     if (isDisconnected(response) || response.writableEnded) return;
-    if (!response.headersSent && this.failures > 0) {
-      const text = `${FAILED}: ${this.failures} of ${this.next}`;
-      this.responder.reject(request, response, this.badGateway ? 502 : 500, text);
+    if (!response.headersSent && this.common) {
+      const text = `${this.common.text}: ${this.failures} of ${this.next}`;
+      this.responder.reject(request, response, this.common.status, text);
       return;
     }
     if (!response.headersSent) {
@@ -64,13 +64,14 @@ export class StreamResponse {
     this.write(this.frame(reply));
   }
 
-  private fail(index: number, badGateway: boolean): void {
+  private fail(index: number, failure: Failure): void {
     this.failures += 1;
-    this.badGateway &&= badGateway;
+    this.common ??= failure;
+    if (this.common.status !== failure.status) this.common = { status: 500, text: FAILED };
     // Until the headers are sent, the status can report the failure.
-    if (!this.response.headersSent) this.earlyFailures.push(index);
+    if (!this.response.headersSent) this.earlyFailures.push(this.errorFrame(index, failure));
     else if (this.format === "raw_chunks") this.response.destroy();
-    else this.write(this.failure(index));
+    else this.write(this.errorFrame(index, failure));
   }
 
   private begin(received: Message, reply: Message): void {
@@ -78,7 +79,7 @@ export class StreamResponse {
     // Later replies may have a body even if the first does not.
     const streamStatus = status === 204 || status === 304 ? 200 : status;
     this.response.writeHead(streamStatus, { ...headers, ...this.responder.extraHeaders(this.request, undefined) });
-    for (const index of this.earlyFailures) this.write(this.failure(index));
+    for (const frame of this.earlyFailures) this.write(frame);
     this.earlyFailures = [];
   }
 
@@ -96,11 +97,11 @@ export class StreamResponse {
     return Buffer.from(`${head}${data.map((line) => `data: ${line}\n`).join("")}\n`);
   }
 
-  private failure(index: number): Buffer {
+  private errorFrame(index: number, { text }: Failure): Buffer {
     const isLine = this.format === "ndjson";
-    return Buffer.from(isLine ? `${JSON.stringify({ error: FAILED, index })}\n` : `event: error\ndata: ${FAILED}\n\n`);
+    return Buffer.from(isLine ? `${JSON.stringify({ error: text, index })}\n` : `event: error\ndata: ${text}\n\n`);
   }
 }
 
 /** A reply or a failure. */
-type Frame = { readonly received: Message; readonly reply: Message } | { readonly badGateway: boolean };
+type Frame = { readonly received: Message; readonly reply: Message } | Failure;

@@ -16,6 +16,26 @@ export const QUERY = "http_query";
 export const VERSION = "http_version";
 export const STATUS = "http_status_code";
 
+/** Headers that web frameworks and proxies accept in place of the method or path of a request. */
+export const METHOD_HEADERS = ["x-http-method-override", "x-http-method", "x-method-override"];
+export const PATH_HEADERS = ["x-original-url", "x-original-uri", "x-rewrite-url"];
+
+/** Metadata that the endpoint sets itself. Received headers with these names are ignored. */
+export const OWN_KEYS: ReadonlySet<string> = new Set([
+  METHOD,
+  PATH,
+  QUERY,
+  VERSION,
+  STATUS,
+  "http_stream_end",
+  "http_stream_error",
+  "http_stream_format",
+  "http_stream_id",
+  "http_stream_index",
+  "tls_cipher_suite",
+  "tls_protocol_version",
+]);
+
 /** Hop-by-hop and framing headers, which are never taken from metadata. */
 export const FRAMING: ReadonlySet<string> = new Set([
   "connection",

@@ -2,21 +2,20 @@ import {
   asBuffer,
   type Consumer,
   type Delivery,
-  describeError,
+  type Disposition,
   type EndpointStatus,
   type MessageBatch,
   type OpenContext,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
-import { ThrottledLog } from "../throttled-log.ts";
 import { BenthosReader } from "./benthos-reader.ts";
 import type { UnpackSettings } from "./config.ts";
 import { type Frames, UnpackedDelivery } from "./delivery.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import { MqbReader } from "./mqb-reader.ts";
 
-export type UnpackContext = Pick<OpenContext, "accounting" | "clock" | "log" | "route">;
+export type UnpackContext = Pick<OpenContext, "accounting">;
 
 /** Number of frames to request until the average frame size is known. */
 const INITIAL_FRAMES = 16;
@@ -30,20 +29,18 @@ export class UnpackingConsumer implements Consumer {
   private readonly inner: Consumer;
   private readonly settings: UnpackSettings;
   private readonly context: UnpackContext;
+  private readonly trusted: boolean;
   private readonly reader: FrameReader;
-  private readonly dropped: ThrottledLog<unknown>;
   private current: UnpackedDelivery | undefined;
   /** Average number of messages per frame in the last delivery. */
   private perFrame: number | undefined;
 
-  constructor(inner: Consumer, settings: UnpackSettings, context: UnpackContext) {
+  /** @param trusted Whether the sender of a frame may set `mqb.*` metadata. */
+  constructor(inner: Consumer, settings: UnpackSettings, context: UnpackContext, trusted = true) {
+    this.trusted = trusted;
     this.inner = inner;
     this.settings = settings;
     this.context = context;
-    const { clock, log, route } = context;
-    this.dropped = new ThrottledLog(clock, (count, first) => {
-      log.warn(`${count} message(s) were dropped; the first one: ${describeError(first)}`, { route });
-    });
     this.reader = readerFor(settings.format);
     if (inner.status) this.status = () => inner.status!();
   }
@@ -62,7 +59,6 @@ export class UnpackingConsumer implements Consumer {
 
   async close(): Promise<void> {
     this.current = undefined;
-    this.dropped.flush();
     await this.inner.close();
   }
 
@@ -74,15 +70,14 @@ export class UnpackingConsumer implements Consumer {
     return Math.max(1, Math.floor(max / this.perFrame));
   }
 
-  /** Throws a `permanent` error with `on_error: fail`. */
+  /** @throws A `permanent` error if an invalid frame stops the route. */
   private open(delivery: Delivery): UnpackedDelivery {
     const { batch } = delivery;
-    const frames = { ...toContiguous(batch), counts: new Uint32Array(batch.length) };
+    const frames = { ...toContiguous(batch), counts: new Uint32Array(batch.length), trusted: this.trusted };
     let total = 0;
     let nonEmpty = 0;
-    let rejected = 0;
-    let first: unknown;
-    let firstId = "";
+    const { accounting } = this.context;
+    const invalid = new Map<number, Disposition>();
     for (let index = 0; index < batch.length; index++) {
       try {
         const count = this.validateFrame(frames, index);
@@ -90,22 +85,14 @@ export class UnpackingConsumer implements Consumer {
         total += count;
         if (count > 0) nonEmpty += 1;
       } catch (cause) {
-        const error = errors.UNPACK_FAILED({ id: batch.id(index) }, { cause });
-        if (this.settings.on_error === "fail") throw error;
-        first ??= error;
-        firstId ||= batch.id(index);
-        rejected += 1;
+        const options = { onError: this.settings.on_error, location: batch.locate?.(index) };
+        invalid.set(index, accounting.reject(1, batch.id(index), errors.UNPACK_FAILED({}, { cause }), options));
       }
     }
-    const { accounting } = this.context;
-    if (rejected > 0) {
-      this.dropped.add(rejected, first);
-      accounting.reject(rejected, firstId, first, { log: false, onError: "drop" });
-    }
-    accounting.settle("filtered", batch.length - nonEmpty - rejected);
+    accounting.settle("filtered", batch.length - nonEmpty - invalid.size);
     accounting.receive(total - nonEmpty);
     this.perFrame = Math.max(1, total / batch.length);
-    return new UnpackedDelivery(delivery, frames, this.reader);
+    return new UnpackedDelivery(delivery, frames, this.reader, invalid);
   }
 
   /** Validates one frame and returns its message count. */
@@ -125,7 +112,7 @@ export class UnpackingConsumer implements Consumer {
 }
 
 /** Returns the payloads in one buffer, copying them unless they are a slab. */
-function toContiguous(batch: MessageBatch): Omit<Frames, "counts"> {
+function toContiguous(batch: MessageBatch): Omit<Frames, "counts" | "trusted"> {
   if (batch.unsafeSlab) return batch.unsafeSlab;
   const starts = new Uint32Array(batch.length);
   const ends = new Uint32Array(batch.length);

@@ -5,8 +5,17 @@ import { UnpackingConsumer } from "./consumer.ts";
 export const unpack = defineMiddleware({
   description: "Restores the messages that `pack` combined",
   schema: unpackSchema,
+  effects: () => ({
+    writes: {
+      payload: ["payload"],
+      metadata: ["payload"],
+      // A packed message may omit the ids.
+      id: ["generated"],
+      position: ["generated"],
+    },
+  }),
   counterpart: "pack",
-  input: (inner, settings, context) => new UnpackingConsumer(inner, settings, context),
+  input: (inner, settings, context) => new UnpackingConsumer(inner, settings, context, !context.below.untrusted),
   inputCapabilities: (inner, { format }) => ({
     ...inner,
     // A packed message has one reply and one position for all of its messages.

@@ -1,4 +1,4 @@
-import { ACK, type Delivery, type Disposition, type MessageBatch, reply } from "@mqb/core/plugin";
+import { ACK, type Delivery, type Disposition, type MessageBatch, mergeDispositions } from "@mqb/core/plugin";
 import { type Slab, slabBatch } from "@mqb/core/unstable";
 import type { FrameReader } from "./frame-reader.ts";
 import { fieldsOf } from "./record-fields.ts";
@@ -7,6 +7,8 @@ import { fieldsOf } from "./record-fields.ts";
 export interface Frames extends Pick<Slab, "bytes" | "starts" | "ends"> {
   /** Message count per frame; 0 for rejected frames. */
   readonly counts: Uint32Array;
+  /** Whether their sender may set `mqb.*` metadata. */
+  readonly trusted: boolean;
 }
 
 /** Consecutive messages of one frame. */
@@ -17,7 +19,7 @@ interface Run {
 
 /**
  * A delivery whose messages are returned in parts. It is committed once all parts are settled: a frame is acked if all
- * of its messages are, and nacked otherwise.
+ * of its messages are, and otherwise nacked or rejected.
  */
 export class UnpackedDelivery {
   /** Number of messages not returned yet. */
@@ -33,12 +35,16 @@ export class UnpackedDelivery {
   /** Number of messages of the current frame not returned yet. */
   private remainingInFrame = 0;
 
-  /** This delivery uses `reader` exclusively until all messages are returned. */
-  constructor(delivery: Delivery, frames: Frames, reader: FrameReader) {
+  /**
+   * This delivery uses `reader` exclusively until all messages are returned.
+   * @param invalid The dispositions of the rejected frames, by index.
+   */
+  constructor(delivery: Delivery, frames: Frames, reader: FrameReader, invalid: ReadonlyMap<number, Disposition>) {
     this.delivery = delivery;
     this.frames = frames;
     this.reader = reader;
     this.frameDispositions = new Array<Disposition | undefined>(frames.counts.length);
+    for (const [frame, disposition] of invalid) this.frameDispositions[frame] = disposition;
     for (const count of frames.counts) this.unsettled += count;
     this.remaining = this.unsettled;
   }
@@ -75,7 +81,7 @@ export class UnpackedDelivery {
       runs.push({ frame: this.frame, count: run });
       this.remainingInFrame -= run;
     }
-    return slabBatch({ bytes, starts, ends: records.payloadEnds }, fieldsOf(records));
+    return slabBatch({ bytes, starts, ends: records.payloadEnds }, fieldsOf(records, this.frames.trusted));
   }
 
   private nextFrame(): void {
@@ -91,7 +97,7 @@ export class UnpackedDelivery {
     count: number,
     dispositions: readonly Disposition[] | undefined,
   ): Promise<void> {
-    if (dispositions) this.mergeDispositions(runs, dispositions);
+    if (dispositions) this.record(runs, dispositions);
     this.unsettled -= count;
     if (this.unsettled > 0) return;
     const { frameDispositions } = this;
@@ -99,17 +105,14 @@ export class UnpackedDelivery {
     await this.delivery.commit(allAcked ? undefined : Array.from(frameDispositions, (entry) => entry ?? ACK));
   }
 
-  private mergeDispositions(runs: readonly Run[], dispositions: readonly Disposition[]): void {
+  private record(runs: readonly Run[], dispositions: readonly Disposition[]): void {
     let at = 0;
     for (const { frame, count } of runs) {
       for (const end = at + count; at < end; at++) {
         const disposition = dispositions[at]!;
-        if (disposition.type === "nack") {
-          if (this.frameDispositions[frame]?.type !== "nack") this.frameDispositions[frame] = disposition;
-        } else if (disposition.type === "reply" && this.frames.counts[frame] === 1) {
-          // Only a frame with a single message can carry a reply.
-          this.frameDispositions[frame] = reply(disposition.message);
-        }
+        // Only a frame with a single message can carry a reply.
+        if (disposition.type === "ack" || (disposition.type === "reply" && this.frames.counts[frame] !== 1)) continue;
+        this.frameDispositions[frame] = mergeDispositions(this.frameDispositions[frame] ?? ACK, disposition);
       }
     }
   }

@@ -1,5 +1,6 @@
 import { idFromBytes, type MessageId, type Metadata, NO_METADATA } from "@mqb/core/plugin";
 import type { SlabFields } from "@mqb/core/unstable";
+import { acceptMetadata } from "@mqb/sdk";
 import { HAS_IDS, HAS_METADATA, ID_BYTES } from "../pack/layout.ts";
 
 const DIGITS = Buffer.from("0123456789abcdef");
@@ -15,13 +16,13 @@ export interface Records {
 }
 
 /** Returns lazy accessors for ids and metadata, or undefined if no record has any. */
-export function fieldsOf(records: Records): SlabFields | undefined {
+export function fieldsOf(records: Records, trusted: boolean): SlabFields | undefined {
   let all = 0;
   for (const flags of records.flags) all |= flags;
   if (all === 0) return undefined;
   return {
     ...(all & HAS_IDS ? { id: (index) => idOf(records, index), writeId: (...to) => writeId(records, ...to) } : {}),
-    ...(all & HAS_METADATA ? { metadata: (index) => metadataOf(records, index) } : {}),
+    ...(all & HAS_METADATA ? { metadata: (index) => metadataOf(records, index, trusted) } : {}),
   };
 }
 
@@ -45,7 +46,7 @@ function writeId({ bytes, starts, flags }: Records, index: number, into: Uint8Ar
 }
 
 /** The frame was validated, so all lengths are in bounds. */
-function metadataOf({ bytes, payloadEnds, flags }: Records, index: number): Metadata {
+function metadataOf({ bytes, payloadEnds, flags }: Records, index: number, trusted: boolean): Metadata {
   if (!(flags[index]! & HAS_METADATA)) return NO_METADATA;
   let at = payloadEnds[index]!;
   const number = (): number => {
@@ -68,5 +69,5 @@ function metadataOf({ bytes, payloadEnds, flags }: Records, index: number): Meta
     const key = text();
     metadata.set(key, text());
   }
-  return metadata;
+  return acceptMetadata(metadata, trusted);
 }

@@ -1,0 +1,54 @@
+import { codeOf, type Diagnostic, isExhausted, kindOf } from "@mqb/core/plugin";
+import * as z from "zod";
+import { errors } from "./errors.ts";
+import { type FieldMeta, field } from "./fields.ts";
+
+/** Other transports change the case of a name or trim it, which must not turn it into a reserved one. */
+const RESERVED = /^\s*mqb\.(?!id$)/i;
+const ONE_HOP = /^\s*mqb\.src\./i;
+
+/** The `trust_metadata` option of a listener. */
+export function trustMetadataField(meta: Partial<FieldMeta> = {}) {
+  return field(z.boolean(), false, {
+    description:
+      "Accept `mqb.*` metadata, such as change operations, from the peer. Set it on a link between two mqb processes. By default only `mqb.id` is accepted.",
+    ...meta,
+  });
+}
+
+/**
+ * Removes the metadata that a peer may not set: `mqb.src.*`, and unless it is `trusted`, all of `mqb.*` except `mqb.id`.
+ * Call it after any decoding of names, and before adding the endpoint's own metadata.
+ * @param trusted The endpoint's `trust_metadata`.
+ */
+export function acceptMetadata(received: Iterable<readonly [string, string]>, trusted: boolean): Map<string, string> {
+  const forbidden = trusted ? ONE_HOP : RESERVED;
+  const accepted = new Map<string, string>();
+  for (const [name, value] of received) {
+    if (!forbidden.test(name)) accepted.set(name, value);
+  }
+  return accepted;
+}
+
+/**
+ * Warns about a listener that has `trust_metadata` but does not authenticate its clients.
+ * @param remedy How to enable authentication.
+ */
+export function checkTrust(listener: { trusted: boolean; authenticated: boolean }, remedy: string): Diagnostic[] {
+  if (!listener.trusted || listener.authenticated) return [];
+  const message =
+    "trust_metadata is set without authentication, so any client can send control metadata, such as a change event that deletes rows";
+  return [{ level: "warning", path: ["trust_metadata"], code: errors.INVALID_CONFIG.code, message, hint: remedy }];
+}
+
+/** The start of the text that {@link rejectionText} returns. */
+export const REJECTION_PREFIX = "Message rejected: ";
+
+/**
+ * Returns what a listener tells the sender of a nacked message that is invalid: the error code, without the message,
+ * which describes the target system. Returns `undefined` if sending the message again may succeed.
+ */
+export function rejectionText(error: unknown): string | undefined {
+  if (error === undefined || kindOf(error, "retryable") !== "permanent" || isExhausted(error)) return undefined;
+  return REJECTION_PREFIX + (codeOf(error) ?? errors.REJECTED.code);
+}
