@@ -19,7 +19,7 @@ const batch = (...payloads: string[]) => batchOf(payloads.map((payload) => new M
 const codes = (outcomes: readonly Outcome[] | undefined) =>
   outcomes?.map((outcome) => (outcome.type === "failed" ? codeOf(outcome.error) : outcome.type));
 
-async function setup(writer: Partial<Writer<string>>) {
+async function setup(writer: Partial<Writer<string>>, stopsAtFailure = false) {
   const writes: (readonly string[])[] = [];
   const sink = batchSink<Config, FakeClient, string>({
     capabilities: () => ({ confirms: true }),
@@ -32,7 +32,8 @@ async function setup(writer: Partial<Writer<string>>) {
       },
     }),
   });
-  const fake = fakeConnector({ sink, classify: (error) => (error === "invalid" ? "REJECTED" : undefined) });
+  const classify = (error: unknown) => (error === "invalid" ? "REJECTED" : undefined);
+  const fake = fakeConnector({ sink, classify }, { stopsAtFailure });
   return { ...fake, writes, publisher: await fake.openSink() };
 }
 
@@ -116,5 +117,43 @@ describe("Destination", () => {
 
   it("rejects an invalid constant as a configuration error", () => {
     expect(() => create("#")).toThrow(expect.objectContaining({ kind: "config" }));
+  });
+});
+
+describe("batchSink with stopsAtFailure", () => {
+  const [OK, INVALID, SKIPPED] = ["accepted", "MQB_REJECTED", "MQB_NOT_ATTEMPTED"];
+  const rejectX = async (records: readonly string[]) => {
+    if (records.some((record) => record.endsWith("x"))) throw errors.REJECTED({ target });
+  };
+
+  it("writes nothing after a message that cannot be converted", async () => {
+    const { publisher, writes } = await setup({ limits: { messageBytes: 1 } }, true);
+    expect(codes(await publisher.send(batch("a", "too large", "b"), never))).toEqual([
+      OK,
+      "MQB_MESSAGE_TOO_LARGE",
+      SKIPPED,
+    ]);
+    expect(writes).toEqual([["a"]]);
+  });
+
+  it("ends the bisection and the later chunks at the first invalid record", async () => {
+    const { publisher, writes } = await setup({ limits: { messages: 4 }, write: rejectX }, true);
+    const outcomes = await publisher.send(batch("a", "x", "b", "x", "c"), never);
+    expect(codes(outcomes)).toEqual([OK, INVALID, SKIPPED, SKIPPED, SKIPPED]);
+    expect(writes).toEqual([["a", "x", "b", "x"], ["a", "x"], ["a"], ["x"]]);
+    expect(publisher.status!().healthy).toBe(true);
+  });
+
+  it("writes only the earlier records of another group", async () => {
+    const { publisher, writes } = await setup({ groupBy: (record) => record[0]!, write: rejectX }, true);
+    expect(codes(await publisher.send(batch("a1", "b1", "ax", "b2"), never))).toEqual([OK, OK, INVALID, SKIPPED]);
+    expect(writes.at(-1)).toEqual(["b1"]);
+  });
+
+  it("does not treat the records that a writer skips as an outage", async () => {
+    const write = async () => [failed("invalid"), failed(errors.NOT_ATTEMPTED({ target }))];
+    const { publisher } = await setup({ write }, true);
+    expect(codes(await publisher.send(batch("x", "a"), never))).toEqual([INVALID, SKIPPED]);
+    expect(publisher.status!().healthy).toBe(true);
   });
 });

@@ -1,6 +1,7 @@
 import { isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import {
+  ACK,
   batchOf,
   type CursorReader,
   checkpointKey,
@@ -56,6 +57,19 @@ describe("cursorSource", () => {
     expect(storage.value).toBe('{"mqb_checkpoint":1,"source":"fake:log","value":"1","updated_at_ms":5}');
     context.session.clear();
     expect(texts((await (await openSource()).receive(1, never)).batch)).toEqual(["2"]);
+  });
+
+  it("stores the position before the first nacked message of a page", async () => {
+    const read: CursorReader["read"] = async (after = "0") => ({
+      batch: batchOf(["a", "b", "c"].slice(Number(after)).map((text) => new Message(text))),
+      position: "3",
+      positionBefore: (index) => String(Number(after) + index),
+    });
+    const { openSource, storage } = setup({ read });
+    const consumer = await openSource();
+    await (await consumer.receive(3, never)).commit([ACK, NACK, ACK]);
+    expect(storage.value).toContain('"value":"1"');
+    expect(texts((await consumer.receive(3, never)).batch)).toEqual(["b", "c"]);
   });
 
   it("rewinds on a nack and ignores the acks of later pages", async () => {

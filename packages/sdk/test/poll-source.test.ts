@@ -1,6 +1,6 @@
 import { isPending, texts } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { ACK, isEndOfInput, Message, NACK, nack, type Poller, pollSource } from "../src/index.ts";
+import { ACK, isEndOfInput, Message, NACK, nack, type Poller, pollSource, reject } from "../src/index.ts";
 import { type Config, type FakeClient, fakeConnector, never } from "./support.ts";
 
 function setup(poller: Poller<string>, draining = false) {
@@ -45,6 +45,16 @@ describe("pollSource", () => {
     await consumer.receive(1, never);
     await consumer.close();
     expect([ack.mock.calls, requeue.mock.calls, close.mock.calls]).toEqual([[[["a"]]], [[["b"]]], [[["c", "d"]]]]);
+  });
+
+  it("passes dropped items to reject, or to ack if the source has no such handler", async () => {
+    const [ack, onReject] = [vi.fn(), vi.fn()];
+    for (const handlers of [{ ack, reject: onReject }, { ack }]) {
+      const consumer = await setup({ poll: async () => ["a", "b"], ...handlers }).openSource();
+      await (await consumer.receive(2, never)).commit([reject(new Error("invalid")), ACK]);
+    }
+    expect(onReject.mock.calls).toEqual([[["a"]]]);
+    expect(ack.mock.calls).toEqual([[["b"]], [["a", "b"]]]);
   });
 
   it("redelivers from memory only the nacked items that release declines", async () => {

@@ -13,6 +13,7 @@ const fixture = (more: object = {}): ConnectorFixture => {
       const config = { topic: `topic-${n++}`, password: "s3cret-7", ...more };
       return { input: config, output: config };
     },
+    writesPastRejection: true,
     rejectedMessage: () => new Message("reject me"),
     withKey: keyed,
     environmentFaults: { none: "covered by environment-fault.test.ts" },

@@ -1,5 +1,6 @@
 import {
   ACCEPTED,
+  codeOf,
   type EndpointStatus,
   failed,
   type MaybePromise,
@@ -35,6 +36,7 @@ export interface Writer<Item> extends StatusHandlers {
   /**
    * Writes records in order and resolves when the server has confirmed them.
    * @returns One outcome per record, or nothing if all were accepted. The SDK classifies the errors of failed outcomes.
+   * With `context.stopsAtFailure`, fail the records after an invalid one with `errors.NOT_ATTEMPTED` instead of writing them.
    * @throws To fail all records. If the error is permanent, the SDK bisects the records to isolate the invalid ones.
    */
   write(records: readonly Item[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> | Promise<void>;
@@ -201,11 +203,18 @@ class BatchPublisher<Item> implements Publisher {
     const blocker = result.transient ?? this.failure;
     if (blocker) return result.fail(indices, blocker);
     if (this.skipAfterFailure(indices, result)) return;
+    // With `groupBy`, the failure can be in another chunk, between two records of this one.
+    const end = this.context.stopsAtFailure ? indices.findIndex((index) => index > result.firstInvalid) : -1;
+    if (end > 0) {
+      this.skipAfterFailure(indices.slice(end), result);
+      return await this.writeChunk({ records: records.slice(0, end), indices: indices.slice(0, end) }, result, signal);
+    }
     const { connection } = this;
     try {
       const outcomes = await this.write(records, signal);
       for (const [i, outcome] of outcomes?.entries() ?? []) {
-        if (outcome.type === "failed") result.fail([indices[i]!], connection.classify(outcome.error));
+        if (outcome.type === "failed" && codeOf(outcome.error) !== errors.NOT_ATTEMPTED.code)
+          result.fail([indices[i]!], connection.classify(outcome.error));
         else result.set(indices[i]!, outcome);
       }
     } catch (cause) {

@@ -113,6 +113,9 @@ export class TemplatedPublisher implements Publisher {
         else groups.set(name, [index]);
       } catch (error) {
         outcomes[index] = failed(error);
+        if (!this.context.stopsAtFailure) continue;
+        outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.options.target })), index + 1);
+        break;
       }
     }
     const started = this.dispatching.then(() => this.dispatch(batch, groups, outcomes, signal));

@@ -23,6 +23,11 @@ export interface AckHandlers<Item> extends StatusHandlers {
   /** Acknowledges items. Omit it if the server keeps no copy; buffered messages then survive a lost connection. */
   ack?(items: readonly Item[]): MaybePromise<unknown>;
   /**
+   * Settles items that the route dropped, for a server that can keep them, as a dead-letter exchange does. They must not
+   * be delivered again. Called before `ack`. Default: `ack`.
+   */
+  reject?(items: readonly Item[]): MaybePromise<unknown>;
+  /**
    * Returns nacked items to the server. Prefer to omit it: the SDK then redelivers them from memory, ahead of newer
    * messages, and keeps the source open while the route reconnects its sink, so that an outage does not exhaust a
    * broker's delivery limit.
@@ -242,11 +247,13 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     if (this.failure && handlers.ack) throw this.failure;
     this.unsettled.delete(entries);
     const acked: Item[] = [];
+    const rejected: Item[] = [];
     const nacked: Entry<Item>[] = [];
     const replies: [Item, Message][] = [];
     for (const [i, entry] of entries.entries()) {
       const disposition = dispositions?.[i];
-      if (disposition?.type !== "nack") acked.push(entry.item);
+      if (disposition?.type === "reject" && handlers.reject) rejected.push(entry.item);
+      else if (disposition?.type !== "nack") acked.push(entry.item);
       else if (!handlers.release?.(entry.item, disposition.error)) nacked.push(entry);
       if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
     }
@@ -256,6 +263,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     }
     try {
       if (replies.length > 0) await Promise.all(replies.map(async (reply) => await handlers.reply?.(...reply)));
+      if (rejected.length > 0) await handlers.reject?.(rejected);
       if (acked.length > 0) await handlers.ack?.(acked);
       if (nacked.length > 0) await handlers.nack?.(nacked.map(({ item }) => item));
     } catch (error) {

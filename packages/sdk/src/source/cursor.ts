@@ -16,7 +16,7 @@ import { StatusReporter } from "../connector/status.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
 import { EMPTY_DELIVERY } from "./buffered-source.ts";
-import { Checkpointer } from "./checkpointer.ts";
+import { Checkpointer, splitPosition } from "./checkpointer.ts";
 import { type PollInterval, pollBackoff } from "./poll.ts";
 
 /** Consecutive messages of a cursor source. */
@@ -25,6 +25,14 @@ export interface Page {
   readonly batch: MessageBatch;
   /** Where to continue after this page. It is stored once the page and all earlier ones are acked. */
   readonly position: string;
+  /**
+   * Returns the position from which the message at `index` is read next, so that a nack repeats none of the messages
+   * before it. It may be an earlier one, or `undefined` for the start of the page, which is also the default.
+   * @param index At least 1.
+   */
+  readonly positionBefore?: (index: number) => string | undefined;
+  /** The position is not stored, because messages may still appear before it. All later pages must be provisional too. */
+  readonly isProvisional?: boolean;
   /** See `Delivery.unsafeRecycle`. */
   readonly unsafeRecycle?: () => void;
 }
@@ -57,7 +65,8 @@ export interface CursorSourceOptions<Config, Client>
 }
 
 /**
- * Creates a source that reads a log or a sorted table from a position. A nack rewinds to the last acked position.
+ * Creates a source that reads a log or a sorted table from a position. A nack rewinds to the last acked position, which
+ * can be within a page that has `positionBefore`.
  * `checkpoint` makes the position survive a restart, makes further processes standbys, and enables `mqb checkpoint`; `--resume` sets `cursor_id` unless
  * `resume` is given. The capabilities default to `redelivery: "durable"` and `bounded: true`.
  *
@@ -174,7 +183,9 @@ class CursorConsumer implements Consumer {
 
   status(): EndpointStatus {
     const status = this.reporter.status(this.failure);
-    return { ...status, details: { position: this.checkpointer.saved ?? null, ...status.details } };
+    const { saved } = this.checkpointer;
+    const position = saved === undefined ? null : splitPosition(saved).value;
+    return { ...status, details: { position, ...status.details } };
   }
 
   private read(max: number): Promise<void> {
@@ -201,7 +212,7 @@ class CursorConsumer implements Consumer {
     await this.changed.wait(signal, this.backoff.next());
   }
 
-  private deliver({ batch, position, unsafeRecycle }: Page): Delivery {
+  private deliver({ batch, position, positionBefore, isProvisional, unsafeRecycle }: Page): Delivery {
     const { epoch } = this;
     this.position = position;
     this.backoff.reset();
@@ -211,15 +222,18 @@ class CursorConsumer implements Consumer {
       commit: async (dispositions) => {
         if (this.closing.signal.aborted) throw errors.CLOSED({ target: this.connection.target });
         if (epoch !== this.epoch) return;
-        if (dispositions?.some(({ type }) => type === "nack")) this.rewind();
-        else await this.checkpointer.save(position);
+        const nacked = dispositions?.findIndex(({ type }) => type === "nack") ?? -1;
+        if (nacked < 0) return isProvisional ? undefined : await this.checkpointer.save(position);
+        const partial = nacked > 0 && !isProvisional ? positionBefore?.(nacked) : undefined;
+        this.rewind(partial ?? this.checkpointer.acked);
+        if (partial !== undefined) await this.checkpointer.save(partial);
       },
     };
   }
 
-  private rewind(): void {
+  private rewind(position: string | undefined): void {
     this.epoch += 1;
-    this.position = this.checkpointer.acked;
+    this.position = position;
     this.result = undefined;
     this.reader.onRewind?.();
     this.changed.notify();

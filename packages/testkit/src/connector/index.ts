@@ -29,6 +29,7 @@ import { manyMessages, payloads } from "./scenarios/payloads.ts";
 import { probing } from "./scenarios/probes.ts";
 import { publishing } from "./scenarios/publishing.ts";
 import { reconnecting } from "./scenarios/reconnecting.ts";
+import { rejectedTwice } from "./scenarios/rejected-twice.ts";
 import { replies } from "./scenarios/replies.ts";
 import { serverRestart } from "./scenarios/server-restart.ts";
 import { sharing } from "./scenarios/sharing.ts";
@@ -47,6 +48,7 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   receiveLimit,
   ...acks,
   ...nacks,
+  ...rejectedTwice,
   ...crashes,
   ...commitOrder,
   ...keyOrder,
@@ -86,6 +88,7 @@ const smokeScenarios: readonly ConnectorScenario[] = [
   ...ids,
   acks[0]!,
   nacks[0]!,
+  ...rejectedTwice,
   draining[0]!,
   ...publishing,
   bufferReuse,

@@ -44,6 +44,17 @@ export const idempotent: Reason = (s) => output(s) ?? (s.output!.idempotent ? un
 
 export const stored: Reason = (s) => (s.fixture.ephemeral ? "the system stores nothing without a consumer" : undefined);
 
+const noListener: Reason = (s) => input(s) ?? (s.input!.listener ? "the source is a listener" : undefined);
+export const callerWaits: Reason = (s) =>
+  redelivers(s) ?? (s.input!.listener ? undefined : "the source is not a listener");
+/** A message that is not acknowledged is still there after a restart. */
+export const keepsMessages: Reason = requires(noListener, acknowledges, stored);
+export const redeliversInProcess: Reason = requires(noListener, redelivers, (s) =>
+  keepsMessages(s) === undefined ? "the source keeps messages for the next run" : undefined,
+);
+export const cannotRedeliver: Reason = (s) =>
+  input(s) ?? (s.input!.redelivery === "none" ? undefined : "the source redelivers");
+
 export const preserves =
   (feature: keyof Preserves): Reason =>
   (s) =>

@@ -28,6 +28,8 @@ export interface RouteFromInput extends Options {
   readonly config?: unknown;
   readonly handler?: Handler;
   readonly limit?: number;
+  /** Simulates a process restart: the route does not share the session of the test. Default: false. */
+  readonly newSession?: boolean;
 }
 
 /** Runs the tested endpoint in a route whose other end is a fake. */
@@ -57,14 +59,14 @@ export class RouteLab {
 
   /** A route from the tested source into a fake sink. */
   from(sink: Publisher, options: RouteFromInput = {}, extra: Partial<PluginDefinition> = {}): Route {
-    const { middlewares, config = this.target.input, handler, limit, ...rest } = options;
+    const { middlewares, config = this.target.input, handler, limit, newSession, ...rest } = options;
     const route = {
       startup_timeout_ms: STARTUP_TIMEOUT_MS,
       ...rest,
       input: { [this.tested.endpoint]: config, ...(middlewares && { middlewares }) },
       output: { testkit_sink: {} },
     };
-    const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra));
+    const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra), newSession);
     return bridge.route<unknown>("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
   }
 
@@ -84,9 +86,9 @@ export class RouteLab {
     for (const bridge of this.bridges) await bridge.stop({ graceMs: 0 });
   }
 
-  private bridge(fakes: Plugin): Bridge {
+  private bridge(fakes: Plugin, newSession = false): Bridge {
     const { plugin, plugins = [] } = this.tested;
-    const registry = createRegistry([this.scoped(plugin), ...plugins.map((one) => this.scoped(one)), fakes]);
+    const registry = createRegistry([...[plugin, ...plugins].map((one) => this.scoped(one, newSession)), fakes]);
     const idle = this.tested.fixture.server && { drainIdleMs: SERVER_DRAIN_IDLE_MS };
     const bridge = createBridge({ registry, log: this.log, ...idle });
     this.bridges.push(bridge);
@@ -97,16 +99,17 @@ export class RouteLab {
    * Binds the plugin's endpoints to the test's scope and session, so that endpoints opened directly and by routes share
    * in-process topics.
    */
-  private scoped(plugin: Plugin): Plugin {
+  private scoped(plugin: Plugin, newSession: boolean): Plugin {
     const endpoints = Object.entries(plugin.endpoints ?? {}).map(([name, definition]) => {
       const { input, output } = definition;
+      const bind = (context: OpenContext): OpenContext => this.openContext(name, context, newSession);
       const scoped: EndpointDefinition = {
         ...definition,
         ...(input && {
-          input: { ...input, open: (config, context) => input.open(config, this.openContext(name, context)) },
+          input: { ...input, open: (config, context) => input.open(config, bind(context)) },
         }),
         ...(output && {
-          output: { ...output, open: (config, context) => output.open(config, this.openContext(name, context)) },
+          output: { ...output, open: (config, context) => output.open(config, bind(context)) },
         }),
       };
       return [name, scoped] as const;
@@ -114,9 +117,9 @@ export class RouteLab {
     return Object.freeze({ ...plugin, endpoints: Object.fromEntries(endpoints), [PLUGIN_BRAND]: true as const });
   }
 
-  private openContext(endpoint: string, context: OpenContext): OpenContext {
+  private openContext(endpoint: string, context: OpenContext, newSession: boolean): OpenContext {
     if (endpoint === this.tested.endpoint) this.openCount++;
-    const session = context.path === context.side ? this.sessions[context.side] : context.session;
+    const session = context.path === context.side && !newSession ? this.sessions[context.side] : context.session;
     const local: OpenContext["local"] = (key, create) => this.scope.local(key, create);
     const memory = this.tested.plugins?.find(({ stores }) => stores?.["memory"])?.stores?.["memory"];
     return {

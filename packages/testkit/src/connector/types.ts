@@ -25,7 +25,7 @@ export interface ConnectorUnderTest<T extends TestTarget = TestTarget> {
   readonly plugins?: readonly Plugin[];
   /**
    * Registers only part of the suite. Default: every applicable scenario.
-   * - `smoke`: round trips, acks, nacks and a drain, for variants of a connector that is fully tested elsewhere.
+   * - `smoke`: round trips, acks, nacks, rejections and a drain, for variants of a connector that is fully tested elsewhere.
    * - `restart`: the scenarios that call `fixture.restart` or `fixture.kill`.
    */
   readonly subset?: "smoke" | "restart";
@@ -56,6 +56,10 @@ export interface ConnectorFixture<T extends TestTarget = TestTarget> {
   readonly ephemeral?: boolean;
   /** Creates a message that the sink rejects while it accepts the rest of the batch. */
   readonly rejectedMessage?: () => Message;
+  /** The server rejects `rejectedMessage` only after it has received later messages, and stores those. Default: false. */
+  readonly writesPastRejection?: boolean;
+  /** The system cannot acknowledge part of a batch or transaction, so a nack repeats earlier messages. Default: false. */
+  readonly redeliversWholeBatches?: boolean;
   /** Creates a target that stores at most `capacity` messages, so that further sends must wait for a consumer. */
   readonly limitedCapacity?: { readonly capacity: number; readonly fresh: () => Promise<TestTarget> };
   /** Configurations that must be rejected by the schema, by `check`, or with a `config` error from `open`. */
