@@ -33,8 +33,9 @@ export class Publisher {
   /**
    * Publishes in order and resolves with one outcome per record. The broker does not announce its size limit and closes
    * the channel when it is exceeded, so a message that is larger than all previous ones is published alone.
+   * @param stopsAtFailure See `OpenContext.stopsAtFailure`. Messages that are already in transit are still delivered.
    */
-  async publish(records: readonly Publication[], signal?: AbortSignal): Promise<Outcome[]> {
+  async publish(records: readonly Publication[], signal?: AbortSignal, stopsAtFailure = false): Promise<Outcome[]> {
     let outcomes: Outcome[] = [];
     while (outcomes.length < records.length) {
       const rest = records.slice(outcomes.length);
@@ -45,6 +46,10 @@ export class Publisher {
       outcomes = outcomes.concat(part);
       const transient = part.find((one) => one.type === "failed" && (one.error as MqbError).kind !== "permanent");
       if (transient) return records.map((_, i) => outcomes[i] ?? transient);
+      if (stopsAtFailure && part.some(({ type }) => type === "failed")) {
+        const skipped = failed(errors.NOT_ATTEMPTED({ target: this.target }));
+        return records.map((_, i) => outcomes[i] ?? skipped);
+      }
     }
     return outcomes;
   }

@@ -43,7 +43,7 @@ export const sink = batchSink<Config, Client, Publication>({
       const hint = exchange ? "bind a queue to the exchange, or give it an alternate exchange" : "create the queue";
       return failed(errors[fromMessage ? "REJECTED" : "UNAVAILABLE"]({ target, reason }, { hint }));
     });
-    let mode: WriteMode = { write: (records, signal) => publisher.publish(records, signal) };
+    let mode: WriteMode = { write: (records, signal) => publisher.publish(records, signal, context.stopsAtFailure) };
     if (config.request_reply) mode = await requestReply(publisher, context);
     else if (config.delayed_ack) mode = delayedAck(publisher, context);
     return {

@@ -12,6 +12,8 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
   capabilities: ({ subscribe_mode }) => ({
     redelivery: subscribe_mode ? "in-process" : "durable",
     orderedCommit: false,
+    originKeys: ["mqb.src.amqp_exchange", "mqb.src.amqp_routing_key"],
+    metadataKeys: ["*", "mqb.src.amqp_delivery_tag", "mqb.src.amqp_redelivered", "mqb.src.amqp_delivery_mode"],
     replies: true,
     bounded: !subscribe_mode,
   }),
@@ -19,7 +21,7 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
     subscribe_mode
       ? { durableSetting: "subscribe_mode: false", ephemeralSetting: "subscribe_mode: true" }
       : { scaling: "shared" },
-  toMessage: (delivery, { config }) => toMessage(delivery, config.source_metadata),
+  toMessage: (delivery, { config, positions }) => toMessage(delivery, config.source_metadata || positions),
 
   async subscribe(context, inbox) {
     const { client, config, target, log } = context;
@@ -58,6 +60,14 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
       // Deliveries that were in transit during the first query arrive before the response to the second.
       isDrained: async () => (await isEmpty()) && (await isEmpty()),
       reply: replier(context),
+      // The broker moves the messages to the queue's dead-letter exchange, or discards them if there is none.
+      reject(deliveries) {
+        if (ackTimeout) throw ackTimeout;
+        for (const delivery of deliveries) {
+          unacked.delete(delivery.fields.deliveryTag);
+          channel.reject(delivery, false);
+        }
+      },
       ack(deliveries) {
         if (ackTimeout) throw ackTimeout;
         for (const { fields } of deliveries) unacked.delete(fields.deliveryTag);
@@ -70,11 +80,24 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
         }
         if (cumulative) channel.ack(cumulative, true);
       },
-      // Closing only the connection could overtake acks that amqplib has not written yet.
-      close: () => channel.close(),
+      close(unsettled) {
+        warnOfDeliveryLimit(unsettled, context);
+        // Closing only the connection could overtake acks that amqplib has not written yet.
+        return channel.close();
+      },
     };
   },
 });
+
+/** A route that fails in every run requeues the same messages, and AMQP cannot query or avoid the limit. */
+function warnOfDeliveryLimit(requeued: readonly ConsumeMessage[], { log, target }: ConnectorContext<Config, Client>) {
+  const counts = requeued.map(({ properties }) => Number(properties.headers?.["x-delivery-count"] ?? 0));
+  const earlier = counts.reduce((a, b) => Math.max(a, b), 0);
+  if (earlier === 0) return;
+  log.warn(
+    `${requeued.length} messages return to ${target} after up to ${earlier + 1} deliveries; a quorum queue discards a message at its delivery limit (20 by default) unless it has a dead-letter exchange`,
+  );
+}
 
 /** Returns the reply handler. The replies of one commit are published together, on one channel. */
 function replier({ client, target, log }: ConnectorContext<Config, Client>) {

@@ -1,10 +1,19 @@
-import { type ClientContext, errors, freshId, type ProbeContext, type ProbeResult, type Side } from "@mqb/sdk";
+import {
+  type ClientContext,
+  type ConnectorContext,
+  errors,
+  freshId,
+  type ProbeContext,
+  type ProbeResult,
+  provision,
+  type Side,
+} from "@mqb/sdk";
 import type { Channel, Replies } from "amqplib";
 import type { Client } from "./client.ts";
 import { type Config, isTemplate, parseUrl } from "./config.ts";
 import { ACCESS_REFUSED, NOT_FOUND, replyCode } from "./errors.ts";
 
-type Context = ClientContext<Config, Client> & { readonly route: string };
+type Context = ConnectorContext<Config, Client>;
 
 /** The names that an endpoint uses, with defaults applied. */
 export function namesOf(config: Config, route: string): { queue: string; exchange: string; routingKey: string } {
@@ -43,19 +52,36 @@ async function isMissing(client: Client, check: (channel: Channel) => Promise<un
   }
 }
 
-async function ensureQueue({ client, config, target }: Context, queue: string): Promise<void> {
-  if (!(await isMissing(client, (channel) => channel.checkQueue(queue)))) return;
-  if (config.no_declare_queue) throw errors.NOT_FOUND({ target, reason: "no_declare_queue is set" });
-  await withChannel(client, (channel) => channel.assertQueue(queue, { durable: !config.no_persistence }));
+type Operation = (channel: Channel) => Promise<unknown>;
+
+/** Resolves with whether the queue or exchange was created. */
+async function ensure(context: Context, name: string, check: Operation, declare: Operation): Promise<boolean> {
+  const { client, config, target } = context;
+  const result = await provision(context, {
+    name,
+    // A restart of the broker deletes what is not durable.
+    isTransient: config.no_persistence,
+    async find() {
+      if (!(await isMissing(client, check))) return "found";
+      if (config.no_declare_queue) throw errors.NOT_FOUND({ target, reason: "no_declare_queue is set" });
+      return undefined;
+    },
+    create: () => withChannel(client, declare).then(() => "created"),
+  });
+  return result === "created";
 }
 
-/** Resolves with whether the exchange was created. */
-async function ensureExchange({ client, config, target }: Context, exchange: string): Promise<boolean> {
-  if (!(await isMissing(client, (channel) => channel.checkExchange(exchange)))) return false;
-  if (config.no_declare_queue) throw errors.NOT_FOUND({ target, reason: "no_declare_queue is set" });
+function ensureQueue(context: Context, queue: string): Promise<boolean> {
+  const durable = !context.config.no_persistence;
+  const declare: Operation = (channel) => channel.assertQueue(queue, { durable });
+  return ensure(context, `the queue "${queue}"`, (channel) => channel.checkQueue(queue), declare);
+}
+
+function ensureExchange(context: Context, exchange: string): Promise<boolean> {
+  const { config } = context;
   const type = config.subscribe_mode && config.routing_key == null ? "fanout" : "topic";
-  await withChannel(client, (channel) => channel.assertExchange(exchange, type, { durable: !config.no_persistence }));
-  return true;
+  const declare: Operation = (channel) => channel.assertExchange(exchange, type, { durable: !config.no_persistence });
+  return ensure(context, `the exchange "${exchange}"`, (channel) => channel.checkExchange(exchange), declare);
 }
 
 /** Creates what an input needs, and returns the queue to consume. */
@@ -93,7 +119,12 @@ export async function declareOutput(context: Context): Promise<void> {
   if (exchange) await withChannel(context.client, (channel) => channel.bindQueue(queue, exchange, queue));
 }
 
-export async function probe({ client, config, route, side }: Context & ProbeContext): Promise<ProbeResult[]> {
+export async function probe({
+  client,
+  config,
+  route,
+  side,
+}: ClientContext<Config, Client> & ProbeContext): Promise<ProbeResult[]> {
   const { queue, exchange } = namesOf(config, route);
   const missing = (name: string): ProbeResult =>
     config.no_declare_queue

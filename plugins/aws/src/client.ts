@@ -23,6 +23,8 @@ export interface Client {
   readonly sns: SNS | undefined;
   /** The queue's visibility timeout in seconds, if the credentials may read it. */
   readonly visibilityTimeout: number | undefined;
+  /** For an input: the number of receives after which the queue's redrive policy moves a message, if it has one. */
+  readonly maxReceiveCount: number | undefined;
 }
 
 /** Creates the service clients and verifies that the queue and the topic exist. */
@@ -34,11 +36,13 @@ export async function connect(config: Config, context: ConnectContext): Promise<
   let sns: SNS | undefined;
   try {
     let visibilityTimeout: number | undefined;
+    let maxReceiveCount: number | undefined;
     if (queueUrl) {
       const { SQS } = await import("@aws-sdk/client-sqs");
       const region = /[/.]sqs(?:-fips)?\.([a-z]+(?:-[a-z]+)+-\d+)\./.exec(queueUrl)?.[1];
       sqs = new SQS({ ...(await clientOptions(config, context, region, QUEUE_URL.exec(queueUrl)![1]!)), logger });
       if (!isTemplate(queueUrl)) visibilityTimeout = await sumAttributes(sqs, queueUrl, ["VisibilityTimeout"], signal);
+      if (side === "input") maxReceiveCount = await readMaxReceiveCount(sqs, queueUrl, signal);
     }
     if (topicArn && side === "output") {
       const { SNS } = await import("@aws-sdk/client-sns");
@@ -47,7 +51,7 @@ export async function connect(config: Config, context: ConnectContext): Promise<
       if (!isTemplate(topicArn))
         await sns.getTopicAttributes({ TopicArn: topicArn }, { abortSignal: signal }).catch(ignoreDenied);
     }
-    return { sqs, sns, visibilityTimeout };
+    return { sqs, sns, visibilityTimeout, maxReceiveCount };
   } catch (cause) {
     close({ sqs, sns });
     if (!(cause instanceof Error) || cause.message !== "Region is missing") throw cause;
@@ -71,6 +75,14 @@ export async function sumAttributes(
     .getQueueAttributes({ QueueUrl, AttributeNames }, { ...(abortSignal && { abortSignal }) })
     .catch(ignoreDenied);
   return response && AttributeNames.reduce((sum, name) => sum + Number(response.Attributes?.[name] ?? 0), 0);
+}
+
+async function readMaxReceiveCount(sqs: SQS, QueueUrl: string, abortSignal: AbortSignal): Promise<number | undefined> {
+  const response = await sqs
+    .getQueueAttributes({ QueueUrl, AttributeNames: ["RedrivePolicy"] }, { abortSignal })
+    .catch(ignoreDenied);
+  const policy = response?.Attributes?.RedrivePolicy;
+  return policy ? Number((JSON.parse(policy) as { maxReceiveCount: unknown }).maxReceiveCount) : undefined;
 }
 
 /** A policy that allows only sending or receiving is sufficient. */

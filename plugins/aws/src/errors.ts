@@ -10,19 +10,28 @@ const NAMES: readonly (readonly [RegExp, ErrorCode])[] = [
   [/QueueDoesNotExist|NonExistentQueue|^NotFound/, "NOT_FOUND"],
   [/^TimeoutError$/, "TIMEOUT"],
   [/MissingParameter|UnsupportedOperation/, "UNAVAILABLE"],
-  [/BatchRequestTooLong/, "MESSAGE_TOO_LARGE"],
+  [/BatchRequestTooLong|MessageTooLong/, "MESSAGE_TOO_LARGE"],
   [/InvalidMessageContents/, "REJECTED"],
 ];
+
+const CONTENT_TOO_LARGE = 413;
+
+interface ServiceError {
+  readonly $metadata: { readonly httpStatusCode?: number };
+}
 
 export function codeFor(error: unknown): ErrorCode | undefined {
   if (!(error instanceof Error)) return undefined;
   // The SDK also names a reset connection TimeoutError.
   if ("code" in error && error.code === "ECONNRESET") return "CONNECTION_LOST";
-  const code = NAMES.find(([pattern]) => pattern.test(error.name))?.[1];
-  if (code || !/InvalidParameter|ParameterValueInvalid/.test(error.name)) return code;
+  if ((error as Partial<ServiceError>).$metadata?.httpStatusCode === CONTENT_TOO_LARGE) return "MESSAGE_TOO_LARGE";
+  // ElasticMQ uses this name for most errors, with the actual one as the message.
+  const name = error.name === "InvalidAttributeValue" ? error.message : error.name;
+  const code = NAMES.find(([pattern]) => pattern.test(name))?.[1];
+  if (code || !/InvalidParameter|ParameterValueInvalid/.test(name)) return code;
   // The same names report an invalid queue or topic, which is not the message's fault.
   if (/too long|shorter than/i.test(error.message)) return "MESSAGE_TOO_LARGE";
-  return /message (\(user\) )?attribute/i.test(error.message) ? "REJECTED" : undefined;
+  return /message (\(user\) |system )?attribute/i.test(error.message) ? "REJECTED" : undefined;
 }
 
 /** An entry of a batch request that failed while others may have succeeded. */

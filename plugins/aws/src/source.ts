@@ -10,18 +10,33 @@ const PARALLEL_RECEIVES = 8;
 const MAX_BATCH_LENGTH = 8 * 1024 * 1024;
 const DEFAULT_VISIBILITY_SECONDS = 30;
 const MIN_VISIBILITY_SECONDS = 5;
+const MAX_TRACKED_REJECTIONS = 10_000;
 const HANDLER_FAILED = "MQB_CORE_HANDLER_FAILED";
 const EXPIRED_HANDLE = /ReceiptHandleIsInvalid|MessageNotInflight|InvalidParameterValue/;
 
 /** Has no `nack` handler: during an outage of the sink, each receive would count toward the queue's redrive policy. */
 export const source = pollSource<Config, Client, SqsMessage>({
-  capabilities: () => ({ redelivery: "durable", orderedCommit: false, stableIds: true, bounded: true }),
+  capabilities: () => ({
+    redelivery: "durable",
+    orderedCommit: false,
+    originKeys: [
+      "mqb.src.sqs_message_group_id",
+      "mqb.src.sqs_message_deduplication_id",
+      "mqb.src.sqs_sequence_number",
+      "mqb.src.sqs_sent_timestamp",
+    ],
+    metadataKeys: ["*", "mqb.src.sqs_trace_header", "mqb.src.sqs_attribute_types", "mqb.src.sqs_receive_count"],
+    stableIds: true,
+    bounded: true,
+  }),
   hints: () => ({ scaling: "shared" }),
   toMessage: (received, { log }) => toMessage(received, (text) => log.warn(text)),
   open: async (context) => new QueuePoller(context),
 });
 
 const clamp = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max);
+
+const receiveCount = ({ Attributes }: SqsMessage): number => Number(Attributes?.ApproximateReceiveCount ?? 1);
 
 class QueuePoller implements Poller<SqsMessage> {
   readonly intervalMs: number;
@@ -31,6 +46,8 @@ class QueuePoller implements Poller<SqsMessage> {
   private readonly queueUrl: string;
   private readonly waitSeconds: number;
   private readonly visibilitySeconds: number;
+  /** The ids of dropped messages that are on their way to the dead-letter queue. */
+  private readonly rejected = new Set<string>();
   private expiredHandles = 0;
 
   constructor(context: ConnectorContext<Config, Client>) {
@@ -49,8 +66,16 @@ class QueuePoller implements Poller<SqsMessage> {
     };
   }
 
-  /** Waits for the first response, then fills the batch with parallel requests until one returns fewer messages. */
   async poll(max: number, signal: AbortSignal): Promise<SqsMessage[]> {
+    const messages = await this.receiveBatch(max, signal);
+    if (this.rejected.size === 0) return messages;
+    const dropped = new Set(messages.filter(({ MessageId }) => this.rejected.has(MessageId!)));
+    await this.reject([...dropped]);
+    return messages.filter((message) => !dropped.has(message));
+  }
+
+  /** Waits for the first response, then fills the batch with parallel requests until one returns fewer messages. */
+  private async receiveBatch(max: number, signal: AbortSignal): Promise<SqsMessage[]> {
     const size = Math.min(max, clamp(this.context.config.max_messages, 1, MAX_ENTRIES));
     // The server may still hand messages to an aborted request, so only a long poll is worth aborting.
     const messages = await this.receive(size, this.waitSeconds, this.waitSeconds > 0 ? signal : undefined);
@@ -81,6 +106,19 @@ class QueuePoller implements Poller<SqsMessage> {
     return this.inBatches(messages, (Entries) => this.sqs.deleteMessageBatch({ QueueUrl: this.queueUrl, Entries }));
   }
 
+  /**
+   * SQS cannot dead-letter a message on request. With a redrive policy, a dropped message is returned to the queue, without
+   * entering the route again, until the policy moves it. It is deleted if there is no policy or the policy has no effect.
+   */
+  async reject(messages: readonly SqsMessage[]): Promise<void> {
+    const { rejected } = this;
+    const limit = this.context.client.maxReceiveCount ?? 0;
+    const returned = messages.filter((message) => receiveCount(message) <= limit);
+    for (const { MessageId } of returned) rejected.add(MessageId!);
+    for (const id of rejected) if (rejected.size > MAX_TRACKED_REJECTIONS) rejected.delete(id);
+    await Promise.all([this.setVisibility(returned, 0), this.ack(messages.filter((one) => receiveCount(one) > limit))]);
+  }
+
   /** Returns a message that the handler failed on to the queue, so that its redrive policy applies. */
   release(message: SqsMessage, error: unknown): boolean {
     if (!findMqbError(error, ({ code, kind }) => code === HANDLER_FAILED && kind !== "connection")) return false;
@@ -90,6 +128,13 @@ class QueuePoller implements Poller<SqsMessage> {
   }
 
   close(unsettled: readonly SqsMessage[]): Promise<void> {
+    const { client, log, target } = this.context;
+    const limit = client.maxReceiveCount ?? Infinity;
+    const exhausted = unsettled.filter((message) => receiveCount(message) >= limit).length;
+    if (exhausted > 0)
+      log.warn(
+        `${exhausted} undelivered messages of ${target} have reached maxReceiveCount; the next run will not read them unless you redrive them from the dead-letter queue`,
+      );
     return this.setVisibility(unsettled, 0);
   }
 

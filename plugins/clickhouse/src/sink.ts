@@ -3,7 +3,10 @@ import { type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import {
   ACCEPTED,
   batchSink,
+  CHANGE_METADATA,
+  type ChangeMode,
   type ConnectorContext,
+  changeToApply,
   Destination,
   errors,
   failed,
@@ -18,9 +21,9 @@ import {
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
 import { type Client, quoteTable, type Settings } from "./client.ts";
 import { createTableStatement, rowConverter } from "./column-types.ts";
-import { type Config, validateTableName } from "./config.ts";
+import { type Config, changeModeOf, validateTableName } from "./config.ts";
 import { parseRow } from "./convert.ts";
-import { insertError } from "./errors.ts";
+import { insertError, stopAtFirst } from "./errors.ts";
 import { loadTable, type Table, validateRow } from "./table.ts";
 import { parseColumn, tokenReader } from "./tokens.ts";
 
@@ -37,7 +40,10 @@ interface Row {
 }
 
 export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
-  capabilities: (config) => ({ confirms: !config.async_insert || config.wait_for_async_insert }),
+  capabilities: (config, context) => ({
+    appliesChanges: changeModeOf(config, context) === "apply",
+    confirms: !config.async_insert || config.wait_for_async_insert,
+  }),
   async open(context) {
     const writer = new RowWriter(context);
     const { constant } = writer.destination;
@@ -53,6 +59,7 @@ class RowWriter implements Writer<Row> {
   private readonly context: ConnectorContext<Config, Client>;
   private readonly mapping: readonly (readonly [column: string, value: Token | string])[] | undefined;
   private readonly settings: Settings;
+  private readonly mode: ChangeMode;
   private readonly changes: ChangeWriter;
   private readonly tables = new Map<string, { readonly table: Table; readonly loadedAt: number }>();
   private input: readonly TableDescription[] | undefined;
@@ -60,10 +67,16 @@ class RowWriter implements Writer<Row> {
   constructor(context: ConnectorContext<Config, Client>) {
     const { columns, table, async_insert: isAsync, wait_for_async_insert: waits } = context.config;
     this.context = context;
-    this.destination = new Destination(table, context, validateTableName);
+    // The name of a source table includes its schema. Any other value must stay within the database of the template.
+    const mayQualify =
+      table.includes(`\${metadata:${CHANGE_METADATA.table}}`) || table.replace(/\$\{[^}]*\}/g, "").includes(".");
+    this.destination = new Destination(table, context, (name) =>
+      name.includes(".") && !mayQualify ? "a value contains a dot" : validateTableName(name),
+    );
+    this.mode = changeModeOf(context.config, context);
     this.mapping = columns ? Object.entries(columns).map(([name, value]) => [name, parseColumn(value)]) : undefined;
     this.settings = { async_insert: isAsync ? "1" : "0", wait_for_async_insert: waits ? "1" : "0" };
-    this.changes = new ChangeWriter(context.client, context.clock);
+    this.changes = new ChangeWriter(context.client, context.clock, context.stopsAtFailure === true);
   }
 
   groupBy(row: Row): string {
@@ -74,8 +87,8 @@ class RowWriter implements Writer<Row> {
     const { target } = this.context;
     const table = this.destination.resolve(batch, index);
     const metadata = batch.metadata(index);
-    const event = readChangeEvent(metadata);
     if (!this.mapping) {
+      const event = changeToApply(metadata, this.mode);
       const bytes = batch.payload(index);
       const fields = parseRow(bytes, target);
       return { table, fields, bytes, ...(event && { change: { event, version: changeVersion(event, metadata) } }) };
@@ -88,7 +101,7 @@ class RowWriter implements Writer<Row> {
       else if (
         typeof token !== "string" &&
         token.source.from === "payload" &&
-        event?.unchanged?.includes(token.source.path[0]!)
+        readChangeEvent(metadata)?.unchanged?.includes(token.source.path[0]!)
       ) {
         const reason = `the change event omits the unchanged value for the column "${column}"`;
         throw errors.REJECTED({ target, reason }, { hint: "set REPLICA IDENTITY FULL on the source table" });
@@ -111,9 +124,12 @@ class RowWriter implements Writer<Row> {
       table = await this.reload(name, signal);
       problems = validate();
     }
+    const invalid = this.context.stopsAtFailure ? problems.findIndex(Boolean) : -1;
+    if (invalid >= 0) problems.fill(errors.NOT_ATTEMPTED({ target }), invalid + 1);
     try {
       if (rows.some(({ change }) => change)) problems = await this.changes.write(table, rows, problems, signal);
       else {
+        if (this.context.stopsAtFailure) stopAtFirst(problems, target);
         const valid = rows.filter((_, i) => !problems[i]).map((row) => row.bytes ?? this.encode(row, table));
         if (valid.length > 0) await client.insert(name, valid, this.settings, signal);
       }

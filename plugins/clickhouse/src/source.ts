@@ -7,7 +7,11 @@ import {
   errors,
   Message,
   parseTypedPosition,
+  type OpenPass,
+  type PassStart,
   type Source,
+  splitPosition,
+  TiedCursor,
   stateStorage,
   storedCheckpoint,
 } from "@mqb/sdk";
@@ -20,7 +24,10 @@ const CURSOR_TYPE = /^(?:U?Int\d+|Decimal|String|FixedString|UUID|Date|Date32|Da
 
 /** Reads a table in the order of `cursor_column`. */
 export const source: Source<Config, Client> = cursorSource<Config, Client>({
-  capabilities: ({ cursor_id, checkpoint_store }) => ({ advances: cursor_id != null && checkpoint_store != null }),
+  capabilities: ({ cursor_id, checkpoint_store }) => ({
+    metadataKeys: [],
+    advances: cursor_id != null && checkpoint_store != null,
+  }),
   hints: ({ cursor_id, checkpoint_store }) =>
     cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
   resume(written, id) {
@@ -46,23 +53,24 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
       () => context.clock.now(),
     );
   },
-  async open({ client, config, log, signal: opening, target }, restored) {
+  async open(context, restored) {
+    const { client, config, log, signal: opening, target } = context;
     const name = config.cursor_column!;
     const column = quoteName(name);
     const { type, select, settings, names } = await describeCursor(client, config, opening);
     const isInteger = type.name.includes("Int");
     const isTime = type.name.startsWith("DateTime");
     if (type.nullable) log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read`);
-    if (type.name.startsWith("Date"))
-      log.warn(`rows that are added to ${target} with a "${name}" at or before the cursor's position are not read`);
     // The server converts a string constant to the column's type.
     const bound = isTime
       ? `parseDateTime64BestEffort({after:String}, ${(type.name === "DateTime" ? ["0", ...type.args] : type.args).join()})`
       : "{after:String}";
-    const rowsAfter = (position: string | undefined) => ({
-      from: `FROM ${quoteTable(config.table)} WHERE ${column} ${position === undefined ? "IS NOT NULL" : `> ${bound}`}`,
-      params: position === undefined ? {} : { after: parseTypedPosition(position, name).value },
-    });
+    const rowsFrom = (start: PassStart | undefined) => {
+      const from = `FROM ${quoteTable(config.table)} WHERE ${column}`;
+      if (!start) return { from: `${from} IS NOT NULL`, params: {} };
+      const params = { after: parseTypedPosition(start.position, name).value };
+      return { from: `${from} ${start.inclusive ? ">=" : ">"} ${bound}`, params };
+    };
 
     function positionOf(row: Buffer): string {
       const value = parseRow(row, target).get(name);
@@ -78,32 +86,36 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
       throw errors.INVALID_CONFIG({ target, reason: `a value of the cursor column "${name}" is not valid UTF-8` });
     }
 
-    let position = restored;
-    return {
-      intervalMs: config.polling_interval_ms,
-      maxIntervalMs: config.max_polling_interval_ms ?? undefined,
-      async read(after, max, signal) {
-        position = after;
-        const { from, params } = rowsAfter(after);
+    const openPass: OpenPass = async (first) => {
+      let start = first;
+      let hasEnded = false;
+      return async (max, signal) => {
+        if (hasEnded) return undefined;
+        const { from, params } = rowsFrom(start);
         const query = `SELECT ${select} ${from} ORDER BY ${column} LIMIT ${max + 1}`;
         const rows = await client.rows(query, { params, settings, signal });
+        hasEnded = rows.length <= max;
         if (rows.length === 0) return undefined;
         // The extra row shows whether the page would end inside a group of equal values.
-        const next = rows.length > max ? positionOf(rows.pop()!) : undefined;
+        const next = hasEnded ? undefined : positionOf(rows.pop()!);
         while (rows.length > 0 && positionOf(rows.at(-1)!) === next) rows.pop();
         if (rows.length === 0) {
           const reason = `more than ${max} rows have the same value in the cursor column "${name}"`;
           throw errors.INVALID_CONFIG({ target, reason }, { hint: "raise batch_size, or use a unique column" });
         }
-        return {
-          batch: batchOf(rows.map((row) => new Message(row))),
-          position: positionOf(rows.at(-1)!),
-          positionBefore(index) {
-            const own = positionOf(rows[index]!);
-            const last = rows.slice(0, index).findLast((row) => positionOf(row) !== own);
-            return last && positionOf(last);
-          },
-        };
+        start = { position: positionOf(rows.at(-1)!), inclusive: false };
+        return { batch: batchOf(rows.map((row) => new Message(row))), positionAt: (index) => positionOf(rows[index]!) };
+      };
+    };
+    // ClickHouse has no unique constraints.
+    const cursor = new TiedCursor(openPass, context);
+    let position = restored;
+    return {
+      intervalMs: config.polling_interval_ms,
+      maxIntervalMs: config.max_polling_interval_ms ?? undefined,
+      read(after, max, signal) {
+        position = after;
+        return cursor.read(after, max, signal);
       },
       async describe() {
         const described = await client.objects<DescribedColumn>(`DESCRIBE TABLE ${quoteTable(config.table)}`, {
@@ -114,7 +126,9 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
         return [{ columns, primaryKey: [] }];
       },
       async backlog() {
-        const { from, params } = rowsAfter(position);
+        const start =
+          position === undefined ? undefined : { position: splitPosition(position).value, inclusive: false };
+        const { from, params } = rowsFrom(start);
         return Number(
           (await client.objects<{ _rows: number }>(`SELECT count() AS _rows ${from}`, { params }))[0]?._rows,
         );

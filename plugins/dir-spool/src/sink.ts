@@ -26,7 +26,7 @@ export const sink = batchSink<Config, Spool, Message>({
   capabilities: () => ({ confirms: true, ordered: true }),
   async open(context) {
     const { client: spool, config } = context;
-    await spool.create();
+    await spool.provision(context);
     const lock = await claimRole(context, config.producer_file);
     try {
       await rm(spool.path(config.done_file), { force: true });

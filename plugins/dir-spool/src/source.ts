@@ -32,6 +32,10 @@ export const source = pollSource<Config, Spool, Chunk>({
     orderedCommit: false,
     // Names repeat after the spool was empty.
     positions: "transient",
+    originKeys: ["mqb.src.spool_path", "mqb.src.spool_chunk"],
+    metadataKeys: ["*"],
+    // A chunk without a sidecar file gets a new id.
+    volatile: ["id"],
     stableIds: config.metadata_extension !== "",
     bounded: true,
     advances: config.drain_on_read,

@@ -1,5 +1,6 @@
-import { lstat, mkdir, open, opendir } from "node:fs/promises";
+import { lstat, mkdir, open, opendir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { type ProvisionContext, provision } from "@mqb/sdk";
 import { type Config, suffixOf } from "./config.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";
 import { GUARD_SUFFIX, isShardName } from "./names.ts";
@@ -35,8 +36,17 @@ export class Spool {
     return join(this.root, relative);
   }
 
-  /** Creates the directory if it is missing, and syncs the parents of the new directories. */
-  async create(): Promise<void> {
+  /** Creates the directory when the route starts. Later it may be missing because its volume is not mounted. */
+  async provision(context: ProvisionContext): Promise<void> {
+    await provision(context, {
+      name: "the directory",
+      find: async () => (await stat(this.root).catch(ignoreMissing))?.isDirectory(),
+      create: () => this.create().then(() => true),
+    });
+  }
+
+  /** Also syncs the parents of the new directories. */
+  private async create(): Promise<void> {
     const first = await mkdir(this.root, { recursive: true });
     if (first === undefined) return;
     for (let path = this.root; path.length >= first.length; path = dirname(path)) await syncDirectory(dirname(path));

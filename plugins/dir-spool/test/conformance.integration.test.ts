@@ -66,5 +66,6 @@ describe.each([
   ["read-only", {}, { drain_on_read: false }, { fsync: "off" }],
 ])("%s", (_name, common, input, output) => {
   const fixture = { fresh: () => target(common, input, output) };
-  testConnector({ describe, it }, { plugin, endpoint: "dir_spool", config, fixture, subset: "smoke" });
+  const variant = { input: { ...config.input, ...input }, output: config.output };
+  testConnector({ describe, it }, { plugin, endpoint: "dir_spool", config: variant, fixture, subset: "smoke" });
 });

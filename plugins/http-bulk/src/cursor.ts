@@ -19,7 +19,8 @@ export function cursorOf(position: string | undefined, read: Read): JsonValue {
   return start == null ? (isCounting(read) ? JsonNumber.of(0) : null) : tryParse(JSON.stringify(start))!;
 }
 
-function isCounting({ cursor, stream }: Read): boolean {
+/** Whether the cursor is the number of items read. */
+export function isCounting({ cursor, stream }: Read): boolean {
   return stream !== "sse" && !cursor?.link && (cursor?.response ?? cursor?.item ?? cursor?.next_url) == null;
 }
 

@@ -58,6 +58,7 @@ for (const [name, options] of Object.entries<Partial<HttpOptions>>({
           },
         })),
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false, ids: false },
+        writesPastRejection: name === "defaults",
         rejectedMessage: () => new Message("reject me"),
         async fresh() {
           const path = `/${randomUUID()}`;

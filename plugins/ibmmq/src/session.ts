@@ -90,19 +90,45 @@ export class Session {
     reader.busy = false;
   }
 
-  /** Puts messages in one unit of work, and returns for each why it was not put. */
-  put(name: string, messages: readonly MqMessage[]): (Failure | undefined)[] {
+  /**
+   * Puts dropped messages on the input queue's backout queue, within the unit of work that got them. Does nothing if the
+   * queue has none, or without the authority to inquire.
+   */
+  moveToBackoutQueue(unit: number, messages: readonly MqMessage[]): void {
+    const { mq } = this;
+    const { connection, queue } = this.readers[unit]!;
+    const attribute = new mq.MQAttr(mq.MQC.MQCA_BACKOUT_REQ_Q_NAME);
+    const name = attempt(() => mq.Inq(queue, [attribute])) ? String(attribute.value).replace(/[\s\0]+$/, "") : "";
+    if (name === "") return;
+    const output = this.open(connection, name, mq.MQC.MQOO_OUTPUT);
+    try {
+      for (const message of messages) {
+        const failure = this.putOne(output, message);
+        if (failure) throw new Error(`cannot put a message on the backout queue ${name}: ${failure.message}`);
+      }
+    } finally {
+      attempt(() => mq.CloseSync(output, mq.MQC.MQCO_NONE));
+    }
+  }
+
+  /**
+   * Puts messages in one unit of work, and returns for each why it was not put.
+   * @param stopsAtFailure Ends at the first failure, and returns no entries for the messages after it.
+   */
+  put(name: string, messages: readonly MqMessage[], stopsAtFailure = false): (Failure | undefined)[] {
     const { mq } = this;
     const connection = this.connections[0]!;
     const output = this.output(name);
     try {
       let full: Failure | undefined;
-      const failures = messages.map((message) => {
+      const failures: (Failure | undefined)[] = [];
+      for (const message of messages) {
         // The messages before a full queue are committed, or else a batch above its maximum depth could never be put.
         const failure = full ?? this.putOne(output, message);
         if (failure && NO_CAPACITY.test(failure.reason)) full = failure;
-        return failure;
-      });
+        failures.push(failure);
+        if (failure && !full && stopsAtFailure) break;
+      }
       mq.Cmit(connection);
       return failures;
     } catch (error) {

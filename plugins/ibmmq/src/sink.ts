@@ -1,4 +1,4 @@
-import { ACCEPTED, batchSink, Destination, failed, outgoingMetadata } from "@mqb/sdk";
+import { ACCEPTED, batchSink, Destination, errors, failed, outgoingMetadata } from "@mqb/sdk";
 import type { Client } from "./client.ts";
 import { type Config, destinationOf, MAX_MESSAGE_BYTES, queueProblem } from "./config.ts";
 import { toMqMessage } from "./convert.ts";
@@ -32,8 +32,11 @@ export const sink = batchSink<Config, Client, MqMessage & { readonly name: strin
         return { name: names.resolve(batch, index), ...toMqMessage(batch.payload(index), metadata) };
       },
       async write(records) {
-        const failures = await client.call("put", records[0]!.name, records);
-        return failures.map((failure) => (failure ? failed(putError(failure, target)) : ACCEPTED));
+        const failures = await client.call("put", records[0]!.name, records, context.stopsAtFailure);
+        const outcomes = failures.map((failure) => (failure ? failed(putError(failure, target)) : ACCEPTED));
+        if (outcomes.length === records.length) return outcomes;
+        const skipped = failed(errors.NOT_ATTEMPTED({ target }));
+        return records.map((_, index) => outcomes[index] ?? skipped);
       },
       capacity: (await client.call("depth"))?.max,
       backlog: async () => (await client.call("depth"))?.current,

@@ -24,6 +24,8 @@ export const source = pollSource<Config, Client, Item>({
   capabilities: ({ topic }) => ({
     redelivery: topic ? "in-process" : "durable",
     orderedCommit: false,
+    originKeys: ["mqb.src.ibmmq_queue"],
+    metadataKeys: ["*", "mqb.src.ibmmq_*"],
     stableIds: true,
     bounded: !topic,
   }),
@@ -41,6 +43,14 @@ export const source = pollSource<Config, Client, Item>({
         await client.call("settle", unit.id, unit.commit);
         openUnits--;
       }
+    };
+
+    const reject = async (items: readonly Item[]): Promise<void> => {
+      for (const unit of new Set(items.map((item) => item.unit))) {
+        const messages = items.filter((item) => item.unit === unit).map(({ message }) => message);
+        await client.call("moveToBackoutQueue", unit.id, messages);
+      }
+      await settle(items, true);
     };
 
     return {
@@ -61,7 +71,7 @@ export const source = pollSource<Config, Client, Item>({
         } while (!signal.aborted && clock.monotonic() < deadline);
         return [];
       },
-      ...(!config.topic && { ack: (items) => settle(items, true), nack: (items) => settle(items, false) }),
+      ...(!config.topic && { ack: (items) => settle(items, true), nack: (items) => settle(items, false), reject }),
       capacity: (await client.call("depth"))?.max,
       backlog: async () => (await client.call("depth"))?.current,
     };

@@ -40,6 +40,7 @@ describe("on a test double of the client", () => {
       fault("queue deleted", "output", { PUT: "Q_DELETED", OPEN: "UNKNOWN_OBJECT_NAME" }),
       fault("get inhibited", "input", { GET: "GET_INHIBITED" }),
     ],
+    redeliversWholeBatches: true,
     rejectedMessage: () => new Message(Buffer.alloc(5 * 1024 * 1024)),
     restart: async () => manager.restart(),
   };

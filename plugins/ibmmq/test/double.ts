@@ -30,6 +30,7 @@ export const MQC: Mqi["MQC"] = {
   MQPER_PERSISTENT: 1,
   MQIA_CURRENT_Q_DEPTH: 3,
   MQIA_MAX_Q_DEPTH: 15,
+  MQCA_BACKOUT_REQ_Q_NAME: 2019,
 };
 
 interface Stored {
@@ -45,6 +46,7 @@ export class Queue {
   /** The reason with which a verb fails, such as `{ PUT: "PUT_INHIBITED" }`. */
   faults: Partial<Record<"OPEN" | "GET" | "PUT", string>> = {};
   allowsInquire = true;
+  backoutQueue = "";
 }
 
 class Connection {
@@ -210,8 +212,13 @@ export class QueueManager {
       Inq(handle, attributes) {
         const { options, queues } = handle as Opened;
         if (!(options & MQC.MQOO_INQUIRE)) throw mqError("INQ", "NOT_OPEN_FOR_INQUIRE");
-        const { messages, maxDepth } = queues()[0]!;
-        for (const one of attributes) one.value = one.selector === MQC.MQIA_MAX_Q_DEPTH ? maxDepth : messages.length;
+        const { messages, maxDepth, backoutQueue } = queues()[0]!;
+        const values = {
+          [MQC.MQIA_CURRENT_Q_DEPTH]: messages.length,
+          [MQC.MQIA_MAX_Q_DEPTH]: maxDepth,
+          [MQC.MQCA_BACKOUT_REQ_Q_NAME]: backoutQueue.padEnd(48),
+        };
+        for (const one of attributes) one.value = values[one.selector]!;
       },
     };
   }

@@ -1,4 +1,4 @@
-import { ACK, hashId, Message, NACK } from "@mqb/sdk";
+import { ACK, hashId, Message, NACK, reject } from "@mqb/sdk";
 import { messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { createPlugin } from "../src/connector.ts";
@@ -22,6 +22,21 @@ it("backs out a batch with a nack, and commits another batch independently", asy
   expect(again.batch.metadata(0).get("mqb.src.ibmmq_backout_count")).toBe("1");
   await consumer.close();
   expect(queue.messages).toHaveLength(2);
+});
+
+it("moves a dropped message to the backout queue in the same unit of work, or discards it if there is none", async () => {
+  const { plugin, name, queue, manager } = setup();
+  const backout = manager.define();
+  const rejected = reject(new Error("invalid"));
+  await (await openSink(plugin, { queue: name })).send(["a", "b", "c"].map((text) => new Message(text)));
+  const { receive } = await openSource(plugin, { queue: name });
+  await (await receive(1)).commit([rejected]);
+  queue.backoutQueue = backout.name;
+  await (await receive(2)).commit([rejected, NACK]);
+  expect(backout.queue.messages).toEqual([]);
+  await (await receive(2)).commit([rejected, ACK]);
+  expect(backout.queue.messages.map(({ data }) => String(data))).toEqual(["b"]);
+  expect(queue.messages).toEqual([]);
 });
 
 it("receives a message above max_message_size", async () => {

@@ -40,6 +40,7 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
   if (side === "output" && (otherTopics.length > 0 || isPattern(topic!)))
     error(["topic"], ONE_TOPIC, "an output writes to one topic");
   for (const name of [topic!, ...otherTopics]) diagnostics.push(...checkDestination(name, "topic", side));
+  diagnostics.push(...checkDestination(config.partition_key ?? "", "partition_key", "output"));
   const options = side === "input" ? consumer.options : producer.options;
   const { sasl } = securityOf(config, options);
   const [login, extra] = (["username", "oauth2", "token_provider"] as const).filter((name) => config[name] != null);
@@ -61,6 +62,10 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
     if (isTemplate(topic!)) rejectOption("a transactional output requires a constant `topic`");
     if (config.delayed_ack) rejectOption("a transaction waits for the brokers: `delayed_ack` cannot be set with it");
     if (!producer.options.idempotent) rejectOption("a transaction needs `acks` all and idempotence");
+    if (context.routeInput && !readsConsumerGroup(context))
+      rejectOption("a transaction commits the offsets of a Kafka consumer group", "use a kafka input with `group_id`");
+    if ([...context.middlewares, ...(context.upstream?.middlewares ?? [])].includes("split"))
+      rejectOption('"split" creates several messages with one offset', "move it to a separate route");
     for (const name of context.middlewares) {
       if (!REMOVING_MIDDLEWARES.has(name)) continue;
       const message = `"${name}" removes messages from a batch, so later messages could be written twice`;
@@ -68,6 +73,12 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
     }
   }
   return diagnostics;
+}
+
+/** Whether the route's input has offsets that a transaction can commit. */
+export function readsConsumerGroup({ routeInput }: CheckContext): boolean {
+  if (routeInput?.redelivery !== "durable" || routeInput.positions !== "replayable") return false;
+  return routeInput.originKeys?.every((key) => key.startsWith("mqb.src.kafka_")) === true;
 }
 
 function optionDiagnostics(field: string, problems: readonly OptionProblem[]): Diagnostic[] {

@@ -99,7 +99,7 @@ export const kafkaSchema = z
       .meta({
         description:
           "The topic. Default: the route name. An input may list several, and regular expressions that begin with `^`. An output accepts a template.",
-        "x-mqb-template": true,
+        "x-mqb-template": "required",
         examples: ["orders"],
       }),
     username: text.meta({
@@ -169,9 +169,10 @@ export const kafkaSchema = z
     }),
     partition_key: text.meta({
       "x-mqb-side": "output",
+      "x-mqb-template": "required",
       description:
-        "Name of the metadata entry whose value is the record's key. Default: the key of a record read from Kafka, the primary key of a change event, or the message id.",
-      examples: ["customer_id"],
+        "The record's key: the name of a metadata entry or top-level payload field, or a template. Default: the key of a record read from Kafka, the primary key of a change event, or the message id.",
+      examples: ["customer_id", "${payload:customer.id}"],
     }),
     preserve_timestamp: z.boolean().nullish().meta({
       "x-mqb-side": "output",

@@ -1,9 +1,13 @@
-import { batchOf, type Message, type OpenContext } from "@mqb/core/plugin";
+import { randomBytes } from "node:crypto";
+import { batchOf, Message, type OpenContext } from "@mqb/core/plugin";
 import type { ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
 import { kafkaSchema } from "../src/config.ts";
 import plugin, { type KafkaOptions } from "../src/index.ts";
 import { createTopic, deny } from "./admin.ts";
 import { freshName } from "./server.ts";
+
+/** Above the default `max.message.bytes`. The payload is random, because records are compressed. */
+const TOO_LARGE_BYTES = 3 * 1024 * 1024;
 
 const FAST_OPTIONS: KafkaOptions["consumer_options"] = [
   ["heartbeat.interval.ms", "200"],
@@ -36,6 +40,8 @@ export function connectorOn(
       ],
       sharesConnection: ["output"],
       reportsBacklog: true,
+      rejectedMessage: () => new Message(randomBytes(TOO_LARGE_BYTES), new Map([["key", "large"]])),
+      writesPastRejection: true,
       ...extra,
       withKey: (message, key) => message.with({ metadata: { key } }),
       invalidConfigs: [

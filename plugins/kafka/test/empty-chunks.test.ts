@@ -12,7 +12,6 @@ async function fetched(from: number): Promise<FetchedRecords> {
   const options = {
     partitions: 1,
     partitioner: partitionerOf("consistent"),
-    keyField: undefined,
     maxRecords: 10,
     maxBytes: 10_000,
   };

@@ -103,7 +103,6 @@ function brokerWith(behaviors: Behavior[], extra: readonly [string, string][] = 
     const chunks = encodeBatch(batch, {
       partitions: 1,
       partitioner: partitionerOf("random"),
-      keyField: undefined,
       maxRecords: 1,
       maxBytes: 1e6,
     });

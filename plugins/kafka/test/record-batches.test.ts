@@ -13,7 +13,6 @@ const codecs = new Codecs();
 const OPTIONS = {
   partitions: 1,
   partitioner: partitionerOf("consistent"),
-  keyField: undefined,
   maxRecords: 1000,
   maxBytes: 1_000_000,
 };

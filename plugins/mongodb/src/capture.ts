@@ -10,10 +10,12 @@ import {
   Message,
   type Page,
   SOURCE_PREFIX,
+  SOURCE_SNAPSHOT,
   writeChangeEvent,
 } from "@mqb/sdk";
 import { BSONType, type ChangeStream, type Collection, type Document, type MongoClient, type Timestamp } from "mongodb";
-import { type Config, collectionOf, modeOf } from "./config.ts";
+import { collectionType } from "./collection.ts";
+import { type Config, collectionOf, modeOf, unwrapOf } from "./config.ts";
 import { contentId, type Members, toMessage, withoutCounter } from "./convert.ts";
 import { type Position, parsePosition } from "./position.ts";
 import { parseFilter, streamFilter } from "./query.ts";
@@ -57,6 +59,11 @@ export async function openCapture(
   const collection = client
     .db(config.database, { readPreference: "primary" })
     .collection(collectionOf(config, context));
+  // A change stream can wait for its collection, and a stored position can cover changes before a drop.
+  const needsCollection = mode === "snapshot" || (context.draining && restored === undefined);
+  const type = needsCollection ? await collectionType(context, collection.collectionName) : undefined;
+  if (needsCollection && type === undefined)
+    throw errors.NOT_FOUND({ target: context.target }, { hint: "check the names of the database and the collection" });
   let start = restored ?? (session.get("start") as string | undefined);
   if (start === undefined) {
     const token = mode === "snapshot" ? {} : await currentToken(collection);
@@ -74,18 +81,8 @@ export async function openCapture(
       await collection.findOne({}, { session, readConcern: { level }, projection: { _id: 1 }, raw: true });
     return session.operationTime?.toBigInt() ?? 0n;
   });
-  return new CaptureReader(context, collection, start, operationTime, mode === "snapshot" && (await isView(context)));
-}
-
-/** A time series collection is also a view. */
-async function isView(context: Context): Promise<boolean> {
-  const { client, config, log, target } = context;
-  const [found] = await client
-    .db(config.database)
-    .listCollections({ name: collectionOf(config, context) }, { nameOnly: true, authorizedCollections: true })
-    .toArray();
-  if (!found) log.warn(`${target} does not exist; check the names of the database and the collection`);
-  return found !== undefined && found.type !== "collection";
+  // A time series collection is also a view.
+  return new CaptureReader(context, collection, start, operationTime, mode === "snapshot" && type !== "collection");
 }
 
 /** Returns a token that precedes every change made after this call. */
@@ -116,6 +113,8 @@ class CaptureReader implements CursorReader {
   private streamPosition: string | undefined;
   private nextIdleSave = -Infinity;
   private caughtUp = false;
+  /** The current pass over the collection, and the number of its next document. */
+  private readonly pass = { id: 0, next: -1 };
 
   constructor(context: Context, collection: Collection, start: string, openedAt: bigint, isView: boolean) {
     this.context = context;
@@ -167,16 +166,23 @@ class CaptureReader implements CursorReader {
       : collection.find({ $and: filter }, { ...options, limit: max, batchSize: max, singleBatch: true }).toArray());
     if (found.length === 0)
       return this.mode === "snapshot" ? undefined : { batch: batchOf([]), position: JSON.stringify({ _data }) };
+    // After a rewind, the same numbers may belong to other documents.
+    if (index !== this.pass.next) this.pass.id = Math.max(this.pass.id + 1, this.context.clock.now());
+    this.pass.next = index + found.length;
     const documents = found.map((raw) => BsonValue.document(raw).members());
     const messages = documents.map((members, i) => {
       const message =
         this.mode === "snapshot"
-          ? toMessage(members, collection.namespace, this.jsonMode)
+          ? this.unwrap(members)
           : this.toEvent("insert", members.get("_id")!, members, undefined);
-      return this.stamp(message, { snapshot_index: index + i });
+      const stamped = this.stamp(message, { snapshot_index: index + i });
+      return this.stampsPositions ? stamped.with({ metadata: { [SOURCE_SNAPSHOT]: String(this.pass.id) } }) : stamped;
     });
-    const next = { after: documents.at(-1)!.get("_id")!.json("canonical"), index: index + found.length };
-    return { batch: batchOf(messages), position: JSON.stringify({ _data, snapshot: next }) };
+    const positionBefore = (count: number): string => {
+      const next = { after: documents[count - 1]!.get("_id")!.json("canonical"), index: index + count };
+      return JSON.stringify({ _data, snapshot: next });
+    };
+    return { batch: batchOf(messages), position: positionBefore(found.length), positionBefore };
   }
 
   /** Reads one document beyond the page, because the next page would skip it if it had the same `_id` as the last. */
@@ -203,6 +209,8 @@ class CaptureReader implements CursorReader {
     const stream = (this.stream ??= this.watch(from._data!, max));
     const { clock } = this.context;
     const messages: Message[] = [];
+    /** The position after each message. */
+    const positions: Position[] = [];
     let { _data, time, ordinal = 0 } = from;
     let events = 0;
     this.streamPosition = text;
@@ -214,7 +222,10 @@ class CaptureReader implements CursorReader {
       _data = change._id._data;
       events += 1;
       const message = this.convert(change);
-      if (message) messages.push(this.stamp(message, { cluster_time: time, ordinal }));
+      if (message) {
+        messages.push(this.stamp(message, { cluster_time: time, ordinal }));
+        positions.push({ _data, ...(this.stampsPositions && { time, ordinal }) });
+      }
       if (change.operationType === "invalidate") await this.close();
       if (!this.stream || events >= max || stream.bufferedCount() === 0) break;
     }
@@ -226,7 +237,8 @@ class CaptureReader implements CursorReader {
       this.nextIdleSave = clock.monotonic() + IDLE_SAVE_MS;
     }
     this.streamPosition = JSON.stringify({ _data, ...(this.stampsPositions && { time, ordinal }) });
-    return { batch: batchOf(messages), position: this.streamPosition };
+    const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
+    return { batch: batchOf(messages), position: this.streamPosition, positionBefore };
   }
 
   private watch(_data: string, max: number): ChangeStream<Document, Change> {
@@ -257,8 +269,12 @@ class CaptureReader implements CursorReader {
     // The document was deleted before the update was read. Its delete event follows.
     if (!document && operationType !== "delete") return undefined;
     const members = BsonValue.document(document ?? key).members();
-    if (this.mode === "subscriber") return toMessage(members, this.collection.namespace, this.jsonMode);
+    if (this.mode === "subscriber") return this.unwrap(members);
     return this.toEvent(operationType, members.get("_id")!, members, _id._data);
+  }
+
+  private unwrap(members: Members): Message {
+    return toMessage(members, this.collection.namespace, this.jsonMode, unwrapOf(this.context.config));
   }
 
   private toEvent(type: string, id: BsonValue, members: Members, position: string | undefined): Message {

@@ -1,12 +1,13 @@
 import { type ConnectorContext, freshId, type Message, type Poller } from "@mqb/sdk";
 import { BSON, type Document, type MongoClient } from "mongodb";
-import { type Config, collectionOf } from "./config.ts";
+import { provisionCollection } from "./collection.ts";
+import { type Config, collectionOf, unwrapOf } from "./config.ts";
 import { toMessage, withoutCounter, wrap } from "./convert.ts";
 import { ignore, UNAUTHORIZED } from "./errors.ts";
 import { parseFilter } from "./query.ts";
 import { copyValue, toFields } from "./to-bson.ts";
 import { BsonValue } from "./to-json.ts";
-import { collectionProblem } from "./url.ts";
+import { destinationProblem } from "./url.ts";
 
 export interface Claimed {
   readonly id: unknown;
@@ -46,6 +47,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
       UNREPLICATED,
     );
 
+  await provisionCollection(context, collection.collectionName);
   await collection.createIndexes([{ key: { locked_until: 1 } }, { key: ORDER }]).catch((error: unknown) => {
     ignore(UNAUTHORIZED)(error);
     context.log.warn(`not permitted to index ${context.target}; create the index { insert_order: 1, _id: 1 }`);
@@ -73,7 +75,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     const members = BsonValue.document(raw).members();
     members.delete("locked_until");
     members.delete("claim_token");
-    const message = toMessage(members, collection.namespace, config.json_mode ?? "compatible");
+    const message = toMessage(members, collection.namespace, config.json_mode ?? "compatible", unwrapOf(config));
     return { id: copyValue(members.get("_id")!), message };
   }
 
@@ -102,7 +104,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     async reply({ message: request }, reply) {
       const name = request.metadata.get("reply_to");
       if (name === undefined) return;
-      const problem = collectionProblem(name);
+      const problem = destinationProblem(name);
       if (problem)
         return context.log.warn(`cannot reply to message ${request.id}, its reply_to is invalid: ${problem}`);
       const metadata = { correlation_id: request.metadata.get("correlation_id"), reply_to: undefined };

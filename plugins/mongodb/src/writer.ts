@@ -2,8 +2,11 @@ import {
   ACCEPTED,
   Backoff,
   batchOf,
+  type ChangeMode,
   type ConnectorContext,
+  changeToApply,
   classifyError,
+  DEDUPLICATED,
   Destination,
   errors,
   failed,
@@ -17,13 +20,14 @@ import {
 } from "@mqb/sdk";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
 import { type Operation, writeOrdered, writeUnordered } from "./bulk.ts";
-import { type Config, collectionOf } from "./config.ts";
+import { provisionCollection } from "./collection.ts";
+import { type Config, changeModeOf, collectionOf } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { classify, codeOf, DUPLICATE_KEY, ignore } from "./errors.ts";
 import { type Upsert, type Write, WriteBuilder } from "./record.ts";
 import { ConversionError, copyValue } from "./to-bson.ts";
 import { BsonValue } from "./to-json.ts";
-import { collectionProblem } from "./url.ts";
+import { collectionProblem, destinationProblem } from "./url.ts";
 
 type Context = ConnectorContext<Config, MongoClient>;
 
@@ -38,6 +42,7 @@ const MAX_DOCUMENT_BYTES = 16 << 20;
 const MAX_CACHED_COLLECTIONS = 1000;
 const NAMESPACE_EXISTS = 48;
 const INDEX_CONFLICT = 85;
+const KEY_MARKER = " dup key: { ";
 
 /** Inserts messages, applies change events, and sends requests. */
 export class CollectionWriter implements Writer<Entry> {
@@ -46,6 +51,7 @@ export class CollectionWriter implements Writer<Entry> {
   private readonly db: Db;
   private readonly destination: Destination;
   private readonly builder: WriteBuilder;
+  private readonly mode: ChangeMode;
   private readonly prepared = new Set<string>();
   /** The source table of the change events for each collection, or `null` if there were several. */
   private readonly sourceTables = new Map<string, string | null>();
@@ -53,7 +59,13 @@ export class CollectionWriter implements Writer<Entry> {
   private constructor(context: Context) {
     this.context = context;
     this.db = context.client.db(context.config.database, { readPreference: "primary" });
-    this.destination = new Destination(collectionOf(context.config, context), context, collectionProblem);
+    const collection = collectionOf(context.config, context);
+    this.destination = new Destination(
+      collection,
+      context,
+      collection.includes("${") ? destinationProblem : collectionProblem,
+    );
+    this.mode = changeModeOf(context.config, context);
     this.builder = new WriteBuilder(context.config, context.clock);
   }
 
@@ -74,7 +86,7 @@ export class CollectionWriter implements Writer<Entry> {
         });
         return { collection, message, correlationId, write: this.builder.build(batchOf([request]), 0, undefined) };
       }
-      const event = this.builder.eventOf(batch, index);
+      const event = changeToApply(message.metadata, this.mode);
       if (event?.table !== undefined && this.isShared(collection, event.table) && event.operation === "truncate")
         throw new ConversionError(`truncating ${event.table} would also delete the documents of other source tables`);
       return { collection, message, write: this.builder.build(batch, index, event) };
@@ -94,18 +106,19 @@ export class CollectionWriter implements Writer<Entry> {
   }
 
   async write(entries: readonly Entry[], signal: AbortSignal): Promise<Outcome[]> {
-    const { config } = this.context;
+    const { config, stopsAtFailure } = this.context;
     const collection = await this.prepare(entries[0]!.collection);
     if (entries.some(({ write }) => write.type !== "insert")) return this.applyInOrder(collection, entries, signal);
-    const failures = await writeUnordered(
-      collection,
-      entries.flatMap(({ write }) => operationsOf(write)),
-    );
-    if (config.request_reply) return this.awaitReplies(collection, entries, failures, signal);
+    const operations = entries.flatMap(({ write }) => operationsOf(write));
+    if (config.request_reply)
+      return this.awaitReplies(collection, entries, await writeUnordered(collection, operations), signal);
+    const failures = await (stopsAtFailure
+      ? this.insertUntilFailure(collection, operations)
+      : writeUnordered(collection, operations));
     return entries.map(({ message }, i) => {
       const error = failures.get(i);
       if (error && !isDuplicateId(error)) return failed(error);
-      if (!config.report_outcome) return ACCEPTED;
+      if (!config.report_outcome) return error ? DEDUPLICATED : ACCEPTED;
       const metadata = { "mongodb.outcome": error ? "existed" : "inserted" };
       return replied(message.with({ payload: Buffer.from(message.payload), metadata }));
     });
@@ -130,6 +143,7 @@ export class CollectionWriter implements Writer<Entry> {
     const { config, log } = this.context;
     const { db } = this;
     const collection = db.collection(name);
+    await provisionCollection(this.context, name);
     if (this.prepared.has(name)) return collection;
     const keepExisting = (option: string, code: number) => (error: unknown) => {
       ignore(code)(error);
@@ -149,7 +163,24 @@ export class CollectionWriter implements Writer<Entry> {
     return collection;
   }
 
-  /** Continues after an invalid event. Any other failure also fails the later events, so that none overtakes it. */
+  /** Returns the errors by position. */
+  private async insertUntilFailure(collection: Collection, operations: Operation[]): Promise<Map<number, Error>> {
+    const failure = await writeOrdered(collection, operations);
+    if (!failure) return new Map();
+    const [index, error] = failure;
+    const failures = new Map([failure]);
+    const rest = operations.slice(index + 1);
+    if (!isDuplicateId(error)) {
+      const skipped = errors.NOT_ATTEMPTED({ target: this.context.target });
+      for (let i = index + 1; i < operations.length; i++) failures.set(i, skipped);
+    } else if (rest.length > 0) {
+      // The ids are the same in every run, so repeating an insert is harmless. One request per duplicate would be slow.
+      for (const [i, later] of await writeUnordered(collection, rest)) failures.set(index + 1 + i, later);
+    }
+    return failures;
+  }
+
+  /** May continue after an invalid event. Any other failure also fails the later events, so that none overtakes it. */
   private async applyInOrder(collection: Collection, entries: readonly Entry[], signal: AbortSignal) {
     const outcomes = entries.map((): Outcome => ACCEPTED);
     for (let next = 0; next < entries.length; ) {
@@ -174,10 +205,18 @@ export class CollectionWriter implements Writer<Entry> {
         failure = [next, error];
       }
       next = (failure?.[0] ?? owners.at(-1)!) + 1;
-      if (!failure || (entries[failure[0]]!.write.type === "insert" && isDuplicateId(failure[1]))) continue;
-      const error = classifyError(failure[1], this.context.target, classify);
+      if (!failure) continue;
+      if (entries[failure[0]]!.write.type === "insert" && isDuplicateId(failure[1])) {
+        outcomes[failure[0]] = DEDUPLICATED;
+        continue;
+      }
+      const { target, stopsAtFailure } = this.context;
+      const error = classifyError(failure[1], target, classify);
       if (error.kind !== "permanent") return outcomes.fill(failed(error), failure[0]);
       outcomes[failure[0]] = failed(error);
+      if (stopsAtFailure) return outcomes.fill(failed(errors.NOT_ATTEMPTED({ target })), next);
+      if (this.context.stopsAtFailure)
+        return outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.context.target })), next);
     }
     return outcomes;
   }
@@ -242,7 +281,7 @@ export class CollectionWriter implements Writer<Entry> {
         if (waiting.delete(correlationId)) {
           const { message } = entries[i!]!;
           const metadata = { correlation_id: message.metadata.get("correlation_id") ?? correlationId };
-          const reply = toMessage(members, replies.namespace, config.json_mode ?? "compatible");
+          const reply = toMessage(members, replies.namespace, config.json_mode ?? "compatible", "any");
           outcomes[i!] = replied(reply.with({ id: message.id, metadata }));
         }
         return copyValue(members.get("_id")!);
@@ -266,7 +305,10 @@ function isPartialMove(write: Write): write is Upsert {
 
 /** A duplicate `_id` means that the message is already stored. A duplicate in another unique index is an error. */
 function isDuplicateId(error: unknown): boolean {
-  return codeOf(error) === DUPLICATE_KEY && / dup key: \{ (\S+):/.exec((error as Error).message)?.[1] === "_id";
+  if (codeOf(error) !== DUPLICATE_KEY) return false;
+  // The key's values follow the first marker. Any unique index that begins with `_id` implies an equal `_id`.
+  const { message } = error as Error;
+  return message.startsWith(`${KEY_MARKER}_id: `, message.indexOf(KEY_MARKER));
 }
 
 function operationsOf(write: Write): Operation[] {

@@ -51,7 +51,7 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
       ? undefined
       : new Destination(subject, context, (name) => untrustedSubjectProblem(name, pattern));
     const usesStream = !config.request_reply && !config.no_jetstream;
-    if (usesStream) await (await Streams.of(context)).ensureForOutput();
+    if (usesStream) await (await Streams.of(context)).ensureForOutput(context);
     const codec = new HeaderCodec(context);
     const transport = openTransport(context, codec);
     return {

@@ -1,4 +1,4 @@
-import { type ClientContext, errors, type OpenContext } from "@mqb/sdk";
+import { type ClientContext, errors, type OpenContext, type ProvisionContext, provision } from "@mqb/sdk";
 import type { ConsumerInfo, JetStreamManager, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";
@@ -62,8 +62,14 @@ export class Streams {
   }
 
   /** Finds or creates the stream of an input. An existing stream is never modified. */
-  async ensure(name: string): Promise<StreamInfo> {
-    const stream = (await this.find(name)) ?? (await this.create(name));
+  provision(name: string, context: ProvisionContext): Promise<StreamInfo> {
+    const create = (): Promise<StreamInfo> => this.create(name);
+    return provision(context, { name: `the stream ${name}`, find: () => this.find(name), create });
+  }
+
+  /** Like `provision`, but also verifies that the stream can contain the input's subject. */
+  async ensure(name: string, context: ProvisionContext): Promise<StreamInfo> {
+    const stream = await this.provision(name, context);
     const { subjects = [], mirror, sources, subject_transform: transform } = stream.config;
     // Such a stream also contains subjects that it does not capture.
     if (mirror || sources?.length || transform) return stream;
@@ -72,11 +78,21 @@ export class Streams {
   }
 
   /** Verifies that a stream captures the subject of an output, and creates the configured one if none does. */
-  async ensureForOutput(): Promise<void> {
+  async ensureForOutput(context: ProvisionContext): Promise<void> {
+    const { stream } = this.context.config;
+    await provision<unknown>(context, {
+      name: `the stream of ${this.pattern}`,
+      find: () => this.isCaptured(),
+      create: () => this.ensure(stream!, context),
+    });
+  }
+
+  /** Resolves with `false` if the configured stream has to be created. */
+  private async isCaptured(): Promise<boolean> {
     const { config, log, route, target } = this.context;
     const name = config.stream;
     const configured = name == null ? undefined : await this.find(name);
-    if (configured && this.captures(configured)) return;
+    if (configured && this.captures(configured)) return true;
     // A template can also match the subjects of unrelated streams.
     const other = this.isTemplate && name != null ? undefined : await this.findBySubject();
     if (other !== undefined) {
@@ -86,7 +102,7 @@ export class Streams {
       const hint = "set stream to create one, or no_jetstream: true to publish without storing";
       throw errors.INVALID_CONFIG({ target, reason: "no stream captures the subject" }, { hint });
     } else if (configured) throw this.notCaptured(configured);
-    else await this.ensure(name);
+    return other !== undefined;
   }
 
   private async create(name: string): Promise<StreamInfo> {

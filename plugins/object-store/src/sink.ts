@@ -2,21 +2,23 @@ import {
   CoveredRanges,
   type EncodedBatch,
   formatErrors,
-  type PartRange,
-  type PlannedPart,
   parsePartName,
   partExtension,
   partName,
+  type PartPlan,
+  type PartRange,
+  type PlannedPart,
   planParts,
-  positionOf,
 } from "@mqb/formats";
 import {
   ACCEPTED,
   batchSink,
+  classifyError,
   type ColumnDescription,
   type ConnectorContext,
-  classifyError,
+  DEDUPLICATED,
   Destination,
+  encodeUntilFailure,
   errors,
   failed,
   freshId,
@@ -55,7 +57,10 @@ export const sink = batchSink<Config, Client, Item>({
   capabilities: (config, context) => ({
     confirms: true,
     ordered: false,
-    ...(namesByPosition(config, context) && { idempotent: true, requiresPositions: "name_by: source_position" }),
+    ...(namesByPosition(config, context) && {
+      idempotent: { key: ["position"] },
+      requiresPositions: "name_by: source_position",
+    }),
   }),
   // Each batch is one object, and small Parquet files are slow to query.
   hints: ({ format }) => (format === "parquet" ? { defaultBatchSize: 16_384 } : {}),
@@ -133,7 +138,10 @@ class ObjectWriter implements Writer<Item> {
   private async writeByTime({ batch, directory, outcomes, signal }: Upload, indices: Uint32Array | undefined) {
     // Named before the first await, so that names sort in the order of the sends.
     const key = `${directory}${this.byPosition ? "" : this.datePartition()}${freshId()}.${this.extension}`;
-    const { chunks, rejected } = this.encode(indices ? batch.select(indices) : batch, this.columns);
+    const { context, columns } = this;
+    const selected = indices ? batch.select(indices) : batch;
+    const encode = (part: MessageBatch): EncodedBatch => this.encode(part, columns);
+    const { chunks, rejected } = encodeUntilFailure(selected, context, context.target, encode);
     for (const { index, error } of rejected) outcomes[indices?.[index] ?? index] = failed(error);
     if (chunks.length > 0) await this.context.client.bucket.write(key, await this.pack(chunks), null, signal);
   }
@@ -159,7 +167,8 @@ class ObjectWriter implements Writer<Item> {
         await rival;
         continue;
       }
-      this.reportStored(plan.covered);
+      this.reportStored(plan.covered.length);
+      for (const index of plan.covered) upload.outcomes[index] = DEDUPLICATED;
       const queue = plan.parts.values();
       const worker = async (): Promise<void> => {
         for (const part of queue) await this.writePart(upload, part);
@@ -198,7 +207,7 @@ class ObjectWriter implements Writer<Item> {
   private async writeUnplaced(
     upload: Upload,
     withoutPosition: readonly number[],
-    repeated: readonly number[],
+    repeated: PartPlan["repeated"],
   ): Promise<void> {
     const { batch, outcomes } = upload;
     const rest: number[] = [];
@@ -206,16 +215,9 @@ class ObjectWriter implements Writer<Item> {
       if (configuredNaming(this.context.config) === "auto") rest.push(index);
       else outcomes[index] = failed(formatErrors.POSITION_MISSING({}));
     }
-    if (repeated.length > 0) {
-      const firsts = new Map<string, number>();
-      for (let index = 0; index < batch.length; index++) {
-        const position = positionOf(batch.metadata(index));
-        const key = `${position?.value} ${position?.partition} ${position?.topic}`;
-        const first = firsts.get(key) ?? firsts.set(key, index).get(key)!;
-        if (!repeated.includes(index)) continue;
-        if (Buffer.compare(batch.payload(first), batch.payload(index)) === 0) outcomes[index] = outcomes[first]!;
-        else rest.push(index);
-      }
+    for (const [index, first] of repeated) {
+      if (Buffer.compare(batch.payload(first), batch.payload(index)) === 0) outcomes[index] = outcomes[first]!;
+      else rest.push(index);
     }
     if (rest.length === 0) return;
     const { log, target } = this.context;

@@ -50,6 +50,9 @@ function parsePosition(text = ""): Position {
 export const source = cursorSource<Config, Client>({
   capabilities: ({ format, cursor_id, checkpoint_store }) => ({
     stableIds: format !== "parquet" && isEnvelope(formatOf(format)),
+    metadataKeys: format !== "parquet" && isEnvelope(formatOf(format)) ? ["*"] : ["mq_bridge.*"],
+    // A record that is not an envelope gets a new id.
+    volatile: ["id"],
     advances: cursor_id != null && checkpoint_store != null,
   }),
   hints: ({ cursor_id, checkpoint_store }) =>

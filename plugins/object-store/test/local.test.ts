@@ -40,6 +40,7 @@ testConnector(
     config: sides({ url: "store" }),
     subset: "smoke",
     fixture: {
+      rejectedMessage: () => new Message("x", new Map([["k", "\ud800"]])),
       async fresh() {
         const dir = await TempDir.create();
         return { ...sides({ url: dir.path }), folder: dir.path, cleanup: () => dir.remove() };

@@ -1,7 +1,8 @@
-import { type ConnectorContext, errors, type Poller, pollSource, type Source } from "@mqb/sdk";
+import { type ConnectorContext, errors, type Poller, pollSource, provision, type Source } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { type Config, streamOf } from "./config.ts";
 import { type Entry, toMessage } from "./convert.ts";
+import { ignore } from "./errors.ts";
 import { DRAIN_POLL_MS, openGroup } from "./group.ts";
 import { Readers, read } from "./reader.ts";
 
@@ -12,6 +13,8 @@ export const source: Source<Config, Redis> = {
     capabilities: ({ subscriber_mode, read_from_start }) => ({
       redelivery: subscriber_mode ? "in-process" : "durable",
       orderedCommit: false,
+      originKeys: ["mqb.src.redis_stream_id"],
+      metadataKeys: ["*"],
       stableIds: true,
       bounded: !subscriber_mode || read_from_start,
       advances: !subscriber_mode,
@@ -20,7 +23,10 @@ export const source: Source<Config, Redis> = {
       subscriber_mode
         ? { durableSetting: "subscriber_mode: false", ephemeralSetting: "subscriber_mode: true" }
         : { scaling: "shared" },
-    open: (context) => (context.config.subscriber_mode ? openSubscriber(context) : openGroup(context)),
+    async open(context) {
+      if (context.draining) await requireStream(context);
+      return context.config.subscriber_mode ? openSubscriber(context) : openGroup(context);
+    },
     toMessage: (entry, { config, positions, target }) => toMessage(entry, target, config.source_metadata || positions),
   }),
   resume(written, id) {
@@ -29,6 +35,22 @@ export const source: Source<Config, Redis> = {
     throw errors.INVALID_CONFIG({ target: "redis_streams", reason }, { hint: "remove subscriber_mode" });
   },
 };
+
+/** Outside a drain a stream may be missing: it has no settings, and a server without persistence loses it in a restart. */
+async function requireStream(context: ConnectorContext<Config, Redis>): Promise<void> {
+  const { client, config } = context;
+  const stream = streamOf(config, context);
+  await provision(context, {
+    name: "the stream",
+    // EXISTS is not in the ACL category of streams.
+    find: () =>
+      client
+        .xinfo("GROUPS", stream)
+        .catch(ignore("NOPERM"))
+        .then(() => true, ignore("ERR no such key")),
+    create: async () => true,
+  });
+}
 
 /** Reads without a group. The position is an entry id rather than `$`, so that a reconnect skips nothing. */
 async function openSubscriber(context: ConnectorContext<Config, Redis>): Promise<Poller<Entry>> {

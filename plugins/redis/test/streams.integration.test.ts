@@ -145,6 +145,16 @@ describe("starting position", () => {
     expect(log.at("warn")).toEqual([expect.stringContaining("read_from_start has no effect")]);
   });
 
+  it.each([{}, { subscriber_mode: true }])(
+    "a drain of a missing stream fails and creates nothing: %j",
+    async (more) => {
+      const stream = uniqueName();
+      const input = { redis_streams: { url: REDIS_URL, stream, read_from_start: true, ...more } };
+      await expect(testBridge().start({ input, exit_on_empty: true })).rejects.toMatchObject({ code: "MQB_NOT_FOUND" });
+      expect(await admin.exists(stream)).toBe(0);
+    },
+  );
+
   it("a deleted group is created again at the oldest entry", async () => {
     const { stream, input } = await createStream();
     const { start, sink, texts, log } = testBridge();

@@ -1,8 +1,8 @@
 import { randomInt } from "node:crypto";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { join } from "node:path";
-import { type ConnectorContext, errors, Notifier, type Shared } from "@mqb/sdk";
+import { type ConnectorContext, errors, Notifier, provision, type Shared } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type Connection, DATABASE_FILE, loadSqlite, rejectNativeSled, type Statement } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -55,7 +55,13 @@ export async function openDatabase(context: Context): Promise<Shared<Database>> 
   const { client: directory, target } = context;
   rejectNativeSled(directory, target);
   const Sqlite = await loadSqlite(target);
-  await mkdir(directory, { recursive: true });
+  await provision<unknown>(context, {
+    name: "the database",
+    // A reader follows a database that is replaced.
+    isTransient: true,
+    find: async () => existsSync(directory),
+    create: () => mkdir(directory, { recursive: true }),
+  });
   const path = join(await realpath(directory), DATABASE_FILE);
   const create = async (): Promise<Database> => {
     const lock = await acquireFileLock(path, HANDOVER_MS);

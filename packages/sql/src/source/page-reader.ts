@@ -1,11 +1,12 @@
 import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
-import type { MessageBatch, Metadata, Page } from "@mqb/sdk";
+import type { MessageBatch, Metadata, Page, PassRows, PassStart } from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { JSON_NULLS } from "../json-nulls.ts";
 import type { Warnings } from "../sink/warnings.ts";
 import type { Horizon } from "./horizon.ts";
+import { positionOf } from "./keyset.ts";
 
 export interface PageReaderOptions {
   readonly pages: PreparedPages;
@@ -13,7 +14,11 @@ export interface PageReaderOptions {
   readonly table: string;
   readonly target: string;
   /** Limits reads to values that no open transaction can precede. */
-  readonly horizon: Horizon | undefined;
+  readonly horizon?: Horizon | undefined;
+  /** Limits the reader to one pass over these cursor values. */
+  readonly range?: { readonly start: PassStart | undefined; readonly upTo: string };
+  /** The `tieBreakers` that `pages` was prepared with. */
+  readonly tieBreakers?: readonly string[] | undefined;
   /** Adds `mqb.src.*` metadata. */
   readonly addPositions: boolean;
   readonly warnings?: Warnings;
@@ -37,9 +42,11 @@ const MAX_QUERY_ROWS = 20_000;
 const MAX_POOLED_ID_BUFFERS = 4;
 const EMPTY: Slab = { bytes: Buffer.alloc(0), starts: new Uint32Array(0), ends: new Uint32Array(0) };
 
-/** Reads a table in the order of a column and prefetches one query. Rows with equal values stay in one batch. */
+/** Reads a table in the order of a column and prefetches one query. Rows that have no order among each other stay in one batch. */
 export class PageReader {
   private readonly options: PageReaderOptions;
+  private readonly cursorValues: CursorValues;
+  /** The cursor values followed by the tie-breakers. */
   private readonly values: CursorValues;
   private readonly idBuffers: Uint8Array[] = [];
   private rows: Rows | undefined;
@@ -51,13 +58,23 @@ export class PageReader {
 
   constructor(options: PageReaderOptions) {
     this.options = options;
-    this.values = new CursorValues(options.pages.columns ?? [options.column]);
+    const columns = options.pages.columns ?? [options.column];
+    this.cursorValues = new CursorValues(columns, options.pages.kind);
+    const { tieBreakers = [] } = options;
+    this.values = tieBreakers.length > 0 ? new CursorValues([...columns, ...tieBreakers], "str") : this.cursorValues;
   }
 
   /** Returns the next batch after a cursor value. The page's position is `int:VALUE` or `str:VALUE`. */
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
     if (after !== this.after) this.rewind(after);
+    return await this.next(max, signal);
+  }
+
+  /** Returns the batch after the previous one. */
+  async next(max: number, signal: AbortSignal): Promise<(Page & PassRows) | undefined> {
+    const { after } = this;
     if (!this.rows || this.rows.next === this.rows.end) {
+      if (this.options.range && this.rows?.isFull === false) return undefined;
       const { prefetched } = this;
       this.prefetched = undefined;
       const rows = (this.rows = await (prefetched ?? this.query(after, max, signal)));
@@ -101,13 +118,13 @@ export class PageReader {
 
   private async query(after: string | undefined, max: number, signal: AbortSignal): Promise<Rows> {
     const { rewinds } = this;
-    const { pages, horizon } = this.options;
+    const { pages, horizon, range } = this.options;
     const fitting = this.averageRowBytes > 0 ? Math.floor(QUERY_BYTES / this.averageRowBytes) : 0;
     // One row more than a batch shows whether the batch's last value continues.
     const limit = Math.max(max + 1, Math.min(fitting, MAX_QUERY_ROWS));
-    const upTo = await horizon?.next(signal);
+    const upTo = range?.upTo ?? (await horizon?.next(signal));
     if (horizon && upTo === undefined) return { slab: EMPTY, next: 0, end: 0, isFull: false, references: 0 };
-    const slab = await pages.read(after, limit, signal, upTo);
+    const slab = await pages.read(after, limit, signal, upTo, after === undefined ? range?.start : undefined);
     const count = slab.starts.length;
     if (count > 0) this.averageRowBytes = Math.max(1, (slab.ends[count - 1]! - slab.starts[0]!) / count);
     const isFull = count >= limit;
@@ -116,8 +133,8 @@ export class PageReader {
     return { slab, next: 0, end: isFull ? this.startOfRun(slab, 0, count - 1, max) : count, isFull, references: 0 };
   }
 
-  private page(rows: Rows, start: number, end: number): Page {
-    const { pages, addPositions } = this.options;
+  private page(rows: Rows, start: number, end: number): Page & PassRows {
+    const { pages, addPositions, table } = this.options;
     const { jsonNulls, ambiguous, ...slab } = rows.slab;
     const part = { ...slab, starts: slab.starts.subarray(start, end), ends: slab.ends.subarray(start, end) };
     const positions = addPositions ? this.positions(part) : undefined;
@@ -130,11 +147,20 @@ export class PageReader {
     const pooled = this.idBuffers.pop();
     const idMemory = pooled && pooled.length >= idBytes ? pooled : new Uint8Array(idBytes);
     rows.references += 1;
-    const batch = slabBatch({ ...part, idMemory }, jsonNulls ? { metadata } : positions);
+    const locate = (index: number): string => `row ${this.values.describe(part, index)} of ${table}`;
+    const batch = slabBatch({ ...part, idMemory }, { ...(jsonNulls ? { metadata } : positions), locate });
     if (ambiguous && this.options.warnings) reportAmbiguous(this.options.warnings, ambiguous, batch, start);
     return {
       batch,
       position: `${pages.kind}:${this.after}`,
+      positionAt: (index) => `${pages.kind}:${this.valueAt(part, index, this.cursorValues)}`,
+      positionBefore: (index) => {
+        const value = this.valueAt(part, index);
+        let last = index - 1;
+        // Rows with equal values have no position between them.
+        while (last >= 0 && this.valueAt(part, last) === value) last--;
+        return last < 0 ? undefined : `${pages.kind}:${this.valueAt(part, last)}`;
+      },
       unsafeRecycle: () => {
         if (this.idBuffers.length < MAX_POOLED_ID_BUFFERS) this.idBuffers.push(idMemory);
         rows.references -= 1;
@@ -157,10 +183,10 @@ export class PageReader {
     };
   }
 
-  private valueAt(slab: Slab, row: number): string {
-    const { pages, column, target } = this.options;
-    const value = this.values.of(slab, row);
-    if (value !== undefined && (pages.kind === "str" || /^-?\d+$/.test(value))) return value;
+  private valueAt(slab: Slab, row: number, values = this.values): string {
+    const { column, target } = this.options;
+    const value = values.of(slab, row);
+    if (value !== undefined) return value;
     throw errors.ROW({ target, reason: `its ${column} is not a valid cursor value` });
   }
 }
@@ -183,22 +209,36 @@ export function reportAmbiguous(
 class CursorValues {
   private readonly finder: FieldFinder;
   private readonly columns: readonly string[];
+  private readonly kind: PreparedPages["kind"];
 
-  constructor(columns: readonly string[]) {
+  constructor(columns: readonly string[], kind: PreparedPages["kind"]) {
     this.finder = compileFields(columns.map((column) => [column]));
     this.columns = columns;
+    this.kind = kind;
   }
 
-  /** Returns `undefined` unless every cursor value is a number or a string. */
-  of({ bytes, starts, ends }: Slab, row: number): string | undefined {
+  /** Returns `undefined` unless every value is a number or a string, and the position is of its kind. */
+  of(slab: Slab, row: number): string | undefined {
+    const values = this.read(slab, row);
+    if (!values.every((value) => value !== undefined)) return undefined;
+    const position = positionOf(values);
+    return this.kind === "str" || /^-?\d+$/.test(position) ? position : undefined;
+  }
+
+  /** Formats the values as `tenant=a, id=5`. */
+  describe(slab: Slab, row: number): string {
+    return this.read(slab, row)
+      .map((value, i) => `${this.columns[i]}=${value ?? "NULL"}`)
+      .join(", ");
+  }
+
+  private read({ bytes, starts, ends }: Slab, row: number): (string | undefined)[] {
     const { finder } = this;
-    if (!finder.find(bytes, starts[row]!, ends[row]!)) return undefined;
-    const values = this.columns.map((_, i) => {
+    if (!finder.find(bytes, starts[row]!, ends[row]!)) return [undefined];
+    return this.columns.map((_, i) => {
       const [start, end] = [finder.starts[i]!, finder.ends[i]!];
       if (finder.kinds[i] === FieldKind.number) return numberText(bytes, start, end);
       return finder.kinds[i] === FieldKind.string ? readString(bytes, start, end) : undefined;
     });
-    if (values.includes(undefined)) return undefined;
-    return values.length === 1 ? values[0] : JSON.stringify(values);
   }
 }

@@ -68,7 +68,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
       hasSent = true;
       sending += 1;
       return await describe()
-        .then(() => file.append(batch, description))
+        .then(() => file.append(batch, description, context.stopsAtFailure))
         .finally(() => (sending -= 1));
     },
     // A flush during a send only asks for that send to settle, which it does by itself.
@@ -159,7 +159,11 @@ class JournaledParquet {
     for (const column of columns) this.declared.set(column.name, column);
   }
 
-  append(batch: MessageBatch, source: TableDescription | undefined): Promise<readonly Outcome[] | undefined> {
+  append(
+    batch: MessageBatch,
+    source: TableDescription | undefined,
+    stopsAtFailure = false,
+  ): Promise<readonly Outcome[] | undefined> {
     return this.mutex.run(async () => {
       let outcomes: Outcome[] | undefined;
       const lines: Uint8Array[] = [];
@@ -170,6 +174,9 @@ class JournaledParquet {
         } catch (error) {
           (outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED))[index] = failed(error);
           this.hasRejected = true;
+          if (!stopsAtFailure) continue;
+          outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.config.path })), index + 1);
+          break;
         }
       }
       if (lines.length === 0) return outcomes;

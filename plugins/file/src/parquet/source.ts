@@ -58,7 +58,9 @@ const source = cursorSource<FileConfig, ParquetFile>({
         const start = after?.endsWith(` ${version}`) ? Number.parseInt(after, 10) : 0;
         const batch = await reader.read(start, max);
         if (!batch) return undefined;
-        return { batch: stamp ? withPositions(batch, start) : batch, position: `${start + batch.length} ${version}` };
+        const positionBefore = (index: number): string => `${start + index} ${version}`;
+        const position = positionBefore(batch.length);
+        return { batch: stamp ? withPositions(batch, start) : batch, position, positionBefore };
       },
       isFinished: () => true,
       describe: async () => [reader.description],

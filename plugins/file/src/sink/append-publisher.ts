@@ -19,7 +19,7 @@ import {
   type RejectedRecord,
   SNIFF_BYTES,
 } from "@mqb/formats";
-import { errors } from "@mqb/sdk";
+import { encodeUntilFailure, errors } from "@mqb/sdk";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt } from "../fs-calls.ts";
@@ -137,7 +137,9 @@ class AppendPublisher implements Publisher {
   }
 
   private async sendRecords(batch: MessageBatch, encoder: RecordEncoder): Promise<readonly RejectedRecord[]> {
-    const { chunks, rejected } = encoder.encode(batch);
+    const { chunks, rejected } = encodeUntilFailure(batch, this.context, this.config.path, (part) =>
+      encoder.encode(part),
+    );
     try {
       const bytes = this.compressor ? await compressChunks(chunks, this.compressor) : chunks;
       await this.file.append(() => bytes);
@@ -153,7 +155,8 @@ class AppendPublisher implements Publisher {
     try {
       await this.file.append(async (state) => {
         await this.loadColumns(state);
-        encoded = rows.encode(batch, { columns: state.columns, empty: state.size === 0 });
+        const file = { columns: state.columns, empty: state.size === 0 };
+        encoded = encodeUntilFailure(batch, this.context, this.config.path, (part) => rows.encode(part, file));
         state.columns = encoded.columns ?? state.columns;
         return compressChunks(encoded.chunks, this.compressor);
       });

@@ -3,7 +3,7 @@ import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
-import { errors, type OpenContext, once, type Publisher } from "@mqb/sdk";
+import { encodeUntilFailure, errors, type OpenContext, once, type Publisher } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
@@ -38,7 +38,7 @@ export async function openJsonArrayPublisher(
     async send(batch) {
       if (closed) throw errors.CLOSED({ target: config.path });
       hasSent = true;
-      const { chunks, rejected } = encoder.encode(batch);
+      const { chunks, rejected } = encodeUntilFailure(batch, context, config.path, (part) => encoder.encode(part));
       if (chunks.length > 0) await target.append(chunks[1]);
       return outcomesOf(batch, rejected, context.draining);
     },

@@ -11,7 +11,7 @@ import {
   sleep,
 } from "@mqb/core/plugin";
 import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
-import { errors } from "@mqb/sdk";
+import { encodeUntilFailure, errors } from "@mqb/sdk";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, statIfExists, writeAll } from "../fs-calls.ts";
@@ -77,8 +77,10 @@ class StreamPublisher implements Publisher {
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
     if (this.closed) throw errors.CLOSED({ target: this.config.path });
-    const rows = this.rows?.encode(batch, { columns: this.columns, empty: this.columns === undefined });
-    const encoded = rows ?? this.encoder!.encode(batch);
+    const { config, context, columns, rows: csv } = this;
+    const state = { columns, empty: columns === undefined };
+    const rows = csv && encodeUntilFailure(batch, context, config.path, (part) => csv.encode(part, state));
+    const encoded = rows ?? encodeUntilFailure(batch, context, config.path, (part) => this.encoder!.encode(part));
     try {
       const chunks = await compressChunks(encoded.chunks, this.compressor);
       if (chunks.length > 0) await this.target.write(chunks);

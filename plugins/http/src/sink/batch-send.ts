@@ -207,12 +207,12 @@ export class BatchSend implements ExchangeEvents {
       return;
     }
     const { settings, clock } = this.publisher;
-    const metadata = this.batch.metadata(index);
+    const metadata = settings.overrides.apply(this.batch.metadata(index));
     let exchange: ClientExchange | undefined;
     try {
       const method = methodOf(metadata, settings.method, settings.target);
       const signed = settings.sign?.(body, this.batch.id(index), clock.now()) ?? [];
-      const headers = settings.headers.of(this.batch, index, [...extra, ...signed]);
+      const headers = settings.headers.of(this.batch, index, metadata, [...extra, ...signed]);
       const request = { index, method, path: pathOf(metadata, settings.target), since: clock.monotonic() };
       exchange = new ClientExchange(request, settings.maxResponseBytes, this);
       exchange.retried = isRetry;
@@ -248,9 +248,11 @@ export class BatchSend implements ExchangeEvents {
     const { status, headers, method } = exchange;
     const { passThroughStatus, target, hasWaitingCallers } = this.publisher.settings;
     if (status < 300 || passThroughStatus) return undefined;
-    this.lastError = `${target.display} responded with ${status}`;
     const response = { method, target: this.urlOf(exchange), status, headers, body };
-    return classifyStatus(response, this.overrides(exchange), hasWaitingCallers(), this.publisher.clock.now());
+    const error = classifyStatus(response, this.overrides(exchange), hasWaitingCallers(), this.publisher.clock.now());
+    // An invalid message says nothing about the server, and any sender could otherwise make the route unhealthy.
+    if (error.kind !== "permanent") this.lastError = `${target.display} responded with ${status}`;
+    return error;
   }
 
   private overrides({ index, method, path }: ClientExchange): Overrides {

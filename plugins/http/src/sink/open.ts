@@ -6,6 +6,7 @@ import { signer } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { hasWaitingCallers } from "../wire/waiting-callers.ts";
+import { OverridePolicy } from "./overrides.ts";
 import { HttpPublisher } from "./publisher.ts";
 import { RequestHeaders } from "./request-headers.ts";
 import type { SinkSettings } from "./settings.ts";
@@ -32,6 +33,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     tls: config.tls,
     method: config.method?.toUpperCase() ?? "POST",
     headers,
+    overrides: new OverridePolicy(config, target, context.log),
     timeoutMs: config.request_timeout_ms,
     concurrency: config.batch_concurrency,
     stopsAtFailure: context.stopsAtFailure ?? false,

@@ -4,6 +4,7 @@ import type { Publisher } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
 import type { TokenSource } from "@mqb/net/http-client";
 import type { Signer } from "../webhook/check.ts";
+import type { OverridePolicy } from "./overrides.ts";
 import type { RequestHeaders } from "./request-headers.ts";
 import type { Target } from "./target.ts";
 
@@ -13,6 +14,7 @@ export interface SinkSettings {
   readonly tls: TlsConfig | null | undefined;
   readonly method: string;
   readonly headers: RequestHeaders;
+  readonly overrides: OverridePolicy;
   readonly timeoutMs: number;
   readonly concurrency: number;
   readonly passThroughStatus: boolean;

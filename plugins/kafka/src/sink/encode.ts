@@ -31,8 +31,8 @@ export interface ProducerSequence {
 export interface EncodeOptions {
   readonly partitions: number;
   readonly partitioner: Partitioner;
-  /** The metadata entry that holds the key. */
-  readonly keyField: string | undefined;
+  /** The values of `partition_key` by index, if it is set. A message without one is keyed by its id. */
+  readonly keys?: readonly (string | undefined)[] | undefined;
   /** Whether `mqb.kafka.timestamp` becomes the record's timestamp. */
   readonly preservesTimestamps?: boolean;
   readonly maxRecords: number;
@@ -46,7 +46,7 @@ export const OVERHEAD = 100;
 export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positions?: readonly number[]): Chunk[] {
   const open = new Map<number, Draft>();
   const drafts: Draft[] = [];
-  const { partitions, partitioner, keyField, maxRecords, maxBytes } = options;
+  const { partitions, partitioner, keys, maxRecords, maxBytes } = options;
   const ids = batch.idBytes?.();
   const count = positions?.length ?? batch.length;
   for (let n = 0; n < count; n++) {
@@ -54,7 +54,7 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
     const id = ids ?? idToBytes(batch.id(i));
     const idAt = ids ? 16 * i : 0;
     const metadata = batch.metadata(i);
-    const ownKey = keyOf(metadata, keyField);
+    const ownKey = keys ? toKey(keys[i]) : keyOf(metadata);
     const key = ownKey === undefined ? id.subarray(idAt, idAt + 16) : ownKey;
     const partition = partitioner(key, 0, key?.length ?? 0, partitions);
     const payload = batch.payload(i);
@@ -88,12 +88,15 @@ interface Draft {
   isKeyed: boolean;
 }
 
-/** The record key: null for no key, undefined for the message id. */
-function keyOf(metadata: Metadata, keyField: string | undefined): Buffer | null | undefined {
+function toKey(value: string | undefined): Buffer | undefined {
+  return value === undefined ? undefined : Buffer.from(value);
+}
+
+/** The default record key: null for no key, undefined for the message id. */
+function keyOf(metadata: Metadata): Buffer | null | undefined {
   if (metadata.size === 0) return undefined;
-  const key = metadata.get(keyField ?? RECORD.key);
+  const key = metadata.get(RECORD.key);
   if (key !== undefined) return Buffer.from(key);
-  if (keyField !== undefined && keyField !== RECORD.key) return undefined;
   const binary = metadata.get(RECORD.keyBase64);
   if (binary !== undefined) return Buffer.from(binary, "base64");
   if (metadata.get(RECORD.nullKey) === "true") return null;

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { OpenContext, Publisher, Shared } from "@mqb/core/plugin";
-import { isTemplate, once, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
+import { codeOf, isTemplate, once, provision, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
 import { createClient } from "../client/open.ts";
-import { findTopic, ensureTopic } from "../client/topic.ts";
+import { ensureTopic, findTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
 import { producerOptions } from "../options/producer.ts";
 import { outputTopics } from "../output-topics.ts";
@@ -11,6 +11,7 @@ import { transactionLink } from "../transaction-source.ts";
 import { Producer } from "./producer.ts";
 import { KafkaPublisher } from "./publisher.ts";
 import { RecordBatches } from "./record-batches.ts";
+import { keyReader } from "./record-keys.ts";
 import { TransactionalPublisher } from "./transactional.ts";
 
 /** Connects, and finds or creates the topic. The topics of a template are prepared when their first message arrives. */
@@ -30,7 +31,7 @@ export async function openPublisher(
   context.signal.addEventListener("abort", onAbort, { once: true });
   try {
     if (isTemplate(topic)) await producer.client.topics([]);
-    else await prepareTopic(producer, topic, config, context.signal);
+    else await prepareTopic(producer, topic, config, context);
   } catch (error) {
     await shared.release();
     throw error;
@@ -43,14 +44,15 @@ export async function openPublisher(
     return shared.release();
   };
   const recordOptions = {
-    keyField: config.partition_key ?? undefined,
+    readKey: keyReader(config.partition_key, context),
+    stopsAtFailure: context.stopsAtFailure,
     // Retention goes by timestamp: a dead letter must not expire early because its record was old.
     preservesTimestamps: config.preserve_timestamp ?? !context.path.includes(".dlq."),
   };
   const settings = { delayedAck: config.delayed_ack ?? false, isReopened, route: context.route, log: context.log };
   if (isTemplate(topic)) {
     const open = async (name: string): Promise<Publisher> => {
-      await prepareTopic(producer, name, config, context.signal);
+      await prepareTopic(producer, name, config, context);
       const writer = new RecordBatches(producer, name, recordOptions);
       return new KafkaPublisher(writer, { ...settings, topic: name, release: async () => {} });
     };
@@ -89,17 +91,27 @@ async function prepareTopic(
   producer: Producer,
   topic: string,
   config: KafkaConfig,
-  signal: AbortSignal,
+  context: OpenContext,
 ): Promise<void> {
   const layout = {
     partitions: config.partitions ?? DEFAULT_PARTITIONS,
     replicas: config.replication_factor ?? undefined,
   };
-  const info =
-    config.create_topic === false
-      ? await findTopic(producer.client, topic, "output")
-      : await ensureTopic(producer.client, topic, layout, signal);
+  const { client } = producer;
+  if (config.create_topic === false) return producer.cacheTopic(topic, await findTopic(client, topic, "output"));
+  const info = await provision(
+    { ...context, target: `the topic "${topic}"` },
+    {
+      name: `"${topic}"`,
+      find: () => findTopic(client, topic, "output").catch(ignoreMissing),
+      create: () => ensureTopic(client, topic, layout, context.signal),
+    },
+  );
   producer.cacheTopic(topic, info);
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (codeOf(error) !== kafkaErrors.NO_TOPIC.code) throw error;
 }
 
 function topicProblem(name: string): string | undefined {

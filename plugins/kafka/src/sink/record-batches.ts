@@ -7,13 +7,21 @@ import { layers } from "./layers.ts";
 import type { Outcomes } from "./outcomes.ts";
 import type { Producer, Transaction, WriteResult } from "./producer.ts";
 import type { BatchWriter } from "./publisher.ts";
+import type { KeyReader } from "./record-keys.ts";
 
-type Mapping = Pick<EncodeOptions, "keyField" | "preservesTimestamps">;
+interface Mapping extends Pick<EncodeOptions, "preservesTimestamps"> {
+  readonly readKey?: KeyReader | undefined;
+  /** See `OpenContext.stopsAtFailure`. Record batches that are in transit are still stored. */
+  readonly stopsAtFailure?: boolean | undefined;
+}
 
 interface Job {
   readonly batch: MessageBatch;
   readonly outcomes: Outcomes;
   readonly transaction: Transaction | undefined;
+  keys?: (string | undefined)[];
+  /** The index of the invalid message that stops the route. No message after it is sent. */
+  stopsAt: number;
 }
 
 /** Encodes messages as record batches and writes them through kafkajs connections. */
@@ -50,14 +58,14 @@ export class RecordBatches implements BatchWriter {
 
   /** Batches reach the producer in call order, however long each takes to compress. */
   async write(batch: MessageBatch, outcomes: Outcomes, transaction?: Transaction): Promise<void> {
-    const job = { batch, outcomes, transaction };
+    const job: Job = { batch, outcomes, transaction, stopsAt: Infinity };
     const { previous } = this;
     let release = (): void => {};
     this.previous = new Promise((resolve) => {
       release = () => resolve(previous);
     });
     try {
-      const chunks = await this.encode(job);
+      const chunks = await this.encode(job, this.readKeys(job));
       await previous;
       if (transaction || chunks.some(({ isKeyed }) => isKeyed)) {
         // No pipelining: later records would overtake those of a record batch that is rejected and has to be split.
@@ -67,6 +75,7 @@ export class RecordBatches implements BatchWriter {
         release();
         await written;
       }
+      if (job.stopsAt < Infinity) outcomes.fail(errors.NOT_ATTEMPTED({ target: `the topic "${this.topic}"` }));
     } catch (error) {
       outcomes.fail(error as Error);
     } finally {
@@ -74,16 +83,40 @@ export class RecordBatches implements BatchWriter {
     }
   }
 
+  get stopsAtFailure(): boolean {
+    return this.mapping.stopsAtFailure ?? false;
+  }
+
+  /** Fails the messages whose key cannot be resolved. Returns the positions of the others, or `undefined` for all. */
+  private readKeys(job: Job): number[] | undefined {
+    const { readKey } = this.mapping;
+    if (!readKey) return undefined;
+    const positions: number[] = [];
+    job.keys = [];
+    for (let index = 0; index < Math.min(job.batch.length, job.stopsAt); index++) {
+      try {
+        job.keys[index] = readKey(job.batch, index);
+        positions.push(index);
+      } catch (error) {
+        job.outcomes.set([index], error as Error);
+        if (this.stopsAtFailure) job.stopsAt = index;
+      }
+    }
+    return positions;
+  }
+
   /** Bisects rejected chunks to find the records at fault. Throws any other failure, so that no later record is written. */
-  private async writeChunks(job: Job, chunks: readonly Chunk[]): Promise<void> {
+  private async writeChunks(job: Job, candidates: readonly Chunk[]): Promise<void> {
     const { batch, outcomes, transaction } = job;
-    if (outcomes.isComplete) return;
+    const chunks = candidates.filter(({ positions }) => positions[0]! < job.stopsAt);
+    if (outcomes.isComplete || chunks.length === 0) return;
     const rejected: (readonly number[])[] = [];
     let failure: MqbError | undefined;
     const settled = (chunk: Chunk, written: WriteResult): void => {
       if (written.type === "failed") failure ??= written.error;
-      if (written.type === "rejected" && chunk.positions.length > 1) rejected.push(chunk.positions);
-      else outcomes.set(chunk.positions, this.errorOf(batch, chunk, written));
+      if (written.type === "rejected" && chunk.positions.length > 1) return void rejected.push(chunk.positions);
+      if (written.type === "rejected" && this.stopsAtFailure) job.stopsAt = Math.min(job.stopsAt, chunk.positions[0]!);
+      outcomes.set(chunk.positions, this.errorOf(batch, chunk, written));
     };
     await this.producer.write(this.topic, chunks, settled, transaction);
     if (failure) throw failure;
@@ -92,13 +125,14 @@ export class RecordBatches implements BatchWriter {
     }
   }
 
-  private async encode({ batch, outcomes }: Job, positions?: readonly number[]): Promise<Chunk[]> {
-    const { producer, partitioner, mapping } = this;
+  private async encode({ batch, outcomes, keys }: Job, positions?: readonly number[]): Promise<Chunk[]> {
+    const { producer, partitioner } = this;
+    const { preservesTimestamps = false } = this.mapping;
     const { leaders } = await producer.topic(this.topic);
     // After `send` was aborted, the source may have reused the batch's buffer.
     if (outcomes.isComplete) return [];
     const { maxBatchRecords: maxRecords, maxBatchBytes: maxBytes } = producer.options;
-    const options = { partitions: leaders.length, partitioner, ...mapping, maxRecords, maxBytes };
+    const options = { partitions: leaders.length, partitioner, keys, preservesTimestamps, maxRecords, maxBytes };
     const chunks = encodeBatch(batch, options, positions);
     for (const chunk of chunks) await producer.compress(chunk);
     return chunks;

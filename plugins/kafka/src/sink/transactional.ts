@@ -228,19 +228,16 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     signal: AbortSignal,
   ): Promise<readonly Outcome[]> {
     const kinds = result.map((outcome) => outcome.type === "failed" && kindOf(outcome.error, "retryable"));
-    const rest = kinds.flatMap((kind, position) => (kind === "permanent" ? [] : [position]));
-    if (
-      rest.length === result.length ||
-      rest.length === 0 ||
-      kinds.includes("connection") ||
-      kinds.includes("config")
-    ) {
-      const reason = "another message of the batch failed";
-      const rolledBack = kafkaErrors.TRANSACTION({ id: this.id, action: "be committed", reason });
-      return result.map((outcome) => (outcome.type === "failed" ? outcome : failed(rolledBack)));
-    }
+    // The messages after one that stops the route are redelivered, so they must not become visible.
+    const end = this.records.stopsAtFailure ? kinds.indexOf("permanent") : kinds.length;
+    const relevant = end < 0 ? kinds : kinds.slice(0, end);
+    const rest = relevant.flatMap((kind, position) => (kind === "permanent" ? [] : [position]));
+    const reason = "another message of the batch failed";
+    const rolledBack = failed(kafkaErrors.TRANSACTION({ id: this.id, action: "be committed", reason }));
+    const merged = result.map((outcome) => (outcome.type === "failed" ? outcome : rolledBack));
+    const isOutage = relevant.includes("connection") || relevant.includes("config");
+    if (rest.length === result.length || rest.length === 0 || isOutage) return merged;
     const written = await this.attempt(batchOf(rest.map((position) => batch.at(position))), source, signal);
-    const merged = [...result];
     for (const [i, position] of rest.entries()) merged[position] = written?.[i] ?? ACCEPTED;
     return merged;
   }

@@ -63,6 +63,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
     invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },
     detectsDeadPeer: true,
+    redeliversWholeBatches: true,
     ...RECORD_FIXTURE,
     async fresh() {
       const table = freshName("cdc");

@@ -1,4 +1,4 @@
-import { type ConnectorContext, errors } from "@mqb/sdk";
+import { type ConnectorContext, errors, provision } from "@mqb/sdk";
 import type { AckPolicy, ConsumerConfig, ConsumerInfo, DeliverPolicy } from "nats";
 import type { NatsClient } from "../client.ts";
 import { DEFAULTS, type NatsConfig, required } from "../config.ts";
@@ -21,12 +21,19 @@ export async function openDurable(streams: Streams, context: Context): Promise<C
   const name = config.durable ?? durableName(stream, subject);
   // An omitted subject defaults to the route name. A named consumer does not need one.
   const unchecked = isNamed && subject === route ? await streams.find(stream) : undefined;
-  const { subjects } = (unchecked ?? (await streams.ensure(stream))).config;
+  if (unchecked) await streams.provision(stream, context);
+  const { subjects } = (unchecked ?? (await streams.ensure(stream, context))).config;
   const found = await streams.findConsumer(stream, name);
-  if (!found) {
-    if (unchecked) await streams.ensure(stream);
-    return streams.manager.consumers.add(stream, { ...newConsumer(config), durable_name: name });
-  }
+  const consumer = await provision(context, {
+    name: `the consumer ${name}`,
+    isPosition: true,
+    find: async () => found,
+    async create() {
+      if (unchecked) await streams.ensure(stream, context);
+      return streams.manager.consumers.add(stream, { ...newConsumer(config), durable_name: name });
+    },
+  });
+  if (!found) return consumer;
   const existing = found.config;
   const mismatch = (field: string, actual: unknown, expected: unknown): Error =>
     errors.INVALID_CONFIG(
@@ -75,9 +82,10 @@ export class EphemeralPosition {
   }
 
   /** Returns the consumer of the previous connection, or creates one at the first unacknowledged message. */
-  async open(streams: Streams, { config }: Context): Promise<ConsumerInfo> {
+  async open(streams: Streams, context: Context): Promise<ConsumerInfo> {
+    const { config } = context;
     const stream = required(config, "stream");
-    await streams.ensure(stream);
+    await streams.ensure(stream, context);
     const found = this.name === undefined ? undefined : await streams.findConsumer(stream, this.name);
     if (found) return found;
     for (const sequence of this.unacked) this.highest = Math.min(this.highest!, sequence - 1);

@@ -38,6 +38,8 @@ export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
   capabilities: (config) => ({
     redelivery: "durable",
     orderedCommit: false,
+    originKeys: ["mqb.src.nats_subject", "mqb.src.nats_stream_sequence"],
+    metadataKeys: ["*"],
     replies: true,
     stableIds: true,
     bounded: true,

@@ -56,6 +56,7 @@ function faultsAt(server: string): EnvironmentFault[] {
 function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFixture {
   const { hostname, port, password } = new URL(server);
   return {
+    redeliversWholeBatches: true,
     environmentFaults: faultsAt(server),
     invalidConfigs: INVALID_CONFIGS,
     server: { host: hostname, port: Number(port) },

@@ -1,0 +1,47 @@
+import { errors, isTemplate, type MessageBatch, type OpenContext, PayloadFields, Template } from "@mqb/sdk";
+import { RECORD } from "../wire/names.ts";
+
+const WARNED = "kafka partition_key warned";
+
+/**
+ * Returns the key of a message, or `undefined` for its id.
+ * @throws `REJECTED` if a value of the template is missing.
+ */
+export type KeyReader = (batch: MessageBatch, index: number) => string | undefined;
+
+/** Compiles `partition_key`. Returns `undefined` for the default keys. */
+export function keyReader(option: string | null | undefined, context: OpenContext): KeyReader | undefined {
+  if (option == null || option === RECORD.key) return undefined;
+  return isTemplate(option) ? templateKeys(option, context) : namedKeys(option, context);
+}
+
+function templateKeys(text: string, { clock }: OpenContext): KeyReader {
+  const template = new Template(text, { clock, env: process.env, counter: { next: 0 } });
+  return (batch, index) => {
+    const key = template.resolve(batch, index);
+    if (key !== undefined) return key;
+    throw errors.REJECTED(
+      { target: "the Kafka output", reason: `cannot resolve the partition_key "${text}": a value is missing or null` },
+      { hint: "correct the template, or set partition_key to a plain name to key such messages by their id" },
+    );
+  };
+}
+
+/** A message without the metadata entry or the payload field is keyed by its id, as in mq-bridge. */
+function namedKeys(name: string, { log, route, session }: OpenContext): KeyReader {
+  const fields = new PayloadFields([[name]]);
+  return (batch, index) => {
+    const entry = batch.metadata(index).get(name);
+    if (entry !== undefined) return entry;
+    fields.select(batch, index);
+    const value = fields.text(0) ?? undefined;
+    if (value !== undefined || session.has(WARNED)) return value;
+    session.set(WARNED, true);
+    const record = batch.locate?.(index) ?? `message ${batch.id(index)}`;
+    log.warn(
+      `partition_key: ${record} has no metadata entry or payload field "${name}", so it and others like it are keyed by their id; use \${payload:${name}} or \${metadata:${name}} to fail them instead`,
+      { route },
+    );
+    return undefined;
+  };
+}

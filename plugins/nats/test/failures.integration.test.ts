@@ -1,0 +1,63 @@
+import { createBridge, createRegistry, type Route } from "@mqb/core";
+import { errors } from "@mqb/sdk";
+import { CollectingPublisher, eventually, fakePlugin } from "@mqb/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
+import plugin from "../src/index.ts";
+import { durableName } from "../src/subjects.ts";
+import { freshName, NATS_URL, withServer } from "./servers.ts";
+import { TestStream } from "./test-stream.ts";
+
+async function start(config: object, sink = new CollectingPublisher()): Promise<Route> {
+  const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: sink } })]);
+  const defaults = { output: { sink: {} }, startup_timeout_ms: 60_000, reconnect_interval_ms: 10 };
+  const route = createBridge({ registry }).route("r", { ...defaults, ...config } as never);
+  onTestFinished(async () => void (await route.stop({ graceMs: 0 })));
+  await route.start();
+  return route;
+}
+
+const deletionReported = (route: Route) =>
+  eventually(() => route.status().error?.includes("was deleted") ?? false, "the error", 20_000);
+
+await withServer("nats", NATS_URL, () => {
+  it("terminates a dropped message, so that the server publishes an advisory", async () => {
+    await using fixture = await TestStream.with(3);
+    const advisories = await fixture.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${fixture.stream}.*`);
+    const sink = new CollectingPublisher();
+    sink.failWhen((message) => (message.text() === "1" ? errors.REJECTED({ target: "the sink" }) : undefined));
+    await (await start({ input: { nats: fixture.config }, exit_on_empty: true }, sink)).done;
+    await eventually(() => advisories.length > 0, "the advisory", 10_000);
+    expect(advisories.map(({ payload }) => JSON.parse(String(payload)))).toMatchObject([{ stream_seq: 2 }]);
+    expect(await fixture.consumer()).toMatchObject({ num_ack_pending: 0, num_pending: 0 });
+  });
+
+  describe("a missing stream or consumer", () => {
+    it("is not created by a drain", async () => {
+      const stream = freshName();
+      const input = { nats: { url: NATS_URL, stream, subject: `${stream}.a` } };
+      await expect(start({ input, exit_on_empty: true })).rejects.toMatchObject({ code: "MQB_NOT_FOUND" });
+    });
+
+    it.each(["STREAM", "CONSUMER"])("is not created again by a running input after %s.DELETE", async (kind) => {
+      await using fixture = await TestStream.with(0);
+      const { stream, subject } = fixture;
+      const route = await start({ input: { nats: fixture.config } });
+      await expect.poll(() => fixture.consumer()).toMatchObject({ num_waiting: 1 });
+      await fixture.client.api(
+        `${kind}.DELETE.${kind === "STREAM" ? stream : `${stream}.${durableName(stream, subject)}`}`,
+      );
+      await deletionReported(route);
+    });
+
+    it("is not created again by a running output, which resumes after the repair", async () => {
+      await using from = await TestStream.with(0);
+      await using to = await TestStream.with(0);
+      const route = await start({ input: { nats: from.config }, output: { nats: to.config } });
+      await to.client.api(`STREAM.DELETE.${to.stream}`);
+      await from.publish(["a"]);
+      await deletionReported(route);
+      await to.client.api(`STREAM.CREATE.${to.stream}`, { name: to.stream, subjects: [to.subject] });
+      await eventually(() => route.status().accounting.delivered === 1, "the delivery", 20_000);
+    });
+  });
+});
