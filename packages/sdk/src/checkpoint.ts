@@ -97,21 +97,32 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     compareAndSet: async (expected, value) => await (await storage()).compareAndSet(key, expected, value),
     holderOf: (text) => decode(text).lease,
     withHolder(text, holder) {
-      const { value, updated_at_ms } = decode(text);
+      const { value, detail, updated_at_ms } = decode(text);
       if (value === undefined && holder === undefined) return undefined;
-      return JSON.stringify({ mqb_checkpoint: 1, source, value, updated_at_ms: updated_at_ms ?? now(), lease: holder });
+      return JSON.stringify({
+        mqb_checkpoint: 1,
+        source,
+        value,
+        detail,
+        updated_at_ms: updated_at_ms ?? now(),
+        lease: holder,
+      });
     },
   };
   return {
     source,
     async read() {
-      const { value, updated_at_ms: updatedAt } = decode(await record.read());
+      const { value, detail, updated_at_ms: updatedAt } = decode(await record.read());
       if (value === undefined) return undefined;
-      return { value: parse(value), ...(typeof updatedAt === "number" && { updatedAt }) };
+      return {
+        value: parse(value),
+        ...(typeof detail === "string" && { detail }),
+        ...(typeof updatedAt === "number" && { updatedAt }),
+      };
     },
-    async write(value) {
+    async write(value, detail) {
       if (isDryRun) return;
-      const text = JSON.stringify({ mqb_checkpoint: 1, source, value: parse(value), updated_at_ms: now() });
+      const text = JSON.stringify({ mqb_checkpoint: 1, source, value: parse(value), detail, updated_at_ms: now() });
       await (lease ? lease.write(text) : (await storage()).write(key, text));
     },
     async clear() {
@@ -137,6 +148,7 @@ interface Envelope {
   readonly source: string;
   /** Absent until the holder of the lease has stored a position. */
   readonly value?: string;
+  readonly detail?: unknown;
   readonly updated_at_ms?: unknown;
   readonly lease?: LeaseHolder;
 }

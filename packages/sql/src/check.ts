@@ -6,8 +6,7 @@ import { keyNames, type SqlxConfig } from "./config.ts";
 import type { SqlDriver } from "./contract.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
-import { isTemplated, writesColumns } from "./sink/mode.ts";
-import { lateCommitWarning } from "./source/cursor-warnings.ts";
+import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
 import { parseStatement, type Statement } from "./statement/parse.ts";
@@ -16,7 +15,7 @@ import { parseTableName } from "./table-name.ts";
 
 type Option = keyof SqlxConfig;
 
-const CURSOR_OPTIONS = ["cursor_id", "checkpoint_store", "cursor_safety", "cursor_lag_ms"] as const;
+const CURSOR_OPTIONS = ["cursor_id", "checkpoint_store", "cursor_safety", "cursor_lag_ms", "cursor_wait_ms"] as const;
 const TABLE_OPTIONS = [
   "query",
   "select_query",
@@ -48,8 +47,8 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   // Without a pool, it is the lock timeout, which may be 0.
   if (config.acquire_timeout_ms === 0 && driver && !driver.unused.includes("max_connections"))
     report.needs("acquire_timeout_ms", "more than 0, because it includes the time to connect");
-  if (context.side === "output") checkOutput(config, driver, report);
-  else checkInput(config, driver, report, context.draining);
+  if (context.side === "output") checkOutput(config, driver, report, context);
+  else checkInput(config, driver, report);
   return report.diagnostics;
 }
 
@@ -104,11 +103,13 @@ class Report {
   }
 }
 
-function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report): void {
+function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, context: CheckContext): void {
   const { table, columns, key, insert_query: insert, lookup_query: lookup } = config;
   const hasStatement = insert != null || lookup != null;
   if (table == null) {
     if (insert != null && config.auto_create_table) report.needs("auto_create_table", "table");
+    if (isMirror(config) && context.routeInput && changeModeOf(config, context) === "reject")
+      report.error("table", errors.NO_DESTINATION({ target: driver?.dialect ?? "sqlx" }));
   } else if (!isTemplated(config)) report.attempt("table", () => parseTableName(table, "table"));
   else if (hasStatement) report.conflict("table", "a query", "the query names its own table", "a templated table");
   else report.attempt("table", () => parseTemplate(table, process.env));
@@ -152,15 +153,15 @@ function checkCopyStatement(statement: Statement | undefined, report: Report): v
     report.needs("bulk_copy", "an insert_query of the form INSERT INTO table (column, …) VALUES (${…}, …)");
 }
 
-function checkInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
+function checkInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report): void {
   const { table, query, publication } = config;
   if ((table == null) === (query == null)) report.needs("table", "either table or query", "an input");
   else if (table != null) report.attempt("table", () => parseTableName(table, "table"));
-  if (publication == null) checkTableInput(config, driver, report, draining);
+  if (publication == null) checkTableInput(config, driver, report);
   else checkChanges(config, publication, driver, report);
 }
 
-function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
+function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report): void {
   for (const option of report.enabled(["slot_name", "create_publication"])) report.needs(option, "publication");
   report.attempt("select_query", () => checkSelect(config, driver));
   report.attempt("query", () => checkedQuery(config));
@@ -170,36 +171,27 @@ function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, repo
     else if (driver && driver.dialect !== "postgres")
       report.unsupported("timestamps", `${driver.dialect} has no type for times with a zone`);
   }
-  if (isCursor) checkCursor(config, driver, report, draining);
+  if (isCursor) checkCursor(config, report);
   else
     for (const option of report.enabled([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");
 }
 
-function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
+function checkCursor(config: SqlxConfig, report: Report): void {
   const { cursor_id: id, cursor_safety: safety, cursor_lag_ms: lag } = config;
   if (config.delete_after_read)
     report.conflict("delete_after_read", "cursor_column", "a cursor never writes to the table");
   if (config.checkpoint_store != null && id == null)
     report.needs("checkpoint_store", "cursor_id, the name of the position");
   report.attempt("checkpoint_store", () => checkpointLocation(config));
-  if (safety != null && safety !== "none" && config.cursor_column?.includes(","))
-    report.needs("cursor_safety", "a cursor_column of one column");
   if (safety === "lag" && !lag)
     report.needs("cursor_safety", "cursor_lag_ms, longer than any transaction takes", "cursor_safety: lag");
   if (lag != null && safety !== "lag") report.needs("cursor_lag_ms", "cursor_safety: lag");
-  if (safety === "snapshot" && driver && !driver.reportsWriters) {
-    const reason = `${driver.dialect} does not report which transactions are open; use cursor_safety: lag`;
-    report.unsupported("cursor_safety", reason, "cursor_safety: snapshot");
-  }
-  const path = ["cursor_column"];
-  // A drain without a stored position has no later read that could miss a row.
-  const lateCommit = driver && (!draining || id != null) ? lateCommitWarning(config, driver) : undefined;
-  if (lateCommit)
-    report.diagnostics.push({ level: "warning", path, code: "MQB_SQL_CURSOR_UNSAFE", message: lateCommit });
+  if (config.cursor_wait_ms != null && (safety ?? "snapshot") !== "snapshot")
+    report.needs("cursor_wait_ms", "cursor_safety: snapshot");
   if (id == null)
     report.diagnostics.push({
       level: "note",
-      path,
+      path: ["cursor_column"],
       code: "MQB_SQL_NO_CURSOR_ID",
       message: "the position is not stored, so every start reads the table from its beginning",
       hint: "set cursor_id to a name for the position",

@@ -19,7 +19,7 @@ export const sqlxSchema = z
     username: text.meta({ description: "The user name. Overrides the one in the URL." }),
     password: z.string().nullish().meta({ secret: true, description: "Overrides the password in the URL." }),
     table: text.meta({
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
       description:
         'The table, as `table` or `schema.table`; put `"quotes"` around a part that contains a dot. In an output it may contain `${metadata:…}` and `${payload:…}`, and without it each change event is applied to the table that it came from. With `publication` it is the table that `create_publication` publishes, and does not filter.',
       examples: ["orders"],
@@ -37,7 +37,7 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, but a field without a column stops the route, and a value that the database would reinterpret, such as `007` for an integer, is rejected. A table with a `payload` column receives whole messages, unless they have that field.",
+          "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, but a field without a column fails its message, and a value that the database would reinterpret, such as `007` for an integer, is rejected. A table with a `payload` column receives whole messages, unless they have that field.",
       }),
     key: text.meta({
       ...output,
@@ -47,7 +47,7 @@ export const sqlxSchema = z
     apply_changes: flag.meta({
       ...output,
       description:
-        "Apply the deletes, key changes and truncates of a CDC input, by `key` or else by the primary key. Default: on with `key`, with `columns: detect` and without `table`.",
+        "With `columns` or without `table`: `true` applies change events from any input, by `key` or else by the primary key; `false` writes them as ordinary rows. Default: the events of a CDC input are applied, and any other event fails.",
     }),
     json_strings: z
       .enum(["parse", "keep"])
@@ -96,14 +96,20 @@ export const sqlxSchema = z
       .nullish()
       .meta({
         ...input,
-        default: "none",
+        default: "snapshot",
         description:
-          "Cursor mode: how to handle a row that is committed after a greater value was read. `none`: skip it. `snapshot` (PostgreSQL): deliver rows once no open transaction can add a smaller value. `lag`: deliver them after `cursor_lag_ms`.",
+          "Cursor mode: how to handle a row that is committed after a greater value was read. `snapshot`: deliver rows once no open transaction can add a smaller value. If the server cannot ensure that, as on a replica, the default logs a warning and an explicit `snapshot` is rejected. `lag`: deliver rows after `cursor_lag_ms`. `none`: skip the late row.",
       }),
     cursor_lag_ms: millis.meta({
       ...input,
       description: "With `cursor_safety: lag`: longer than any transaction that writes to the table, in milliseconds.",
       examples: [30_000],
+    }),
+    cursor_wait_ms: millis.meta({
+      ...input,
+      default: 10_000,
+      description:
+        "With `cursor_safety: snapshot`: how long a drain waits for one open transaction, in milliseconds. It then ends without storing a new position. Other routes log a warning and keep waiting.",
     }),
     cursor_id: text.meta({
       ...input,

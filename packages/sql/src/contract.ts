@@ -15,7 +15,7 @@ import type {
 import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
-import type { CheckpointStorage } from "@mqb/sdk";
+import type { CheckpointStorage, PassStart } from "@mqb/sdk";
 import type { TableName } from "./table-name.ts";
 
 declare module "@mqb/core/plugin" {
@@ -34,10 +34,6 @@ export interface SqlDriver {
   readonly dialect: Dialect;
   /** Supports COPY. */
   readonly bulkCopy: boolean;
-  /** Reports open transactions through `PreparedPages.writers`. */
-  readonly reportsWriters: boolean;
-  /** Only one transaction writes at a time, so generated values are committed in order. */
-  readonly singleWriter: boolean;
   /** Options of the endpoint that have no effect with this driver. */
   readonly unused: readonly string[];
   /** Explains why a URL is invalid. Does no I/O. */
@@ -139,6 +135,13 @@ export interface SchemaDialect {
   readonly tableOptions?: string;
   /** Explains why the database would reject or shorten a table or column name. */
   nameProblem?(name: string): string | undefined;
+  /** Returns the form in which column names are compared. Absent if they are case-sensitive. */
+  foldName?(name: string): string;
+  /** The column names that no table can have, in the form of `foldName`. */
+  readonly systemColumns?: readonly string[];
+  readonly maxColumns: number;
+  /** Whether an error of CREATE TABLE or ALTER TABLE is caused by the names, number or total size of the columns. */
+  rejectsColumns?(error: unknown): boolean;
   /**
    * Returns the type that stores every value of a neutral type.
    * @param native The source's own type, if it has the same dialect.
@@ -233,7 +236,7 @@ export interface KeyedTable {
 export interface TableTransaction {
   readonly query: (sql: Sql) => Promise<readonly (readonly unknown[])[]>;
   /** Inserts or updates rows with distinct keys, in order. Only inserts if the table has no key. */
-  upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<void>;
+  upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<unknown>;
 }
 
 /** A statement as SQL fragments and parameter indices. */
@@ -253,6 +256,8 @@ export type InsertPlan =
       readonly repeated?: { readonly head: string; readonly row: StatementPieces; readonly tail: string };
       /** The quoted table name, if the statement only inserts bytes into the column `payload`. */
       readonly payloadsInto?: string;
+      /** The statement is an insert that ignores conflicts, so each row that it does not write is a duplicate. */
+      readonly skipsDuplicates?: boolean;
       /** The target of a COPY that replaces the statement. */
       readonly copy?: { readonly table: TableName; readonly columns: readonly string[] };
     }
@@ -272,6 +277,10 @@ export type Bound = unknown;
 /** Converts the JSON value in `bytes[start .. end)` to a parameter. Throws a `permanent` error if it does not fit. */
 export type Encoder = (kind: Kind, bytes: Buffer, start: number, end: number) => Bound;
 export type Kind = (typeof FieldKind)[keyof typeof FieldKind];
+
+/** The number of rows that a statement with `skipsDuplicates` did not write. Any other statement returns nothing. */
+// biome-ignore lint/suspicious/noConfusingVoidType: an implementation without a count returns `Promise<void>`
+export type Duplicates = number | void;
 
 export interface PreparedInsert {
   /** Changes when a migration changes the types that the statement was prepared with. */
@@ -298,9 +307,9 @@ export interface PreparedInsert {
    * For a plan with `payloadsInto`: inserts each payload, atomically. After a rejection, the caller retries with
    * `execute`.
    */
-  executePayloads?(batch: MessageBatch, signal: AbortSignal): Promise<void>;
+  executePayloads?(batch: MessageBatch, signal: AbortSignal): Promise<Duplicates>;
   /** Writes the rows in order and atomically. Does not retain the arrays. */
-  execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<void>;
+  execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<Duplicates>;
 }
 
 /** Receives the values of each row in order. Does not retain its arguments. */
@@ -310,7 +319,7 @@ export interface RowWriter {
   /** Adds an encoded value or null. */
   bound(value: number, bound: Bound): void;
   /** Writes the rows atomically. Called once. */
-  execute(signal: AbortSignal): Promise<void>;
+  execute(signal: AbortSignal): Promise<Duplicates>;
 }
 
 export interface PreparedLookup {
@@ -327,6 +336,8 @@ export interface PreparedLookup {
 export interface PageSource {
   readonly table: TableName;
   readonly cursor: string;
+  /** Columns that order the rows with equal cursor values. */
+  readonly tieBreakers?: readonly string[];
   readonly rfc3339: boolean;
 }
 
@@ -354,14 +365,43 @@ export interface PreparedPages {
   readonly kind: "int" | "str";
   /** The cursor's columns as the database names them. With several, a position is a JSON array of strings. */
   readonly columns?: readonly string[];
-  /** Returns at most `limit` rows as JSON objects, after the position `after` and up to and including `upTo`. */
-  read(after: string | undefined, limit: number, signal: AbortSignal, upTo?: string): Promise<RowPage>;
+  /**
+   * Returns at most `limit` rows as JSON objects.
+   * @param after A position that includes the values of the tie-breakers.
+   * @param upTo The greatest cursor value to return.
+   * @param start The lower bound of the cursor value, for a read without `after`.
+   */
+  read(
+    after: string | undefined,
+    limit: number,
+    signal: AbortSignal,
+    upTo?: string,
+    start?: PassStart,
+  ): Promise<RowPage>;
   /** Recycles the memory of a page that is no longer referenced. */
   recycle?(slab: Slab): void;
-  /** Returns the greatest value of a single cursor column, or `undefined` for an empty table. */
+  /** Returns the greatest cursor value, or `undefined` for an empty table. */
   last(signal: AbortSignal): Promise<string | undefined>;
-  /** Returns unique ids of the open transactions that may commit rows with cursor values that were already assigned. */
-  writers?(signal: AbortSignal): Promise<ReadonlySet<string>>;
+  /** Absent if only one transaction writes at a time, so that rows are committed in order. */
+  prepareFences?(signal: AbortSignal): Promise<Fences>;
+}
+
+/** Detects the transactions that may still commit rows among those that are already visible. */
+export interface Fences {
+  /** Why late commits can still be missed on this server or table. */
+  readonly limitation?: string | undefined;
+  /** Call it after reading `upTo`. The rows before `from` are not of interest. */
+  create(range: { readonly from: string | undefined; readonly upTo: string }, signal: AbortSignal): Promise<Fence>;
+}
+
+/** Returns `undefined` once no open transaction can commit a row in the fence's range. */
+export type Fence = (signal: AbortSignal) => Promise<Blocker | undefined>;
+
+export interface Blocker {
+  /** Names the transaction for a user, such as `an open transaction (pid 12)`. It changes only if the fence progresses. */
+  readonly description: string;
+  /** `writer`: it has written to the table. `possible`: it could do so. `time`: the fence passes by itself. */
+  readonly kind: "writer" | "possible" | "time";
 }
 
 export interface SqlQueue {
@@ -397,7 +437,7 @@ export type TablePurpose = "positions" | "dedup" | "aggregate" | "entries";
  */
 export interface StateTables {
   /** Source positions. The first write creates the table. */
-  positions(table: string): CheckpointStorage;
+  positions(table: string, onCreate?: () => void): CheckpointStorage;
   store(purpose: TablePurpose, table: string, clock: Clock): SqlStateStore;
 }
 

@@ -1,14 +1,14 @@
-import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
-import { CHANGES, changesOf, slotFor } from "./changes/capture.ts";
+import { replayCapabilities } from "./sink/idempotence.ts";
+import { JSON_NULLS } from "./json-nulls.ts";
+import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
+import { changeCapabilities, changesOf, slotFor } from "./changes/capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { errors } from "./errors.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
-import { appliesChanges, isMirror } from "./sink/mode.ts";
-import { tailOf } from "./statement/insert.ts";
-import { parseStatement } from "./statement/parse.ts";
+import { changeModeOf, isMirror } from "./sink/mode.ts";
 import { isQueue } from "./statement/select.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
@@ -66,8 +66,8 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   },
 });
 
-function inputCapabilities(config: SqlxConfig): Partial<InputCapabilities> {
-  if (config.publication != null) return CHANGES;
+function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Partial<InputCapabilities> {
+  if (config.publication != null) return changeCapabilities("capture_new");
   const isCursor = config.cursor_column != null;
   return {
     redelivery: "durable",
@@ -75,36 +75,32 @@ function inputCapabilities(config: SqlxConfig): Partial<InputCapabilities> {
     replies: false,
     stableIds: false,
     positions: isCursor ? "replayable" : "none",
+    originKeys: isCursor ? ["mqb.src.sqlx_table", "mqb.src.sqlx_cursor"] : [],
+    metadataKeys: [JSON_NULLS],
     bounded: true,
     advances: isCursor ? config.cursor_id != null : isQueue(config),
+    rereadsRows: isCursor && (config.cursor_id != null || !draining),
   };
 }
 
 /** Matches statements that may change existing rows. A false positive only costs concurrency. */
 const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
 
-function outputCapabilities(config: SqlxConfig): OutputCapabilities {
+function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCapabilities {
   const replies = config.lookup_query != null;
+  const appliesChanges = changeModeOf(config, context) === "apply";
+  const keepsOrder = appliesChanges || config.columns === "detect" || isMirror(config);
   return {
+    appliesChanges,
     confirms: true,
     replies,
     // With concurrent batches, an older value could overwrite a newer one.
-    ordered: !replies && (isUpsert(config) || appliesChanges(config) || OVERWRITES.test(config.insert_query ?? "")),
-    idempotent: !replies && (isUpsert(config) || ignoresConflicts(config.insert_query)),
+    ordered: !replies && (isUpsert(config) || keepsOrder || OVERWRITES.test(config.insert_query ?? "")),
+    ...replayCapabilities(config, context),
     unsafeBufferReuse: true,
   };
 }
 
 function isUpsert({ columns, key }: SqlxConfig): boolean {
   return columns != null && keyNames(key).length > 0;
-}
-
-function ignoresConflicts(insert: string | null | undefined): boolean {
-  if (insert == null) return false;
-  try {
-    const tail = tailOf(parseStatement(insert, "insert_query"));
-    return /\bon\s+conflict\b[\s\S]*\bdo\s+nothing\b/i.test(tail);
-  } catch {
-    return false; // `check` reports the error.
-  }
 }

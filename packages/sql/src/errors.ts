@@ -7,6 +7,11 @@ interface DatabaseFailure {
   readonly reason: string;
 }
 
+const NO_COLUMNS = {
+  message: (p: { readonly fields: readonly string[] }) => `the table has no column for ${p.fields.join(", ")}`,
+  hint: "add the columns, collect such fields with extra_column=NAME, or set columns=auto to omit them",
+};
+
 /** The errors of the `sqlx` endpoint for all databases. None includes credentials or a value of a row. */
 export const errors = defineErrors("MQB_SQL", {
   INVALID_OPTION: errorRow<{ field: string; reason: string }>({
@@ -61,7 +66,11 @@ export const errors = defineErrors("MQB_SQL", {
   NO_DESTINATION: errorRow<{ target: string }>({
     kind: "config",
     message: (p) => `the output ${p.target} has no table, and the input does not name one`,
-    hint: "set table; only a CDC input names the table of each message",
+    hint: "set table, or apply_changes: true if the input forwards the change events of a CDC input",
+  }),
+  DESTINATION: errorRow<DatabaseFailure>({
+    kind: "permanent",
+    message: (p) => `the message names no valid table of ${p.target}: ${p.reason}`,
   }),
   SAME_DESTINATION: errorRow<{ target: string; table: string; sources: readonly string[] }>({
     kind: "config",
@@ -79,10 +88,17 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `column ${p.column} cannot store the value exactly: ${p.reason}`,
     hint: "change the column to text, or set columns=auto to let the database convert such values",
   }),
-  UNKNOWN_FIELDS: errorRow<{ fields: readonly string[] }>({
-    kind: "config",
-    message: (p) => `the table has no column for ${p.fields.join(", ")}`,
-    hint: "add the columns, collect such fields with extra_column=NAME, or set columns=auto to omit them",
+  MISSING_COLUMNS: errorRow<{ fields: readonly string[] }>({ kind: "config", ...NO_COLUMNS }),
+  UNKNOWN_FIELDS: errorRow<{ fields: readonly string[] }>({ kind: "permanent", ...NO_COLUMNS }),
+  FIELD_NAME: errorRow<{ field: string; reason: string }>({
+    kind: "permanent",
+    message: (p) => `cannot create a column for the field ${JSON.stringify(p.field.slice(0, 80))}: ${p.reason}`,
+    hint: "rename or remove the field with a transform, or collect new fields with extra_column",
+  }),
+  DUPLICATE: errorRow<Record<string, never>>({
+    kind: "permanent",
+    message: () => "the row is a duplicate (set key to update the stored row)",
+    hint: "set key to the columns of the unique index, as in key=id",
   }),
   NO_COLUMN: errorRow<{ field: string; column: string; target: string; columns: readonly string[] }>({
     kind: "config",
@@ -94,16 +110,28 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `key names ${p.key.join(", ")}, and ${p.target} has no unique index on exactly these columns`,
     hint: "create one: without it, an upsert duplicates rows or replaces the wrong ones",
   }),
+  KEY_NOT_FILLED: errorRow<{ table: string }>({
+    kind: "config",
+    message: (p) =>
+      `required_delivery is effectively_once, but insert_query fills no unique key of ${p.table} with values of the message`,
+    hint: "create a unique index on the columns that identify a message, and bind each of them to a token",
+  }),
   CURSOR_TYPE: errorRow<{ column: string; target: string; type: string }>({
     kind: "permanent",
     message: (p) => `cursor_column ${p.column} of ${p.target} has the type ${p.type}, which cannot be a cursor`,
     hint: "use a monotonically increasing integer or string column",
   }),
+  CURSOR_BLOCKED: errorRow<{ target: string; blocker: string; waitMs: number }>({
+    kind: "permanent",
+    message: (p) =>
+      `new rows of ${p.target} have waited ${p.waitMs} ms for ${p.blocker}, which may still commit smaller cursor values`,
+    hint: "end the transaction or raise cursor_wait_ms; cursor_safety: none does not wait, and skips late rows",
+  }),
   CURSOR_DUPLICATES: errorRow<{ column: string; target: string; max: number }>({
     kind: "permanent",
     message: (p) =>
       `${p.target} has more than ${p.max} rows with the same ${p.column}: a batch must hold all rows of one value`,
-    hint: "raise batch_size, or add a unique column to cursor_column, as in tenant,id",
+    hint: "raise batch_size, or give the table a primary key of integers, strings or UUIDs",
   }),
   CURSOR_POSITION: errorRow<{ column: string; target: string }>({
     kind: "permanent",
@@ -127,6 +155,11 @@ export const errors = defineErrors("MQB_SQL", {
   NO_FIELD: errorRow<{ target: string }>({
     kind: "permanent",
     message: (p) => `no field of the payload has a column of ${p.target}`,
+  }),
+  KEY_TOKEN_MISSING: errorRow<{ token: string }>({
+    kind: "permanent",
+    message: (p) => `the message has no value for the key ${p.token}, so a replay would insert it again`,
+    hint: "correct the message, or add a dlq",
   }),
   KEY_MISSING: errorRow<{ column: string }>({
     kind: "permanent",

@@ -1,5 +1,5 @@
 export {
-  CHANGES,
+  changeCapabilities,
   CONSUME_MODES,
   consumeOf,
   describeChangedTable,
@@ -31,6 +31,7 @@ export {
 export { optionError } from "./check.ts";
 export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
+export { SQL_CONTROL_KEYS } from "./control-metadata.ts";
 export { creationLog } from "./creation-log.ts";
 export { requiringTable, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
@@ -42,7 +43,7 @@ export { isInteger, RowText } from "./sink/row-text.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, retryOnDeadlock } from "./source/claims.ts";
 export { followColumns } from "./source/follow-columns.ts";
-export { cursorColumns, isUnique, positionValues } from "./source/keyset.ts";
+export { cursorColumns, isUnique, orderColumns, positionOf, positionValues } from "./source/keyset.ts";
 export { PageBufferPool } from "./source/page-buffer-pool.ts";
 export { chunks } from "./state/batches.ts";
 export { entryOf as dedupEntry, expiredNumbers as expiredDedup, numberOf as dedupNumber } from "./state/dedup-store.ts";

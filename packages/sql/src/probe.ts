@@ -1,10 +1,9 @@
 import { describeError, isMqbError, type ProbeContext, type ProbeResult, type Side } from "@mqb/core/plugin";
-import { keyNames, type SqlxConfig } from "./config.ts";
+import type { SqlxConfig } from "./config.ts";
+import type { SqlDatabase } from "./contract.ts";
 import { settingsOf } from "./database.ts";
 import { driverFor } from "./driver.ts";
 import { isTemplated } from "./sink/mode.ts";
-import { lateCommitWarning } from "./source/cursor-warnings.ts";
-import { isUnique } from "./source/keyset.ts";
 import { parseTableName } from "./table-name.ts";
 
 /** Connects and checks that the table exists. */
@@ -47,17 +46,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
           detail: `there is no table ${config.table}`,
           hint: "create it first",
         });
-      const lateCommit = context.side === "input" ? lateCommitWarning(config, driver) : undefined;
-      if (lateCommit) results.push({ check: "cursor", ok: true, detail: lateCommit });
-      if (
-        info &&
-        context.side === "input" &&
-        config.cursor_column != null &&
-        !isUnique(info, keyNames(config.cursor_column))
-      ) {
-        const detail = `${config.cursor_column} has no unique index: a new row with a value that was already read is skipped`;
-        results.push({ check: "cursor", ok: true, detail });
-      }
+      if (info && context.side === "input") results.push(...(await probeCursor(config, database, context.signal)));
     } finally {
       await database.close();
     }
@@ -87,4 +76,15 @@ function missingFile(problem: string, config: SqlxConfig, side: Side): ProbeResu
 export function failedProbe(check: string, error: unknown): ProbeResult {
   const hint = isMqbError(error) ? error.hint : undefined;
   return { check, ok: false, detail: describeError(error), ...(hint !== undefined && { hint }) };
+}
+
+/** Reports why a cursor with the default `cursor_safety` could still miss a late commit. */
+async function probeCursor(config: SqlxConfig, database: SqlDatabase, signal: AbortSignal): Promise<ProbeResult[]> {
+  const { cursor_column: cursor, cursor_safety: safety } = config;
+  if (cursor == null || (safety ?? "snapshot") !== "snapshot") return [];
+  const pages = await database.preparePages({ table: parseTableName(config.table, "table"), cursor, rfc3339: false });
+  const limitation = (await pages.prepareFences?.(signal))?.limitation;
+  if (limitation === undefined) return [];
+  const detail = `a row that is committed late can be skipped: ${limitation}`;
+  return [{ check: "cursor", ok: safety == null, detail, hint: "set cursor_safety: lag" }];
 }

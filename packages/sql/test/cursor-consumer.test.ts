@@ -2,7 +2,7 @@ import { type Consumer, type Delivery, nack } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import { isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { PreparedPages } from "../src/contract.ts";
+import type { Fences, PreparedPages } from "../src/contract.ts";
 import { openFake } from "./fake-database.ts";
 
 const never = new AbortController().signal;
@@ -37,8 +37,8 @@ class Pages implements PreparedPages {
     return String(this.rows);
   }
 
-  async writers(): Promise<ReadonlySet<string>> {
-    return new Set();
+  async prepareFences(): Promise<Fences> {
+    return { create: async () => async () => undefined };
   }
 }
 

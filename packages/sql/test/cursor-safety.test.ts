@@ -3,18 +3,12 @@ import { describe, expect, it } from "vitest";
 import { check } from "../src/check.ts";
 import type { SqlxConfig } from "../src/config.ts";
 
-const drivers = {
-  postgres: { dialect: "postgres", reportsWriters: true, singleWriter: false },
-  mysql: { dialect: "mysql", reportsWriters: false, singleWriter: false },
-  sqlite: { dialect: "sqlite", reportsWriters: false, singleWriter: true },
-};
-
 function codes(
-  scheme: keyof typeof drivers,
+  scheme: string,
   config: Readonly<Record<string, unknown>>,
   context: Partial<CheckContext> = {},
 ): string[] {
-  const driver = { bulkCopy: false, unused: [], validateUrl: () => undefined, ...drivers[scheme] };
+  const driver = { bulkCopy: false, unused: [], validateUrl: () => undefined, dialect: scheme };
   const options = { url: `${scheme}://h/d`, table: "t", cursor_column: "id", cursor_id: "c", ...config };
   const at = { side: "input", draining: false, service: () => driver, ...context } as unknown as CheckContext;
   return check(options as unknown as SqlxConfig, at).map(
@@ -23,24 +17,20 @@ function codes(
 }
 
 describe("a cursor", () => {
-  it("that can skip rows causes a warning unless cursor_safety is set", () => {
-    for (const scheme of ["postgres", "mysql"] as const) {
-      expect(codes(scheme, {})).toEqual(["warning cursor_column MQB_SQL_CURSOR_UNSAFE"]);
-      expect(codes(scheme, { cursor_safety: "none" })).toEqual([]);
-      expect(codes(scheme, { cursor_safety: "lag", cursor_lag_ms: 1000 })).toEqual([]);
-    }
-    expect(codes("postgres", { cursor_safety: "snapshot" })).toEqual([]);
+  it.each(["postgres", "mysql", "sqlite"])("of %s accepts every cursor_safety without a warning", (scheme) => {
+    expect(codes(scheme, {})).toEqual([]);
+    expect(codes(scheme, { cursor_safety: "none" })).toEqual([]);
+    expect(codes(scheme, { cursor_safety: "lag", cursor_lag_ms: 1000 })).toEqual([]);
+    expect(codes(scheme, { cursor_safety: "snapshot", cursor_column: "tenant,id" })).toEqual([]);
   });
 
-  it("causes no warning if rows are committed in order, or there is no later read", () => {
-    expect(codes("sqlite", {})).toEqual([]);
+  it("without cursor_id causes a note", () => {
     const once = codes("postgres", { cursor_id: null }, { draining: true });
     expect(once).toEqual(["note cursor_column MQB_SQL_NO_CURSOR_ID"]);
   });
 
   it.each([
-    ["mysql", { cursor_safety: "snapshot" }, "MQB_SQL_UNSUPPORTED"],
-    ["sqlite", { cursor_safety: "snapshot" }, "MQB_SQL_UNSUPPORTED"],
+    ["postgres", { cursor_safety: "none", cursor_wait_ms: 5 }, "MQB_SQL_OPTION_REQUIRED"],
     ["postgres", { cursor_safety: "lag" }, "MQB_SQL_OPTION_REQUIRED"],
     ["postgres", { cursor_safety: "snapshot", cursor_lag_ms: 5 }, "MQB_SQL_OPTION_REQUIRED"],
   ] as const)("of %s with %j is rejected", (scheme, config, code) => {

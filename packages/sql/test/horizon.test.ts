@@ -1,6 +1,7 @@
 import { FakeClock, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Horizon, lagFence, writersFence } from "../src/source/horizon.ts";
+import type { Fence } from "../src/contract.ts";
+import { Horizon, lagFences } from "../src/source/horizon.ts";
 
 const never = new AbortController().signal;
 
@@ -9,13 +10,20 @@ class Table {
   greatest: string | undefined;
   readonly open = new Set<string>();
   readonly last = async (): Promise<string | undefined> => this.greatest;
-  readonly writers = async (): Promise<ReadonlySet<string>> => new Set(this.open);
+  readonly create = async (): Promise<Fence> => {
+    const atCreation = [...this.open];
+    return async () => {
+      const description = atCreation.find((name) => this.open.has(name));
+      return description === undefined ? undefined : { description, kind: "writer" };
+    };
+  };
 }
 
 function horizonOf(table: Table, options: { readonly once?: boolean; readonly lagMs?: number } = {}) {
   const [clock, log] = [new FakeClock(), recordingLogger()];
-  const fence = options.lagMs === undefined ? writersFence(table as never) : lagFence(clock, options.lagMs);
-  const horizon = new Horizon({ pages: table, fence, once: options.once ?? false, clock, log, target: "t" });
+  const fences = options.lagMs === undefined ? table : lagFences(clock, options.lagMs);
+  const setup = { pages: table, fences, start: undefined, draining: options.once ?? false, waitMs: 60_000 };
+  const horizon = new Horizon({ ...setup, clock, log, target: "t" });
   return { horizon, clock, log };
 }
 
@@ -61,6 +69,19 @@ describe("the horizon of open transactions", () => {
     table.greatest = "9";
     expect(await horizon.next(never)).toBeUndefined();
     expect(horizon.isWaiting).toBe(false);
+  });
+
+  it("fails a drain only if the same transaction blocks it for the whole wait", async () => {
+    const table = new Table();
+    const { horizon, clock } = horizonOf(table, { once: true });
+    table.greatest = "7";
+    table.open.add("first").add("second");
+    await horizon.next(never);
+    await clock.advance(60_000);
+    table.open.delete("first");
+    expect(await horizon.next(never)).toBeUndefined();
+    await clock.advance(60_000);
+    await expect(horizon.next(never)).rejects.toThrow(/waited 60000 ms for second/);
   });
 
   it("warns once about a long wait", async () => {

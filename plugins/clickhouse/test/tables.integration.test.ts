@@ -126,6 +126,18 @@ describe("source", () => {
     expect(read).toEqual([0, 0, 1, 1, 2, 2, 3, 3, 4, 4, 5, 5]);
   });
 
+  it("delivers a row that later gets the value of the stored position", async () => {
+    await using dir = await TempDir.create();
+    const table = await createTable("c DateTime, n UInt8");
+    const cursor = { cursor_column: "c", cursor_id: "c", checkpoint_store: `file://${dir.file("c.json")}` };
+    for (const n of [2, 1]) {
+      await sql(`INSERT INTO ${table} VALUES ('2024-05-01 12:00:00', ${n})`);
+      const { drain, texts } = testBridge();
+      await drain({ input: { clickhouse: { url, table, ...cursor } } });
+      expect(texts().map((text) => (JSON.parse(text) as { n: number }).n)).toEqual([n]);
+    }
+  });
+
   it("fails if more equal values than a batch holds would be skipped", async () => {
     const table = await createTable("c UInt8");
     await sql(`INSERT INTO ${table} VALUES (1), (1), (1)`);

@@ -57,13 +57,16 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
     execute: (sql, values) => pool.use((session) => run(session, sql, values, pool.target)),
     transaction: (work) => pool.transaction((session) => work((sql, values) => run(session, sql, values, pool.target))),
     stateTables: {
-      positions: (table) => new PositionTable(pool, table),
+      positions: (table, onCreate) => new PositionTable(pool, table, onCreate),
       store: (kept, table, clock) => new RowStore(database, LAYOUTS[kept], table, clock),
     },
     close: () => pool.close(),
   };
   return database;
 }
+
+/** A duplicate name, too many columns, a row or definition that is too large, and a reserved name. */
+const INVALID_COLUMNS: ReadonlySet<unknown> = new Set([1060, 1117, 1118, 1166]);
 
 function schemaDialect(pool: MysqlPool, isMariaDb: boolean): SchemaDialect {
   // The default collations treat keys as equal if they differ in case, accents or trailing spaces.
@@ -73,8 +76,12 @@ function schemaDialect(pool: MysqlPool, isMariaDb: boolean): SchemaDialect {
     tableOptions: " DEFAULT CHARSET = utf8mb4",
     nameProblem: (name) =>
       name.length > 64 || / $|[\u{10000}-\u{10ffff}]/u.test(name)
-        ? "is longer than 64 characters, ends with a space or has a supplementary character"
+        ? "the name is longer than 64 characters, ends with a space or has a supplementary character"
         : undefined,
+    foldName: (name) => name.toLowerCase(),
+    systemColumns: ["db_row_id", "db_trx_id", "db_roll_ptr", "fts_doc_id"],
+    maxColumns: 1017,
+    rejectsColumns: (error) => INVALID_COLUMNS.has((error as { cause?: { errno?: unknown } }).cause?.errno),
     columnType(type, native, keyColumns) {
       const isUsable = native !== undefined && !(keyColumns > 0 && /(?:text|blob)$/.test(native));
       const declared = isUsable ? native : mysqlType(type, keyColumns);

@@ -6,8 +6,6 @@ import { mysqlDatabase } from "./database.ts";
 export const mysqlDriver: SqlDriver = {
   dialect: "mysql",
   bulkCopy: false,
-  reportsWriters: false,
-  singleWriter: false,
   unused: [],
   validateUrl(url) {
     const address = parseAddress(url);

@@ -7,8 +7,6 @@ import { postgresDatabase } from "./database.ts";
 export const postgresDriver: SqlDriver = {
   dialect: "postgres",
   bulkCopy: true,
-  reportsWriters: true,
-  singleWriter: false,
   unused: [],
   validateUrl(url) {
     const address = parseAddress(url);

@@ -148,10 +148,12 @@ it("rows keep their column order, and extension types are strings", async () => 
 });
 
 it.each([
-  ["without cursor_safety", {}, /committed after a row with a greater id.*cursor_safety: snapshot/],
-  ["with cursor_safety", { cursor_safety: "snapshot" }, undefined],
-])("a probe reports what an unsafe cursor can skip: %s", async (_, more, pattern) => {
-  await rows("CREATE TABLE IF NOT EXISTS safe (id bigint PRIMARY KEY)");
+  ["a sequence with a cache", { cursor_column: "cached" }, /committed late can be skipped.*10 numbers at once/],
+  ["the default", {}, undefined],
+])("a probe reports what a cursor can skip: %s", async (_, more, pattern) => {
+  await rows(
+    "CREATE TABLE IF NOT EXISTS safe (id bigint PRIMARY KEY, cached int GENERATED ALWAYS AS IDENTITY (CACHE 10))",
+  );
   const { probe } = plugin.endpoints!["sqlx"] as EndpointDefinition;
   const context = { ...fakeContext({ plugins: [plugin] }), side: "input" as const };
   const found = await probe!({ url: database.url, table: "safe", cursor_column: "id", ...more }, context);

@@ -10,8 +10,6 @@ import { sqliteErrors } from "./errors.ts";
 export const sqliteDriver: SqlDriver = {
   dialect: "sqlite",
   bulkCopy: false,
-  reportsWriters: false,
-  singleWriter: true,
   unused: [
     "username",
     "password",

@@ -40,9 +40,7 @@ it("probing an in-memory database reports no missing file", async () => {
   expect(results[0]).toMatchObject({ ok: true, detail: expect.not.stringContaining("does not exist") });
 });
 
-it("probing a source reports what its cursor can skip", async () => {
-  await sql(dir.file("new.db"), "CREATE TABLE t (id INTEGER, k TEXT UNIQUE)");
-  const ties = await runProbe("input", { cursor_column: "id" });
-  expect(ties.at(-1)).toMatchObject({ check: "cursor", ok: true, detail: expect.stringContaining("no unique index") });
-  expect((await runProbe("input", { cursor_column: "k" })).map(({ check }) => check)).toEqual(["reachable", "exists"]);
+it("probing a cursor reports no risk, even if its values are not unique", async () => {
+  await sql(dir.file("new.db"), "CREATE TABLE t (id INTEGER)");
+  expect((await runProbe("input", { cursor_column: "id" })).map(({ check }) => check)).toEqual(["reachable", "exists"]);
 });

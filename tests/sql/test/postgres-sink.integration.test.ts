@@ -198,8 +198,8 @@ it("rejects more than one byte for the internal char type", async () => {
   expect(await db.query(ALL)).toEqual(["0|a", "1|"]);
 });
 
-it.each(["route", "consumer"])("warns once about late commits in a %s", async (mode) => {
-  const { url } = await createDatabase("postgres", TABLE);
+it.each(["route", "consumer"])("warns once about late commits that it cannot detect in a %s", async (mode) => {
+  const { url } = await createDatabase("postgres", "CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY (CACHE 10))");
   const input = { sqlx: { url, table: "t", cursor_column: "id" } };
   const log = recordingLogger();
   const bridge = createBridge({ registry, log });

@@ -7,6 +7,7 @@ import { recordingLogger, TempDir } from "@mqb/testkit";
 import pg from "pg";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { cdcInput, createDatabase, type Database, drain, openSink, registry, serverUrl } from "./databases.ts";
+import { cursorOn, openTransaction, SHORT_WAIT } from "./incremental-suite.ts";
 import { ALL, TABLE } from "./sink-suite.ts";
 
 const SERVICES = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
@@ -61,6 +62,21 @@ it.each([
     output: { sqlx: { url: target.url, table: "t", columns: "auto" } },
   });
   expect(await target.query(ALL)).toEqual([`1|${isStandby}`]);
+});
+
+it("a cursor on a standby delivers a late commit of the primary", async () => {
+  const db = await createDatabase("postgres_primary", TABLE);
+  // The newer transaction commits last, so a snapshot of the standby does not list it.
+  const older = await openTransaction(db, "INSERT INTO t VALUES (2, 'b')");
+  const newer = await openTransaction(db, "INSERT INTO t VALUES (1, 'a')");
+  await older("COMMIT");
+  await replicated(db);
+  const drainCursor = await cursorOn(serverUrl("postgres_standby", db.name), { cursor_column: "id" });
+  await drainCursor(SHORT_WAIT);
+  await newer("COMMIT");
+  await replicated(db);
+  expect((await drainCursor()).rows).toEqual(["a", "b"]);
+  expect((await drainCursor()).rows).toEqual([]);
 });
 
 it("a sink leaves a standby once a proxy sends new connections to the primary", async () => {

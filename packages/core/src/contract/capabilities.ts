@@ -96,6 +96,11 @@ export interface OutputCapabilities {
   /** The sink applies change events (see `changeMode` in `@mqb/sdk`), so the route's policy defaults to `fail`. */
   readonly appliesChanges?: boolean;
   /**
+   * Metadata keys that give the sink orders, which it takes from the configuration but not from a sender. The route marks
+   * the values that it receives, so that `configuredValue` can tell them apart. Case, and `_` versus `-`, are ignored.
+   */
+  readonly guardedKeys?: readonly string[];
+  /**
    * Set if the sink needs source positions. The value is the responsible setting, such as `name_by: source_position`,
    * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.
    */

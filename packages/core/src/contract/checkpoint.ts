@@ -22,7 +22,7 @@ export interface Checkpoint {
    * Stores a value in the format that `read` returns.
    * @throws A `config` error if the value is invalid.
    */
-  write(value: string): Promise<void>;
+  write(value: string, detail?: string): Promise<void>;
   /** Deletes the position, so that the source is read from the beginning. */
   clear(): Promise<void>;
   /**
@@ -36,6 +36,8 @@ export interface Checkpoint {
 export interface CheckpointValue {
   /** The position with a type prefix, such as `int:3` or `text:abc`. */
   readonly value: string;
+  /** What a source stores to refine the position, such as the delivered rows among those with an equal value. */
+  readonly detail?: string;
   /** Unix milliseconds. */
   readonly updatedAt?: number;
 }

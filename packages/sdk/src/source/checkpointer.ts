@@ -8,6 +8,20 @@ const SESSION_KEY = "sdk position";
 
 type Context = Pick<OpenContext, "session" | "log"> & Omit<LeaseContext, "onLost">;
 
+/** Stored values can contain any text, but never end in this way. */
+const DETAIL = /\0detail=([\da-z,:]*)$/;
+
+/** Combines the value and the detail of a checkpoint into the one string that a source passes around. */
+export function joinPosition(value: string, detail: string | undefined): string {
+  return detail === undefined ? value : `${value}\0detail=${detail}`;
+}
+
+/** Reverses {@link joinPosition}. */
+export function splitPosition(position: string): { readonly value: string; readonly detail?: string } {
+  const match = DETAIL.exec(position);
+  return match ? { value: position.slice(0, match.index), detail: match[1]! } : { value: position };
+}
+
 /** Records the acked position of a source in the route's session and, if there is one, in a checkpoint. */
 export class Checkpointer {
   /** The latest position that was acked with no gap before it. */
@@ -32,7 +46,8 @@ export class Checkpointer {
    */
   async load(onLost: LeaseContext["onLost"]): Promise<string | undefined> {
     await this.checkpoint?.acquire?.({ ...this.context, onLost });
-    this.saved = (await this.checkpoint?.read())?.value;
+    const stored = await this.checkpoint?.read();
+    this.saved = stored && joinPosition(stored.value, stored.detail);
     const previous = this.context.session.get(SESSION_KEY) as Checkpointer | undefined;
     this.acked = previous && previous.saved === this.saved ? previous.acked : this.saved;
     this.context.session.set(SESSION_KEY, this);
@@ -48,9 +63,10 @@ export class Checkpointer {
   async save(position: string): Promise<void> {
     const { checkpoint, context } = this;
     this.acked = position;
+    const { value, detail } = splitPosition(position);
     while (checkpoint) {
       try {
-        await checkpoint.write(position);
+        await checkpoint.write(value, detail);
         this.saved = position;
         this.failingSince = undefined;
         return;

@@ -7,9 +7,11 @@ export class CheckpointTable implements CheckpointStorage {
   private readonly database: SqlDatabase;
   private readonly name: string;
   private readonly table: string;
+  private readonly onCreate: (() => void) | undefined;
   private isKnownToExist = false;
 
-  constructor(database: SqlDatabase, table: string) {
+  constructor(database: SqlDatabase, table: string, onCreate?: () => void) {
+    this.onCreate = onCreate;
     this.database = database;
     this.name = table;
     this.table = quoteIdentifier(table);
@@ -62,6 +64,7 @@ export class CheckpointTable implements CheckpointStorage {
     const columns = `("cursor_id" VARCHAR(255) PRIMARY KEY, "last_value" TEXT)`;
     try {
       await this.database.execute(`CREATE TABLE IF NOT EXISTS ${this.table} ${columns}`, []);
+      this.onCreate?.();
     } catch (error) {
       // In PostgreSQL, IF NOT EXISTS fails if another process creates the table concurrently.
       if (!(await this.exists())) throw error;

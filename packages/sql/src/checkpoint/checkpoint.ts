@@ -10,6 +10,8 @@ import {
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
+import { creationLog } from "../creation-log.ts";
+import { driverFor } from "../driver.ts";
 import { parsePlainTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
 
@@ -48,7 +50,15 @@ export function cursorCheckpoint(
         if ("url" in location)
           return stateStorage(await context.openStore(location.url, { purpose: "checkpoint", namespace: table }));
         const database = await connect();
-        return database.stateTables?.positions(location.table) ?? new CheckpointTable(database, location.table);
+        const target = driverFor(config.url, context.service).target(config.url);
+        const onCreate = (): void =>
+          creationLog(context.log).info(
+            `created the table ${target} ${location.table} for the cursor's position; checkpoint_store selects another location`,
+          );
+        return (
+          database.stateTables?.positions(location.table, onCreate) ??
+          new CheckpointTable(database, location.table, onCreate)
+        );
       },
     },
     () => context.clock.now(),

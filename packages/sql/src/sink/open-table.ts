@@ -1,8 +1,10 @@
-import { CHANGE_METADATA, codeOf, describeError, kindOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import { keyTokens } from "./idempotence.ts";
+import { changeToApply, codeOf, describeError, kindOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
+import { writingVerb } from "../statement/lookup.ts";
 import { parseStatement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
 import { AddedColumns } from "./added-columns.ts";
@@ -12,7 +14,7 @@ import { ColumnRows } from "./column-rows.ts";
 import type { FieldTypes } from "./convert.ts";
 import { lookupWriter } from "./lookup.ts";
 import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
-import { appliesChanges, writesColumns } from "./mode.ts";
+import { changeModeOf, writesColumns } from "./mode.ts";
 import { PayloadRows } from "./payload-rows.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
@@ -29,12 +31,12 @@ export interface TableState {
   readonly schemaState: SchemaState;
 }
 
-export interface TableSetup extends Omit<SchemaSetup, "schemaState"> {
+export interface TableSetup extends Omit<SchemaSetup, "schemaState" | "mode"> {
   readonly context: OpenContext;
   readonly release: () => Promise<void>;
 }
 
-interface Sink extends TableSetup, TableState {
+interface Sink extends TableSetup, TableState, Pick<SchemaSetup, "mode"> {
   readonly schema: TableSchema;
 }
 
@@ -42,6 +44,8 @@ const MAX_TABLE_STATES = 10_000;
 /** A NOT NULL violation in PostgreSQL, MySQL and SQLite. */
 const REQUIRED_COLUMN =
   /(?:null value in column "|Field '(?=\w+' doesn't have a default)|NOT NULL constraint failed: \w+\.)(\w+)/;
+/** A unique violation in the same three. */
+const DUPLICATE_ROW = /SQLSTATE 23505|Duplicate entry |UNIQUE constraint failed/;
 
 /** Creates the publisher for one table, without any I/O. */
 export function openTable(setup: TableSetup, states: Map<string, TableState>): SqlPublisher {
@@ -53,9 +57,10 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     schemaState: { samples: new Map(), inferred: new Map() },
   };
   if (states.size < MAX_TABLE_STATES) states.set(table.written, state);
-  const schema = new TableSchema({ ...setup, ...state });
-  const sink = { ...setup, ...state, schema };
-  // No message takes part in reading or changing the schema, so none may be rejected for it.
+  const mode = changeModeOf(config, context);
+  const schema = new TableSchema({ ...setup, ...state, mode });
+  const sink = { ...setup, ...state, mode, schema };
+  // `TableSchema` records the faults of single messages. No message may be rejected for an error that it throws.
   const asEnvironmentFault = (cause: unknown): never => {
     if (kindOf(cause, "retryable") !== "permanent") throw cause;
     throw errors.ENVIRONMENT({ target, reason: describeError(cause) }, { cause });
@@ -71,14 +76,18 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     writers: new SchemaCache(load, context.clock, target),
     target,
     details: () => ({ driver: dialect, ...state.warnings.counts }),
-    reclassify: (error, batch) =>
-      isEnvironmentFault(sink, error, batch)
-        ? errors.ENVIRONMENT({ target, reason: describeError(error) }, { cause: error })
-        : error,
+    reclassify(cause, batch) {
+      if (isEnvironmentFault(sink, cause, batch))
+        return errors.ENVIRONMENT({ target, reason: describeError(cause) }, { cause });
+      return isDuplicateWithoutKey(sink, cause) ? errors.DUPLICATE({}, { cause }) : cause;
+    },
     release,
+    screen: mode === "reject" ? (batch, index) => changeToApply(batch.metadata(index), mode) : undefined,
+    stopsAtFailure: context.stopsAtFailure,
     schema: {
       prepare: (input) => schema.prepare(input).catch(asEnvironmentFault),
       evolve: (batch) => schema.evolve(batch).catch(asEnvironmentFault),
+      rejectionWithoutTable: (batch, index) => schema.rejectionWithoutTable(batch, index),
       describeInput: async () =>
         writesColumns(config) && config.auto_create_table && !state.schemaState.writes ? context.describeInput() : [],
       hasForeignKeys: async () => (foreignKeys ??= (await database.describe(table))?.hasForeignKeys === true),
@@ -86,14 +95,22 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
   });
 }
 
-function isEnvironmentFault({ config, addedColumns, schemaState }: Sink, error: unknown, batch: MessageBatch): boolean {
+function isDuplicateWithoutKey({ config, mode, schemaState }: Sink, error: unknown): boolean {
+  if (config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
+  return codeOf(error) === errors.REJECTED.code && DUPLICATE_ROW.test(describeError(error));
+}
+
+function isEnvironmentFault(sink: Sink, error: unknown, batch: MessageBatch): boolean {
+  const { config, mode, addedColumns, schemaState } = sink;
   switch (kindOf(error, "retryable")) {
     case "config":
       // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
-      return !["MQB_SQLITE_FILE_REMOVED", "MQB_SQL_DEFINITION", "MQB_SQL_UNKNOWN_FIELDS"].includes(codeOf(error) ?? "");
+      return !["MQB_SQLITE_FILE_REMOVED", "MQB_SQL_DEFINITION", "MQB_SQL_MISSING_COLUMNS"].includes(
+        codeOf(error) ?? "",
+      );
     case "retryable":
       // Only a reconnect keeps later batches from overtaking nacked change events.
-      return appliesChanges(config) && hasChangeEvents(batch);
+      return mode === "apply" && hasChangeEvents(batch);
     case "permanent":
       if (addedColumns.isRequiredBy(error)) return true;
       if (config.insert_query == null && config.lookup_query == null && overflowsDefault(error)) return true;
@@ -129,12 +146,12 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
     return { value: await payloadWriter(sink, info, signal), signature: JSON.stringify(info) };
   sink.addedColumns.update(info.columns);
   const types = sink.schema.fieldTypes;
-  const signature = JSON.stringify([info, types, [...types.described], [...types.inferred]]);
+  const signature = JSON.stringify([info, sink.schema.sourceKey, types, [...types.described], [...types.inferred]]);
   return { value: columnWriter(sink, info, types), signature };
 }
 
 async function loadLookup(
-  { database, warnings }: Sink,
+  { database, warnings, target }: Sink,
   query: string,
   signal: AbortSignal,
 ): Promise<Loaded<BatchWriter>> {
@@ -142,11 +159,12 @@ async function loadLookup(
   const lookup = await database.prepareLookup(statement.pieces, signal);
   const writes = /\b(?:insert|update|merge|replace\s+into)\b/i.test(statement.outline);
   const values = new TokenValues(statement, lookup, writes ? warnings : undefined);
-  return { value: lookupWriter(lookup, values, warnings), signature: lookup.signature ?? "" };
+  const writer = lookupWriter(lookup, values, warnings, writingVerb(statement) === undefined ? undefined : target);
+  return { value: writer, signature: lookup.signature ?? "" };
 }
 
 async function loadTemplate(
-  { config, database, warnings }: Sink,
+  { config, context, database, warnings }: Sink,
   query: string,
   signal: AbortSignal,
 ): Promise<Loaded<BatchWriter>> {
@@ -159,7 +177,8 @@ async function loadTemplate(
   const info = inserted && (await database.describe(parseTableName(inserted.table, "insert_query"), signal));
   const map = new ColumnMap(info?.columns ?? [], undefined);
   const columns = inserted?.columns.map((name) => map.find(name));
-  const rows = new TemplateRows(insert, new TokenValues(statement, insert, warnings, columns));
+  const key = context.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
+  const rows = new TemplateRows(insert, new TokenValues(statement, insert, warnings, columns, key));
   return { value: rowWriter(rows), signature: JSON.stringify([insert.signature, columns]) };
 }
 
@@ -179,7 +198,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     if (!column) throw errors.NO_COLUMN({ field, column: name, target, columns: columns.map((column) => column.name) });
     return column.name;
   };
-  const key = keyNames(config.key).map((name) => resolve("key", name));
+  const key = config.key == null ? inheritedKey(sink, info) : keyNames(config.key).map((name) => resolve("key", name));
   if (key.length > 0 && !uniqueKeys.some((unique) => sameNames(unique, key)))
     throw errors.NO_UNIQUE_KEY({ key, target });
   const extra = config.extra_column == null ? undefined : resolve("extra_column", config.extra_column);
@@ -189,16 +208,10 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, copy });
   const setup = { columns, key, extra, warnings, types, jsonStrings: config.json_strings ?? undefined };
-  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target }));
-  if (config.apply_changes === false) return writeRows;
-  if (!appliesChanges(config))
-    return (batch, attempt) => {
-      if (batch.metadata(0).has(CHANGE_METADATA.position))
-        warnings.warn(
-          "every change event, even a delete, is inserted as a new row; set key to mirror the source table, or apply_changes: false to keep a change log",
-        );
-      return writeRows(batch, attempt);
-    };
+  // An upsert can be repeated, so it does no harm if it overtakes a row that then fails.
+  const keepsOrder = context.stopsAtFailure === true && key.length === 0;
+  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));
+  if (sink.mode !== "apply") return writeRows;
   const { route, log } = context;
   const rowKey = key.length > 0 ? key : (info.primaryKey ?? []);
   const table = database.keyedTable(info, rowKey);
@@ -214,6 +227,19 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     log,
   });
   return (batch, attempt) => (hasChangeEvents(batch) ? changes.write(batch, attempt) : writeRows(batch, attempt));
+}
+
+/** The key by which `columns: detect` upserts the rows of a cursor: the source's primary key, if the table has it. */
+function inheritedKey({ config, context, schema, warnings }: Sink, { columns, uniqueKeys }: TableInfo): string[] {
+  if (config.columns !== "detect" || config.bulk_copy || !context.routeInput?.rereadsRows) return [];
+  const map = new ColumnMap(columns, undefined);
+  const key = schema.sourceKey.map((name) => map.find(name)?.name ?? name);
+  if (key.length > 0 && uniqueKeys.some((unique) => sameNames(unique, key))) return key;
+  if (uniqueKeys.length === 0)
+    warnings.warn(
+      "a source row that is updated is added a second time; to update it, create a unique index and set key=COLUMN",
+    );
+  return [];
 }
 
 function sameNames(a: readonly string[], b: readonly string[]): boolean {

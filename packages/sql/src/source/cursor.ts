@@ -1,18 +1,31 @@
-import { type ConnectorContext, type CursorReader, checkpointErrors, cursorSource, parseTypedPosition } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  type CursorReader,
+  checkpointErrors,
+  codeOf,
+  cursorSource,
+  type OpenPass,
+  parseTypedPosition,
+  splitPosition,
+  TiedCursor,
+} from "@mqb/sdk";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
-import type { PreparedPages, SqlDatabase } from "../contract.ts";
+import type { Fences, PreparedPages, SqlDatabase } from "../contract.ts";
 import { toDescription } from "../database.ts";
 import { driverFor } from "../driver.ts";
+import { errors } from "../errors.ts";
 import { Warnings } from "../sink/warnings.ts";
-import { parseTableName } from "../table-name.ts";
-import { warnAboutCursor } from "./cursor-warnings.ts";
-import { Horizon, lagFence, writersFence } from "./horizon.ts";
+import { parseTableName, type TableName } from "../table-name.ts";
+import { hasNulls, warnAboutCursor } from "./cursor-warnings.ts";
+import { Horizon, lagFences } from "./horizon.ts";
+import { isUnique, splitCursor } from "./keyset.ts";
 import { PageReader } from "./page-reader.ts";
 
 type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
 
 const WARNINGS_KEY = "sqlx cursor value warnings";
+const DEFAULT_WAIT_MS = 10_000;
 
 /** Reads a table in the order of `cursor_column` without modifying it. */
 export const tableCursorSource = cursorSource<SqlxConfig, SqlDatabase>({
@@ -21,48 +34,96 @@ export const tableCursorSource = cursorSource<SqlxConfig, SqlDatabase>({
   open: openCursor,
 });
 
-async function openCursor(context: Context, position: string | undefined): Promise<CursorReader> {
-  const { config, client, target } = context;
+async function openCursor(context: Context, restored: string | undefined): Promise<CursorReader> {
+  const { config, client, target, clock, draining, log } = context;
   const column = config.cursor_column!;
   const table = parseTableName(config.table, "table");
-  const pages = await client.preparePages({ table, cursor: column, rfc3339: config.timestamps === "rfc3339" });
+  const addPositions = context.positions || config.source_metadata === true;
+  const { pages, tieBreakers } = await preparePages(context, table, addPositions);
   const id = config.cursor_id ?? column;
+  const position = restored && splitPosition(restored).value;
   if (position !== undefined && !position.startsWith(`${pages.kind}:`)) {
     const reason = `its type is ${parseTypedPosition(position, id).type}, but the type of ${column} is ${pages.kind}`;
     throw checkpointErrors.INVALID({ id, reason });
   }
-  // Fails now rather than at the first read if the server does not reveal its open transactions.
-  if (config.cursor_safety === "snapshot") await pages.writers?.(context.signal);
-  await warnAboutCursor(context, table, pages);
-  const horizon = createHorizon(context, pages);
-  const addPositions = context.positions || config.source_metadata === true;
-  const warnings = (context.session.get(WARNINGS_KEY) as Warnings | undefined) ?? new Warnings(context.log, target);
+  const untyped = (typed: string): string => typed.slice(pages.kind.length + 1);
+  const fences = await prepareFences(context, pages);
+  await warnAboutCursor(context, table, pages, fences?.limitation);
+  const waitMs = config.cursor_wait_ms ?? DEFAULT_WAIT_MS;
+  const start = position && untyped(position);
+  const horizon = new Horizon({ pages, fences, start, draining, waitMs, clock, log, target });
+  const warnings = (context.session.get(WARNINGS_KEY) as Warnings | undefined) ?? new Warnings(log, target);
   context.session.set(WARNINGS_KEY, warnings);
-  const reader = new PageReader({ pages, column, table: table.written, target, horizon, addPositions, warnings });
+  const options = { pages, column, table: table.written, target, addPositions, warnings };
+  let reader = new PageReader({ ...options, horizon: fences && horizon });
+  const openPass: OpenPass = async (from, signal) => {
+    await reader.close();
+    const upTo = await horizon.latest(signal);
+    if (upTo === undefined) return undefined;
+    const range = { start: from && { ...from, position: untyped(from.position) }, upTo };
+    const pass = (reader = new PageReader({ ...options, tieBreakers, range }));
+    return (max, reading) => pass.next(max, reading);
+  };
+  const tied = tieBreakers && new TiedCursor(openPass, context);
   const { dialect: driver } = driverFor(config.url, context.service);
   return {
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
-    read: (after, max, signal) => reader.read(after?.slice(pages.kind.length + 1), max, signal),
+    async read(after, max, signal) {
+      const value = after && untyped(splitPosition(after).value);
+      const page = await (tied ? tied.read(after, max, signal) : reader.read(value, max, signal));
+      return page && horizon.isProvisional ? { ...page, isProvisional: true } : page;
+    },
     async describe() {
       const info = await client.describe(table);
       return info ? [toDescription(info, driver)] : [];
     },
-    isDrained: () => !horizon?.isWaiting,
+    isDrained: () => !horizon.isWaiting,
     close: () => reader.close(),
     details: () => ({
       driver,
       mode: "cursor_column",
       cursor_column: column,
       ...warnings.counts,
-      ...(horizon?.isWaiting && { waits_for_transactions: true }),
+      ...(horizon.isWaiting && { waits_for_transactions: true }),
     }),
   };
 }
 
-function createHorizon({ config, clock, draining, log, target }: Context, pages: PreparedPages): Horizon | undefined {
-  const { cursor_safety: safety, cursor_lag_ms: lagMs } = config;
-  if (safety == null || safety === "none") return undefined;
-  const fence = safety === "lag" ? lagFence(clock, lagMs!) : writersFence(pages);
-  return new Horizon({ pages, fence, once: draining, clock, log, target });
+/** `tieBreakers` is set, possibly to no columns, if several rows can have the same cursor value. */
+async function preparePages(
+  context: Context,
+  table: TableName,
+  addPositions: boolean,
+): Promise<{ pages: PreparedPages; tieBreakers?: readonly string[] }> {
+  const { config, client } = context;
+  const source = { table, cursor: config.cursor_column!, rfc3339: config.timestamps === "rfc3339" };
+  const pages = await client.preparePages(source);
+  const info = await client.describe(table);
+  // Source positions require unique values, which the reader verifies.
+  if (!info || addPositions) return { pages };
+  const { cursor, tieBreakers } = splitCursor(info, pages.columns ?? [source.cursor]);
+  if (isUnique(info, cursor)) return { pages };
+  // SQLite allows NULL in a primary key.
+  if (tieBreakers.length === 0 || (await hasNulls(context, info, tieBreakers))) return { pages, tieBreakers: [] };
+  try {
+    return { pages: await client.preparePages({ ...source, cursor: cursor.join(), tieBreakers }), tieBreakers };
+  } catch (error) {
+    if (codeOf(error) !== errors.CURSOR_TYPE.code) throw error;
+    return { pages, tieBreakers: [] };
+  }
+}
+
+async function prepareFences(context: Context, pages: PreparedPages): Promise<Fences | undefined> {
+  const { cursor_safety: safety, cursor_lag_ms: lagMs, cursor_id: id } = context.config;
+  if (safety === "lag") return lagFences(context.clock, lagMs!);
+  // A drain without a stored position has no later read that could miss a row.
+  if (safety === "none" || (safety == null && context.draining && id == null)) return undefined;
+  const fences = await pages.prepareFences?.(context.signal);
+  if (safety === "snapshot" && fences?.limitation !== undefined)
+    throw errors.UNSUPPORTED({
+      field: "cursor_safety: snapshot",
+      reason: `${fences.limitation}; use cursor_safety: lag`,
+    });
+  return fences;
 }

@@ -14,10 +14,10 @@ export async function followColumns(
   return {
     ...pages,
     recycle: (slab) => pages.recycle?.(slab),
-    async read(after, limit, signal, upTo) {
+    async read(after, limit, signal, upTo, start) {
       for (;;) {
         const preparedFor = lastSignature;
-        const slab = await pages.read(after, limit, signal, upTo);
+        const slab = await pages.read(after, limit, signal, upTo, start);
         if (slab.starts.length === 0) return slab;
         const current = await signature(signal);
         if (current === preparedFor) return slab;

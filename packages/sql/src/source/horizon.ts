@@ -1,45 +1,46 @@
 import type { Clock, Logger } from "@mqb/core/plugin";
-import type { PreparedPages } from "../contract.ts";
-
-/**
- * Returns whether all rows whose values were assigned before the fence was created are now committed or rolled back.
- */
-type Fence = (signal: AbortSignal) => Promise<boolean>;
+import type { Blocker, Fence, Fences, PreparedPages } from "../contract.ts";
+import { errors } from "../errors.ts";
 
 interface Pending {
   readonly value: string;
-  readonly hasPassed: Fence;
-  readonly since: number;
-  hasWarned: boolean;
+  readonly fence: Fence;
+  /** The blocker of the last check, and since when it has been the same. */
+  blocked?: { readonly by: string; readonly since: number; hasWarned: boolean };
 }
 
 interface HorizonSetup {
   readonly pages: Pick<PreparedPages, "last">;
-  /** Creates a fence. Call it after reading the value that it protects. */
-  readonly fence: (signal: AbortSignal) => Promise<Fence>;
-  /** Stops at the first value, because a drain would otherwise never end while writers are active. */
-  readonly once: boolean;
+  /** `undefined` if no row is committed late, or if that risk is accepted. */
+  readonly fences: Fences | undefined;
+  /** The restored position. */
+  readonly start: string | undefined;
+  /** A drain stops at the first value, because it would otherwise never end while writers are active. */
+  readonly draining: boolean;
+  /** After one transaction has blocked rows for this long, a drain stops waiting and another route logs a warning. */
+  readonly waitMs: number;
   readonly clock: Clock;
   readonly log: Logger;
   /** The table's name, for messages. */
   readonly target: string;
 }
 
-/** Logs a warning after rows have waited this long. */
-const WARN_AFTER_MS = 60_000;
-
 /**
  * The greatest cursor value that is safe to deliver. It reads the greatest value, then waits for every transaction that
  * may have been assigned a smaller one.
  */
 export class Horizon {
+  /** A drain has stopped waiting for a transaction that has not written yet, so its position must not be stored. */
+  isProvisional = false;
   private readonly setup: HorizonSetup;
   private bound: string | undefined;
-  private isExhausted = false;
+  private isExhausted = true;
+  private isFinal = false;
   private pending: Pending | undefined;
 
   constructor(setup: HorizonSetup) {
     this.setup = setup;
+    this.bound = setup.start;
   }
 
   /** Whether rows are waiting for the horizon to advance. */
@@ -47,10 +48,19 @@ export class Horizon {
     return this.pending !== undefined;
   }
 
-  /** Returns the upper bound of the next read, or `undefined` if there is nothing to read yet. */
+  /**
+   * Returns the upper bound of the next read, or `undefined` if there is nothing to read yet.
+   * @throws `MQB_SQL_CURSOR_BLOCKED` in a drain.
+   */
   async next(signal: AbortSignal): Promise<string | undefined> {
     if (this.bound === undefined || this.isExhausted) await this.advance(signal);
     return this.isExhausted ? undefined : this.bound;
+  }
+
+  /** Advances if possible, and returns the bound even if its rows were read. Throws like `next`. */
+  async latest(signal: AbortSignal): Promise<string | undefined> {
+    await this.advance(signal);
+    return this.bound;
   }
 
   /** Records that all rows up to the horizon were read. */
@@ -60,51 +70,50 @@ export class Horizon {
 
   /** Records that rows before the horizon must be read again. */
   reopen(): void {
-    this.isExhausted = false;
+    // No rewind leads before the restored position.
+    this.isExhausted = this.bound === this.setup.start;
   }
 
   private async advance(signal: AbortSignal): Promise<void> {
-    const { pages, fence, once, clock } = this.setup;
-    if (once && this.bound !== undefined) return;
+    const { pages, fences, draining } = this.setup;
+    if (this.isFinal) return;
     if (!this.pending) {
       const value = await pages.last(signal);
       if (value === undefined || value === this.bound) return;
-      this.pending = { value, hasPassed: await fence(signal), since: clock.monotonic(), hasWarned: false };
+      const fence = await fences?.create({ from: this.bound, upTo: value }, signal);
+      this.pending = { value, fence: fence ?? (async () => undefined) };
     }
     const { pending } = this;
-    if (!(await pending.hasPassed(signal))) return this.warnIfSlow(pending);
+    const blocker = await pending.fence(signal);
+    if (blocker && this.keepsWaiting(pending, blocker)) return;
     this.bound = pending.value;
     this.isExhausted = false;
+    this.isFinal = draining;
     this.pending = undefined;
   }
 
-  private warnIfSlow(pending: Pending): void {
-    const { clock, log, target } = this.setup;
-    if (pending.hasWarned || clock.monotonic() - pending.since < WARN_AFTER_MS) return;
-    pending.hasWarned = true;
-    log.warn(
-      `rows of ${target} have waited for ${WARN_AFTER_MS / 1000} s: an open transaction may still commit smaller cursor values`,
-    );
+  private keepsWaiting(pending: Pending, { description, kind }: Blocker): boolean {
+    const { clock, draining, log, target, waitMs } = this.setup;
+    if (pending.blocked?.by !== description)
+      pending.blocked = { by: description, since: clock.monotonic(), hasWarned: false };
+    const { blocked } = pending;
+    if (kind === "time" || blocked.hasWarned || clock.monotonic() - blocked.since < waitMs) return true;
+    const error = errors.CURSOR_BLOCKED({ target, blocker: description, waitMs });
+    if (draining && kind === "writer") throw error;
+    blocked.hasWarned = true;
+    this.isProvisional = draining;
+    const consequence = draining ? "; they are delivered, but the position stays, so the next run repeats them" : "";
+    log.warn(error.message + consequence, { hint: error.hint });
+    return !draining;
   }
 }
 
-/** Waits for the transactions that are open when the fence is created. */
-export function writersFence(pages: PreparedPages): HorizonSetup["fence"] {
-  return async (signal) => {
-    let remaining = await pages.writers!(signal);
-    return async (later) => {
-      if (remaining.size === 0) return true;
-      const now = await pages.writers!(later);
-      remaining = new Set([...remaining].filter((writer) => now.has(writer)));
-      return remaining.size === 0;
-    };
-  };
-}
-
 /** Waits for a fixed time that exceeds the longest transaction. */
-export function lagFence(clock: Clock, lagMs: number): HorizonSetup["fence"] {
-  return async () => {
-    const end = clock.monotonic() + lagMs;
-    return async () => clock.monotonic() >= end;
+export function lagFences(clock: Clock, lagMs: number): Fences {
+  return {
+    async create() {
+      const end = clock.monotonic() + lagMs;
+      return async () => (clock.monotonic() >= end ? undefined : { description: "cursor_lag_ms", kind: "time" });
+    },
   };
 }

@@ -1,5 +1,5 @@
 import { keyNames } from "../config.ts";
-import type { ColumnInfo, TableInfo } from "../contract.ts";
+import type { ColumnInfo, PageSource, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 
 /** Finds a column by its exact name, or else ignoring case. */
@@ -31,6 +31,20 @@ export function cursorColumns<C extends ColumnInfo>(
   });
 }
 
+/** The cursor's columns, followed by its tie-breakers. */
+export function orderColumns<C extends ColumnInfo>(
+  source: PageSource,
+  table: { columns: readonly C[] },
+  target: string,
+): C[] {
+  return [source.cursor, ...(source.tieBreakers ?? [])].flatMap((names) => cursorColumns(names, table, target));
+}
+
+/** Reverses {@link positionValues}. */
+export function positionOf(values: readonly string[]): string {
+  return values.length === 1 ? values[0]! : JSON.stringify(values);
+}
+
 /** Splits a position into one value per cursor column. A composite position is a JSON array of strings. */
 export function positionValues(position: string, columns: number): string[] {
   if (columns === 1) return [position];
@@ -48,4 +62,22 @@ export function positionValues(position: string, columns: number): string[] {
 export function isUnique({ uniqueKeys }: Pick<TableInfo, "uniqueKeys">, columns: readonly string[]): boolean {
   const wanted = columns.map((name) => name.toLowerCase());
   return uniqueKeys.some((key) => key.every((name) => wanted.includes(name.toLowerCase())));
+}
+
+/** The types whose values compare in the same way after a conversion to text and back, in every database. */
+const ORDERED_KINDS = new Set(["integer", "uuid", "string", "date", "timestamp"]);
+
+/** Splits the columns of `cursor_column` into those that increase and those that only order equal values. */
+export function splitCursor(info: TableInfo, columns: readonly string[]): { cursor: string[]; tieBreakers: string[] } {
+  const kindOf = (name: string): string => findColumn(info.columns, name)?.neutral?.kind ?? "";
+  const primaryKey = info.primaryKey ?? [];
+  const isRequired = (name: string): boolean =>
+    primaryKey.includes(name) || findColumn(info.columns, name)?.notNull === true;
+  const [first = "", ...rest] = columns;
+  // In `updated_at,id`, the next row can have the same time and a smaller id.
+  const onlyFirstIncreases = rest.every(isRequired) && (kindOf(first) === "timestamp" || isUnique(info, rest));
+  const cursor = onlyFirstIncreases && !isUnique(info, [first]) ? [first] : [...columns];
+  const needsKey = !isUnique(info, columns) && primaryKey.every((name) => ORDERED_KINDS.has(kindOf(name)));
+  const order = new Set([...columns, ...(needsKey ? primaryKey : [])]);
+  return { cursor, tieBreakers: [...order].slice(cursor.length) };
 }

@@ -10,6 +10,8 @@ import { Session } from "./session.ts";
 import { type Transport, transportsTo, withTlsCode } from "./tls.ts";
 import { type Address, parseAddress, target as targetOf } from "./url.ts";
 
+export type Isolation = "READ COMMITTED" | "READ UNCOMMITTED";
+
 /** Reports an unreachable server before the acquire timeout expires. */
 const CONNECT_MS = 10_000;
 /** Grace period for queries in flight when the pool closes. */
@@ -80,11 +82,17 @@ export class MysqlPool {
     }
   }
 
-  /** Commits if `work` resolves, and rolls back otherwise. */
-  transaction<T>(work: (session: Session) => Promise<T>, signal?: AbortSignal): Promise<T> {
+  /**
+   * Commits if `work` resolves, and rolls back otherwise.
+   * @param isolation The default avoids gap locks, which would block unrelated writers.
+   */
+  transaction<T>(
+    work: (session: Session) => Promise<T>,
+    signal?: AbortSignal,
+    isolation: Isolation = "READ COMMITTED",
+  ): Promise<T> {
     return this.use(async (session) => {
-      // Avoids gap locks, which would block unrelated writers.
-      await session.query("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+      await session.query(`SET TRANSACTION ISOLATION LEVEL ${isolation}`);
       await session.query("START TRANSACTION");
       try {
         const result = await work(session);

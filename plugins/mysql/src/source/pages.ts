@@ -1,5 +1,7 @@
 import {
   cursorColumns,
+  orderColumns,
+  positionOf,
   isUnique,
   PageBufferPool,
   type PageSource,
@@ -11,44 +13,60 @@ import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import { kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
+import { prepareFences } from "./fences.ts";
 import { RowBytes, type ValueForm } from "./row-bytes.ts";
 
 const FIRST_BYTES = 64 * 1024;
 
-export type PagePool = Pick<MysqlPool, "target" | "use">;
+export type PagePool = Pick<MysqlPool, "target" | "use" | "transaction">;
 
 /** Reads pages as JSON lines, converted directly from the protocol's bytes. */
 export function preparePages(pool: PagePool, source: PageSource, table: MysqlTable): PreparedPages {
   const key = cursorColumns(source.cursor, table, pool.target);
   const keyNames = key.map(({ name }) => name);
-  const cursors = key.map((column) => cursorOf(column, isUnique(table, keyNames), pool.target));
-  const [column, cursor] = [key[0]!, cursors[0]!];
+  const order = orderColumns(source, table, pool.target);
+  // Tie-breakers complete a unique key.
+  const ordered = order.map((column, i) => cursorOf(column, i >= key.length || isUnique(table, keyNames), pool.target));
+  const cursors = ordered.slice(0, key.length);
   const forms = table.columns.map(formOf);
   const names = table.columns.map(({ name }) => name);
-  const mode = key.some(({ base }) => DATES.test(base)) ? ANY_DATE : "";
+  const mode = order.some(({ base }) => DATES.test(base)) ? ANY_DATE : "";
   const from = `SELECT ${mode}${selectList(table.columns)} FROM ${table.sql}`;
   const hasKey = keyNames.map((name) => `${quoteName(name)} IS NOT NULL`).join(" AND ");
-  const order = cursors.map(({ sql }) => sql).join(", ");
+  const orderBy = (list: readonly Cursor[], direction = ""): string =>
+    list.map(({ sql }) => sql + direction).join(", ");
+  const bound = (list: readonly Cursor[], operator: Operator, position: string | undefined): string =>
+    position === undefined ? "" : ` AND ${compare(list, operator, positionValues(position, list.length))}`;
+  const selectPosition = `SELECT ${mode}${key.map(selected).join(", ")} FROM ${table.sql} WHERE ${hasKey}`;
+  const readPosition = async (clauses: string, signal: AbortSignal): Promise<string | undefined> => {
+    const { rows } = await pool.use((session) => session.query(selectPosition + clauses), signal);
+    return rows[0] && positionOf(rows[0].map(String));
+  };
   const buffers = new PageBufferPool();
   return {
-    kind: key.length === 1 ? cursor.kind : "str",
+    kind: key.length === 1 ? cursors[0]!.kind : "str",
     columns: keyNames,
     recycle: (page) => buffers.recycle(page),
-    async read(after, limit, signal, upTo) {
-      const lower = after === undefined ? "" : ` AND ${isAfter(cursors, positionValues(after, key.length))}`;
-      const upper = upTo === undefined ? "" : ` AND ${cursor.sql} <= ${cursor.literal(upTo)}`;
-      const sql = `${from} WHERE ${hasKey}${lower}${upper} ORDER BY ${order} LIMIT ${limit}`;
+    async read(after, limit, signal, upTo, start) {
+      const lower = bound(ordered, ">", after) + bound(cursors, start?.inclusive ? ">=" : ">", start?.position);
+      const sql = `${from} WHERE ${hasKey}${lower}${bound(cursors, "<=", upTo)} ORDER BY ${orderBy(ordered)} LIMIT ${limit}`;
       const bytes = new RowBytes(names, forms, buffers.take(FIRST_BYTES));
       await pool.use((session) => session.rows(sql, bytes), signal);
       return bytes.slab();
     },
-    async last(signal) {
-      const text = column.base === "float" ? quoteName(column.name) : selected(column);
-      const sql = `SELECT ${text} FROM ${table.sql} WHERE ${hasKey} ORDER BY ${cursor.sql} DESC LIMIT 1`;
-      const { rows } = await pool.use((session) => session.query(sql), signal);
-      const value = rows[0]?.[0];
-      return value == null ? undefined : String(value);
-    },
+    last: (signal) => readPosition(` ORDER BY ${orderBy(cursors, " DESC")} LIMIT 1`, signal),
+    prepareFences: (preparing) =>
+      prepareFences(pool, preparing, {
+        skip(after, upTo, rows, signal) {
+          const range = bound(cursors, ">", after) + bound(cursors, "<=", upTo);
+          return readPosition(`${range} ORDER BY ${orderBy(cursors)} LIMIT 1 OFFSET ${rows}`, signal);
+        },
+        checksumQuery(first, last) {
+          const row = order.map(({ name }) => `CAST(${quoteName(name)} AS BINARY)`).join(", ");
+          const range = bound(cursors, ">=", first) + bound(cursors, "<=", last);
+          return `SELECT ${mode}COUNT(*), SUM(CRC32(CONCAT_WS(',', ${row}))) FROM ${table.sql} WHERE ${hasKey}${range}`;
+        },
+      }),
   };
 }
 
@@ -109,12 +127,19 @@ function cursorOf(column: MysqlColumn, isUniqueKey: boolean, target: string): Cu
   return { kind: "str", sql: `CAST(CONVERT(${sql} USING utf8mb4) AS BINARY)`, literal: bytes };
 }
 
+type Operator = ">" | ">=" | "<=";
+
 /** MySQL does not use an index for a row comparison such as `(a, b) > (1, 2)`, so it is expanded. */
-function isAfter([cursor, ...cursors]: readonly Cursor[], [value, ...values]: readonly string[]): string {
+function compare(
+  [cursor, ...cursors]: readonly Cursor[],
+  operator: Operator,
+  [value, ...values]: readonly string[],
+): string {
   const { sql } = cursor!;
   const literal = cursor!.literal(value!);
-  if (cursors.length === 0) return `${sql} > ${literal}`;
-  return `(${sql} > ${literal} OR (${sql} = ${literal} AND ${isAfter(cursors, values)}))`;
+  if (cursors.length === 0) return `${sql} ${operator} ${literal}`;
+  const strict = operator.replace("=", "");
+  return `(${sql} ${strict} ${literal} OR (${sql} = ${literal} AND ${compare(cursors, operator, values)}))`;
 }
 
 export function selectList(columns: readonly MysqlColumn[]): string {

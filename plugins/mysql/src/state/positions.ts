@@ -24,9 +24,11 @@ export class PositionTable implements CheckpointStorage {
   private readonly pool: MysqlPool;
   private readonly name: string;
   private readonly table: string;
+  private readonly onCreate: (() => void) | undefined;
   private isKnownToExist = false;
 
-  constructor(pool: MysqlPool, name: string) {
+  constructor(pool: MysqlPool, name: string, onCreate?: () => void) {
+    this.onCreate = onCreate;
     this.pool = pool;
     this.name = name;
     this.table = quoteName(name);
@@ -75,6 +77,7 @@ export class PositionTable implements CheckpointStorage {
   private async create(): Promise<void> {
     if (await this.exists()) return;
     await this.queryValue(`CREATE TABLE IF NOT EXISTS ${this.table} (${POSITION_COLUMNS})`);
+    this.onCreate?.();
     this.isKnownToExist = true;
   }
 

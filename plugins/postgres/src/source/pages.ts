@@ -1,6 +1,8 @@
 import {
   type ColumnInfo,
   cursorColumns,
+  orderColumns,
+  positionOf,
   PageBufferPool,
   type PageSource,
   type PreparedPages,
@@ -17,9 +19,9 @@ import type { PostgresPool } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
 import { type UserType, UserTypes } from "../user-types.ts";
+import { prepareFences } from "./fences.ts";
 import { COPY_FORMAT, type PageColumn, PageRows } from "./page-rows.ts";
 import { literal, pageColumns } from "./row-json.ts";
-import { writersOf } from "./writers.ts";
 
 const INTEGER = /^pg_catalog\.int[248]$/;
 const NO_CURSOR = /^pg_catalog\.(?:float[48]|bytea|jsonb?|bool|point|line|lseg|box|path|polygon|circle|xml|_.*)$/;
@@ -30,17 +32,21 @@ const SCAN_PAGE_BYTES = 1024 * 1024;
 export async function preparePages(pool: PostgresPool, source: PageSource, table: TableInfo): Promise<PreparedPages> {
   const { target } = pool;
   const key = cursorColumns(source.cursor, table, target);
-  const invalid = key.find((column) => NO_CURSOR.test(baseOf(column)));
+  const order = orderColumns(source, table, target);
+  const invalid = order.find((column) => NO_CURSOR.test(baseOf(column)));
   if (invalid)
     throw sqlErrors.CURSOR_TYPE({ column: invalid.name, target, type: baseOf(invalid).replace("pg_catalog.", "") });
   const types = await pool.use((client) => columnTypes(client, table));
   const columns = pageColumns(table.columns, source.rfc3339, await userTypesOf(pool, types));
   // Qualified, because ORDER BY would otherwise sort by the selected text.
-  const cursor = key.map(({ name }) => `mqb_row.${quoteIdentifier(name)}`);
+  const qualified = (list: readonly ColumnInfo[]): string[] =>
+    list.map(({ name }) => `mqb_row.${quoteIdentifier(name)}`);
+  const cursor = qualified(key);
   const hasKey = cursor.map((name) => `${name} IS NOT NULL`).join(" AND ");
-  const compare = (operator: string, position: string): string => {
-    const values = positionValues(position, key.length).map((value, i) => literalOf(value, key[i]!));
-    return ` AND (${cursor.join(", ")}) ${operator} (${values.join(", ")})`;
+  const compare = (list: readonly ColumnInfo[], operator: string, position: string | undefined): string => {
+    if (position === undefined) return "";
+    const values = positionValues(position, list.length).map((value, i) => literalOf(value, list[i]!));
+    return ` AND (${qualified(list).join(", ")}) ${operator} (${values.join(", ")})`;
   };
   const buffers = new PageBufferPool();
   let pageBytes = 0;
@@ -48,12 +54,12 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
     kind: key.length === 1 && INTEGER.test(baseOf(key[0]!)) ? "int" : "str",
     columns: key.map(({ name }) => name),
     recycle: (page) => buffers.recycle(page),
-    async read(after, limit, signal, upTo) {
-      const where =
-        hasKey + (after === undefined ? "" : compare(">", after)) + (upTo === undefined ? "" : compare("<=", upTo));
+    async read(after, limit, signal, upTo, start) {
+      const lower = compare(order, ">", after) + compare(key, start?.inclusive ? ">=" : ">", start?.position);
+      const where = hasKey + lower + compare(key, "<=", upTo);
       const sql = copyOf(
         columns,
-        `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${cursor.join(", ")} LIMIT ${limit}`,
+        `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${qualified(order).join(", ")} LIMIT ${limit}`,
       );
       const rows = new PageRows(columns, target, buffers.take(Math.max(pageBytes, FIRST_BYTES)));
       await pool.use((client) => copyOut(client, sql, target, (chunk) => rows.write(chunk)), signal);
@@ -63,11 +69,12 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
       return page;
     },
     async last(signal) {
-      const select = `SELECT ${cursor[0]}::text FROM ${table.sql} AS mqb_row WHERE ${hasKey} ORDER BY ${cursor[0]} DESC LIMIT 1`;
+      const each = (suffix: string): string => cursor.map((name) => name + suffix).join(", ");
+      const select = `SELECT ${each("::text")} FROM ${table.sql} AS mqb_row WHERE ${hasKey} ORDER BY ${each(" DESC")} LIMIT 1`;
       const [row] = await pool.use((client) => rawRows(client, select), signal);
-      return row?.[0] ?? undefined;
+      return row && positionOf(row as string[]);
     },
-    writers: writersOf(pool, table, key[0]!),
+    prepareFences: (signal) => prepareFences(pool, table, key, signal),
   };
 }
 

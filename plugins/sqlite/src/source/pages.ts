@@ -2,6 +2,8 @@ import type { Slab } from "@mqb/core/unstable";
 import {
   type ColumnInfo,
   cursorColumns,
+  orderColumns,
+  positionOf,
   PageBufferPool,
   type PageSource,
   type PreparedPages,
@@ -28,38 +30,43 @@ const ROWID_NAMES = ["_rowid_", "rowid", "oid"];
 
 export async function preparePages(session: Session, source: PageSource, table: TableInfo): Promise<PreparedPages> {
   const key = cursorColumns(source.cursor, table, session.target);
-  const kinds = await Promise.all(key.map((column) => kindOf(session, table.sql, column)));
+  const order = orderColumns(source, table, session.target);
+  const kinds = await Promise.all(order.map((column) => kindOf(session, table.sql, column)));
   // With a collation that ignores case, rows that differ only in case would be skipped.
-  const cursor = key.map(
+  const ordered = order.map(
     ({ name }, i) => `mqb_row.${quoteIdentifier(name)}${kinds[i] === "str" ? " COLLATE BINARY" : ""}`,
   );
+  const cursor = ordered.slice(0, key.length);
   const from = `FROM ${table.sql} AS mqb_row WHERE ${cursor.map((name) => `${name} IS NOT NULL`).join(" AND ")}`;
-  const compare = (operator: string): string =>
-    ` AND (${cursor.join(", ")}) ${operator} (${cursor.map(() => "?").join(", ")})`;
-  const bind = (position: string | undefined): unknown[] =>
-    position === undefined
-      ? []
-      : positionValues(position, key.length).map((value, i) =>
-          kinds[i] === "int" && /^-?\d+$/.test(value) ? BigInt(value) : value,
-        );
+  const compare = (list: readonly string[], operator: string, position: string | undefined) => {
+    if (position === undefined) return [];
+    const values = positionValues(position, list.length).map((value, i) =>
+      kinds[i] === "int" && /^-?\d+$/.test(value) ? BigInt(value) : value,
+    );
+    return [{ sql: ` AND (${list.join(", ")}) ${operator} (${list.map(() => "?").join(", ")})`, values }];
+  };
   const buffers = new PageBufferPool();
   const readRows = rowReader(session, table.columns, buffers);
   return {
     kind: key.length === 1 ? kinds[0]! : "str",
     columns: key.map(({ name }) => name),
     recycle: (page) => buffers.recycle(page),
-    read(after, limit, _signal, upTo) {
-      const range = (after === undefined ? "" : compare(">")) + (upTo === undefined ? "" : compare("<="));
-      return readRows(`${from}${range} ORDER BY ${cursor.join(", ")} LIMIT ?`, [
-        ...bind(after),
-        ...bind(upTo),
-        BigInt(limit),
-      ]);
+    read(after, limit, _signal, upTo, start) {
+      const conditions = [
+        ...compare(ordered, ">", after),
+        ...compare(cursor, start?.inclusive ? ">=" : ">", start?.position),
+        ...compare(cursor, "<=", upTo),
+      ];
+      const range = conditions.map(({ sql }) => sql).join("");
+      const bound = [...conditions.flatMap(({ values }) => values), BigInt(limit)];
+      return readRows(`${from}${range} ORDER BY ${ordered.join(", ")} LIMIT ?`, bound);
     },
     async last() {
-      const greatest = `SELECT ${cursor[0]} ${from} ORDER BY ${cursor[0]} DESC LIMIT 1`;
-      const row = (await session.use(() => session.prepare(greatest).get())) as [unknown] | undefined;
-      return row && String(row[0]);
+      const greatest = `SELECT ${cursor.join(", ")} ${from} ORDER BY ${cursor.join(" DESC, ")} DESC LIMIT 1`;
+      const row = (await session.use(() => session.prepare(greatest).get())) as unknown[] | undefined;
+      if (row?.some((value) => value instanceof Uint8Array))
+        throw sqlErrors.CURSOR_TYPE({ column: source.cursor, target: session.target, type: "blob" });
+      return row && positionOf(row.map(String));
     },
   };
 }

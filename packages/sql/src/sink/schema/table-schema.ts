@@ -1,10 +1,13 @@
 import { framingError } from "@mqb/json";
 import {
   CHANGE_METADATA,
+  type ChangeMode,
   type ColumnDescription,
   type ColumnType,
+  describeError,
   type MessageBatch,
   type OpenContext,
+  readChangeEvent,
   type TableDescription,
 } from "@mqb/sdk";
 import { keyNames, type SqlxConfig } from "../../config.ts";
@@ -15,9 +18,14 @@ import type { TableName } from "../../table-name.ts";
 import { ColumnMap } from "../column-map.ts";
 import type { FieldTypes } from "../convert.ts";
 import { hasChangeEvents } from "../mirror/writer.ts";
-import { appliesChanges, isMirror, writesColumns } from "../mode.ts";
+import { isMirror, writesColumns } from "../mode.ts";
+import { MAX_NAME_LENGTH } from "../record-reader.ts";
 import { TableDdl } from "./ddl.ts";
-import { type InferredType, inferFields } from "./infer.ts";
+import { groupByFields, InferredType, type RecordGroup, sampleFields } from "./infer.ts";
+import { ColumnNames, type FieldProblem } from "./names.ts";
+
+/** Payloads control the field names, so the number of remembered problems is bounded. */
+const MAX_PROBLEMS = 10_000;
 
 /** What a sink has learned about its table. It survives reconnects. */
 export interface SchemaState {
@@ -25,7 +33,7 @@ export interface SchemaState {
   writes?: "columns" | "payload";
   /** This route created the table. */
   isCreated?: boolean;
-  /** The inference for each field that was seen. */
+  /** The inference for each field that has a column. */
   readonly samples: Map<string, InferredType>;
   /** The current types of the columns that were created from `samples`. */
   readonly inferred: Map<string, ColumnType>;
@@ -38,17 +46,24 @@ export interface SchemaSetup {
   readonly dialect: Dialect;
   readonly table: TableName;
   readonly target: string;
+  readonly mode: ChangeMode;
   readonly schemaState: SchemaState;
 }
 
 /** `absent`: no column is known yet, so there is neither a table nor anything to write. */
 export type Preparation = "unchanged" | "prepared" | "absent";
 
-/** Creates a sink's table from the input's description or from a sample, and adds and widens its columns. */
+/**
+ * Creates a sink's table from the input's description or from a sample, and adds and widens its columns. A message gets
+ * columns for all of its new fields or for none. In the second case it does not affect the table, and fails when it is
+ * written.
+ */
 export class TableSchema {
   private readonly setup: SchemaSetup;
   private readonly state: SchemaState;
   private source: TableDescription | undefined;
+  /** Why a field got no column. */
+  private readonly problems = new Map<string, string>();
   private isPrepared = false;
   private hasChanges = false;
   private last: Promise<unknown> = Promise.resolve();
@@ -56,6 +71,11 @@ export class TableSchema {
   constructor(setup: SchemaSetup) {
     this.setup = setup;
     this.state = setup.schemaState;
+  }
+
+  /** The primary key of the input's table. Empty if it has none, or until `prepare` has run. */
+  get sourceKey(): readonly string[] {
+    return this.source?.primaryKey ?? [];
   }
 
   get fieldTypes(): FieldTypes {
@@ -67,6 +87,7 @@ export class TableSchema {
       untyped: source?.untyped === true,
       rejectsRounding: isStrict || state.isCreated === true || isMirror(this.setup.config),
       isStrict,
+      rejectFields: this.isEvolving ? (fields) => this.rejectionOf(fields) : undefined,
     };
   }
 
@@ -93,14 +114,43 @@ export class TableSchema {
 
   /** Called when a batch has an unknown field or a rejected value. Alters only mirrors and tables that this route created. */
   async evolve(batch: MessageBatch): Promise<void> {
-    const { config, database, table } = this.setup;
+    const { database, table } = this.setup;
     if (this.state.writes !== "columns") return;
-    const isMirrored = this.hasChanges && appliesChanges(config) && config.auto_create_table;
     await this.serialized(async () => {
       if (this.source && !this.source.untyped) this.source = (await this.describe(batch)) ?? this.source;
-      const info = (this.state.isCreated || isMirrored) && (await database.describe(table));
+      const info = this.isEvolving && (await database.describe(table));
       if (info) await this.alter(info, batch);
     });
+  }
+
+  /** Returns why a message did not suffice to create the table, or `undefined` if it needs no table. */
+  rejectionWithoutTable(batch: MessageBatch, index: number): unknown {
+    const { mode, target } = this.setup;
+    if (mode === "apply" && batch.metadata(index).get(CHANGE_METADATA.operation) === "truncate") return undefined;
+    const message = batch.select(Uint32Array.of(index));
+    const [group] = groupByFields(message);
+    if (!group) return framingError(batch.payload(index)) ?? errors.NOT_AN_OBJECT({ what: "not a JSON object" });
+    if (group.fields.length === 0) return errors.NO_FIELD({ target });
+    const column = this.primaryKey(batch).find((name) => !group.fields.includes(name));
+    return column === undefined ? this.rejectionOf(group.fields) : errors.KEY_MISSING({ column });
+  }
+
+  private get isEvolving(): boolean {
+    const { config, mode } = this.setup;
+    return this.state.isCreated === true || (this.hasChanges && mode === "apply" && config.auto_create_table === true);
+  }
+
+  private rejectionOf(fields: readonly string[]): unknown {
+    for (const field of fields) {
+      const reason = this.problems.get(field.slice(0, MAX_NAME_LENGTH));
+      if (reason) return errors.FIELD_NAME({ field, reason });
+    }
+    return errors.UNKNOWN_FIELDS({ fields: fields.slice(0, 20) });
+  }
+
+  private recordProblem({ field, reason }: FieldProblem): void {
+    if (this.problems.size >= MAX_PROBLEMS) this.problems.clear();
+    this.problems.set(field.slice(0, MAX_NAME_LENGTH), reason);
   }
 
   private serialized<T>(work: () => Promise<T>): Promise<T> {
@@ -121,95 +171,208 @@ export class TableSchema {
     const map = new ColumnMap(info.columns, undefined);
     if (config.columns !== "detect" || isMirror(config) || needsColumns || !map.find("payload")) return false;
     if (map.find("locked_until")) return true;
-    const sample = new Map<string, InferredType>();
-    if (batch) inferFields(batch, sample, false);
-    const fields = [...sample.keys(), ...(this.source?.columns.map(({ name }) => name) ?? [])];
-    return !fields.some((name) => name.toLowerCase() === "payload") || !fields.every((name) => map.find(name));
+    if (this.hasChanges && this.setup.mode === "apply") return false;
+    const shapes = batch ? groupByFields(batch).map(({ fields }) => fields) : [this.describedFields];
+    const isRow = (fields: readonly string[]): boolean =>
+      fields.some((name) => name.toLowerCase() === "payload") && fields.every((name) => map.find(name));
+    return !shapes.some(isRow);
   }
 
   private async create(batch: MessageBatch | undefined): Promise<void> {
-    const { config, context, database, table, target } = this.setup;
-    const columns = this.wantedColumns(batch);
-    if (columns.length === 0) {
-      // A truncate event has no fields, and an absent table has no rows to remove.
-      if (!batch || hasOnlyTruncates(batch)) return;
-      const framed = batch.length > 0 ? framingError(batch.payload(0)) : undefined;
-      const reason = framed?.message ?? "the messages are not JSON objects with at least one field";
-      throw errors.DEFINITION({ target, reason });
-    }
-    const { extra_column: extra } = config;
-    if (extra != null && !columns.some(({ name }) => name === extra))
-      columns.push({ name: extra, type: { kind: "json" }, nullable: true });
-    const primaryKey = this.primaryKey(batch);
-    const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
-    if (missing !== undefined)
-      throw errors.DEFINITION({ target, reason: `the messages have no field for the key column ${missing}` });
     const ddl = await this.ddl();
+    const primaryKey = this.primaryKey(batch);
+    const groups = batch ? groupByFields(batch) : [];
+    // The server has limits that depend on the types. If the whole batch exceeds one, the first valid message defines the table.
+    const attempts = groups.length > 1 ? [groups, ...groups.map((group) => [group])] : [groups];
+    for (const candidates of attempts) {
+      const columns = this.initialColumns(ddl, batch, candidates, primaryKey);
+      if (columns.length === 0) continue;
+      const inferred = columns
+        .map(({ name }) => name)
+        .filter((name) => this.state.samples.has(name) && !this.isDescribed(name));
+      try {
+        return await this.createWith(ddl, { columns, primaryKey });
+      } catch (error) {
+        if (inferred.length === 0 || !ddl.dialect.rejectsColumns?.(error)) throw error;
+        if (candidates.length === 1) this.recordRefusal(inferred, error);
+      }
+    }
+  }
+
+  private async createWith(ddl: TableDdl, description: TableDescription): Promise<void> {
+    const { context, database, table, target } = this.setup;
     if (table.schema !== undefined && (await database.createSchema?.(table.schema)))
       creationLog(context.log).info(`created the schema ${table.schema} for ${target}`);
-    creationLog(context.log).info(`created the table ${target} ${await ddl.create({ columns, primaryKey })}`);
-    for (const column of columns) this.remember(column);
+    creationLog(context.log).info(`created the table ${target} ${await ddl.create(description)}`);
+    for (const column of description.columns) this.remember(column);
     this.state.writes = "columns";
     this.state.isCreated = true;
   }
 
+  /** Returns no columns if neither the input's description nor one of these messages can define the table. */
+  private initialColumns(
+    { dialect }: TableDdl,
+    batch: MessageBatch | undefined,
+    groups: readonly RecordGroup[],
+    primaryKey: readonly string[],
+  ): ColumnDescription[] {
+    const { config, target } = this.setup;
+    const { describedFields } = this;
+    const names = new ColumnNames(dialect, []);
+    const fields = new Set<string>();
+    const admitted: RecordGroup[] = [];
+    this.addDescribed(names, describedFields);
+    for (const group of groups) {
+      if (!primaryKey.every((name) => group.fields.includes(name) || this.isDescribed(name))) continue;
+      // Where the database distinguishes them, names that differ in case get a column each.
+      let added = dialect.foldName
+        ? names.unmapped(group.fields)
+        : group.fields.filter((name) => !fields.has(name) && !this.isDescribed(name));
+      if (config.extra_column != null) added = names.usable(added);
+      if (!this.admits(names, added)) continue;
+      names.add(added);
+      admitted.push(group);
+      for (const name of group.fields) if (this.isDescribed(name) || added.includes(name)) fields.add(name);
+    }
+    this.state.samples.clear();
+    this.sample(batch, admitted, fields);
+    const isDescribed = [...fields].every((name) => this.isDescribed(name));
+    const columns = [...new Set([...(isDescribed ? [] : fields), ...describedFields])].map((name) =>
+      this.columnOf(name),
+    );
+    const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
+    if (missing !== undefined && describedFields.length > 0)
+      throw errors.DEFINITION({ target, reason: `the input has no field for the key column ${missing}` });
+    if (missing !== undefined || columns.length === 0) return [];
+    const { extra_column: extra } = config;
+    if (extra != null && !columns.some(({ name }) => name === extra))
+      columns.push({ name: extra, type: { kind: "json" }, nullable: true });
+    return columns;
+  }
+
+  /** Every message has the described fields, so a problem with one of them is not the fault of a message. */
+  private addDescribed(names: ColumnNames, fields: readonly string[]): void {
+    const problem = names.problem(fields);
+    if (problem) throw errors.DEFINITION({ target: this.setup.target, reason: errors.FIELD_NAME(problem).message });
+    names.add(fields);
+  }
+
+  private admits(names: ColumnNames, fields: readonly string[]): boolean {
+    const problem = names.problem(fields);
+    if (problem) this.recordProblem(problem);
+    return problem === undefined;
+  }
+
+  /** The server does not report which of the columns exceeded its limit, so the last one is named. */
+  private recordRefusal(fields: readonly string[], error: unknown): void {
+    this.recordProblem({ field: fields.at(-1)!, reason: describeError((error as Error).cause) });
+  }
+
   private primaryKey(batch: MessageBatch | undefined): readonly string[] {
-    const { config } = this.setup;
+    const { config, mode } = this.setup;
     if (config.key != null) return keyNames(config.key);
     // A change log has many rows per key.
-    if (this.hasChanges && !appliesChanges(config)) return [];
+    if (this.hasChanges && mode !== "apply") return [];
     if (this.source) return this.source.primaryKey;
     for (let index = 0; batch && this.hasChanges && index < batch.length; index++) {
-      const key = batch.metadata(index).get(CHANGE_METADATA.key);
+      const key = keyOf(batch, index);
       if (key !== undefined) return Object.keys(JSON.parse(key) as object);
     }
     return [];
   }
 
-  /** The described columns, and a column of an inferred type for each other field. */
-  private wantedColumns(batch: MessageBatch | undefined): ColumnDescription[] {
+  /** Infers the types of `added`, and widens those of the fields that already have a sample. */
+  private sample(batch: MessageBatch | undefined, groups: readonly RecordGroup[], added: Iterable<string>): void {
     const { samples } = this.state;
-    if (batch) inferFields(batch, samples, this.source?.untyped === true);
+    for (const name of added)
+      if (!samples.has(name)) samples.set(name, new InferredType(this.source?.untyped === true));
+    if (batch) sampleFields(batch, groups, samples);
+  }
+
+  /** The described column, or one of the inferred type. */
+  private columnOf(name: string): ColumnDescription {
+    const described = this.source?.columns.find((column) => column.name === name);
     // Delete events omit columns, and the source may relax its constraints later.
-    const described = new Map(
-      this.source?.columns.map((column) => [column.name, this.hasChanges ? { ...column, nullable: true } : column]),
-    );
-    const isDescribed = [...samples.keys()].every((name) => described.has(name));
-    return [...new Set([...(isDescribed ? [] : samples.keys()), ...described.keys()])].map((name) => {
-      if (described.has(name)) return described.get(name)!;
-      const { type } = samples.get(name)!;
-      // Without a scale, PostgreSQL keeps each number as it was written.
-      const native = type.kind === "decimal" ? { system: "postgres", type: "numeric" } : undefined;
-      return { name, type, nullable: true, native };
-    });
+    if (described) return this.hasChanges ? { ...described, nullable: true } : described;
+    const { type } = this.state.samples.get(name)!;
+    // Without a scale, PostgreSQL keeps each number as it was written.
+    const native = type.kind === "decimal" ? { system: "postgres", type: "numeric" } : undefined;
+    return { name, type, nullable: true, native };
   }
 
   private async alter(info: TableInfo, batch: MessageBatch): Promise<void> {
-    const { config, context, target } = this.setup;
-    const { log } = context;
     const ddl = await this.ddl();
+    const groups = groupByFields(batch);
+    if (this.setup.config.extra_column == null) await this.addColumns(ddl, info, batch, groups);
+    else this.sample(batch, groups, []);
     const map = new ColumnMap(info.columns, undefined);
-    for (const column of this.wantedColumns(batch)) {
-      const existing = map.find(column.name);
-      const inferred = this.state.inferred.get(column.name);
-      if (!existing) {
-        if (config.extra_column != null || info.columns.some(({ name }) => name === column.name)) continue;
-        const definition = await ddl.addColumn(info.sql, column);
-        log.info(`added the column ${definition} to ${target}; it is NULL in existing rows`);
-      } else if (inferred ? !canWiden(inferred, column.type, this.setup.dialect) : !this.isOutgrown(existing, column))
-        continue;
-      else if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
-        // A key of another type would compare differently.
-        if (
-          info.primaryKey?.includes(existing.name) &&
-          (column.type.kind === "string" || this.setup.dialect === "sqlite")
-        )
-          continue;
-        const type = await ddl.widenColumn(info.sql, { ...column, name: existing.name });
-        log.warn(`changed the column ${existing.name} of ${target} to ${type}, because a value did not fit`);
-      }
-      this.remember(column);
+    for (const name of new Set([...this.describedFields, ...this.state.inferred.keys()])) {
+      const existing = map.find(name);
+      // A field whose column was just added may also match an older column that differs in case.
+      if (existing && (existing.name === name || !this.state.inferred.has(existing.name)))
+        await this.widen(ddl, info, existing, this.columnOf(name));
     }
+  }
+
+  private async addColumns(
+    ddl: TableDdl,
+    info: TableInfo,
+    batch: MessageBatch,
+    groups: readonly RecordGroup[],
+  ): Promise<void> {
+    const { context, target } = this.setup;
+    const names = new ColumnNames(
+      ddl.dialect,
+      info.columns.map(({ name }) => name),
+    );
+    const add = async (fields: readonly string[]): Promise<void> => {
+      if (fields.length === 0) return;
+      const columns = fields.map((name) => this.columnOf(name));
+      for (const definition of await ddl.addColumns(info.sql, columns))
+        context.log.info(`added the column ${definition} to ${target}; it is NULL in existing rows`);
+      for (const column of columns) this.remember(column);
+    };
+    const described = names.unmapped(this.describedFields);
+    this.addDescribed(names, described);
+    await add(described);
+    const valid = groups.filter(({ fields }) => this.admits(names, names.unmapped(fields)));
+    this.sample(
+      batch,
+      valid,
+      valid.flatMap(({ fields }) => names.unmapped(fields)),
+    );
+    try {
+      for (const group of valid) {
+        const fields = names.unmapped(group.fields);
+        if (!this.admits(names, fields)) continue;
+        // A field that matched another column at first may need its own now.
+        const unsampled = fields.filter((name) => !this.state.samples.has(name));
+        if (unsampled.length > 0) this.sample(batch, valid, unsampled);
+        try {
+          await add(fields);
+          names.add(fields);
+        } catch (error) {
+          if (!ddl.dialect.rejectsColumns?.(error)) throw error;
+          this.recordRefusal(fields, error);
+        }
+      }
+    } finally {
+      const { samples, inferred } = this.state;
+      for (const name of samples.keys()) if (!inferred.has(name)) samples.delete(name);
+    }
+  }
+
+  private async widen(ddl: TableDdl, info: TableInfo, existing: ColumnInfo, column: ColumnDescription): Promise<void> {
+    const { context, dialect, target } = this.setup;
+    const inferred = this.state.inferred.get(column.name);
+    if (inferred ? !canWiden(inferred, column.type, dialect) : !this.isOutgrown(existing, column)) return;
+    if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
+      // A key of another type would compare differently.
+      if (info.primaryKey?.includes(existing.name) && (column.type.kind === "string" || dialect === "sqlite")) return;
+      const type = await ddl.widenColumn(info.sql, { ...column, name: existing.name });
+      context.log.warn(`changed the column ${existing.name} of ${target} to ${type}, because a value did not fit`);
+    }
+    this.remember(column);
   }
 
   /** Whether a migration of the mirrored table has widened this column. SQLite does not enforce sizes. */
@@ -228,13 +391,18 @@ export class TableSchema {
     );
   }
 
+  private get describedFields(): string[] {
+    return this.source?.columns.map(({ name }) => name) ?? [];
+  }
+
   private isDescribed(field: string): boolean {
     return this.source?.columns.some(({ name }) => name === field) ?? false;
   }
 
   private remember({ name, type }: ColumnDescription): void {
-    if (this.isDescribed(name)) return;
-    this.state.samples.get(name)?.settle();
+    const sample = this.state.samples.get(name);
+    if (!sample || this.isDescribed(name)) return;
+    sample.settle();
     this.state.inferred.set(name, type);
   }
 
@@ -252,8 +420,11 @@ function canWiden(from: ColumnType, to: ColumnType, dialect: Dialect): boolean {
   return ["integer", "decimal", "date"].includes(from.kind) && (to.kind === "decimal" || to.kind === "string");
 }
 
-function hasOnlyTruncates(batch: MessageBatch): boolean {
-  for (let index = 0; index < batch.length; index++)
-    if (batch.metadata(index).get(CHANGE_METADATA.operation) !== "truncate") return false;
-  return true;
+/** Returns `undefined` for a malformed event, which fails when it is written. */
+function keyOf(batch: MessageBatch, index: number): string | undefined {
+  try {
+    return readChangeEvent(batch.metadata(index))?.key;
+  } catch {
+    return undefined;
+  }
 }
