@@ -1285,6 +1285,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../../packages/codecs
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
@@ -1812,6 +1815,9 @@ importers:
 
   plugins/redis:
     dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
@@ -2129,6 +2135,66 @@ importers:
         specifier: workspace:*
         version: link:../../packages/testkit
 
+  tests/brokers:
+    dependencies:
+      '@aws-sdk/client-sqs':
+        specifier: 'catalog:'
+        version: 3.1169.0
+      '@cloudamqp/amqp-client':
+        specifier: 'catalog:'
+        version: 4.1.1
+      '@mqb/amqp':
+        specifier: workspace:*
+        version: link:../../plugins/amqp
+      '@mqb/aws':
+        specifier: workspace:*
+        version: link:../../plugins/aws
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/grpc':
+        specifier: workspace:*
+        version: link:../../plugins/grpc
+      '@mqb/http':
+        specifier: workspace:*
+        version: link:../../plugins/http
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
+      '@mqb/mqtt':
+        specifier: workspace:*
+        version: link:../../plugins/mqtt
+      '@mqb/nats':
+        specifier: workspace:*
+        version: link:../../plugins/nats
+      '@mqb/redis':
+        specifier: workspace:*
+        version: link:../../plugins/redis
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
+      '@mqb/websocket':
+        specifier: workspace:*
+        version: link:../../plugins/websocket
+      '@mqb/zeromq':
+        specifier: workspace:*
+        version: link:../../plugins/zeromq
+      ioredis:
+        specifier: 'catalog:'
+        version: 6.0.0
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
+      mqtt:
+        specifier: 'catalog:'
+        version: 5.16.0
+      nats:
+        specifier: 'catalog:'
+        version: 2.29.3
+
   tests/chaos:
     dependencies:
       '@aws-sdk/client-s3':
@@ -2231,6 +2297,126 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+
+  tests/guarantees:
+    dependencies:
+      '@mqb/aggregate':
+        specifier: workspace:*
+        version: link:../../plugins/aggregate
+      '@mqb/amqp':
+        specifier: workspace:*
+        version: link:../../plugins/amqp
+      '@mqb/aws':
+        specifier: workspace:*
+        version: link:../../plugins/aws
+      '@mqb/clickhouse':
+        specifier: workspace:*
+        version: link:../../plugins/clickhouse
+      '@mqb/compression':
+        specifier: workspace:*
+        version: link:../../plugins/compression
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/dedup':
+        specifier: workspace:*
+        version: link:../../plugins/dedup
+      '@mqb/dir-spool':
+        specifier: workspace:*
+        version: link:../../plugins/dir-spool
+      '@mqb/encryption':
+        specifier: workspace:*
+        version: link:../../plugins/encryption
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/grpc':
+        specifier: workspace:*
+        version: link:../../plugins/grpc
+      '@mqb/http':
+        specifier: workspace:*
+        version: link:../../plugins/http
+      '@mqb/http-bulk':
+        specifier: workspace:*
+        version: link:../../plugins/http-bulk
+      '@mqb/ibmmq':
+        specifier: workspace:*
+        version: link:../../plugins/ibmmq
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
+      '@mqb/lookup':
+        specifier: workspace:*
+        version: link:../../plugins/lookup
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
+      '@mqb/mqtt':
+        specifier: workspace:*
+        version: link:../../plugins/mqtt
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/nats':
+        specifier: workspace:*
+        version: link:../../plugins/nats
+      '@mqb/object-store':
+        specifier: workspace:*
+        version: link:../../plugins/object-store
+      '@mqb/openai':
+        specifier: workspace:*
+        version: link:../../plugins/openai
+      '@mqb/otel':
+        specifier: workspace:*
+        version: link:../../plugins/otel
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/redis':
+        specifier: workspace:*
+        version: link:../../plugins/redis
+      '@mqb/schema-registry':
+        specifier: workspace:*
+        version: link:../../plugins/schema-registry
+      '@mqb/sled':
+        specifier: workspace:*
+        version: link:../../plugins/sled
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
+      '@mqb/websocket':
+        specifier: workspace:*
+        version: link:../../plugins/websocket
+      '@mqb/zeromq':
+        specifier: workspace:*
+        version: link:../../plugins/zeromq
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      mongodb:
+        specifier: 'catalog:'
+        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
+      mysql2:
+        specifier: 'catalog:'
+        version: 3.24.6(@types/node@20.19.43)
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
 
   tests/mongodb:
     dependencies:
@@ -2357,6 +2543,12 @@ importers:
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
+      '@mqb/http':
+        specifier: workspace:*
+        version: link:../../plugins/http
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
       '@mqb/mysql':
         specifier: workspace:*
         version: link:../../plugins/mysql

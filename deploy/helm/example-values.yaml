@@ -7,6 +7,7 @@ config:
       input:
         kafka: { url: "kafka:9092", topic: orders, group_id: orders-to-postgres }
       output:
+        # Change events are dead-lettered. With apply_changes: true, every producer of the topic could delete rows.
         sqlx: { url: "${DATABASE_URL}", table: orders, columns: auto, key: id }
         middlewares:
           - retry: { max_attempts: 5 }

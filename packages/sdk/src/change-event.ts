@@ -41,10 +41,12 @@ export type ChangeMode = "apply" | "append" | "reject";
  */
 export function changeMode(
   applyChanges: boolean | null | undefined,
-  { routeInput }: Pick<OpenContext, "routeInput">,
+  { routeInput, storesDeadLetters }: Pick<OpenContext, "routeInput" | "storesDeadLetters">,
 ): ChangeMode {
-  if (applyChanges === false) return "append";
-  return applyChanges || routeInput?.changes ? "apply" : "reject";
+  if (applyChanges != null) return applyChanges ? "apply" : "append";
+  // A failed delete or truncate must not remove earlier dead letters.
+  if (storesDeadLetters) return "append";
+  return routeInput?.changes ? "apply" : "reject";
 }
 
 /**

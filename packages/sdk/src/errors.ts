@@ -17,7 +17,7 @@ function common(kind: ErrorKind, message: (target: string) => string, hint?: str
 }
 
 /**
- * Errors shared by all connectors. The code implies the kind: only `MESSAGE_TOO_LARGE` and `REJECTED` blame the message.
+ * Errors shared by all connectors. The code implies the kind: only `MESSAGE_TOO_LARGE` and the rejections blame the message.
  * @example
  * throw errors.NOT_FOUND({ target, reason: "the queue does not exist" }, { cause, hint: "create the queue" });
  */
@@ -47,6 +47,7 @@ export const errors = defineErrors("MQB", {
   ),
   REJECTED: common("permanent", (target) => `the message was rejected by ${target}`),
   NOT_ATTEMPTED: common("connection", (target) => `not written to ${target}, because an earlier message failed`),
+  LOOKUP_WRITE_REJECTED: common("permanent", (target) => `the write of a lookup was rejected by ${target}`),
   ABORTED: common("retryable", (target) => `the operation on ${target} was aborted`),
   CLOSED: common("connection", (target) => `${target} is closed`),
   FINISHED: common("end", (target) => `${target} was read completely`),
@@ -63,7 +64,7 @@ export const changeErrors = defineErrors("MQB_CHANGE", {
   }),
   NOT_ENABLED: errorRow<Record<string, never>>({
     kind: "permanent",
-    message: () => "the message is a change event (mqb.change.operation), but the input is not a change stream",
+    message: () => "the message is a change event, but the input is not a change stream and apply_changes is not set",
     hint: "set apply_changes: true on the output if every sender may delete data, or apply_changes: false to append events",
   }),
 });

@@ -92,6 +92,10 @@ export interface ConnectContext {
   readonly baseDir: string;
   readonly log: Logger;
   readonly signal: AbortSignal;
+  /** Create and change no database file. */
+  readonly readOnly?: OpenContext["readOnly"];
+  readonly assertWritable?: OpenContext["assertWritable"];
+  readonly confidential?: OpenContext["confidential"];
 }
 
 /**
@@ -236,7 +240,7 @@ export interface KeyedTable {
 export interface TableTransaction {
   readonly query: (sql: Sql) => Promise<readonly (readonly unknown[])[]>;
   /** Inserts or updates rows with distinct keys, in order. Only inserts if the table has no key. */
-  upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<unknown>;
+  upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<void>;
 }
 
 /** A statement as SQL fragments and parameter indices. */
@@ -344,6 +348,8 @@ export interface PageSource {
 export interface ScanSource {
   /** A table, or the text of a query. */
   readonly from: TableInfo | string;
+  /** Run in a read-only transaction, so that the query cannot call a function that writes. */
+  readonly readOnly?: boolean | undefined;
   readonly rfc3339: boolean;
 }
 
@@ -409,6 +415,8 @@ export interface SqlQueue {
   readonly repeats?: true;
   /** Leases the oldest free rows for `leaseMs`. */
   claim(max: number, leaseMs: number, signal: AbortSignal): Promise<Claim>;
+  /** Returns the rows that `claim` would, and changes nothing. */
+  peek(max: number, signal: AbortSignal): Promise<Omit<Claim, "token">>;
   /** Returns, once, the claims that may have succeeded although `claim` threw. */
   takeUncertain(): readonly Claim[];
   /** Deletes the rows that this claim still holds. */

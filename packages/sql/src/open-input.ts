@@ -13,10 +13,9 @@ import { settingsOf, toDescription } from "./database.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
 import { tableCursorSource } from "./source/cursor.ts";
-import { findColumn } from "./source/keyset.ts";
 import { queueSource } from "./source/queue.ts";
 import { Scan } from "./source/scan.ts";
-import { checkedQuery, isQueue } from "./statement/select.ts";
+import { checkedQuery, isQueue, isQueueTable } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 
 const POOL_FIELDS = [
@@ -91,9 +90,12 @@ async function startScan(
     const from =
       checkedQuery(config) ?? (await database.describe(parseTableName(config.table, "table"), context.signal));
     if (from === undefined) throw errors.NO_TABLE({ target });
-    const has = (column: string): boolean => typeof from !== "string" && findColumn(from.columns, column) !== undefined;
-    if (has("locked_until") && has("payload")) return null;
-    const prepared = await database.prepareScan({ from, rfc3339: config.timestamps === "rfc3339" });
+    if (typeof from !== "string" && isQueueTable(from)) return null;
+    const prepared = await database.prepareScan({
+      from,
+      readOnly: context.readOnly,
+      rfc3339: config.timestamps === "rfc3339",
+    });
     const names = prepared.table.columns.map(({ name }) => name);
     const repeated = names.find((name, index) => names.indexOf(name) !== index);
     if (repeated !== undefined)

@@ -1,12 +1,21 @@
-import { CHANGE_METADATA, Destination, type OpenContext, type Publisher } from "@mqb/sdk";
+import {
+  CHANGE_METADATA,
+  type ChangeMode,
+  changeToApply,
+  Destination,
+  type OpenContext,
+  type Publisher,
+} from "@mqb/sdk";
 import { type MirrorTarget, mirrorTargets } from "./changes/mirror-target.ts";
 import type { SqlxConfig } from "./config.ts";
+import type { SchemaDialect } from "./contract.ts";
 import { openDatabase } from "./database.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
-import { isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
+import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState } from "./sink/open-table.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
+import { nameProblem } from "./sink/schema/names.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
 
 const STATE = "sqlx.sink";
@@ -14,6 +23,8 @@ const STATE = "sqlx.sink";
 const RESERVED = /^(?:pg_|sqlite_|mqb_(?:state|applied_changes|cursors_))/i;
 
 type Routing = Pick<RoutingSetup, "resolve" | "expected">;
+/** Returns why a message must not address a table. */
+type TableValidator = (name: TableName) => string | undefined;
 
 export async function openOutput(config: SqlxConfig, context: OpenContext): Promise<Publisher> {
   const driver = driverFor(config.url, context.service);
@@ -38,10 +49,16 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       states,
     );
   try {
-    if (isMirror(config))
-      return new RoutingPublisher({ target, open, release, ...bySourceTable(context, dialect, target) });
-    if (isTemplated(config))
-      return new RoutingPublisher({ target, open, release, ...byTemplate(config.table!, context, target) });
+    if (isMirror(config) || isTemplated(config)) {
+      const mode = changeModeOf(config, context);
+      const stopsAtFailure = context.stopsAtFailure === true;
+      const validate = tableValidator(await shared.value.schemaDialect());
+      const routing = isMirror(config)
+        ? bySourceTable(context, mode, dialect, target, validate)
+        : byTemplate(config.table!, context, target, validate);
+      const isRepeatable = mode === "apply" || config.key != null;
+      return new RoutingPublisher({ target, open, release, stopsAtFailure, isRepeatable, ...routing });
+    }
     const publisher = open(config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table"));
     await publisher.validate(context.signal, writesColumns(config) && config.auto_create_table === true);
     return publisher;
@@ -51,37 +68,61 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   }
 }
 
-function bySourceTable(context: OpenContext, dialect: string, target: string): Routing {
+function tableValidator(dialect: SchemaDialect): TableValidator {
+  return ({ table, schema = table }) => {
+    if (RESERVED.test(table) || RESERVED.test(schema)) return "the name is reserved";
+    return nameProblem(table, dialect) ?? nameProblem(schema, dialect);
+  };
+}
+
+function bySourceTable(
+  context: OpenContext,
+  mode: ChangeMode,
+  dialect: string,
+  target: string,
+  validate: TableValidator,
+): Routing {
   const tables = new Map<string, TableName>();
   const sources = new Map<string, string>();
+  // The tables of a CDC input are part of the configuration. With any other input, a sender chooses them.
+  const isForwarded = !context.routeInput?.changes;
   const tableOf = (source: string | undefined): TableName => {
     if (source === undefined) throw errors.NO_DESTINATION({ target });
     let table = tables.get(source);
     if (table) return table;
     table = mirrorTableName(source, dialect);
+    const reason = isForwarded ? validate(table) : undefined;
+    if (reason) throw errors.DESTINATION({ target, reason });
     const key = dialect === "sqlite" ? table.written.toLowerCase() : table.written;
     const other = sources.get(key);
+    if (other !== undefined && isForwarded)
+      throw errors.DESTINATION({ target, reason: `${table.written} already receives the changes of ${other}` });
     if (other !== undefined) throw errors.SAME_DESTINATION({ target, table: table.written, sources: [other, source] });
     sources.set(key, source);
     tables.set(source, table);
     return table;
   };
   return {
-    resolve: (batch, index) => tableOf(batch.metadata(index).get(CHANGE_METADATA.table)),
+    resolve(batch, index) {
+      const metadata = batch.metadata(index);
+      if (mode === "reject") changeToApply(metadata, mode);
+      const source = metadata.get(CHANGE_METADATA.table);
+      if (source !== undefined) return tableOf(source);
+      throw errors.DESTINATION({ target, reason: `it has no metadata ${CHANGE_METADATA.table}, and table is not set` });
+    },
     expected: async () =>
       (await context.describeInput()).map((description) => [tableOf(description.name), description]),
   };
 }
 
-function byTemplate(template: string, context: OpenContext, target: string): Routing {
+function byTemplate(template: string, context: OpenContext, target: string, validate: TableValidator): Routing {
   const literal = template.replace(/\$\{[^}]*\}/g, "x");
   // The name of a source table includes its schema. Any other value must stay within the schema of the template.
   const mayQualify = template.includes(`\${metadata:${CHANGE_METADATA.table}}`) || literal.includes(".");
   const destination = new Destination(template, { clock: context.clock, target }, (name) => {
     const table = tryParseTableName(name);
     if (!table || (table.schema !== undefined && !mayQualify)) return "a value contains a dot or a quote";
-    if (RESERVED.test(table.table) || RESERVED.test(table.schema ?? "")) return "the name is reserved";
-    return Buffer.byteLength(table.table) > 63 ? "the name is longer than 63 bytes" : undefined;
+    return validate(table);
   });
   return {
     resolve: (batch, index) => parseTableName(destination.resolve(batch, index), "table"),

@@ -4,6 +4,7 @@ import { JsonNumber, type JsonObject, type JsonValue, writeJson } from "@mqb/jso
 import { type ChangeEvent, type Clock, errors, type Metadata, type MqbError } from "@mqb/sdk";
 import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
 import { parseRow, parseType } from "./convert.ts";
+import { stopAtFirst } from "./errors.ts";
 import { type Table, unknownField, validateRow } from "./table.ts";
 
 export interface Change {
@@ -33,7 +34,7 @@ interface Latest {
 
 const RECIPE =
   "add the columns _version UInt128 and _deleted UInt8, and use ENGINE = ReplacingMergeTree(_version, _deleted) " +
-  "ORDER BY the source's primary key; to store the events as a log, set columns";
+  "ORDER BY the source's primary key; to store the events as a log, set columns or apply_changes: false";
 const SYNCHRONOUS = { async_insert: "0" };
 
 /** Combines PostgreSQL's commit LSN and the number within the transaction, so that a replay has the same version. */
@@ -47,13 +48,15 @@ export function changeVersion({ position }: ChangeEvent, metadata: Metadata): bi
 export class ChangeWriter {
   private readonly client: Client;
   private readonly clock: Clock;
+  private readonly stopsAtFailure: boolean;
   private readonly layouts = new WeakMap<Table, Layout>();
   /** The last version assigned in each table to an event without one. */
   private readonly counters = new Map<string, bigint>();
 
-  constructor(client: Client, clock: Clock) {
+  constructor(client: Client, clock: Clock, stopsAtFailure: boolean) {
     this.client = client;
     this.clock = clock;
+    this.stopsAtFailure = stopsAtFailure;
   }
 
   /**
@@ -69,6 +72,7 @@ export class ChangeWriter {
       (row, i) =>
         this.validate(table, layout, row) ?? (row.change?.event.operation === "delete" ? undefined : invalid[i]),
     );
+    if (this.stopsAtFailure) stopAtFirst(problems, client.target);
     const latest = await this.loadLatest(
       table,
       layout,
@@ -112,6 +116,7 @@ export class ChangeWriter {
           const reason = `the update omits the unchanged columns ${unchanged.join(", ")}, and the table has no earlier row`;
           const hint = "start from a snapshot (consume: capture_all), or set REPLICA IDENTITY FULL on the source table";
           problems[i] = errors.REJECTED({ target: client.target, reason }, { hint });
+          if (this.stopsAtFailure) stopAtFirst(problems, client.target);
           continue;
         }
         put(key, version, new Map([...[...before.fields!].filter(([name]) => unchanged.includes(name)), ...fields]));

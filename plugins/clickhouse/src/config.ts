@@ -1,6 +1,6 @@
 import { checkTls, tlsSchema } from "@mqb/net";
 import { proxySchema } from "@mqb/net/http-client";
-import { type CheckContext, type Diagnostic, errors, field, milliseconds } from "@mqb/sdk";
+import { type ChangeMode, type CheckContext, changeMode, type Diagnostic, errors, field, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 import { parseLookup } from "./lookup-query.ts";
 import { parseColumn } from "./tokens.ts";
@@ -19,7 +19,7 @@ export const schema = z.strictObject({
   database: z.string().min(1).nullish().meta({ description: "Default: `default`." }),
   table: z
     .string()
-    .meta({ description: "`table` or `database.table`. An output accepts a template.", "x-mqb-template": true }),
+    .meta({ description: "`table` or `database.table`. An output accepts a template.", "x-mqb-template": "required" }),
   columns: z
     .record(identifier, z.string())
     .nullish()
@@ -32,6 +32,14 @@ export const schema = z.strictObject({
     ...OUTPUT,
     description: "Create a missing table, as a MergeTree, with the column types of a SQL, Parquet or ClickHouse input.",
   }),
+  apply_changes: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "Without `columns`: `true` applies change events from any input; `false` inserts them as ordinary rows. Default: the events of a CDC input are applied, and any other event fails.",
+    }),
   async_insert: field(z.boolean(), false, { ...OUTPUT, description: "Let the server combine small inserts." }),
   wait_for_async_insert: field(z.boolean(), true, {
     ...OUTPUT,
@@ -97,6 +105,11 @@ export function validateTableName(name: string): string | undefined {
     : "expected table or database.table, in letters, digits and underscores";
 }
 
+/** A sink with `columns` only appends. */
+export function changeModeOf(config: Config, context: Parameters<typeof changeMode>[1]): ChangeMode {
+  return config.columns ? "append" : changeMode(config.apply_changes, context);
+}
+
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   const diagnostics = [...checkTls(config.tls, ["tls"], "client")];
   const report = (level: Diagnostic["level"], option: keyof Config, message: string, hint: string) =>
@@ -124,7 +137,7 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
       );
   } else if (config.lookup_query != null) {
     parseLookup(config.lookup_query);
-    for (const option of ["columns", "async_insert", "auto_create_table"] as const) {
+    for (const option of ["columns", "apply_changes", "async_insert", "auto_create_table"] as const) {
       if (config[option])
         report("error", option, `${option} cannot be combined with lookup_query`, "remove one of them");
     }
@@ -135,6 +148,13 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
         "auto_create_table",
         "auto_create_table cannot be combined with columns",
         "create the table first",
+      );
+    if (config.columns && config.apply_changes)
+      report(
+        "error",
+        "apply_changes",
+        "apply_changes cannot be combined with columns",
+        "map the fields with a transform",
       );
     if (config.columns && Object.keys(config.columns).length === 0)
       report("error", "columns", "columns is empty", "remove it to insert the payload's fields");

@@ -1,5 +1,5 @@
 import { tlsFailure } from "@mqb/net";
-import { type Classifier, type ErrorCode, errors } from "@mqb/sdk";
+import { type Classifier, type ErrorCode, errors, type MqbError } from "@mqb/sdk";
 
 /** An error reported by ClickHouse, or by a proxy in front of it. */
 export class ServerError extends Error {
@@ -75,4 +75,10 @@ export function typeProblem(error: unknown): string | undefined {
 export function lookupError(cause: unknown, target: string): unknown {
   const code = cause instanceof ServerError ? (cause.code ?? 0) : 0;
   return INVALID_VALUE.has(code) || INVALID_PARAMETER_TYPE.has(code) ? errors.REJECTED({ target }, { cause }) : cause;
+}
+
+/** Marks the rows after the first one with a problem as not attempted. See `OpenContext.stopsAtFailure`. */
+export function stopAtFirst(problems: (MqbError | undefined)[], target: string): void {
+  const first = problems.findIndex(Boolean);
+  if (first >= 0) problems.fill(errors.NOT_ATTEMPTED({ target }), first + 1);
 }

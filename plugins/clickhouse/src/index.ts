@@ -1,4 +1,4 @@
-import { API_VERSION, defineConnector, definePlugin, errors, type Plugin } from "@mqb/sdk";
+import { API_VERSION, CHANGE_CONTROL_KEYS, defineConnector, definePlugin, errors, type Plugin } from "@mqb/sdk";
 import { Client } from "./client.ts";
 import { type ClickHouseConfig, type Config, check, parseUrl, schema } from "./config.ts";
 import { classify } from "./errors.ts";
@@ -21,6 +21,15 @@ const output = (config: Config) => (config.lookup_query == null ? sink : lookup)
 const plugin: Plugin = definePlugin({
   name: "@mqb/clickhouse",
   apiVersion: API_VERSION,
+  controlMetadata: [
+    ...CHANGE_CONTROL_KEYS,
+    {
+      key: "postgres.lsn",
+      effect: "sets the version of a snapshot row",
+      enabledBy: "a change data capture input, or apply_changes: true",
+      hostileValue: "FFFFFFFF/FFFFFFFF",
+    },
+  ],
   ...defineConnector<Config, Client>({
     name: "clickhouse",
     aliases: ["click_house"],

@@ -151,6 +151,10 @@ export const pollingFields = {
 const read = z.strictObject({
   path: path("Request path; may contain `{cursor}` and `{limit}`."),
   method: methodName.nullish().meta({ description: "HTTP method. Default: POST with `body`, else GET." }),
+  safe: z.boolean().nullish().meta({
+    description: "The request changes nothing although it is not a GET, so a dry run may send it.",
+    default: false,
+  }),
   body: z.string().nullish().meta({ description: "JSON request body; may contain `{cursor}` and `{limit}`." }),
   items: field(pointerSchema, "", { description: "The array of items." }),
   payload: pointer("The payload within an item; a string loses its quotes. Default: the item.").nullish(),
@@ -187,10 +191,14 @@ export const commonFields = {
     description: "The values of `operation` that mean delete, in any letter case.",
     ...OUTPUT,
   }),
-  apply_changes: field(z.boolean(), true, {
-    description: "Apply the deletes, key changes and truncates of a CDC input. `false` ignores change metadata.",
-    ...OUTPUT,
-  }),
+  apply_changes: z
+    .boolean()
+    .nullish()
+    .meta({
+      description:
+        "`true` applies change events from any input; `false` upserts them. Default: the events of a CDC input are applied, and any other event fails.",
+      ...OUTPUT,
+    }),
   max_request_bytes: field(integer(1), 10_485_760, { description: "Larger batches are split.", ...OUTPUT }),
   compression: field(z.enum(CODEC_NAMES), "none", { description: "Codec of upsert and delete bodies." }),
   request_timeout_ms: field(milliseconds(), 300_000, {

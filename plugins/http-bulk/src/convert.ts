@@ -11,7 +11,16 @@ import {
   spliceFields,
   writeJson,
 } from "@mqb/json";
-import { asBuffer, type ChangeEvent, type Clock, errors, type MessageBatch, readChangeEvent, Template } from "@mqb/sdk";
+import {
+  asBuffer,
+  type ChangeEvent,
+  type ChangeMode,
+  type Clock,
+  changeToApply,
+  errors,
+  type MessageBatch,
+  Template,
+} from "@mqb/sdk";
 import { type Api, isIndexName, type WriteKind } from "./api.ts";
 import type { Upsert } from "./config.ts";
 import { textOf, tryParse } from "./json.ts";
@@ -73,6 +82,7 @@ function isSegment(text: string): boolean {
 export class Converter {
   private readonly api: Api;
   private readonly context: ConvertContext;
+  private readonly mode: ChangeMode;
   private readonly operation: Template | undefined;
   private readonly deleteValues: ReadonlySet<string>;
   private readonly idField: string;
@@ -80,8 +90,9 @@ export class Converter {
   private readonly paths: Partial<Record<WriteKind | "document", Render>> = {};
   private readonly wrappers: Partial<Record<WriteKind, ReturnType<typeof compileWrapper>>> = {};
 
-  constructor(api: Api, context: ConvertContext) {
+  constructor(api: Api, context: ConvertContext, mode: ChangeMode) {
     this.api = api;
+    this.mode = mode;
     this.context = context;
     const options = { clock: context.clock, env: process.env, counter: { next: 0 } };
     this.operation = api.operation == null ? undefined : new Template(api.operation, options);
@@ -101,8 +112,14 @@ export class Converter {
 
   /** @throws `REJECTED` if the message is invalid or the API has no request for its operation. */
   convert(batch: MessageBatch, index: number): Write {
-    const event = this.api.apply_changes ? readChangeEvent(batch.metadata(index)) : undefined;
+    const event = changeToApply(batch.metadata(index), this.mode);
     const operation = this.operation?.render(batch, index).toLowerCase() || undefined;
+    // A preset has a truncate request that the configuration did not ask for.
+    if (operation === "truncate" && this.api.product && this.mode !== "apply")
+      throw this.rejected(
+        "its operation is truncate",
+        "set apply_changes: true if every sender may delete all documents",
+      );
     if ((operation ?? event?.operation) === "truncate")
       return { kind: "truncate", path: this.path("truncate", batch, index), before: "", document: EMPTY, after: "" };
     if (operation === undefined ? event?.operation === "delete" : this.deleteValues.has(operation))

@@ -1,5 +1,5 @@
 import { apiSchemes } from "@mqb/net/http-client";
-import { API_VERSION, type Connector, definePlugin, type Plugin } from "@mqb/sdk";
+import { API_VERSION, CHANGE_CONTROL_KEYS, type Connector, definePlugin, type Plugin } from "@mqb/sdk";
 import type * as z from "zod";
 import { type HttpBulkConfig, schema } from "./config.ts";
 import { bulkConnector, resumeCursor } from "./connector.ts";
@@ -77,6 +77,7 @@ const connectors: readonly Connector[] = [
 const plugin: Plugin = definePlugin({
   name: "@mqb/http-bulk",
   apiVersion: API_VERSION,
+  controlMetadata: CHANGE_CONTROL_KEYS,
   endpoints: Object.fromEntries(connectors.flatMap(({ endpoints }) => Object.entries(endpoints))),
   schemes: { "http-bulk": scheme, ...Object.fromEntries(connectors.flatMap(({ schemes }) => Object.entries(schemes))) },
 });

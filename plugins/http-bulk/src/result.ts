@@ -1,11 +1,27 @@
 import { type JsonValue, jsonEquals } from "@mqb/json";
 import { errorForStatus, type HttpClient, type HttpResponse } from "@mqb/net/http-client";
-import { ACCEPTED, Backoff, type ConnectorContext, errors, failed, type MqbError, type Outcome, sleep } from "@mqb/sdk";
+import {
+  ACCEPTED,
+  Backoff,
+  type ConnectorContext,
+  DEDUPLICATED,
+  errors,
+  failed,
+  type MqbError,
+  type Outcome,
+  sleep,
+} from "@mqb/sdk";
 import type { Api, WriteKind } from "./api.ts";
 import type { Result } from "./config.ts";
 import { arrayAt, at, errorAt, numberOf, textOf, tryParse } from "./json.ts";
 
 type Rules = NonNullable<Result>;
+/** `undefined` if the entry was stored. */
+type EntryResult = MqbError | "duplicate" | undefined;
+
+const CONFLICT = 409;
+/** The action line of Elasticsearch, or the parameter of Typesense, that writes only new documents. */
+const CREATES = /^\s*\{\s*"create"|[?&]action=create\b/;
 
 /** Interprets the responses to one kind of write. A response that does not match `result` is an environment fault. */
 export class ResultReader {
@@ -36,7 +52,7 @@ export class ResultReader {
     return undefined;
   }
 
-  private readLines(body: Buffer, rules: NonNullable<Rules["lines"]>, count: number): (MqbError | undefined)[] {
+  private readLines(body: Buffer, rules: NonNullable<Rules["lines"]>, count: number): EntryResult[] {
     const entries = body.toString().trim().split("\n").map(tryParse);
     if (entries.length !== count) throw this.unexpected(`${entries.length} lines for ${count} entries`);
     return entries.map((entry) => {
@@ -54,7 +70,7 @@ export class ResultReader {
     if (!entries) throw this.unexpected(`no array at "${rules.path}"`);
     if (!isIndexed && entries.length !== count) throw this.unexpected(`${entries.length} items for ${count} entries`);
     const expected = rules.success && tryParse(JSON.stringify(rules.success.equals));
-    const failures = new Array<MqbError | undefined>(count).fill(undefined);
+    const failures = new Array<EntryResult>(count).fill(undefined);
     for (const [i, entry] of entries.entries()) {
       const position = isIndexed ? numberOf(at(entry, rules.index)) : i;
       if (!(position in failures)) throw this.unexpected(`no valid position at ${rules.index}`);
@@ -95,11 +111,13 @@ export class ResultReader {
     throw errors.THROTTLED({ target, reason: `${name} did not end within ${job.timeout_ms} ms` });
   }
 
-  private entryError(entry: JsonValue, rules: Pick<NonNullable<Rules["lines"]>, "error" | "status">) {
+  private entryError(entry: JsonValue, rules: Pick<NonNullable<Rules["lines"]>, "error" | "status">): EntryResult {
     const failure = { target: this.context.target, reason: errorAt(entry, rules.error) ?? errorAt(entry, "") };
     const code = this.classify(entry);
     if (code) return code === "IGNORE" ? undefined : errors[code](failure);
     const status = numberOf(at(entry, rules.status));
+    const { action, path } = this.context.config.upsert ?? {};
+    if (status === CONFLICT && this.kind === "upsert" && CREATES.test(`${action ?? ""} ${path}`)) return "duplicate";
     return status >= 400 ? errorForStatus(status, failure) : errors.REJECTED(failure);
   }
 
@@ -116,10 +134,11 @@ export class ResultReader {
 }
 
 /** Entries after a transient failure fail too, so that its retry cannot overwrite a later version of a document. */
-function toOutcomes(failures: readonly (MqbError | undefined)[]): Outcome[] {
+function toOutcomes(failures: readonly EntryResult[]): Outcome[] {
   let transient: MqbError | undefined;
   return failures.map((failure) => {
     const error = transient ?? failure;
+    if (error === "duplicate") return DEDUPLICATED;
     if (error?.kind !== "permanent") transient = error;
     return error ? failed(error) : ACCEPTED;
   });

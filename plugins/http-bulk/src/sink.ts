@@ -4,12 +4,14 @@ import type { HttpClient } from "@mqb/net/http-client";
 import {
   batchSink,
   type ConnectorContext,
+  changeMode,
   errors,
   failed,
   kindOf,
   type MessageBatch,
   type Outcome,
   type Sink,
+  templateParts,
   type Writer,
 } from "@mqb/sdk";
 import type { Api, WriteKind } from "./api.ts";
@@ -25,10 +27,11 @@ interface Entry {
 
 /** Upserts and deletes documents in the order of the messages. */
 export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
-  capabilities: ({ product }) => ({
+  capabilities: ({ upsert, product, apply_changes }, context) => ({
+    appliesChanges: changeMode(apply_changes, context) === "apply",
     confirms: !product?.unconfirmed,
     ordered: true,
-    idempotent: product !== undefined,
+    idempotent: product !== undefined && { key: [], values: ["payload", ...templateParts(upsert?.path)] },
   }),
   hints: ({ product }) => ({ defaultBatchSize: product?.batchSize }),
   open: (context) => new BulkWriter(context),
@@ -45,7 +48,7 @@ class BulkWriter implements Writer<Entry> {
   constructor(context: ConnectorContext<Api, HttpClient>) {
     const { upsert, update, delete: remove, max_request_bytes: maxBytes } = context.config;
     this.context = context;
-    this.converter = new Converter(context.config, context);
+    this.converter = new Converter(context.config, context, changeMode(context.config.apply_changes, context));
     const format = remove?.line != null && remove.envelope == null ? "ndjson" : "json_array";
     this.framings = {
       ...(upsert && { upsert: framing(upsert, "{documents}") }),

@@ -16,9 +16,18 @@ function freshIndex() {
 }
 
 describe("Meilisearch", () => {
+  it("never blames the index for a field name", async () => {
+    const { config, documents } = freshIndex();
+    const send = await output("meilisearch", config);
+    const fields = ['"a\\u0000":1', '"":1', '"a\\ud800":1', '"_geo":1', '"_vectors":1', `"${"x".repeat(600)}":1`];
+    const outcomes = await send(...fields.map((field, id) => `{"id":${id},${field}}`), '{"id":9}');
+    expect(outcomes).toEqual([...fields.map(() => expect.stringMatching(/accepted|permanent/)), "accepted"]);
+    expect(await documents()).toHaveLength(outcomes.filter((outcome) => outcome === "accepted").length);
+  });
+
   it("applies change events in order, also when they are redelivered", async () => {
     const { config, documents } = freshIndex();
-    const send = await output("meilisearch", { ...config, compression: "gzip" });
+    const send = await output("meilisearch", { ...config, compression: "gzip", apply_changes: true });
     expect(new Set(await send(...CHANGES.events))).toEqual(new Set(["accepted"]));
     expect(await documents()).toEqual(CHANGES.documents);
     await send(...CHANGES.events.slice(7));

@@ -19,7 +19,7 @@ function freshIndex() {
 describe("OpenSearch", () => {
   it("applies change events in order, also when they are redelivered", async () => {
     const { index, documents } = freshIndex();
-    const send = await output("elasticsearch", { url, index, compression: "gzip" });
+    const send = await output("elasticsearch", { url, index, compression: "gzip", apply_changes: true });
     expect(new Set(await send(...CHANGES.events))).toEqual(new Set(["accepted"]));
     expect(await documents()).toEqual(CHANGES.documents);
     await send(...CHANGES.events.slice(7));

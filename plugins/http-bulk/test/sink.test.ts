@@ -140,7 +140,7 @@ describe("http_bulk writes", () => {
   });
 
   it("rejects change events that the API cannot apply", async () => {
-    const { send, sent } = await scripted("http_bulk", { upsert });
+    const { send, sent } = await scripted("http_bulk", { upsert, apply_changes: true });
     const events = [
       change("delete", { id: 1 }),
       change("truncate", {}),
@@ -154,6 +154,34 @@ describe("http_bulk writes", () => {
 });
 
 describe("presets", () => {
+  it.each([
+    ["meilisearch", { index: "a" }],
+    ["elasticsearch", { index: "a" }],
+    ["typesense", { collection: "a" }],
+    ["qdrant", { collection: "a" }],
+  ])("%s deletes nothing for a sender's change event or truncate operation", async (name, config) => {
+    const { send, sent } = await scripted(name, { ...config, operation: "${payload:op}" });
+    const messages = [change("truncate", {}), change("delete", { id: 1 }), { op: "truncate" }];
+    expect([await send(...messages), sent()]).toEqual([["permanent", "permanent", "permanent"], []]);
+  });
+
+  it("elasticsearch does not let a payload add an action or a script", async () => {
+    const { send, sent } = await scripted("elasticsearch", { index: "a", mode: "update" });
+    await send('{"id":1}\n{"delete":{"_id":"2"}}', '{"id":1},"script":{}', { id: '1","_index":"b' });
+    expect(sent()[0]!.split("\n")).toEqual([
+      'POST /a/_bulk {"update":{"_id":"1\\",\\"_index\\":\\"b"}}',
+      '{"doc":{"id":"1\\",\\"_index\\":\\"b"},"doc_as_upsert":true}',
+    ]);
+  });
+
+  it("reports a conflict of a create action as deduplicated", async () => {
+    const items = [201, 409].map((status) => ({ create: { status, ...(status > 201 && { error: "exists" }) } }));
+    const result = { items: { path: "/items", error: "/create/error", status: "/create/status" } };
+    const upsert = { path: "/_bulk", action: '{"create":{"_id":"${payload:id}"}}', result };
+    const { send } = await scripted("http_bulk", { upsert }, { json: { items } });
+    expect(await send(A, B)).toEqual(["accepted", "deduplicated"]);
+  });
+
   it.each([
     [{ status: "succeeded" }, "accepted"],
     [{ status: "failed", error: { code: "invalid_document_id" } }, "permanent"],
@@ -175,7 +203,7 @@ describe("presets", () => {
   });
 
   it("elasticsearch confines an index template to one index", async () => {
-    const { send, sent } = await scripted("elasticsearch", { index: "${metadata:to}" });
+    const { send, sent } = await scripted("elasticsearch", { index: "${metadata:to}", apply_changes: true });
     const truncate = (to: string) =>
       new Message(
         "{}",
@@ -194,7 +222,7 @@ describe("presets", () => {
 
   it("typesense reports failures by line, and quotes ids in its filter", async () => {
     const body = '{"success":true}\n{"success":false,"error":"Bad JSON.","code":400}';
-    const { send, sent } = await scripted("typesense", { collection: "c" }, { body });
+    const { send, sent } = await scripted("typesense", { collection: "c", apply_changes: true }, { body });
     const events = [change("insert", { id: 1 }), B, ...["a,b", 2, "`", "*"].map((id) => change("delete", { id }))];
     expect(await send(...events)).toEqual(["accepted", "permanent", "accepted", "accepted", "permanent", "permanent"]);
     expect(sent().map(decodeURIComponent)).toEqual([
@@ -204,7 +232,7 @@ describe("presets", () => {
   });
 
   it("qdrant deletes points", async () => {
-    const { send, sent } = await scripted("qdrant", { collection: "c" });
+    const { send, sent } = await scripted("qdrant", { collection: "c", apply_changes: true });
     await send(change("delete", {}, { key: '{"id":7}' }), change("truncate", {}));
     const path = "POST /collections/c/points/delete?wait=true";
     expect(sent()).toEqual([`${path} {"points":[7]}`, `${path} {"filter":{}}`]);

@@ -1,5 +1,15 @@
 import { checkTls, type TlsConfig, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds, parseTemplate } from "@mqb/sdk";
+import {
+  type ChangeMode,
+  type CheckContext,
+  changeMode,
+  type Diagnostic,
+  errors,
+  field,
+  integer,
+  milliseconds,
+  parseTemplate,
+} from "@mqb/sdk";
 import * as z from "zod";
 import { analyzeLookup, parseFilter, streamFilter, TOKEN } from "./query.ts";
 import { collectionProblem, parseUrl } from "./url.ts";
@@ -21,7 +31,7 @@ export const schema = z.strictObject({
     .regex(/^[^/\\. "$\0]+$/, { error: 'expected a database name, without spaces or any of /\\."$' })
     .meta({ description: "The database." }),
   collection: text.meta({
-    ...TEMPLATE,
+    "x-mqb-template": "required",
     description: "The collection. An output accepts a template. Default: the route name.",
   }),
   username: z.string().nullish().meta({ description: "The user. Takes precedence over the URL." }),
@@ -62,14 +72,13 @@ export const schema = z.strictObject({
     ...INPUT,
     description: "How long the queue documents of a crashed consumer remain locked. A live consumer renews its locks.",
   }),
-  format: field(z.enum(FORMATS), "normal", {
-    ...OUTPUT,
+  format: z.enum(FORMATS).nullish().meta({
     description:
-      "`normal`, `json` and `text` wrap the payload as binary data, a BSON value or a string, with its metadata. `raw` stores a JSON object as the document.",
+      "Output: `normal` (default), `json` and `text` wrap the payload as binary data, a BSON value or a string, with its metadata; `raw` stores a JSON object as the document. Input: `raw` delivers every document whole, and the others also unwrap the envelopes of other applications; by default, only those that the output writes are unwrapped.",
   }),
   id_field: text.meta({
     ...OUTPUT,
-    ...TEMPLATE,
+    "x-mqb-template": "required",
     description: "The payload field, or a template of payload and metadata values, that becomes `_id`.",
   }),
   apply_changes: z
@@ -78,7 +87,7 @@ export const schema = z.strictObject({
     .meta({
       ...OUTPUT,
       description:
-        "Apply change events as upserts and deletes. Default: true if `id_field` depends only on the payload, or with `format: raw` and no `id_field`; false with `report_outcome`.",
+        "`true` applies change events from any input as upserts and deletes; `false` inserts them. Default, if `id_field` depends only on the payload or with `format: raw` and no `id_field`: the events of a CDC input are applied, and any other event fails. Otherwise, and with `report_outcome`, they are inserted.",
     }),
   report_outcome: field(z.boolean(), false, {
     ...OUTPUT,
@@ -121,12 +130,25 @@ export function modeOf({ consume, change_stream }: Pick<Config, "consume" | "cha
   return consume === "consumer" ? "delete" : (consume ?? (change_stream ? "capture_new" : "capture_all"));
 }
 
+export function capturesChanges(config: Pick<Config, "consume" | "change_stream">): boolean {
+  return modeOf(config) === "capture_all" || modeOf(config) === "capture_new";
+}
+
 export function usesChangeStream(config: Pick<Config, "consume" | "change_stream">): boolean {
   return modeOf(config) !== "delete" && modeOf(config) !== "snapshot";
 }
 
 export function formatOf({ format }: Config): Format {
+  if (format == null) return "normal";
   return (FORMAT_ALIASES as Partial<Record<string, Format>>)[format] ?? (format as Format);
+}
+
+/** Which documents an input unwraps: none, those with exactly the shape that the output writes, or any envelope. */
+export type Unwrap = "none" | "exact" | "any";
+
+export function unwrapOf(config: Config): Unwrap {
+  if (config.format == null) return "exact";
+  return formatOf(config) === "raw" ? "none" : "any";
 }
 
 export function isLookup(config: Config): boolean {
@@ -134,9 +156,10 @@ export function isLookup(config: Config): boolean {
 }
 
 /** An `_id` from the message id or from metadata identifies an event, not a row, so such a sink appends by default. */
-export function appliesChanges(config: Config): boolean {
+export function changeModeOf(config: Config, context: Parameters<typeof changeMode>[1]): ChangeMode {
   const keyedByRow = config.id_field ? !config.id_field.includes("${metadata:") : formatOf(config) === "raw";
-  return config.apply_changes ?? (keyedByRow && !config.report_outcome && !config.request_reply);
+  const canApply = keyedByRow && !config.report_outcome && !config.request_reply && !isLookup(config);
+  return canApply || config.apply_changes ? changeMode(config.apply_changes, context) : "append";
 }
 
 /** MongoDB tools keep the certificate and its key in one file. */
@@ -170,12 +193,19 @@ function checkInput(config: Config, report: Report): void {
   }
   if (config.checkpoint_store && !config.cursor_id)
     report("warning", "checkpoint_store", "checkpoint_store has no effect without cursor_id", "set cursor_id");
+  if (capturesChanges(config) && unwrapOf(config) === "any")
+    report(
+      "warning",
+      "format",
+      `consume: ${mode} delivers whole documents`,
+      "remove format, or use consume: subscriber",
+    );
   if (config.source_metadata && mode === "delete")
     report("warning", "source_metadata", "a work queue has no positions", "remove source_metadata");
   attempt(report, "receive_query", () => {
     const filter = parseFilter(config.receive_query);
     if (usesChangeStream(config)) streamFilter(filter);
-    if (filter.size > 0 && mode.startsWith("capture"))
+    if (filter.size > 0 && capturesChanges(config))
       report("note", "receive_query", "deletes, and updates after which a document does not match, are not delivered");
   });
 }

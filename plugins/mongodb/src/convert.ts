@@ -3,13 +3,13 @@ import { hash } from "node:crypto";
 import { type JsonValue, parseJson } from "@mqb/json";
 import { asBuffer, freshId, idFromBytes, Message, type MessageId, outgoingMetadata } from "@mqb/sdk";
 import { BSON, BSONType } from "mongodb";
-import type { Format } from "./config.ts";
+import type { Format, Unwrap } from "./config.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";
 import { type BsonValue, type JsonMode, objectJson } from "./to-json.ts";
 
 export type Members = ReadonlyMap<string, BsonValue>;
 
-const ENVELOPE_FIELDS = new Set("_id payload metadata insert_order locked_until claim_token created_at seq".split(" "));
+const ENVELOPE_FIELDS = new Set("_id payload metadata insert_order locked_until claim_token created_at".split(" "));
 const RAW_METADATA = new Map([["mq_bridge.original_format", "raw"]]);
 /** The nesting limit that MongoDB documents, less the envelope. */
 const MAX_DEPTH = 99;
@@ -56,8 +56,8 @@ function jsonPayload(bytes: Uint8Array): unknown {
 }
 
 /** Unwraps an envelope, and delivers any other document whole. */
-export function toMessage(members: Members, namespace: string, mode: JsonMode): Message {
-  const metadata = envelopeMetadata(members);
+export function toMessage(members: Members, namespace: string, mode: JsonMode, unwrap: Unwrap): Message {
+  const metadata = isEnvelope(members, unwrap) ? envelopeMetadata(members) : undefined;
   if (!metadata) {
     const json = objectJson(members, mode);
     return new Message(json, RAW_METADATA, contentId(namespace, json));
@@ -68,12 +68,19 @@ export function toMessage(members: Members, namespace: string, mode: JsonMode): 
   return new Message(payload.binary ?? text ?? payload.json(mode), metadata, messageId);
 }
 
-/** Returns `undefined` unless the document is an envelope that can be unwrapped without losing a field. */
+/** The envelopes of other applications may lack `insert_order` and `metadata`. Old versions of mq-bridge add `seq`. */
+function isEnvelope(members: Members, unwrap: Unwrap): boolean {
+  if (unwrap === "none" || !members.has("payload")) return false;
+  const hasOrder = members.get("insert_order")?.isUuid === true;
+  const others = [...members.keys()].filter((name) => !ENVELOPE_FIELDS.has(name));
+  if (unwrap === "exact") return hasOrder && members.has("metadata") && others.length === 0;
+  return (hasOrder || members.get("_id")?.isUuid === true) && others.every((name) => name === "seq");
+}
+
+/** Returns `undefined` unless the metadata is a document of strings. */
 function envelopeMetadata(members: Members): Map<string, string> | undefined {
-  if (!members.has("payload") || !(members.get("_id")?.isUuid || members.get("insert_order")?.isUuid)) return undefined;
   const stored = members.get("metadata");
   if (stored && stored.type !== BSONType.object) return undefined;
-  for (const name of members.keys()) if (!ENVELOPE_FIELDS.has(name)) return undefined;
   const metadata = new Map<string, string>();
   for (const [name, { string }] of stored?.members() ?? []) {
     if (string === undefined) return undefined;

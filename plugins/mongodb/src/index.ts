@@ -1,6 +1,7 @@
 import {
   API_VERSION,
   acquireClient,
+  CHANGE_CONTROL_KEYS,
   type ClientDefinition,
   defineConnector,
   definePlugin,
@@ -68,6 +69,16 @@ const plugin: Plugin = definePlugin({
       await (await source.open(config, context, () => acquireClient(definition, config, context))).close();
     },
   }),
+  controlMetadata: [
+    ...CHANGE_CONTROL_KEYS,
+    { key: "type", effect: "selects how an envelope encodes a string payload", hostileValue: "json" },
+    {
+      key: "reply_to",
+      effect: "selects the collection that receives the reply",
+      enabledBy: "consume: delete, in a route whose output replies",
+      hostileValue: "hostile",
+    },
+  ],
   stores: { mongodb: store, "mongodb+srv": store },
 });
 export default plugin;

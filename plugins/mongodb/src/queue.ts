@@ -48,6 +48,17 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     );
 
   await provisionCollection(context, collection.collectionName);
+
+  if (context.readOnly) {
+    let skip = 0;
+    return {
+      async poll(max) {
+        const found = await collection.find(where(AVAILABLE), { sort: ORDER, skip, limit: max, raw: true }).toArray();
+        skip += found.length;
+        return found.map(toClaimed);
+      },
+    };
+  }
   await collection.createIndexes([{ key: { locked_until: 1 } }, { key: ORDER }]).catch((error: unknown) => {
     ignore(UNAUTHORIZED)(error);
     context.log.warn(`not permitted to index ${context.target}; create the index { insert_order: 1, _id: 1 }`);

@@ -1,15 +1,7 @@
 import { isJsonObject, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import {
-  batchOf,
-  type ChangeEvent,
-  type Clock,
-  type Message,
-  type MessageBatch,
-  readChangeEvent,
-  Template,
-} from "@mqb/sdk";
+import { batchOf, type ChangeEvent, type Clock, type Message, type MessageBatch, Template } from "@mqb/sdk";
 import { BSON } from "mongodb";
-import { appliesChanges, type Config, type Format, formatOf } from "./config.ts";
+import { type Config, type Format, formatOf } from "./config.ts";
 import { parsePayload, wrap } from "./convert.ts";
 import { ConversionError, type Fields, toBson, toFields } from "./to-bson.ts";
 
@@ -34,7 +26,7 @@ export class WriteBuilder {
   private readonly format: Format;
   private readonly idField: string | undefined;
   private readonly idTemplate: Template | undefined;
-  private readonly appliesChanges: boolean;
+  private readonly isRequest: boolean;
   private readonly clock: Clock;
 
   constructor(config: Config, clock: Clock) {
@@ -42,12 +34,8 @@ export class WriteBuilder {
     this.idField = config.id_field ?? undefined;
     if (this.idField?.includes("${"))
       this.idTemplate = new Template(this.idField, { clock, env: process.env, counter: { next: 0 } });
-    this.appliesChanges = appliesChanges(config);
+    this.isRequest = config.request_reply;
     this.clock = clock;
-  }
-
-  eventOf(batch: MessageBatch, index: number): ChangeEvent | undefined {
-    return this.appliesChanges ? readChangeEvent(batch.metadata(index)) : undefined;
   }
 
   build(batch: MessageBatch, index: number, event: ChangeEvent | undefined): Write {
@@ -57,11 +45,10 @@ export class WriteBuilder {
     // The rows of a table without a key can only be appended.
     if (event && (event.operation !== "insert" || event.key || this.idField)) return this.change(message, row, event);
     // A request keeps its envelope, because the metadata holds the reply address.
-    const isRequest = message.metadata.has("correlation_id") || message.metadata.has("reply_to");
-    const raw = this.format === "raw" && !isRequest ? row : undefined;
+    const raw = this.format === "raw" && !this.isRequest ? row : undefined;
     let id: unknown;
     if (this.idField) id = this.configuredId(batch, index, row);
-    else id = raw?.has("_id") ? toBson(raw.get("_id")!) : new BSON.UUID(message.id);
+    else id = raw?.has("_id") ? this.toId(raw.get("_id")!, "_id") : new BSON.UUID(message.id);
     return { type: "insert", document: this.document(message, id, raw) };
   }
 

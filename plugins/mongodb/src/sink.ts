@@ -1,13 +1,19 @@
-import { batchSink, type Writer } from "@mqb/sdk";
+import { batchSink, type Idempotence, payloadPart, templateParts, type Writer } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
-import { type Config, isLookup } from "./config.ts";
+import { type Config, changeModeOf, formatOf, isLookup } from "./config.ts";
 import { analyzeLookup } from "./query.ts";
 
 export const sink = batchSink<Config, MongoClient, unknown>({
-  capabilities: (config) => ({
+  capabilities: (config, context) => ({
     confirms: true,
+    appliesChanges: changeModeOf(config, context) === "apply",
     ordered: !isLookup(config) && !config.request_reply,
-    idempotent: Boolean(config.id_field) && !config.request_reply,
+    idempotent: idempotenceOf(config, changeModeOf(config, context) === "apply"),
+    hazard: {
+      reason: "may write a repeated message twice",
+      remedy: "set id_field to a business key, without request_reply",
+    },
+    readOnly: isLookup(config),
     replies: isLookup(config) || config.request_reply || config.report_outcome,
   }),
   hints: (config) => ({ batchedReplies: isBatchedLookup(config) }),
@@ -17,6 +23,16 @@ export const sink = batchSink<Config, MongoClient, unknown>({
     return (await import("./writer.ts")).CollectionWriter.open(context);
   },
 });
+
+/** An ordinary message is inserted if its id is new. A change event replaces the document. */
+function idempotenceOf(config: Config, appliesChanges: boolean): Idempotence | false {
+  const { id_field: field, collection } = config;
+  if (!field || config.request_reply || isLookup(config)) return false;
+  const id = field.includes("${") ? templateParts(field) : [payloadPart([field]), payloadPart(field.split("."))];
+  const key = [...new Set([...id, ...templateParts(collection)])];
+  if (!appliesChanges) return { key };
+  return { key, values: formatOf(config) === "raw" ? ["payload"] : ["payload", "metadata"] };
+}
 
 function isBatchedLookup(config: Config): boolean {
   try {

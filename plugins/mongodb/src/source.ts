@@ -1,13 +1,20 @@
-import { type Checkpoint, cursorSource, errors, pollSource, type Source } from "@mqb/sdk";
+import { type Checkpoint, cursorSource, errors, pollSource, type Source, SOURCE_SNAPSHOT } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
-import { type Config, modeOf, usesChangeStream } from "./config.ts";
+import { type Config, capturesChanges, modeOf, usesChangeStream } from "./config.ts";
 import { checkpointOf } from "./position.ts";
 import type { Claimed } from "./queue.ts";
 
 // The modules that import the driver are loaded when an endpoint opens.
 
 const queue = pollSource<Config, MongoClient, Claimed>({
-  capabilities: () => ({ redelivery: "durable", orderedCommit: false, stableIds: true, replies: true, bounded: true }),
+  capabilities: () => ({
+    metadataKeys: ["*"],
+    redelivery: "durable",
+    orderedCommit: false,
+    stableIds: true,
+    replies: true,
+    bounded: true,
+  }),
   open: async (context) => (await import("./queue.ts")).openQueue(context),
   toMessage: ({ message }) => message,
 });
@@ -20,9 +27,13 @@ function capture(): Source<Config, MongoClient> {
       const mode = modeOf(config);
       const restartsAtEnd = (mode === "capture_new" || mode === "subscriber") && !config.cursor_id;
       return {
+        changes: capturesChanges(config),
         advances: usesChangeStream(config) && Boolean(config.cursor_id),
         redelivery: restartsAtEnd ? "in-process" : "durable",
-        positions: "replayable",
+        // Each pass over a collection numbers its documents anew.
+        positions: mode === "snapshot" || mode === "capture_all" ? "transient" : "replayable",
+        originKeys: ["mqb.src.mongodb_*", SOURCE_SNAPSHOT],
+        metadataKeys: ["*"],
         stableIds: true,
       };
     },
@@ -35,6 +46,7 @@ const adapterOf = (config: Config) => (modeOf(config) === "delete" ? queue : cap
 
 export const source: Source<Config, MongoClient> = {
   capabilities: (config, context) => adapterOf(config).capabilities(config, context),
+  readOnly: true,
   hints(config) {
     if (!usesChangeStream(config)) return modeOf(config) === "delete" ? { scaling: "shared" } : {};
     return config.cursor_id ? { scaling: "standby" } : { durableSetting: "cursor_id" };

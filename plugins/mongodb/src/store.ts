@@ -43,15 +43,18 @@ const CLAIMED = "claimed";
 export const store: StoreDefinition = {
   description: "Documents in MongoDB that several processes can share: mongodb://host/database[/collection]",
   durable: true,
-  async open(text, { baseDir, clock }, options) {
+  readOnly: true,
+  async open(text, { baseDir, clock, readOnly }, options) {
     const { client, db, name, target } = await connectStore(text, baseDir, options);
     try {
       const collection = db.collection(name);
+      const opened = new MongoStore(collection, options?.purpose, clock, () => client.close());
+      if (readOnly) return opened;
       // Expiry is checked on read. The index only frees the space.
       if (options?.purpose === "aggregate") await db.createCollection(name).catch(ignore(48, UNAUTHORIZED));
       else if (options?.purpose !== "checkpoint")
         await collection.createIndex({ expireAt: 1 }, { expireAfterSeconds: 0 }).catch(ignore(INDEX_CONFLICT));
-      return new MongoStore(collection, options?.purpose, clock, () => client.close());
+      return opened;
     } catch (error) {
       await client.close();
       throw classifyError(error, target, classify);

@@ -44,3 +44,9 @@ export function collectionProblem(name: string): string | undefined {
   if (/[$\0]|^\.|\.$|\.\./.test(name)) return "a collection name cannot contain $ or NUL, or have an empty part";
   return name.startsWith("system.") ? "the prefix system. is reserved" : undefined;
 }
+
+/** Like `collectionProblem`, for a name that a message chooses. It must not address mqb's own collections. */
+export function destinationProblem(name: string): string | undefined {
+  if (/^mqb_(?:cursors_|dedup_|aggregate_|state$)/.test(name)) return "the name is reserved for the state of mqb";
+  return collectionProblem(name);
+}

@@ -44,7 +44,7 @@ describe("sink", () => {
       '{"id":8,"n":18446744073709551615}',
     );
     const reasons = ["mail", "validation", "missing", "too large", '"a.at"', "numberLong"];
-    expect(results).toEqual(["ok", ...reasons.map(permanent), "ok"]);
+    expect(results).toEqual(["deduplicated", ...reasons.map(permanent), "ok"]);
     expect(await documents()).toEqual([
       { _id: 1, mail: "a" },
       { _id: 8, id: 8, n: new Decimal128("18446744073709551615") },
@@ -107,7 +107,7 @@ describe("sink", () => {
     const { send } = testBridge();
     const results = [];
     for (let i = 0; i < events.length; i += size)
-      results.push(...(await send(endpoint({ format: "raw" }), ...events.slice(i, i + size))));
+      results.push(...(await send(endpoint({ format: "raw", apply_changes: true }), ...events.slice(i, i + size))));
     expect(results).toEqual(events.map((_, i) => (i === 4 ? permanent("duplicate key") : "ok")));
     expect(await documents()).toEqual([
       { _id: 2, id: 2, code: 2, big: "y" },
@@ -127,9 +127,9 @@ describe("sink", () => {
       ],
     ] as const) {
       const { endpoint, documents } = testCollection(db);
-      await send(endpoint(options), ...events);
+      await send(endpoint({ ...options, apply_changes: true }), ...events);
       expect(await documents()).toMatchObject([document]);
-      await send(endpoint(options), change("", { operation: "delete", key }));
+      await send(endpoint({ ...options, apply_changes: true }), change("", { operation: "delete", key }));
       expect(await documents()).toEqual([]);
     }
   });

@@ -60,7 +60,7 @@ export function testBridge(...plugins: Plugin[]) {
     const { outcome, error, accounting } = await (await start({ exit_on_empty: true, ...config }, name)).done;
     expect({ outcome, error, dropped: accounting.dropped }).toEqual({ outcome: "completed", dropped: 0 });
   };
-  /** Sends one batch. Returns for each message "ok", "KIND: error" or the reply. */
+  /** Sends one batch. Returns for each message "ok", "deduplicated", "KIND: error" or the reply. */
   const send = async (endpoint: object, ...messages: (string | Message)[]): Promise<(string | Message)[]> => {
     const output = await bridge.openPublisher(endpoint);
     const batch = batchOf(messages.map((one) => (typeof one === "string" ? new Message(one) : one)));
@@ -69,6 +69,7 @@ export function testBridge(...plugins: Plugin[]) {
     return messages.map((_, i) => {
       const outcome = outcomes?.[i];
       if (outcome?.type === "failed") return `${kindOf(outcome.error, "retryable")}: ${describeError(outcome.error)}`;
+      if (outcome?.type === "deduplicated") return outcome.type;
       return outcome?.type === "replied" ? outcome.message : "ok";
     });
   };

@@ -108,7 +108,7 @@ describe("the source reads the messages of vector", () => {
     const { collection, endpoint } = testCollection(db);
     const { sink, drain } = testBridge();
     await runStep(vector, "before", collection);
-    await drain({ input: endpoint({ consume: "snapshot" }), batch_size: 1 });
+    await drain({ input: endpoint({ consume: "snapshot", format: "normal" }), batch_size: 1 });
     expect(sink.messages.map(shown).map(asMqBridge)).toEqual(expected(vector));
   });
 
@@ -116,7 +116,7 @@ describe("the source reads the messages of vector", () => {
     const { collection, endpoint } = testCollection(db);
     const { sink, drain } = testBridge();
     await runStep(793, "before", collection);
-    await drain({ input: endpoint({ consume: "consumer" }) });
+    await drain({ input: endpoint({ consume: "consumer", format: "normal" }) });
     const extra = { payload: expect.stringContaining('"extra":1'), metadata: { "mq_bridge.original_format": "raw" } };
     const recorded = expected(793).map((one) => (one.payload === "extra member" ? extra : one));
     expect(sink.messages.map(shown).map(asMqBridge)).toEqual(recorded);

@@ -1,5 +1,5 @@
 import { API_VERSION, definePlugin } from "@mqb/core/plugin";
-import { cdcScheme, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
+import { cdcScheme, SQL_CONTROL_KEYS, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { mysqlCdc } from "./cdc/endpoint.ts";
 import { mysqlDriver } from "./driver.ts";
@@ -33,5 +33,6 @@ export default definePlugin({
     "mysql-cdc": cdcScheme("mysql_cdc", "mysql-cdc", ["mysql"]),
     "mariadb-cdc": cdcScheme("mysql_cdc", "mariadb-cdc", ["mariadb"]),
   },
+  controlMetadata: SQL_CONTROL_KEYS,
   services: { "sql:mysql": mysqlDriver },
 });

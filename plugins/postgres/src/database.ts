@@ -19,6 +19,8 @@ import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { openSelectedQueue } from "./source/selected-queue.ts";
 
+const TOO_MANY_COLUMNS = "54011";
+
 const BYTEA = 17;
 
 export function postgresDatabase(pool: PostgresPool): SqlDatabase {
@@ -52,7 +54,11 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
       }),
     schemaDialect: async () => ({
       quote: quoteIdentifier,
-      nameProblem: (name) => (Buffer.byteLength(name) > 63 ? "is longer than 63 bytes" : undefined),
+      nameProblem: (name) => (Buffer.byteLength(name) > 63 ? "the name is longer than 63 bytes" : undefined),
+      systemColumns: ["tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"],
+      maxColumns: 1600,
+      // Dropped columns count toward the limit.
+      rejectsColumns: (error) => (error as { cause?: { code?: unknown } }).cause?.code === TOO_MANY_COLUMNS,
       columnType: (type, native) => native ?? postgresType(type),
       async changeType(table, column, type) {
         await pool.use((client) => client.query(`ALTER TABLE ${table} ALTER ${quoteIdentifier(column)} TYPE ${type}`));

@@ -1,5 +1,5 @@
 import { API_VERSION, definePlugin } from "@mqb/core/plugin";
-import { cdcScheme, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
+import { cdcScheme, SQL_CONTROL_KEYS, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";
 import { postgresDriver } from "./driver.ts";
@@ -33,5 +33,6 @@ export default definePlugin({
     "postgres-cdc": cdcScheme("postgres_cdc", "postgres-cdc", ["postgres", "postgresql"]),
     pgcdc: cdcScheme("postgres_cdc", "pgcdc", ["postgres", "postgresql"]),
   },
+  controlMetadata: SQL_CONTROL_KEYS,
   services: { "sql:postgres": postgresDriver },
 });

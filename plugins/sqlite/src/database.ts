@@ -48,6 +48,8 @@ export function sqliteDatabase(session: Session): SqlDatabase {
     },
     schemaDialect: async () => ({
       quote: quoteIdentifier,
+      foldName: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
+      maxColumns: 2000,
       columnType: (type, native) => native ?? sqliteType(type),
       changeType: (table, column, type) => session.transaction(() => changeType(session, table, column, type)),
     }),

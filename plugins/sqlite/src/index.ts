@@ -1,5 +1,5 @@
 import { API_VERSION, definePlugin } from "@mqb/core/plugin";
-import { sqlScheme, sqlStateStore, sqlx } from "@mqb/sql";
+import { SQL_CONTROL_KEYS, sqlScheme, sqlStateStore, sqlx } from "@mqb/sql";
 import { connect, sqliteDriver, target } from "./driver.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
@@ -15,9 +15,12 @@ export default definePlugin({
       description: "Stores entries in a table of a SQLite database",
       bytesType: "BLOB",
       target,
-      connect: (url, { baseDir }) => connect(url, { baseDir, create: true, lockTimeoutMs: 30_000, writeAhead: true }),
+      isMissing: (url, baseDir) => sqliteDriver.wouldCreate!({ url, create: true }, baseDir),
+      connect: (url, context) =>
+        connect(url, { ...context, create: true, confidential: true, lockTimeoutMs: 30_000, writeAhead: true }),
     }),
   },
   schemes: { sqlite: sqlScheme("sqlite") },
+  controlMetadata: SQL_CONTROL_KEYS,
   services: { "sql:sqlite": sqliteDriver },
 });

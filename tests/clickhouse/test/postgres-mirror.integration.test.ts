@@ -77,7 +77,9 @@ async function setUp(definition = TARGET) {
     },
     /** Sends messages through a new connection, as after a crash. Returns the errors. */
     async send(messages: readonly Message[]) {
-      const sink = await createBridge({ registry }).openPublisher(output);
+      const sink = await createBridge({ registry }).openPublisher({
+        clickhouse: { ...output.clickhouse, apply_changes: true },
+      });
       const outcomes = (await sink.send(batchOf(messages), new AbortController().signal)) ?? [];
       await sink.close();
       return outcomes.flatMap((one) =>

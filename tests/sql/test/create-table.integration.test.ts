@@ -70,11 +70,18 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     expect(await database.query("SELECT * FROM t")).toEqual(["4|0|2031-04-05"]);
   });
 
-  it("stops at a field that an existing table has no column for", async () => {
+  it("rejects a message with a field that an existing table has no column for", async () => {
     const database = await createDatabase(server, "CREATE TABLE t (id int)");
     const sink = await openSink(database, { columns: "detect" });
-    expect(await sink.send('{"id":1,"note":"x"}')).toEqual([expect.stringMatching(/^config: .*no column for note/)]);
-    expect(await database.query("SELECT * FROM t")).toEqual([]);
+    expect(await sink.send('{"id":1,"note":"x"}', '{"id":2}')).toEqual([
+      expect.stringMatching(/^permanent: .*no column for note/),
+      "ok",
+    ]);
+    expect(await database.query("SELECT * FROM t")).toEqual(["2"]);
+  });
+
+  it("stops at a described field that an existing table has no column for", async () => {
+    await expect(loadCsv("id,note\n1,x\n", {}, "CREATE TABLE t (id int)")).rejects.toThrow(/no column for note/);
   });
 
   it("creates a column for a field without a name", async () => {
@@ -93,7 +100,7 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
   it.skipIf(server === "postgres")("names fields that differ only in case", async () => {
     const sink = await openSink(await createDatabase(server), { columns: "auto", auto_create_table: true });
     expect(await sink.send('{"id":1,"ID":2}')).toEqual([
-      expect.stringMatching(/^config: .*id and ID differ only in case/),
+      expect.stringMatching(/^permanent: .*"ID".* distinguish it from "id"/),
     ]);
   });
 
@@ -132,7 +139,7 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
 
   it("applies change events to the tables that they name", async () => {
     const database = await createDatabase(server);
-    const sink = await openSink(database, { table: null });
+    const sink = await openSink(database, { table: null, apply_changes: true });
     const prefix = server === "postgres" ? "shop." : "";
     const entry = { text: "a", doc: { k: [1] }, none: null };
     const first = [
@@ -150,7 +157,7 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     expect(await sink.send(...second)).toEqual(["ok", "ok", "ok"]);
     expect(await database.query(`SELECT * FROM ${prefix}users ORDER BY n`)).toEqual(["a|2|NULL", "A|3|x"]);
     expect((await database.query(`SELECT text FROM ${prefix}log`)).sort()).toEqual(["A", "a"]);
-    expect(await sink.send('{"id":1}')).toEqual([expect.stringMatching(/^config: .*has no table/)]);
+    expect(await sink.send('{"id":1}')).toEqual([expect.stringMatching(/^permanent: .*table is not set/)]);
   });
 
   it("keeps the order across tables that have foreign keys", async () => {
@@ -159,7 +166,7 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
       "CREATE TABLE parent (id int PRIMARY KEY)",
       "CREATE TABLE child (id int PRIMARY KEY, p int, FOREIGN KEY (p) REFERENCES parent (id))",
     );
-    const sink = await openSink(database, { table: null });
+    const sink = await openSink(database, { table: null, apply_changes: true });
     const events = [
       change("public.parent", "insert", { id: 1 }),
       change("public.child", "insert", { id: 1, p: 1 }),

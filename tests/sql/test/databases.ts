@@ -4,7 +4,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import file from "@mqb/file";
 import mysqlPlugin from "@mqb/mysql";
 import postgresPlugin from "@mqb/postgres";
-import { batchOf, describeError, kindOf, Message } from "@mqb/sdk";
+import { batchOf, describeError, kindOf, Message, type Outcome } from "@mqb/sdk";
 import sqlitePlugin from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import { recordingLogger, TempDir } from "@mqb/testkit";
@@ -100,21 +100,29 @@ async function createMysql(name: string, server: Server) {
   };
 }
 
-/** Opens a sink on table `t`. `send` returns "ok" or "KIND: error" for each message. */
-export async function openSink({ url }: Pick<Database, "url">, options: object = { columns: "auto", key: "id" }) {
+export const APPLIES_CHANGES = { columns: "auto", key: "id", apply_changes: true };
+
+function summarize(outcome: Outcome): string {
+  if (outcome.type === "failed") return describe(outcome.error);
+  return outcome.type === "deduplicated" ? outcome.type : "ok";
+}
+
+function describe(error: unknown): string {
+  return `${kindOf(error, "retryable")}: ${describeError(error)}`;
+}
+
+/** Opens a sink on table `t`. `send` returns "ok", "deduplicated" or "KIND: error" for each message. */
+export async function openSink({ url }: Pick<Database, "url">, options: object = APPLIES_CHANGES) {
   const log = recordingLogger();
   const publisher = await createBridge({ registry, log }).openPublisher({ sqlx: { url, table: "t", ...options } });
   onTestFinished(() => publisher.close());
-  const describe = (error: unknown) => `${kindOf(error, "retryable")}: ${describeError(error)}`;
   return {
     details: () => publisher.status?.().details,
     warnings: () => log.entries.filter(({ level }) => level === "warn").map(({ message }) => message),
     send(...messages: (string | Message)[]): Promise<string[]> {
       const batch = batchOf(messages.map((message) => (typeof message === "string" ? new Message(message) : message)));
       return publisher.send(batch, new AbortController().signal).then(
-        (outcomes) =>
-          outcomes?.map((outcome) => (outcome.type === "failed" ? describe(outcome.error) : "ok")) ??
-          messages.map(() => "ok"),
+        (outcomes) => outcomes?.map(summarize) ?? messages.map(() => "ok"),
         (error) => messages.map(() => describe(error)),
       );
     },

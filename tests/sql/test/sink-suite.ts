@@ -295,10 +295,10 @@ function testChangeEvents(server: Server): void {
     expect(await db.query(ALL)).toEqual(["1|a|2"]);
   });
 
-  it("warns if it has no key", async () => {
-    const sink = await openSink(await createDatabase(server, TABLE), { columns: "auto" });
-    await sink.send(change("delete", { id: 1 }));
-    expect(sink.warnings()).toEqual([expect.stringContaining("set key")]);
+  it("applies events by the primary key if key is not set", async () => {
+    const db = await createDatabase(server, TABLE, "INSERT INTO t VALUES (1, 'a')");
+    await (await openSink(db, { columns: "auto", apply_changes: true })).send(change("delete", { id: 1 }));
+    expect(await db.query(ALL)).toEqual([]);
   });
 
   it("upserts deletes with apply_changes: false", async () => {

@@ -1,3 +1,4 @@
+import { assertReadOnly, withoutCommits, withWritesInMemory } from "./read-only.ts";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
@@ -6,7 +7,7 @@ import type { InputCapabilities, OutputCapabilities } from "../contract/capabili
 import type { MiddlewareContext, OpenContext, Side } from "../contract/context.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
-import type { StateStore, StoreOptions } from "../contract/store.ts";
+import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { type Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
@@ -28,14 +29,21 @@ export async function openConsumer(
   injector?: Injector,
 ): Promise<Consumer> {
   const { definition, config, middlewares } = resolved;
-  const opened = await openUnlessAborted(scope, () =>
+  if (scope.bridge.readOnly) checkReadOnly(resolved);
+  const raw = await openUnlessAborted(scope, () =>
     definition.input!.open(config, contextFor(resolved, "input", scope)),
   );
+  const opened = scope.bridge.readOnly ? withoutCommits(raw) : raw;
   const drainable = scope.draining && needsIdleTimeout(resolved) ? untilIdle(opened, resolved.type, scope) : opened;
-  const source = injector?.wrap(drainable) ?? drainable;
+  const injected = injector?.wrap(drainable) ?? drainable;
+  scope.guarded?.collect(resolved);
+  const markReceived = (inner: Consumer): Consumer => scope.guarded?.markReceived(inner) ?? inner;
+  const source = carriesSenderMetadata(resolved) ? markReceived(injected) : injected;
   const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
-  const wrap: Wrap<Consumer, InputCapabilities> = (one, inner, context) =>
-    one.definition.input!(inner, one.config, context);
+  const wrap: Wrap<Consumer, InputCapabilities> = async (one, inner, context) => {
+    const outer = await one.definition.input!(inner, one.config, context);
+    return one.definition.restoresMetadata ? markReceived(outer) : outer;
+  };
   const consumer = await wrapped(transport, resolved, middlewares.toReversed(), scope, wrap);
   if (consumer === opened || !opened.describe) return consumer;
   return {
@@ -47,25 +55,41 @@ export async function openConsumer(
   };
 }
 
+/** The sources nested in a structural endpoint are marked themselves, below their middlewares. */
+function carriesSenderMetadata({ definition, middlewares, input, children }: ResolvedEndpoint): boolean {
+  if (!definition.structural) return true;
+  const { metadataKeys = ["*"] } = (middlewares.at(-1)?.below ?? input) as InputCapabilities;
+  return metadataKeys.includes("*") && !children.some(({ side }) => side === "input");
+}
+
+function checkReadOnly({ type, side, definition, config, middlewares }: ResolvedEndpoint): void {
+  if (!definition.structural) assertReadOnly(`the ${side} "${type}"`, definition[side]!.readOnly, config);
+  for (const one of middlewares) assertReadOnly(`the middleware "${one.name}"`, one.definition.readOnly, one.config);
+}
+
 function preservePayload(middlewares: readonly ResolvedMiddleware[]): boolean {
   return middlewares.every(({ definition }) => definition.preservesPayload);
 }
 
 /** Calls `EndpointDefinition.reserve` of a source, if it has one. */
 export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void {
-  resolved.definition.reserve?.(resolved.config, contextFor(resolved, "input", scope));
+  if (!scope.bridge.readOnly) resolved.definition.reserve?.(resolved.config, contextFor(resolved, "input", scope));
 }
 
 /** Opens a sink with its middlewares: the first entry of the list is next to the transport. */
 export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope): Promise<Publisher> {
   const { definition, config, middlewares } = resolved;
+  if (outer.bridge.readOnly) checkReadOnly(resolved);
   const scope = {
     ...outer,
     describeInput: preservePayload(middlewares) ? outer.describeInput : undefined,
-    stopsAtFailure: outer.stopsAtFailure && !middlewares.some((one) => one.definition.deadLetters),
+    failsToRoute: outer.failsToRoute && !middlewares.some((one) => one.definition.deadLetters),
   };
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
-  const transport = await openUnlessAborted(scope, () => definition.output!.open(config, context));
+  scope.guarded?.collect(resolved);
+  const opened = await openUnlessAborted(scope, () => definition.output!.open(config, context));
+  const marksReplies = resolved.path.length > 1 && !definition.structural && resolved.output!.replies;
+  const transport = (marksReplies && scope.guarded?.markReplies(opened)) || opened;
   const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, context) => {
     const { reentries } = scope;
     const isShared = reentries && one.definition.deadLetters;
@@ -121,8 +145,11 @@ async function openUnlessAborted<T extends Closable>({ signal }: OpenScope, open
 
 /** Opens a state store of the bridge's plugins by its URL. A bare path is a `file:` URL. */
 export async function openStore(url: string, bridge: BridgeScope, options?: StoreOptions): Promise<StateStore> {
-  const { log, clock, baseDir, local } = bridge;
-  return await findStore(url, bridge.registry).open(url, { log, clock, baseDir, local }, options);
+  const { log, clock, baseDir, local, readOnly, assertWritable } = bridge;
+  const definition = findStore(url, bridge.registry);
+  if (readOnly) assertReadOnly(`the state store "${storeScheme(url) ?? "file"}:"`, definition.readOnly);
+  const store = await definition.open(url, { log, clock, baseDir, local, readOnly, assertWritable }, options);
+  return readOnly ? withWritesInMemory(store) : store;
 }
 
 /**
@@ -139,7 +166,7 @@ export function resolveToOpen(endpoint: unknown, side: Side, path: Path, scope: 
 
 /** Creates the context for an endpoint or middleware. */
 function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope: OpenScope): OpenContext {
-  const { bridge, sessions, reentries: _reentries, ...own } = scope;
+  const { bridge, sessions, reentries: _reentries, guarded: _guarded, ...own } = scope;
   const [name, configPath] = "type" in of ? [of.type, of.configPath] : [of.name, of.path];
   const at = formatPath(of.path);
   const child = (endpoint: unknown, childSide: Side, relative: string | Path): ResolvedEndpoint =>
@@ -148,11 +175,15 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
     side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
   return {
     ...own,
+    stopsAtFailure: scope.failsToRoute && scope.accounting.policy.action() === "stop",
     path: at,
     side,
     log: bridge.log.module?.(name) ?? bridge.log,
     clock: bridge.clock,
     baseDir: bridge.baseDir,
+    readOnly: bridge.readOnly,
+    assertWritable: bridge.assertWritable,
+    redact: bridge.redact,
     session: getOrCreate(sessions, at, () => new Map()),
     local: bridge.local,
     share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
@@ -162,14 +193,17 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
       return await openConsumer(one, nestedScope);
     },
     async pin(endpoint, relative) {
+      if (bridge.readOnly) return;
       const one = child(endpoint, "input", relative);
       await one.definition.pin?.(one.config, contextFor(one, "input", scope));
     },
     async openPublisher(endpoint, relative) {
       const forwards = side === "output" && of.definition.preservesPayload;
       const describeInput = forwards ? scope.describeInput : undefined;
-      const stopsAtFailure = forwards && "type" in of && scope.stopsAtFailure;
-      return await openPublisher(child(endpoint, "output", relative), { ...scope, describeInput, stopsAtFailure });
+      const failsToRoute = forwards && "type" in of && scope.failsToRoute;
+      const storesDeadLetters = scope.storesDeadLetters || (!("type" in of) && of.definition.deadLetters);
+      const nestedScope = { ...scope, describeInput, failsToRoute, storesDeadLetters };
+      return await openPublisher(child(endpoint, "output", relative), nestedScope);
     },
     describeInput: scope.describeInput ?? (async () => []),
     openStore: (url, storeOptions) => openStore(url, bridge, storeOptions),

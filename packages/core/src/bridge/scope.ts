@@ -2,6 +2,7 @@ import type { OpenContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import type { StoreContext } from "../contract/plugin.ts";
 import type { Registry } from "../plugin/registry.ts";
+import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
 
@@ -13,6 +14,7 @@ export interface BridgeScope extends StoreContext {
   /** See `BridgeOptions`. */
   readonly drainIdleMs: number;
   readonly reuseBuffers: boolean;
+  readonly redact?: OpenContext["redact"];
 }
 
 /** State shared by the endpoints of one route connection. */
@@ -29,9 +31,14 @@ export interface OpenScope
     | "reachedEnd"
     | "standby"
     | "routeInput"
-    | "stopsAtFailure"
+    | "confidential"
+    | "requiredDelivery"
+    | "failsToRoute"
+    | "storesDeadLetters"
   > {
   readonly bridge: BridgeScope;
+  /** Absent outside a route. */
+  readonly guarded?: GuardedKeys;
   /** By path; outlives reconnects. */
   readonly sessions: Map<string, Map<string, unknown>>;
   /** Absent where payloads may differ from those that the route's input produced. */

@@ -2,6 +2,7 @@ import type { Path } from "../config/path.ts";
 import type { Accounting } from "../route/accounting.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
+import type { Guarantee } from "./config-types.ts";
 import type { WrappedEndpoint } from "./dead-letter.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
@@ -20,20 +21,37 @@ export interface OpenContext {
   readonly declared?: OutputCapabilities;
   /** For an output at any depth: the capabilities of the route's input. Absent for a publisher outside a route. */
   readonly routeInput?: InputCapabilities | undefined;
+  /** On an output: a permanent failure reaches the route's policy, because no `dlq` or enclosing endpoint takes it. */
+  readonly failsToRoute?: boolean | undefined;
   /**
    * For a sink: a permanent failure stops the route, and the source redelivers from that message on. Write nothing after
    * it, and fail the rest of the batch with `errors.NOT_ATTEMPTED`, so that the next run neither repeats nor reorders them.
    */
   readonly stopsAtFailure?: boolean | undefined;
+  /** For a sink: it stores the dead letters of another sink. */
+  readonly storesDeadLetters?: boolean | undefined;
   /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
   readonly signal: AbortSignal;
   readonly log: Logger;
   readonly clock: Clock;
   /** The directory that relative paths in the configuration are resolved against. */
   readonly baseDir: string;
+  /** The component must have no side effect in any system, as in a dry run. See `EndpointSide.readOnly`. */
+  readonly readOnly?: boolean | undefined;
+  /** For a sink: it stores dead letters, so create local files with mode 600 and directories with mode 700. */
+  readonly confidential?: boolean | undefined;
+  /**
+   * Call it with the absolute path before creating, changing or deleting a local file or directory.
+   * @throws A `config` error if the host loads code or configuration from that path.
+   */
+  readonly assertWritable?: ((path: string) => void) | undefined;
+  /** Masks the secrets that the host knows. Apply it to error text that is stored or sent to another system. */
+  readonly redact?: ((text: string) => string) | undefined;
   /** The route ends at the end of input (`exit_on_empty`, `--drain`). See `endOfInput`. */
   readonly draining: boolean;
-  /** The output requires source positions: add `mqb.src.*` metadata to each message. */
+  /** The route's `required_delivery`. See `Idempotence.verifies`. */
+  readonly requiredDelivery?: Guarantee | undefined;
+  /** The output requires source positions, or the route refers to `mqb.src.*`: add that metadata to each message. */
   readonly positions: boolean;
   /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */
   readonly accounting: Accounting;

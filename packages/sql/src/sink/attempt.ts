@@ -1,7 +1,7 @@
-import { kindOf, type Message, type MessageBatch } from "@mqb/sdk";
-import type { RowBuilder, Rows } from "./rows.ts";
+import { DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
+import type { ByteGroup, RowBuilder, RowGroup, Rows } from "./rows.ts";
 
-/** Writes a batch and records its failures and replies in `attempt`. May throw only before it has written anything. */
+/** Writes a batch and records its failures and results in `attempt`. May throw only before it has written anything. */
 export type BatchWriter = (batch: MessageBatch, attempt: Attempt) => Promise<void>;
 
 export function rowWriter(rows: RowBuilder): BatchWriter {
@@ -12,18 +12,28 @@ export function rowWriter(rows: RowBuilder): BatchWriter {
 export class Attempt {
   /** Errors by batch index. */
   readonly failures: Map<number, unknown> = new Map();
-  /** Lookup results by batch index. */
-  readonly replies: Map<number, Message> = new Map();
+  /** Lookup results and duplicates by batch index. */
+  readonly results: Map<number, Outcome> = new Map();
   readonly signal: AbortSignal;
   /** Throws if the schema has changed. Queries the database at most once per attempt. */
   readonly verifySchema: () => Promise<void>;
   /** The first failure not caused by a message. Nothing is written after it, or a retry would overwrite newer values. */
   stopped: { readonly error: unknown } | undefined;
   private readonly reclassify: (error: unknown) => unknown;
+  private readonly notAttempted: (() => unknown) | undefined;
+  /** With `notAttempted`: the lowest index of a rejected message. */
+  private firstRejected = Infinity;
 
-  constructor(signal: AbortSignal, verifySchema: () => Promise<void>, reclassify: (error: unknown) => unknown) {
+  /** @param notAttempted If set, the messages after a rejected one are not written, and fail with this error. */
+  constructor(
+    signal: AbortSignal,
+    verifySchema: () => Promise<void>,
+    reclassify: (error: unknown) => unknown,
+    notAttempted?: () => unknown,
+  ) {
     let verified: Promise<void> | undefined;
     this.signal = signal;
+    this.notAttempted = notAttempted;
     this.reclassify = reclassify;
     this.verifySchema = () => (verified ??= verifySchema());
   }
@@ -34,6 +44,15 @@ export class Attempt {
     if (!this.stopped) await this.verifySchema().catch((cause: unknown) => (this.stopped = { error: cause }));
     if (!this.stopped && !isPermanent(this.reclassify(error))) this.stopped = { error };
     for (const position of positions) this.failures.set(position, this.stopped ? this.stopped.error : error);
+    if (this.notAttempted && !this.stopped) this.firstRejected = Math.min(this.firstRejected, ...positions);
+  }
+
+  /**
+   * Records that a statement for these messages skipped `count` duplicates. Servers do not report which rows they
+   * skipped, so the count is attributed to the first ones, as after a redelivery.
+   */
+  skipDuplicates(positions: readonly number[], count: number): void {
+    for (const position of positions.slice(0, count)) this.results.set(position, DEDUPLICATED);
   }
 
   /** Runs an atomic operation on `items`. If it is rejected, retries each half in order to isolate the invalid items. */
@@ -43,6 +62,12 @@ export class Attempt {
     execute: (items: readonly T[], positions: readonly number[]) => Promise<void>,
   ): Promise<void> {
     if (items.length === 0) return;
+    if (this.followsRejection(positions)) {
+      const end = positions.findIndex((position) => position > this.firstRejected);
+      const error = this.notAttempted!();
+      for (const position of positions.slice(end)) this.failures.set(position, error);
+      return this.bisect(positions.slice(0, end), items.slice(0, end), execute);
+    }
     const rejection = await this.run(positions, () => execute(items, positions));
     if (!rejection) return;
     if (items.length === 1) return this.fail(positions, rejection.error);
@@ -52,13 +77,24 @@ export class Attempt {
   }
 
   async writeRows({ groups, failed, rest }: Rows): Promise<void> {
-    const { signal } = this;
     for (const [position, error] of failed) await this.fail([position], error);
-    for (const group of groups) {
-      if ("rows" in group) await this.bisect(group.positions, group.rows, (rows) => group.insert.execute(rows, signal));
-      else if (await this.run(group.positions, () => group.execute(signal))) await this.writeRows(group.asRows());
-    }
+    for (const group of groups) await ("rows" in group ? this.writeValues(group) : this.writeBytes(group));
     if (rest) await this.writeRows(await rest());
+  }
+
+  private writeValues({ insert, positions, rows }: RowGroup): Promise<void> {
+    return this.bisect(positions, rows, async (part, at) => {
+      this.skipDuplicates(at, (await insert.execute(part, this.signal)) ?? 0);
+    });
+  }
+
+  private async writeBytes({ positions, execute, asRows }: ByteGroup): Promise<void> {
+    const write = async () => this.skipDuplicates(positions, (await execute(this.signal)) ?? 0);
+    if (this.followsRejection(positions) || (await this.run(positions, write))) await this.writeRows(asRows());
+  }
+
+  private followsRejection(positions: readonly number[]): boolean {
+    return (positions.at(-1) ?? -1) > this.firstRejected;
   }
 
   /** Returns a permanent error to the caller and records any other. */

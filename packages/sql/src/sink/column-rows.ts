@@ -13,6 +13,8 @@ export interface ColumnSetup extends RecordSetup {
   readonly prepare: (columns: readonly ColumnInfo[]) => Promise<PreparedInsert>;
   /** The table's name, for messages. */
   readonly target: string;
+  /** A row must not share a statement with earlier rows if a row with other fields is between them. */
+  readonly keepsOrder?: boolean;
 }
 
 interface PendingGroup {
@@ -114,7 +116,8 @@ export class ColumnRows implements RowBuilder {
         const row = transfer === "rows" ? this.row(insert, mapping) : undefined;
         const key = this.keyOf(mapping);
         let group = open.get(insert);
-        if ((key !== undefined && keys.has(key)) || (group && group.transfer !== transfer)) {
+        const canJoin = group ? group.transfer === transfer : !this.setup.keepsOrder;
+        if (!canJoin || (key !== undefined && keys.has(key))) {
           close();
           group = undefined;
         }

@@ -15,8 +15,10 @@ export interface FieldTypes {
   readonly untyped: boolean;
   /** Reject a time with more fractional digits than its column has, instead of warning about it. */
   readonly rejectsRounding: boolean;
-  /** Reject a string that the database would reinterpret, and stop at a field without a column. */
+  /** Reject a string that the database would reinterpret, and a field without a column. */
   readonly isStrict: boolean;
+  /** Set if the sink adds columns. Returns the error for a record with fields that still have none. */
+  readonly rejectFields?: ((fields: readonly string[]) => unknown) | undefined;
 }
 
 /** Returns a replacement for a value that is not null, or `undefined` to keep it. Throws if the value does not fit. */

@@ -1,4 +1,4 @@
-import { Message, type Metadata } from "@mqb/sdk";
+import { describeError, errors, kindOf, Message, type Metadata, replied } from "@mqb/sdk";
 import type { PreparedLookup } from "../contract.ts";
 import type { BatchWriter } from "./attempt.ts";
 import type { TokenValues } from "./token-values.ts";
@@ -9,8 +9,16 @@ const NOT_FOUND: Metadata = new Map([["sqlx.found", "false"]]);
 const EMPTY = new Uint8Array(0);
 const REPLACED = "a result contains U+FFFD, which may replace invalid UTF-8; return hex(column) to keep the bytes";
 
-/** Replies to each message with the first row of a query. */
-export function lookupWriter(lookup: PreparedLookup, values: TokenValues, warnings: Warnings): BatchWriter {
+/**
+ * Replies to each message with the first row of a query.
+ * @param writesTo The target, if the query writes. A rejected write then fails with `MQB_LOOKUP_WRITE_REJECTED`.
+ */
+export function lookupWriter(
+  lookup: PreparedLookup,
+  values: TokenValues,
+  warnings: Warnings,
+  writesTo?: string,
+): BatchWriter {
   return async (batch, attempt) => {
     const encoded = values.encode(batch);
     for (const [position, error] of encoded.failed) await attempt.fail([position], error);
@@ -19,11 +27,15 @@ export function lookupWriter(lookup: PreparedLookup, values: TokenValues, warnin
       for (const [i, position] of positions.entries()) {
         if (lookup.replacesInvalidUtf8 && results[i]?.includes("\ufffd"))
           warnings.report("invalid_utf8", REPLACED, batch, position);
-        attempt.replies.set(
-          position,
-          new Message(results[i] ?? EMPTY, results[i] ? FOUND : NOT_FOUND, batch.id(position)),
-        );
+        const reply = new Message(results[i] ?? EMPTY, results[i] ? FOUND : NOT_FOUND, batch.id(position));
+        attempt.results.set(position, replied(reply));
       }
     });
+    if (writesTo === undefined || attempt.stopped) return;
+    for (const [position, cause] of attempt.failures) {
+      if (kindOf(cause, "retryable") !== "permanent") continue;
+      warnings.report("rejected_writes", describeError(cause), batch, position);
+      attempt.failures.set(position, errors.LOOKUP_WRITE_REJECTED({ target: writesTo }, { cause }));
+    }
   };
 }

@@ -1,3 +1,4 @@
+import { type ChangeMode, changeMode } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 
 /** Whether the sink writes each change event to the table that the event names. */
@@ -15,7 +16,7 @@ export function writesColumns(config: SqlxConfig): boolean {
   return config.columns != null || isMirror(config);
 }
 
-/** Whether change events are applied to the table, by `key` or else by its primary key, instead of being appended. */
-export function appliesChanges(config: SqlxConfig): boolean {
-  return config.apply_changes ?? (config.key != null || config.columns === "detect" || isMirror(config));
+/** What the sink does with a change event. Only a sink that writes columns can apply one, by `key` or the primary key. */
+export function changeModeOf(config: SqlxConfig, context: Parameters<typeof changeMode>[1]): ChangeMode {
+  return writesColumns(config) ? changeMode(config.apply_changes, context) : "append";
 }

@@ -10,7 +10,6 @@ import {
   type Outcome,
   orAborted,
   type Publisher,
-  replied,
   type TableDescription,
 } from "@mqb/sdk";
 import { Attempt, type BatchWriter } from "./attempt.ts";
@@ -25,12 +24,17 @@ export interface PublisherSetup {
   readonly reclassify: (error: unknown, batch: MessageBatch) => unknown;
   readonly release: () => Promise<void>;
   readonly schema?: SchemaHooks;
+  /** Throws a permanent error for a message that must neither be written nor define the table. */
+  readonly screen?: ((batch: MessageBatch, index: number) => void) | undefined;
+  /** See `OpenContext.stopsAtFailure`. */
+  readonly stopsAtFailure?: boolean | undefined;
 }
 
 /** See `TableSchema`. */
 interface SchemaHooks {
   prepare(input: MessageBatch | TableDescription): Promise<Preparation>;
   evolve(batch: MessageBatch): Promise<void>;
+  rejectionWithoutTable(batch: MessageBatch, index: number): unknown;
   /** Describes the input if the table may still have to be created. */
   describeInput(): Promise<readonly TableDescription[]>;
   hasForeignKeys(): Promise<boolean>;
@@ -49,7 +53,7 @@ export class SqlPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
     if (batch.length === 0) return undefined;
-    const outcomes = await this.write(batch, signal).catch((error: unknown) =>
+    const outcomes = await this.writeScreened(batch, signal).catch((error: unknown) =>
       new Array<Outcome>(batch.length).fill(failed(this.setup.reclassify(error, batch))),
     );
     const failure = outcomes?.find(
@@ -99,9 +103,36 @@ export class SqlPublisher implements Publisher {
     };
   }
 
+  private async writeScreened(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const { screen, stopsAtFailure, target } = this.setup;
+    const rejections = new Map<number, Outcome>();
+    for (let index = 0; screen && index < batch.length; index++) {
+      try {
+        screen(batch, index);
+      } catch (error) {
+        rejections.set(index, failed(error));
+        if (stopsAtFailure) break;
+      }
+    }
+    const [first] = rejections.keys();
+    if (first === undefined) return this.write(batch, signal);
+    const candidates = Uint32Array.from({ length: stopsAtFailure ? first : batch.length }, (_, index) => index);
+    const admitted = candidates.filter((index) => !rejections.has(index));
+    const written = await this.send(batch.select(admitted), signal);
+    const outcomes = new Array<Outcome>(batch.length).fill(failed(commonErrors.NOT_ATTEMPTED({ target })));
+    for (const [index, outcome] of rejections) outcomes[index] = outcome;
+    for (const [i, index] of admitted.entries()) outcomes[index] = written?.[i] ?? ACCEPTED;
+    return outcomes;
+  }
+
   private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    const { writers, reclassify, schema } = this.setup;
-    if (!(await orAborted(this.prepare(batch), signal))) return undefined;
+    const { writers, reclassify, schema, stopsAtFailure, target } = this.setup;
+    if (!(await orAborted(this.prepare(batch), signal))) {
+      return Array.from({ length: batch.length }, (_, index) => {
+        const error = schema?.rejectionWithoutTable(batch, index);
+        return error ? failed(error) : ACCEPTED;
+      });
+    }
     const writer = await writers.get(signal);
     const attempt = new Attempt(
       signal,
@@ -110,12 +141,13 @@ export class SqlPublisher implements Publisher {
         await writers.verify(writer, signal);
       },
       (error) => reclassify(error, batch),
+      stopsAtFailure ? () => commonErrors.NOT_ATTEMPTED({ target }) : undefined,
     );
     await writer(batch, attempt);
-    const { failures, replies, stopped } = attempt;
-    if (failures.size === 0 && replies.size === 0) return undefined;
+    const { failures, results, stopped } = attempt;
+    if (failures.size === 0 && results.size === 0) return undefined;
     const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
-    for (const [position, message] of replies) outcomes[position] = replied(message);
+    for (const [position, outcome] of results) outcomes[position] = outcome;
     if (codeOf(stopped?.error) === "MQB_SQL_SCHEMA_CHANGED") {
       const positions = Uint32Array.from(failures.keys()).sort();
       const retried = await this.send(batch.select(positions), signal);

@@ -14,7 +14,7 @@ import type { Warnings } from "./warnings.ts";
 
 const MAX_UNKNOWN_FIELDS = 10_000;
 /** No database allows a longer column name in practice; this bounds the memory used for hostile field names. */
-const MAX_NAME_LENGTH = 256;
+export const MAX_NAME_LENGTH = 256;
 
 export interface RecordSetup {
   readonly columns: readonly ColumnInfo[];
@@ -96,8 +96,7 @@ export class RecordReader {
       .map((member) => this.members.shape.names[member]!.slice(0, MAX_NAME_LENGTH))
       .filter((name) => !this.unknownFields.has(name));
     if (names.length > 0) await verifySchema();
-    if (names.length > 0 && this.setup.extra === undefined && this.setup.types?.isStrict)
-      throw errors.UNKNOWN_FIELDS({ fields: names.slice(0, 20) });
+    if (names.length > 0 && this.setup.extra === undefined) this.rejectUnknown(names);
     if (this.unknownFields.size > MAX_UNKNOWN_FIELDS) this.unknownFields.clear();
     for (const name of names) this.unknownFields.add(name);
     this.verified.add(mapping);
@@ -131,6 +130,16 @@ export class RecordReader {
     const json =
       member < 0 ? "null" : this.bytes.toString("utf8", this.members.starts[member], this.members.ends[member]);
     return json === "null" ? undefined : json;
+  }
+
+  private rejectUnknown(names: readonly string[]): void {
+    const { types } = this.setup;
+    if (types?.rejectFields) throw types.rejectFields(names);
+    if (!types?.isStrict) return;
+    const fields = names.slice(0, 20);
+    // Every message has the fields that the input describes.
+    const isDescribed = names.some((name) => types.described.has(name));
+    throw isDescribed ? errors.MISSING_COLUMNS({ fields }) : errors.UNKNOWN_FIELDS({ fields });
   }
 
   private parse(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {

@@ -23,6 +23,10 @@ export interface RoutingSetup {
   readonly expected: () => Promise<readonly (readonly [TableName, TableDescription])[]>;
   readonly open: (table: TableName) => SqlPublisher;
   readonly release: () => Promise<void>;
+  /** See `OpenContext.stopsAtFailure`. */
+  readonly stopsAtFailure: boolean;
+  /** Writing a message again changes nothing, so it may overtake a message for another table that then fails. */
+  readonly isRepeatable: boolean;
 }
 
 /** Writes each message to the table that it names. */
@@ -39,27 +43,36 @@ export class RoutingPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
     await this.flush();
-    const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
+    const { target, stopsAtFailure, isRepeatable } = this.setup;
+    const outcomes = new Array<Outcome | undefined>(batch.length).fill(undefined);
     const routed: [index: number, table: SqlPublisher][] = [];
-    for (let index = 0; index < batch.length; index++) {
+    /** No message from this index on is written. */
+    let end = batch.length;
+    for (let index = 0; index < end; index++) {
       try {
         routed.push([index, this.publisherOf(this.setup.resolve(batch, index))]);
       } catch (error) {
         if (kindOf(error, "retryable") !== "permanent") throw error;
         outcomes[index] = failed(error);
+        if (stopsAtFailure) end = index;
       }
     }
     let stopped: Outcome | undefined;
-    for (const [table, indices] of await group(routed)) {
+    for (const [table, all] of await group(routed, stopsAtFailure && !isRepeatable)) {
+      const indices = all.filter((index) => index < end);
       const part = indices.length === batch.length ? batch : batch.select(Uint32Array.from(indices));
-      const results = stopped ? undefined : await table.send(part, signal);
-      for (const [i, index] of indices.entries()) outcomes[index] = stopped ?? results?.[i] ?? ACCEPTED;
+      const results = await table.send(part, signal);
+      for (const [i, index] of indices.entries()) {
+        const outcome = results?.[i] ?? ACCEPTED;
+        outcomes[index] = outcome;
+        if (outcome.type !== "failed" || index > end) continue;
+        if (kindOf(outcome.error, "retryable") !== "permanent") stopped ??= outcome;
+        else if (stopsAtFailure) end = index;
+      }
       // Later messages must not overtake one that will be retried.
-      stopped ??= results?.find(
-        (result) => result.type === "failed" && kindOf(result.error, "retryable") !== "permanent",
-      );
+      if (stopped) break;
     }
-    return outcomes;
+    return outcomes.map((outcome) => outcome ?? (stopped ??= failed(commonErrors.NOT_ATTEMPTED({ target }))));
   }
 
   async flush(): Promise<void> {
@@ -89,10 +102,13 @@ export class RoutingPublisher implements Publisher {
   }
 }
 
-/** Groups messages by table. If one of the tables has a foreign key, the order across tables is kept too. */
-async function group(routed: readonly (readonly [number, SqlPublisher])[]): Promise<[SqlPublisher, number[]][]> {
+/** Groups messages by table. With `isOrdered`, or if a table has a foreign key, the order across tables is kept too. */
+async function group(
+  routed: readonly (readonly [number, SqlPublisher])[],
+  isOrdered: boolean,
+): Promise<[SqlPublisher, number[]][]> {
   const tables = new Set(routed.map(([, table]) => table));
-  let keepsOrder = false;
+  let keepsOrder = isOrdered;
   if (tables.size > 1) for (const table of tables) keepsOrder ||= await table.hasForeignKeys();
   const groups: [SqlPublisher, number[]][] = [];
   const open = new Map<SqlPublisher, number[]>();

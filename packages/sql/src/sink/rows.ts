@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
-import type { Bound, PreparedInsert } from "../contract.ts";
+import type { Bound, Duplicates, PreparedInsert } from "../contract.ts";
 
 /** Rows that one prepared statement writes. */
 export interface RowGroup {
@@ -13,7 +13,7 @@ export interface RowGroup {
 /** Messages that one statement writes as bytes. They are converted to rows only if it is rejected. */
 export interface ByteGroup {
   readonly positions: readonly number[];
-  readonly execute: (signal: AbortSignal) => Promise<void>;
+  readonly execute: (signal: AbortSignal) => Promise<Duplicates>;
   readonly asRows: () => Rows;
 }
 

@@ -5,12 +5,19 @@ import type { Statement } from "./parse.ts";
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 
 const TOKEN = "\u0001";
+const IGNORES_CONFLICTS = /^\s*insert\s+(?:or\s+)?ignore\b(?![\s\S]*\bon\s+duplicate\b)|\bdo\s+nothing\b/i;
 
 /** Plans a multi-row insert that repeats the VALUES tuple, or else one execution per row. */
 export function planInsert(statement: Statement): TemplatePlan {
   const { pieces, sources, outline } = statement;
-  const whole = { kind: "template", values: sources.length, whole: pieces } as const;
   const tuple = valuesTuple(outline);
+  const skipsDuplicates = tuple !== undefined && IGNORES_CONFLICTS.test(outline);
+  const whole = {
+    kind: "template",
+    values: sources.length,
+    whole: pieces,
+    ...(skipsDuplicates && { skipsDuplicates }),
+  } as const;
   if (!tuple || outline.slice(tuple.end).includes(TOKEN) || outline.slice(0, tuple.start).includes(TOKEN)) return whole;
   const row = pieces.filter((piece) => typeof piece === "number");
   // A tuple without tokens would only repeat the same row.

@@ -1,5 +1,5 @@
 import type { SqlxConfig } from "../config.ts";
-import type { SqlDriver } from "../contract.ts";
+import type { SqlDriver, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";
 
@@ -27,9 +27,15 @@ export function checkSelect(
   if (/;\s*\S/.test(code)) throw errors.STATEMENT({ field, reason: "it is more than one statement" });
 }
 
-/** Whether the configuration alone selects queue mode. Otherwise a table is a queue if it has the column `locked_until`. */
+/** Whether the configuration alone selects queue mode. Otherwise `isQueueTable` decides. */
 export function isQueue(config: SqlxConfig): boolean {
   return config.delete_after_read === true || config.select_query != null;
+}
+
+/** Whether a table has the columns of a queue and no others, which reading only its payloads would lose. */
+export function isQueueTable({ columns }: TableInfo): boolean {
+  const names = columns.map(({ name }) => name.toLowerCase()).filter((name) => name !== "created_at");
+  return names.sort().join() === "id,locked_until,payload";
 }
 
 /**

@@ -31,6 +31,8 @@ export interface Field {
 export interface Result {
   readonly rows: readonly (readonly Cell[])[];
   readonly fields: readonly Field[];
+  /** The number of rows that a statement without a result set wrote. */
+  readonly affectedRows: number;
 }
 
 /** The server's description of a prepared statement. */
@@ -145,12 +147,12 @@ function bytesOf(field: { buffer(): Buffer | null }): Buffer | null {
 }
 
 function resultOf(rows: unknown, fields: readonly Field[]): Result {
-  if (!Array.isArray(rows)) return { rows: [], fields: [] };
+  if (!Array.isArray(rows)) return { rows: [], fields: [], affectedRows: (rows as Result).affectedRows };
   const isBytes = fields.map(holdsBytes);
   const cells = (rows as (readonly (Buffer | null)[])[]).map((row) =>
     row.map((value, i) => (value === null || isBytes[i] ? value : value.toString())),
   );
-  return { rows: cells, fields };
+  return { rows: cells, fields, affectedRows: 0 };
 }
 
 const BINARY = 63;

@@ -30,17 +30,17 @@ export async function prepareTemplate(
       repeated,
       encoders,
       encoders.map(() => "token"),
+      plan.skipsDuplicates,
     );
   return {
     ...binding,
     encoders,
-    execute: (rows, signal) =>
-      run(
-        pool,
-        (session) => rows.map((row) => checkSize(interpolate(whole, row), session, pool.target)),
-        rows.length > 1,
-        signal,
-      ),
+    async execute(rows, signal) {
+      const statements = (session: Session) =>
+        rows.map((row) => checkSize(interpolate(whole, row), session, pool.target));
+      const written = await run(pool, statements, rows.length > 1, signal);
+      return plan.skipsDuplicates ? rows.length - written : undefined;
+    },
   };
 }
 
@@ -93,8 +93,9 @@ function multiRowInsert(
   repeated: Repeated,
   encoders: LiteralStatement["encoders"],
   kinds: LiteralStatement["kinds"],
+  skipsDuplicates = false,
 ): PreparedInsert {
-  const execute = executeMany(pool, repeated);
+  const execute = executeMany(pool, repeated, skipsDuplicates);
   const around = fragmentsAround(repeated.row, encoders.length);
   return {
     ...binding,
@@ -108,10 +109,11 @@ function multiRowInsert(
   };
 }
 
-function executeMany(pool: MysqlPool, repeated: Repeated): LiteralStatement["run"] {
+function executeMany(pool: MysqlPool, repeated: Repeated, skipsDuplicates: boolean): LiteralStatement["run"] {
   return async (tuples, signal) => {
     try {
-      await run(pool, (session) => statementsOf(repeated, tuples, session, pool.target), false, signal);
+      const written = await run(pool, (session) => statementsOf(repeated, tuples, session, pool.target), false, signal);
+      return skipsDuplicates ? tuples.length - written : undefined;
     } catch (error) {
       const cause = (error as { readonly cause?: { readonly errno?: unknown } }).cause;
       if (tuples.length === 1 && isDuplicate(cause))
@@ -123,29 +125,32 @@ function executeMany(pool: MysqlPool, repeated: Repeated): LiteralStatement["run
   };
 }
 
-/** Runs the statements atomically. */
+/** Runs the statements atomically, and returns the number of affected rows. */
 function run(
   pool: MysqlPool,
   statementsFor: (session: Session) => readonly string[],
   needsTransaction: boolean,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<number> {
   if (needsTransaction) return pool.transaction((session) => runAll(session, statementsFor(session)), signal);
   return pool.use(async (session) => {
     const statements = statementsFor(session);
-    if (statements.length === 1) await session.query(statements[0]!);
-    else await inTransaction(session, () => runAll(session, statements));
+    if (statements.length === 1) return await runAll(session, statements);
+    return await inTransaction(session, () => runAll(session, statements));
   }, signal);
 }
 
-async function runAll(session: Session, statements: readonly string[]): Promise<void> {
-  for (const sql of statements) await session.query(sql);
+async function runAll(session: Session, statements: readonly string[]): Promise<number> {
+  let affected = 0;
+  for (const sql of statements) affected += (await session.query(sql)).affectedRows;
+  return affected;
 }
 
-async function inTransaction(session: Session, work: () => Promise<void>): Promise<void> {
+async function inTransaction(session: Session, work: () => Promise<number>): Promise<number> {
   await session.query("START TRANSACTION");
+  let affected: number;
   try {
-    await work();
+    affected = await work();
   } catch (error) {
     await session.query("ROLLBACK").catch((lost: Error) => {
       session.lost ??= lost;
@@ -153,6 +158,7 @@ async function inTransaction(session: Session, work: () => Promise<void>): Promi
     throw error;
   }
   await session.query("COMMIT");
+  return affected;
 }
 
 /** Prepares a configured statement, so that an invalid one fails at startup. */

@@ -1,6 +1,7 @@
 import { FieldKind } from "@mqb/json";
 import {
   type Bound,
+  type Duplicates,
   type Encoder,
   isInteger,
   type Kind,
@@ -20,7 +21,7 @@ export interface LiteralStatement {
   readonly around: readonly string[];
   readonly encoders: readonly Encoder[];
   readonly kinds: readonly (ColumnKind | "token")[];
-  run(tuples: readonly string[], signal: AbortSignal): Promise<void>;
+  run(tuples: readonly string[], signal: AbortSignal): Promise<Duplicates>;
 }
 
 /** Returns the text around the values of a tuple, or `undefined` unless each value occurs once, in order. */
@@ -60,9 +61,9 @@ export class LiteralRows implements RowWriter {
     this.endValue(value);
   }
 
-  async execute(signal: AbortSignal): Promise<void> {
+  async execute(signal: AbortSignal): Promise<Duplicates> {
     if (this.failure !== undefined) throw this.failure;
-    await this.statement.run(this.tuples, signal);
+    return await this.statement.run(this.tuples, signal);
   }
 
   private copy(value: number, kind: Kind, bytes: Buffer, start: number, end: number): boolean {

@@ -4,6 +4,8 @@ const RAW_TEXT_TYPES = { getTypeParser: () => (value: string) => value } as unkn
 
 export interface RawResult {
   readonly rows: readonly (readonly (string | null)[])[];
+  /** The number of rows that the statement returned or wrote. */
+  readonly rowCount: number;
   readonly fields: readonly { readonly name: string; readonly dataTypeID: number }[];
 }
 
@@ -31,7 +33,7 @@ export async function raw(
     ...(name === undefined || isBehindPooler(client) ? {} : { name }),
   } as const;
   const result = await client.query<(string | null)[]>(query);
-  return { rows: result.rows, fields: result.fields };
+  return { rows: result.rows, fields: result.fields, rowCount: result.rowCount ?? 0 };
 }
 
 export async function rawRows(

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import {
   type ColumnInfo,
+  type Duplicates,
   type InsertPlan,
   type PreparedInsert,
   quoteIdentifier,
@@ -62,19 +63,25 @@ export async function prepareTemplate(
   if (plan.copy && copied) return { ...copyInsert(pool, copyInto(copied.sql, plan.copy.columns), values), signature };
   const multiRow = plan.repeated && repeatedStatement(plan.repeated, types);
   if (multiRow !== undefined)
-    return { ...arrayInsert(pool, multiRow, values), ...(await payloadInsert(pool, plan, types, signal)), signature };
+    return {
+      ...arrayInsert(pool, multiRow, values, [], plan.skipsDuplicates),
+      ...(await payloadInsert(pool, plan, types, signal)),
+      signature,
+    };
   // A prepared statement keeps its parameter types, so new types need a new name.
   const name = statementName(whole + signature);
   return {
     ...binding,
     signature,
     encoders,
-    execute: (rows, signal) =>
-      rows.length === 1
-        ? pool.use(async (client) => void (await raw(client, whole, rows[0], name)), signal)
-        : pool.transaction(async (client) => {
-            for (const row of rows) await raw(client, whole, row, name);
-          }, signal),
+    execute(rows, signal) {
+      const run = async (client: Parameters<typeof raw>[0]): Promise<Duplicates> => {
+        let written = 0;
+        for (const row of rows) written += (await raw(client, whole, row, name)).rowCount;
+        return plan.skipsDuplicates ? rows.length - written : undefined;
+      };
+      return rows.length === 1 ? pool.use(run, signal) : pool.transaction(run, signal);
+    },
   };
 }
 
@@ -131,7 +138,13 @@ function copyInsert(pool: Connections, sql: string, values: Values): PreparedIns
 }
 
 /** @param columns The column of each parameter, for errors. */
-function arrayInsert(pool: Connections, sql: string, values: Values, columns: readonly string[] = []): PreparedInsert {
+function arrayInsert(
+  pool: Connections,
+  sql: string,
+  values: Values,
+  columns: readonly string[] = [],
+  skipsDuplicates = false,
+): PreparedInsert {
   const name = statementName(sql);
   const nameColumn = (error: { where?: string; column?: string | undefined }): never => {
     error.column ??= columns[Number(/portal .*parameter \$(\d+)/.exec(error.where ?? "")?.[1]) - 1];
@@ -140,9 +153,10 @@ function arrayInsert(pool: Connections, sql: string, values: Values, columns: re
   return textInsert({
     ...values,
     form: "arrays",
-    async run(texts, signal) {
+    async run(texts, signal, rows) {
       const arrays = texts.map((elements) => `{${elements.toString("utf8", 0, elements.length - 1)}}`);
-      await pool.use((client) => raw(client, sql, arrays, name).catch(nameColumn), signal);
+      const { rowCount } = await pool.use((client) => raw(client, sql, arrays, name).catch(nameColumn), signal);
+      return skipsDuplicates ? rows - rowCount : undefined;
     },
   });
 }

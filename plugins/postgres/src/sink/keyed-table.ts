@@ -28,9 +28,9 @@ export function keyedTable(pool: PostgresPool, { sql: table }: TableInfo, key: r
         (client) =>
           work({
             query: (sql) => query(client, sql),
-            upsert(columns, rows) {
+            async upsert(columns, rows) {
               const plan = { kind: "columns", table, columns, key, copy: false } as const;
-              return prepareColumns({ use: (run) => run(client) }, plan).execute(rows, signal);
+              await prepareColumns({ use: (run) => run(client) }, plan).execute(rows, signal);
             },
           }),
         signal,

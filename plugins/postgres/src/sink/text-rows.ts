@@ -1,5 +1,5 @@
 import { FieldKind } from "@mqb/json";
-import { type Bound, type Encoder, isInteger, type Kind, RowText, type RowWriter } from "@mqb/sql";
+import { type Bound, type Duplicates, type Encoder, isInteger, type Kind, RowText, type RowWriter } from "@mqb/sql";
 import { type Conversion, quoteElement } from "../convert.ts";
 
 const TAB = 0x09;
@@ -15,7 +15,7 @@ export interface TextStatement {
   readonly form: "lines" | "arrays";
   readonly encoders: readonly Encoder[];
   readonly conversions: readonly Conversion[];
-  run(texts: readonly Buffer[], signal: AbortSignal): Promise<void>;
+  run(texts: readonly Buffer[], signal: AbortSignal, rows: number): Promise<Duplicates>;
 }
 
 /** Writes rows in the server's text format. Fields whose JSON is already in that format are copied without encoding. */
@@ -24,6 +24,7 @@ export class TextRows implements RowWriter {
   private readonly isLines: boolean;
   private readonly texts: RowText[];
   private failure: unknown;
+  private rows = 0;
 
   constructor(statement: TextStatement) {
     this.statement = statement;
@@ -39,6 +40,7 @@ export class TextRows implements RowWriter {
       const text = this.textOf(value);
       if (text.copy(bytes, start + quote, end - quote)) {
         text.byte(this.delimiterAfter(value));
+        if (value === 0) this.rows++;
         return;
       }
     }
@@ -53,13 +55,15 @@ export class TextRows implements RowWriter {
     const text = bound as string | null | undefined;
     this.textOf(value).write(this.isLines ? copyField(text) : element(text));
     this.textOf(value).byte(this.delimiterAfter(value));
+    if (value === 0) this.rows++;
   }
 
-  async execute(signal: AbortSignal): Promise<void> {
+  async execute(signal: AbortSignal): Promise<Duplicates> {
     if (this.failure !== undefined) throw this.failure;
-    await this.statement.run(
+    return await this.statement.run(
       this.texts.map(({ bytes, length }) => bytes.subarray(0, length)),
       signal,
+      this.rows,
     );
   }
 

@@ -20,7 +20,7 @@ export interface Connection {
 }
 
 export interface Prepared {
-  run(...values: unknown[]): unknown;
+  run(...values: unknown[]): { readonly changes: number | bigint };
   get(...values: unknown[]): unknown;
   all(...values: unknown[]): unknown[];
   setReadBigInts(enabled: boolean): void;

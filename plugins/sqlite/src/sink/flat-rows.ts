@@ -1,6 +1,6 @@
 import { isAscii } from "node:buffer";
 import { FieldKind } from "@mqb/json";
-import { type Bound, type Encoder, type Kind, RowText, type RowWriter } from "@mqb/sql";
+import { type Bound, type Duplicates, type Encoder, type Kind, RowText, type RowWriter } from "@mqb/sql";
 
 /** Well below the maximum string length. */
 const MAX_DECODE_BYTES = 1 << 24;
@@ -9,7 +9,7 @@ export interface FlatStatement {
   readonly encoders: readonly Encoder[];
   /** For each value, whether its encoder leaves a string without escapes unchanged. */
   readonly storesVerbatim: readonly boolean[];
-  run(values: readonly Bound[]): Promise<void>;
+  run(values: readonly Bound[]): Promise<Duplicates>;
 }
 
 /**
@@ -45,7 +45,7 @@ export class FlatRows implements RowWriter {
     this.values.push(bound);
   }
 
-  async execute(): Promise<void> {
+  async execute(): Promise<Duplicates> {
     if (this.failure !== undefined) throw this.failure;
     const { values, offsets } = this;
     const bytes = this.text.bytes.subarray(0, this.text.length);
@@ -55,6 +55,6 @@ export class FlatRows implements RowWriter {
       values[offsets[i]!] = all === undefined ? bytes.toString("utf8", from, to) : all.slice(from, to);
       from = to;
     }
-    await this.statement.run(values);
+    return await this.statement.run(values);
   }
 }

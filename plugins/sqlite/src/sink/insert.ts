@@ -1,6 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import {
   type Bound,
+  type Duplicates,
   type Encoder,
   type InsertPlan,
   type PreparedInsert,
@@ -29,22 +30,26 @@ export function prepareInsert(session: Session, plan: InsertPlan): PreparedInser
     repeated === undefined || rowsPerStatement === 1 ? undefined : repeatedSql(repeated, width, rowsPerStatement);
   const commits = new GroupCommit(session);
   // `values` contains the values of all rows in order.
-  const run = (values: readonly Bound[], rows = values.length / width): Promise<void> =>
-    commits.write(() => {
+  const run = async (values: readonly Bound[], rows = values.length / width): Promise<Duplicates> => {
+    let written = 0;
+    await commits.write(() => {
+      written = 0;
       for (let at = 0; at < rows; at += rowsPerStatement) {
         const count = Math.min(rowsPerStatement, rows - at);
         const chunk = values.slice(at * width, (at + count) * width);
         if (multiRow !== undefined && count === rowsPerStatement && !hasCast(chunk)) {
-          session.prepare(multiRow).run(...chunk);
+          written += Number(session.prepare(multiRow).run(...chunk).changes);
           continue;
         }
         for (let i = 0; i < count; i++) {
           const row = chunk.slice(i * width, (i + 1) * width);
           const { sql, order } = hasCast(row) ? sqlOf(whole, row) : single;
-          session.prepare(sql).run(...valuesOf(order, row));
+          written += Number(session.prepare(sql).run(...valuesOf(order, row)).changes);
         }
       }
     });
+    return plan.kind === "template" && plan.skipsDuplicates ? rows - written : undefined;
+  };
   return {
     encoders,
     text: (_value, text) => textValue(text),

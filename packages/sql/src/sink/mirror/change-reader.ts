@@ -102,7 +102,7 @@ export class ChangeReader {
     if (operation === "update" || (operation === "delete" && key !== undefined))
       throw errors.ENVIRONMENT({
         target: this.setup.info.sql,
-        reason: `it has no primary key, so ${operation} events cannot be applied; add one, or set key`,
+        reason: `it has no primary key, so ${operation} events cannot be applied; add one, set key, or set apply_changes: false to append them`,
       });
     const write = await this.readWrite(batch, index, undefined, verifySchema);
     if (write.row.size === 0) throw errors.NO_FIELD({ target: this.setup.info.sql });

@@ -34,7 +34,9 @@ export class ChangeWriter {
     }
     await attempt.bisect([...valid.keys()], [...valid.values()], async (changes, positions) => {
       try {
-        await this.commit(journal, journal.skipApplied(changes), signal);
+        const remaining = journal.skipApplied(changes);
+        await this.commit(journal, remaining, signal);
+        attempt.skipDuplicates(positions, changes.length - remaining.length);
       } catch (error) {
         const change = changes[0]!;
         if (changes.length > 1 || change.type !== "write" || !change.isEvent || !table.isUniqueViolation(error))

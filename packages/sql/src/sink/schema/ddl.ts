@@ -3,11 +3,12 @@ import type { Dialect, SchemaDialect, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { qualifiedName, type TableName } from "../../table-name.ts";
 import { UNNAMED_COLUMN } from "../column-map.ts";
+import { nameProblem } from "./names.ts";
 
 /** Creates and alters one table. */
 export class TableDdl {
   private readonly database: SqlDatabase;
-  private readonly dialect: SchemaDialect;
+  readonly dialect: SchemaDialect;
   private readonly system: Dialect;
   private readonly name: TableName;
   private readonly target: string;
@@ -22,12 +23,11 @@ export class TableDdl {
 
   /**
    * Creates the table unless it exists, and returns its definition for the log.
-   * @throws A `config` error for a name that the database would reject or shorten.
+   * @throws A `config` error for a table name that the database would reject or shorten.
    */
   async create({ columns, primaryKey }: TableDescription): Promise<string> {
     const { quote, tableOptions = "" } = this.dialect;
     for (const name of [this.name.schema ?? this.name.table, this.name.table]) this.checkName(name);
-    if (this.system !== "postgres") this.checkCase(columns);
     const parts = columns.map((column) => this.definition(column, primaryKey));
     if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(quote).join(", ")})`);
     const definition = `(${parts.join(", ")})`;
@@ -38,11 +38,13 @@ export class TableDdl {
     return definition;
   }
 
-  /** Adds a nullable column and returns its definition for the log. */
-  async addColumn(table: string, column: ColumnDescription): Promise<string> {
-    const definition = this.definition({ ...column, nullable: true }, []);
-    await this.database.execute(`ALTER TABLE ${table} ADD COLUMN ${definition}`, []);
-    return definition;
+  /** Adds nullable columns, atomically unless the database is SQLite, and returns their definitions for the log. */
+  async addColumns(table: string, columns: readonly ColumnDescription[]): Promise<string[]> {
+    const definitions = columns.map((column) => this.definition({ ...column, nullable: true }, []));
+    const clauses = definitions.map((definition) => `ADD COLUMN ${definition}`);
+    for (const clause of this.system === "sqlite" ? clauses : [clauses.join(", ")])
+      await this.database.execute(`ALTER TABLE ${table} ${clause}`, []);
+    return definitions;
   }
 
   /** Changes the type of a column that is not part of the key, and returns the new type. */
@@ -59,32 +61,13 @@ export class TableDdl {
 
   private definition(column: ColumnDescription, key: readonly string[]): string {
     const name = column.name || UNNAMED_COLUMN;
-    this.checkName(name);
     const isRequired = !column.nullable || key.includes(column.name);
     return `${this.dialect.quote(name)} ${this.typeOf(column, key)}${isRequired ? " NOT NULL" : ""}`;
   }
 
-  private checkCase(columns: readonly ColumnDescription[]): void {
-    const byFoldedName = new Map<string, string>();
-    for (const { name } of columns) {
-      const folded = name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
-      if (byFoldedName.has(folded))
-        throw errors.DEFINITION({
-          target: this.target,
-          reason: `the fields ${byFoldedName.get(folded)} and ${name} differ only in case`,
-        });
-      byFoldedName.set(folded, name);
-    }
-  }
-
   private checkName(name: string): void {
-    const problem = /^$|\0|\p{Surrogate}/u.test(name)
-      ? "is empty or has an invalid character"
-      : this.dialect.nameProblem?.(name);
-    if (problem)
-      throw errors.DEFINITION({
-        target: this.target,
-        reason: `the name ${JSON.stringify(name.slice(0, 80))} ${problem}`,
-      });
+    const problem = nameProblem(name, this.dialect);
+    if (!problem) return;
+    throw errors.DEFINITION({ target: this.target, reason: `${JSON.stringify(name.slice(0, 80))}: ${problem}` });
   }
 }

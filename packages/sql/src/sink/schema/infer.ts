@@ -1,7 +1,7 @@
 import { FieldKind } from "@mqb/json";
 import type { ColumnType, MessageBatch } from "@mqb/sdk";
 import type { Kind } from "../../contract.ts";
-import { kindAt, Members } from "../members.ts";
+import { kindAt, Members, type Shape } from "../members.ts";
 import { payloadAt } from "../rows.ts";
 
 const STRING: ColumnType = { kind: "string" };
@@ -16,8 +16,6 @@ const INSTANT: ColumnType = { kind: "timestamp", precision: 6, utc: true };
 const PRECISIONS = [15, 38, 65];
 const MAX_SCALE = 30;
 const SAFE_INTEGER_DIGITS = 18;
-/** Bounds the work for payloads with arbitrary keys. No database has this many columns in practice. */
-const MAX_FIELDS = 2000;
 const MINUS = 0x2d;
 const POINT = 0x2e;
 const ZERO = 0x30;
@@ -71,18 +69,39 @@ export class InferredType {
   }
 }
 
-/** Adds the fields of a batch to `fields`, in the order in which they appear. Skips payloads that are not objects. */
-export function inferFields(batch: MessageBatch, fields: Map<string, InferredType>, untyped: boolean): void {
+/** The messages of a batch that have the same field names. */
+export interface RecordGroup {
+  readonly fields: readonly string[];
+  readonly indices: number[];
+}
+
+/** Groups the messages that are JSON objects by their field names, in the order in which they appear. */
+export function groupByFields(batch: MessageBatch): RecordGroup[] {
   const members = new Members();
+  const groups = new Map<Shape, RecordGroup>();
   for (let index = 0; index < batch.length; index++) {
     const { bytes, start, end } = payloadAt(batch, index);
     if (!members.read(bytes, start, end)) continue;
+    const { shape } = members;
+    if (!groups.has(shape)) groups.set(shape, { fields: [...new Set(shape.names)], indices: [] });
+    groups.get(shape)!.indices.push(index);
+  }
+  return [...groups.values()];
+}
+
+/** Widens the types in `samples` for the values of these groups. Ignores other fields. */
+export function sampleFields(
+  batch: MessageBatch,
+  groups: readonly RecordGroup[],
+  samples: ReadonlyMap<string, InferredType>,
+): void {
+  const members = new Members();
+  for (const index of groups.flatMap(({ indices }) => indices)) {
+    const { bytes, start, end } = payloadAt(batch, index);
+    members.read(bytes, start, end);
     const { shape, starts, ends } = members;
-    for (let i = 0; i < shape.names.length; i++) {
-      const name = shape.names[i]!;
-      if (!fields.has(name) && fields.size < MAX_FIELDS) fields.set(name, new InferredType(untyped));
-      fields.get(name)?.add(kindAt(bytes, starts[i]!), bytes, starts[i]!, ends[i]!);
-    }
+    for (let i = 0; i < shape.names.length; i++)
+      samples.get(shape.names[i]!)?.add(kindAt(bytes, starts[i]!), bytes, starts[i]!, ends[i]!);
   }
 }
 
