@@ -8,7 +8,7 @@ const KEYS = ["order.new", "a[0]", "x.y[1].z", "[0]", ".", "a..b", "order", "1",
 
 /** A switch with one case under the given key. */
 const withCase = (key: string, below: string): string =>
-  `r:\n  input: {static: x}\n  output:\n    switch:\n      metadata_key: kind\n      cases:\n        order: null\n        ${JSON.stringify(key)}:\n          ${below}\n`;
+  `r:\n  input: {static: {body: x, metadata: {kind: order}}}\n  output:\n    switch:\n      metadata_key: kind\n      cases:\n        order: null\n        ${JSON.stringify(key)}:\n          ${below}\n`;
 
 describe.each(KEYS.filter((key) => key !== "order"))("below the case %j", (key) => {
   const location = (below: string, word: string): string =>

@@ -1,7 +1,7 @@
 /** The API for applications that run routes. Includes everything in `@mqb/core/plugin`. */
 
 export { type Bridge, type BridgeOptions, createBridge, type StartResult } from "./bridge/bridge.ts";
-export { type CheckedRoute, checkRoute, type RoutePlan } from "./config/check-route.ts";
+export { type CheckedRoute, checkRoute, type RouteCode, type RoutePlan } from "./config/check-route.ts";
 export { defineConfig } from "./config/define-config.ts";
 export { nearest, suggest } from "./config/nearest.ts";
 export { formatPath, type Path } from "./config/path.ts";
@@ -14,6 +14,7 @@ export { type PluginManifest, readManifest, SUPPORTED_API_VERSIONS } from "./plu
 export * from "./plugin/registry.ts";
 export * from "./plugin.ts";
 export type { DropCount } from "./route/drops.ts";
-export type { InferredGuarantee } from "./route/guarantee.ts";
+export { describeGuarantee, type InferredGuarantee } from "./route/guarantee.ts";
 export { Route, type RouteRunOptions, type StopOptions } from "./route/route.ts";
 export type { RouteResult, RouteState, RouteStatus } from "./route/status.ts";
+export { isPlainScheme } from "./config/warnings.ts";

@@ -139,6 +139,11 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: (p) => `the payload contains the delimiter ${p.delimiter}, or ends with a part of it`,
     hint: "use another delimiter, or a format with envelopes",
   }),
+  POSITION_REPEATED: errorRow<Record<string, never>>({
+    kind: "permanent",
+    message: () => "another message has the same source position, so name_by: source_position cannot store both",
+    hint: "set name_by: write_time",
+  }),
   POSITION_MISSING: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () => "the message carries no source position (mqb.src.*), which name_by: source_position needs",

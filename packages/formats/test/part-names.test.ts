@@ -119,7 +119,7 @@ describe("a plan of parts", () => {
 
   it("names messages without a position, and those that repeat one", () => {
     const plan = planParts(batchOf([fileMessage(1), new Message("x"), fileMessage(1)]), new CoveredRanges());
-    expect(plan).toMatchObject({ withoutPosition: [1], repeated: [2] });
+    expect(plan).toMatchObject({ withoutPosition: [1], repeated: [[2, 0]] });
   });
 });
 

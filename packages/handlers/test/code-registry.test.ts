@@ -167,13 +167,16 @@ describe("a custom endpoint", () => {
   it("declares its capabilities", () => {
     const { registry, bridge } = open();
     registry.registerEndpoint("plain", () => ({}));
-    registry.registerEndpoint("lossy", () => ({}), { input: { redelivery: "none" }, output: { idempotent: true } });
+    registry.registerEndpoint("lossy", () => ({}), {
+      input: { redelivery: "none" },
+      output: { idempotent: { key: ["id"] } },
+    });
     const level = (input: object, output: object) => bridge.check("r", { input, output }).plan?.guarantee.level;
     expect(level({ plain: {} }, { plain: {} })).toBe("at_least_once");
     expect(level({ lossy: {} }, { plain: {} })).toBe("at_most_once");
-    expect(bridge.check("r", { input: { plain: {} }, output: { lossy: {} } }).plan?.output.output?.idempotent).toBe(
-      true,
-    );
+    expect(bridge.check("r", { input: { plain: {} }, output: { lossy: {} } }).plan?.output.output?.idempotent).toEqual({
+      key: ["id"],
+    });
   });
 
   it("can be written as a URI", () => {
@@ -246,34 +249,31 @@ describe("a custom middleware", () => {
     }
   });
 
-  describe.each([
-    ["ids that repeat", { stableIds: true }],
-    ["positions that repeat", { positions: "replayable" } as const],
-  ])("before a source with %s", (_, input) => {
-    const level = (keepIds: boolean | undefined, side: "input" | "output") => {
-      const { registry, bridge } = open();
-      registry.registerEndpoint("from", () => ({}), { input });
-      registry.registerEndpoint("to", () => ({}), { output: { idempotent: true } });
-      const options = keepIds === undefined ? {} : { keepIds };
-      registry.registerMiddleware("change", () => ({ onReceive: upper }), options);
-      const on = (which: string) => (which === side ? { middlewares: [{ change: {} }] } : {});
-      const { plan } = bridge.check("r", { input: { from: {}, ...on("input") }, output: { to: {}, ...on("output") } });
-      return plan?.guarantee.level;
-    };
-
-    it("is not effectively-once unless it preserves ids", () => {
-      expect(level(undefined, "input")).toBe("at_least_once");
-      expect(level(false, "input")).toBe("at_least_once");
-      expect(level(true, "input")).toBe("effectively_once");
-      expect(level(undefined, "output")).toBe("effectively_once");
-    });
+  it.each([
+    ["id", "input", {}, "at_least_once"],
+    ["id", "input", { keepIds: true }, "at_least_once"],
+    ["id", "input", { deterministic: true }, "at_least_once"],
+    ["id", "input", { deterministic: true, keepIds: true }, "effectively_once"],
+    ["id", "output", { deterministic: true, keepIds: true }, "at_least_once"],
+    ["position", "input", {}, "at_least_once"],
+    ["position", "input", { deterministic: true }, "effectively_once"],
+    ["payload", "output", {}, "at_least_once"],
+    ["payload", "output", { deterministic: true }, "effectively_once"],
+  ] as const)("with a sink keyed by %s, on the %s with %j, is %s", (key, side, options, level) => {
+    const { registry, bridge } = open();
+    registry.registerEndpoint("from", () => ({}), { input: { stableIds: true, positions: "replayable" } });
+    registry.registerEndpoint("to", () => ({}), { output: { idempotent: { key: [key] } } });
+    registry.registerMiddleware("change", () => ({ onReceive: upper }), options);
+    const on = (which: string) => (which === side ? { middlewares: [{ change: {} }] } : {});
+    const { plan } = bridge.check("r", { input: { from: {}, ...on("input") }, output: { to: {}, ...on("output") } });
+    expect(plan?.guarantee.level).toBe(level);
   });
 
   it("works with a sink that names by position", () => {
     const { registry, bridge } = open();
     registry.registerEndpoint("from", () => ({}), { input: { positions: "replayable" } });
     registry.registerEndpoint("to", () => ({}), {
-      output: { idempotent: true, requiresPositions: "name_by: position" },
+      output: { idempotent: { key: ["position"] }, requiresPositions: "name_by: position" },
     });
     registry.registerMiddleware("change", () => ({ onReceive: upper }));
     const input = { from: {}, middlewares: [{ change: {} }] };

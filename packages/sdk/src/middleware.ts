@@ -1,21 +1,16 @@
 import {
-  ACCEPTED,
-  ACK,
   batchOf,
   type Consumer,
-  codeOf,
-  type Disposition,
-  FILTERED,
-  failed,
+  inheritOrigin,
   kindOf,
   type Message,
   type MessageBatch,
   type MiddlewareDefinition,
   type OpenContext,
-  type Outcome,
   type Publisher,
+  SOURCE_PART,
 } from "@mqb/core/plugin";
-import { errors } from "./errors.ts";
+import { DeliveryMapper, type InvalidMessage, type MappedBatch, sendMapped } from "./mapped-batch.ts";
 import { wrapConsumer, wrapPublisher } from "./wrap.ts";
 
 /** The `input` and `output` members of a middleware definition. */
@@ -53,95 +48,67 @@ export function filterBatch<Config>(create: StepFactory<Config, boolean>): Batch
  */
 export function flatMapBatch<Config>(create: StepFactory<Config, readonly Message[]>): BatchMiddleware<Config> {
   return {
-    input: (inner, config, context) => flatMapConsumer(inner, create(config, context), context),
-    output: (inner, config, context) => flatMapPublisher(inner, create(config, context)),
+    input: (inner, config, context) => flatMapConsumer(inner, withOrigin(create(config, context), context), context),
+    output: (inner, config, context) => flatMapPublisher(inner, withOrigin(create(config, context), context), context),
   };
 }
 
 type Step = (message: Message) => readonly Message[];
 
-function expand(batch: MessageBatch, step: Step, onError: (index: number, error: unknown) => void) {
+/** Gives each new message the position of its original, and a part number if there are several. */
+function withOrigin(step: Step, { routeInput, positions }: OpenContext): Step {
+  return (message) => {
+    const results = step(message);
+    return results.map((result, index) => {
+      const isNew = result !== message && result.id !== message.id;
+      const part = isNew ? inheritOrigin(result, message, routeInput?.originKeys) : result;
+      if (!positions || results.length === 1) return part;
+      const outer = message.metadata.get(SOURCE_PART);
+      return part.with({ metadata: { [SOURCE_PART]: outer === undefined ? `${index}` : `${outer}.${index}` } });
+    });
+  };
+}
+
+function expand(batch: MessageBatch, step: Step): MappedBatch {
+  const invalid: InvalidMessage[] = [];
   const parts: Message[] = [];
   /** The index in `batch` of each part. */
   const origins: number[] = [];
-  let filtered = 0;
   for (let index = 0; index < batch.length; index++) {
     try {
       const result = step(batch.at(index));
-      if (result.length === 0) filtered += 1;
       for (const part of result) {
         parts.push(part);
         origins.push(index);
       }
     } catch (error) {
-      onError(index, error);
+      invalid.push({ index, error });
     }
   }
   const expanded = batchOf(parts);
   const { locate } = batch;
   expanded.locate = locate && ((index) => locate(origins[index]!));
-  return { parts: expanded, origins, filtered };
+  return { batch: expanded, origins: Uint32Array.from(origins), invalid };
 }
 
 function flatMapConsumer(inner: Consumer, step: Step, { accounting }: OpenContext): Consumer {
+  const mapper = new DeliveryMapper(accounting);
   return wrapConsumer(inner, {
     async receive(max, signal) {
+      mapper.throwIfStopped();
       const delivery = await inner.receive(max, signal);
-      const { batch } = delivery;
-      const rejected: [index: number, error: unknown][] = [];
-      const { parts, origins, filtered } = expand(batch, step, (index, error) => {
-        // The route reconnects, and the source redelivers the uncommitted batch.
-        if (kindOf(error, "retryable") !== "permanent") throw error;
-        rejected.push([index, error]);
-      });
-      for (const [index, error] of rejected)
-        accounting.reject(1, batch.id(index), error, { location: batch.locate?.(index) });
-      accounting.settle("filtered", filtered);
-      accounting.receive(parts.length - (batch.length - filtered - rejected.length));
-      return {
-        batch: parts,
-        commit(dispositions) {
-          if (!dispositions) return delivery.commit();
-          const merged = new Array<Disposition>(batch.length).fill(ACK);
-          for (const [part, disposition] of dispositions.entries()) {
-            const index = origins[part]!;
-            if (disposition.type === "nack" || merged[index]!.type === "ack") merged[index] = disposition;
-          }
-          return delivery.commit(merged);
-        },
-      };
+      const mapped = expand(delivery.batch, step);
+      const transient = mapped.invalid?.find(({ error }) => kindOf(error, "retryable") !== "permanent");
+      // The route reconnects, and the source redelivers the uncommitted batch.
+      if (transient) throw transient.error;
+      return mapper.map(delivery, mapped);
     },
   });
 }
 
-function flatMapPublisher(inner: Publisher, step: Step): Publisher {
+function flatMapPublisher(inner: Publisher, step: Step, context: OpenContext): Publisher {
   return wrapPublisher(inner, {
     unsafePrepareSend() {},
-    async send(batch, signal) {
-      const merged = new Array<Outcome>(batch.length).fill(FILTERED);
-      const { parts, origins } = expand(batch, step, (index, error) => {
-        merged[index] = failed(error);
-      });
-      let outcomes: readonly Outcome[] | undefined;
-      try {
-        if (parts.length > 0) outcomes = await inner.send(parts, signal);
-      } catch (error) {
-        outcomes = new Array<Outcome>(parts.length).fill(failed(error));
-      }
-      for (const [part, index] of origins.entries()) {
-        const outcome = outcomes?.[part] ?? ACCEPTED;
-        if (precedence(outcome) > precedence(merged[index]!)) merged[index] = outcome;
-      }
-      return merged;
-    },
+    send: (batch, signal) => sendMapped(inner, batch.length, expand(batch, step), context, signal),
   });
-}
-
-const PRECEDENCE = { filtered: 0, deduplicated: 1, accepted: 2, replied: 3, dead_lettered: 4 };
-
-/** A transient failure of one part outranks a permanent failure of another, because it must be retried. */
-function precedence(outcome: Outcome): number {
-  if (outcome.type !== "failed") return PRECEDENCE[outcome.type];
-  if (codeOf(outcome.error) === errors.NOT_ATTEMPTED.code) return 5;
-  return kindOf(outcome.error, "retryable") === "permanent" ? 6 : 7;
 }

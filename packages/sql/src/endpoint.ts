@@ -19,6 +19,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   shared: true,
   input: {
     capabilities: inputCapabilities,
+    readOnly: true,
     hints(config) {
       if (config.publication != null) return { scaling: "standby" };
       if (config.cursor_column != null) return config.cursor_id == null ? {} : { scaling: "standby" };

@@ -16,7 +16,7 @@ it.each([
   [{}, false],
 ])("a sink with %j writes batches sequentially: %s", (options, ordered) => {
   const { capabilities } = (sqlx as EndpointDefinition).output!;
-  expect(capabilities({ url: "sqlite::memory:", table: "t", ...options }, undefined as never)).toMatchObject({
+  expect(capabilities({ url: "sqlite::memory:", table: "t", ...options }, {} as never)).toMatchObject({
     ordered,
   });
 });

@@ -9,7 +9,7 @@ const keySchema = z.union([text("a template"), z.array(text("the path of a field
 const KEY_META = {
   description: "The grouping key: a template, or a list of payload fields that are compared individually",
   examples: ["${payload:sensor_id}", ["site", "sensor.id"]],
-  "x-mqb-template": true,
+  "x-mqb-template": "required",
 };
 
 const expressionSchema = text("an expression");
@@ -105,7 +105,7 @@ export const aggregateSchema = z
     on_error: z.enum(["drop", "fail", "skip"]).nullish().meta({
       default: "drop",
       description:
-        "What happens to a message that cannot be aggregated. On an input `drop` acks and drops it, `fail` nacks it; on an output both fail it permanently. `skip` lets it pass without the entries that cannot be computed",
+        "What happens to a message that cannot be aggregated. On an input `drop` drops it (if unset, the route's `on_error` applies) and `fail` nacks it; on an output both fail it permanently. `skip` lets it pass without the entries that cannot be computed",
     }),
     read_only: z.boolean().nullish().meta({
       default: false,

@@ -9,7 +9,7 @@ import {
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
-import { AggregateConsumer } from "./consumer.ts";
+import { AggregateConsumer, requeuesInvalid } from "./consumer.ts";
 import { compileEntries } from "./entries.ts";
 import { errors } from "./errors.ts";
 import { FieldReader } from "./field-reader.ts";
@@ -28,16 +28,34 @@ const MAX_KEYS = 1_000_000;
 export const aggregate = defineMiddleware({
   description: "Keeps a running state per key (sums, counts, averages) and writes it into each message",
   schema: aggregateSchema,
+  readOnly: true,
+  effects: ({ read_only: readOnly }) => ({
+    writes: {
+      payload: ["generated"],
+      "metadata:mqb.aggregate.late": ["generated"],
+      "metadata:mqb.aggregate.skipped": ["generated"],
+    },
+    hazard: readOnly
+      ? undefined
+      : { reason: "counts a replayed message again", remedy: "aggregate in the target instead" },
+  }),
   async input(inner, settings, context) {
-    return new AggregateConsumer(inner, await open(settings, context), settings.on_error ?? "drop", context);
+    const skips = settings.on_error === "skip";
+    const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);
+    const stops = !skips && !requeuesInvalid(onError, context) && context.accounting.policy.action(onError) === "stop";
+    return new AggregateConsumer(inner, await open(settings, context, stops), onError, context);
   },
   async output(inner, settings, context) {
-    return aggregatePublisher(inner, await open(settings, context), context);
+    return aggregatePublisher(
+      inner,
+      await open(settings, context, context.stopsAtFailure && settings.on_error !== "skip"),
+      context,
+    );
   },
   check,
 });
 
-async function open(settings: AggregateSettings, context: OpenContext): Promise<Mode> {
+async function open(settings: AggregateSettings, context: OpenContext, stopsAtInvalid = false): Promise<Mode> {
   const { store, consistency, on_error, read_only, max_keys } = settings;
   const [onError, readOnly, max] = [on_error ?? "drop", read_only ?? false, max_keys ?? MAX_KEYS];
   const rethrow = (error: MqbError): never => {
@@ -46,6 +64,7 @@ async function open(settings: AggregateSettings, context: OpenContext): Promise<
   const { entries, paths, timeSlot } = compileEntries(settings, context.clock, rethrow, () => context.expressions());
   const aggregator = new Aggregator(entries, new FieldReader(paths), {
     onError,
+    stopsAtInvalid,
     timeSlot,
     readOnly,
     clock: context.clock,
@@ -55,7 +74,7 @@ async function open(settings: AggregateSettings, context: OpenContext): Promise<
   const table = settings.table ?? `mqb_aggregate_${context.route.replace(/[^A-Za-z0-9_]/g, "_")}`;
   const prefix = isLocalStore(store) ? `${table}/` : "";
   const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
-  if (consistency === "single_writer" && !readOnly) {
+  if (consistency === "single_writer" && !readOnly && !context.readOnly) {
     const lease = await acquireLease(
       opened,
       entries.map(({ into }) => leaseKey(prefix, into)),

@@ -14,14 +14,14 @@ const options = z.strictObject({
   }),
   queue: z.string().min(1).nullish().meta({
     description: "The queue, and the default routing key. On an output it can be a template. Default: the route name.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
   exchange: field(z.string(), "", {
     description: "The exchange to publish to, or to bind the queue to. A missing one is created as a topic exchange.",
   }),
   routing_key: z.string().nullish().meta({
     description: "The routing key of an output, which can be a template, or the binding key of an input.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
   subscribe_mode: field(z.boolean(), false, {
     description: "Broadcast through a fanout exchange named `exchange` or `queue`. Each input gets a temporary queue.",
@@ -47,6 +47,11 @@ const options = z.strictObject({
   }),
   delayed_ack: field(z.boolean(), false, {
     description: "Do not wait for publisher confirms. A failure can then lose messages.",
+    "x-mqb-side": "output",
+  }),
+  preserve_expiration: z.boolean().nullish().meta({
+    description:
+      "Set the expiration from `amqp_expiration`, so that the broker discards the message after that time. Default: only with an `amqp` input.",
     "x-mqb-side": "output",
   }),
   request_reply: field(z.boolean(), false, {

@@ -5,15 +5,18 @@ import type { Config } from "./config.ts";
 import { Encoder, type Publication, toMessage } from "./convert.ts";
 import { isAckTimeout } from "./errors.ts";
 import { Publisher } from "./publisher.ts";
+import { binaryStrings } from "./raw-headers.ts";
 import { declareInput } from "./topology.ts";
 
 /** Has no `nack` handler: each requeue counts toward a quorum queue's delivery limit, which then drops the message. */
 export const source = pushSource<Config, Client, ConsumeMessage>({
+  readOnly: "a received message is requeued as redelivered, which counts toward a delivery limit",
   capabilities: ({ subscribe_mode }) => ({
     redelivery: subscribe_mode ? "in-process" : "durable",
     orderedCommit: false,
     originKeys: ["mqb.src.amqp_exchange", "mqb.src.amqp_routing_key"],
     metadataKeys: ["*", "mqb.src.amqp_delivery_tag", "mqb.src.amqp_redelivered", "mqb.src.amqp_delivery_mode"],
+    system: { name: "amqp" },
     replies: true,
     bounded: !subscribe_mode,
   }),
@@ -100,8 +103,10 @@ function warnOfDeliveryLimit(requeued: readonly ConsumeMessage[], { log, target 
 }
 
 /** Returns the reply handler. The replies of one commit are published together, on one channel. */
-function replier({ client, target, log }: ConnectorContext<Config, Client>) {
-  const encoder = new Encoder({ mandatory: true }, client.username, log);
+function replier(context: ConnectorContext<Config, Client>) {
+  const { client, target, log } = context;
+  // A reply may inherit the expiration of its request, which this input has set.
+  const encoder = new Encoder({ mandatory: true }, { ...context, config: { preserve_expiration: true } });
   const publisher = new Publisher(client, "", target, (queue) => {
     log.warn(`discarded a reply because its queue ${JSON.stringify(queue)} does not exist`);
     return ACCEPTED;
@@ -124,7 +129,9 @@ function replier({ client, target, log }: ConnectorContext<Config, Client>) {
     const correlationId = message.metadata.get("correlation_id") ?? properties.correlationId;
     const reply = message.with({ metadata: { reply_to: undefined, correlation_id: correlationId } });
     const replies = pending?.replies ?? [];
-    replies.push(encoder.encode(reply, properties.replyTo));
+    const publication = encoder.encode(reply, properties.replyTo);
+    const binary = new Map([...binaryStrings(properties), ...(publication.binary ?? [])]);
+    replies.push({ ...publication, binary });
     pending ??= { replies, sent: publish(replies) };
     return pending.sent;
   };

@@ -14,12 +14,12 @@ export const schema = z
       .meta({
         description: "The URL of the SQS queue; required for an input. In an output the queue name may be a template.",
         examples: ["https://sqs.eu-central-1.amazonaws.com/123456789012/orders"],
-        "x-mqb-template": true,
+        "x-mqb-template": "required",
       }),
     topic_arn: z.string().nullish().meta({
       description: "The ARN of the SNS topic; its name may be a template. With `queue_url`, each message goes to both.",
       "x-mqb-side": "output",
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
     }),
     region: z.string().min(1).nullish().meta({
       description: "The AWS region. Default: from `queue_url` or `topic_arn`, else from the environment or profile.",
@@ -51,12 +51,12 @@ export const schema = z
     message_group_id: z.string().min(1).nullish().meta({
       description: "The message group, or a template. Default for FIFO: the group of an SQS input, else `default`.",
       "x-mqb-side": "output",
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
     }),
     message_deduplication_id: z.string().min(1).nullish().meta({
       description: "FIFO only: a template for the deduplication id. Default: a hash of the message id and content.",
       "x-mqb-side": "output",
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
     }),
   })
   .meta({ "x-mqb-source": { identifiedBy: ["queue_url"] } });

@@ -16,6 +16,7 @@ const EXPIRED_HANDLE = /ReceiptHandleIsInvalid|MessageNotInflight|InvalidParamet
 
 /** Has no `nack` handler: during an outage of the sink, each receive would count toward the queue's redrive policy. */
 export const source = pollSource<Config, Client, SqsMessage>({
+  readOnly: "receiving a message hides it and counts toward the redrive policy",
   capabilities: () => ({
     redelivery: "durable",
     orderedCommit: false,

@@ -27,7 +27,7 @@ interface Request {
 
 /** Replies to each message with the first row of `lookup_query`. */
 export const lookup: Sink<Config, Client> = batchSink<Config, Client, Request>({
-  capabilities: () => ({ confirms: true, replies: true, ordered: false, idempotent: true }),
+  capabilities: () => ({ confirms: true, replies: true, ordered: false, readOnly: true }),
   hints: (config) => ({ batchedReplies: parseLookup(config.lookup_query!).keyColumn !== undefined }),
   open({ client, config, target }) {
     const { parts, tokens, keyColumn } = parseLookup(config.lookup_query!);

@@ -24,6 +24,7 @@ const CURSOR_TYPE = /^(?:U?Int\d+|Decimal|String|FixedString|UUID|Date|Date32|Da
 
 /** Reads a table in the order of `cursor_column`. */
 export const source: Source<Config, Client> = cursorSource<Config, Client>({
+  readOnly: true,
   capabilities: ({ cursor_id, checkpoint_store }) => ({
     metadataKeys: [],
     advances: cursor_id != null && checkpoint_store != null,

@@ -8,7 +8,10 @@ import { compressSent } from "./publisher.ts";
 export const compression = defineMiddleware({
   description: "Compresses each payload on an output and decompresses it on an input",
   schema: compressionSchema,
+  readOnly: true,
+  effects: () => ({ writes: { payload: ["payload"] } }),
   unsafeBufferReuse: true,
+  outputCapabilities: (inner) => ({ ...inner, encodesPayloads: true }),
   async input(inner, settings, context) {
     const algorithm = settings.algorithm ?? "zstd";
     if (algorithm === "none") return inner;
@@ -19,7 +22,7 @@ export const compression = defineMiddleware({
     const codec = await openPayloadCodec(algorithm);
     return new DecompressingConsumer(
       inner,
-      { algorithm, codec, limits, dropsInvalid: settings.on_error === "drop" },
+      { algorithm, codec, limits, onError: settings.on_error ?? "fail" },
       context,
     );
   },

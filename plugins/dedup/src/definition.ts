@@ -28,8 +28,6 @@ import { Table } from "./table/table.ts";
 
 /** The default `max_keys` of a memory store. */
 const MAX_KEYS = 1_000_000;
-/** Set in a dry run, which reads stored keys but writes none. */
-const DRY_RUN = "mqb:dry-run";
 /** Set by `mqb test`, which starts without keys and stores none. */
 const TEST = "mqb:test";
 /** Keeps expiry times exact as doubles. */
@@ -38,6 +36,8 @@ const MAX_TTL_MS = 2 ** 52;
 export const deduplication = defineMiddleware({
   description: "Drops messages whose key was seen before, within a time",
   schema: deduplicationSchema,
+  readOnly: true,
+  effects: () => ({}),
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: open,
@@ -84,7 +84,8 @@ async function openLocalStore(
   if (location.kind === "memory") return openMemory(location, context);
   const { clock, log, local } = context;
   if (local(TEST, () => false)) return openMemory({ kind: "memory", name: location.path, maxKeys: undefined }, context);
-  const readOnly = local(DRY_RUN, () => false);
+  const readOnly = context.readOnly === true;
+  if (!readOnly) context.assertWritable?.(location.path);
   const path = await realpath(location.path).catch(() => location.path);
   const folder = await context.share(
     `@mqb/dedup:folder:${path}`,

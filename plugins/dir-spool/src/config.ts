@@ -13,7 +13,7 @@ export const schema = z.strictObject({
     .meta({
       description: "The directory, created if missing. An output accepts a template.",
       examples: ["/var/spool/orders"],
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
     }),
   naming_pattern: field(z.string(), "{seq:09}", {
     ...OUTPUT,

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { constants, lstat, readFile, rmdir, unlink } from "node:fs/promises";
 import { type ConnectorContext, describeError, errors, Message, type Poller, pollSource } from "@mqb/sdk";
 import type { Config } from "./config.ts";
@@ -40,6 +41,7 @@ export const source = pollSource<Config, Spool, Chunk>({
     bounded: true,
     advances: config.drain_on_read,
   }),
+  readOnly: true,
   toMessage: ({ message }) => message,
   async open(context) {
     const { client: spool, config, log, target } = context;
@@ -101,6 +103,9 @@ class SpoolReader implements Poller<Chunk> {
   async ack(chunks: readonly Chunk[]): Promise<void> {
     const names = chunks.map(({ name }) => name);
     if (this.context.config.drain_on_read) {
+      // Only a file that another program wrote can have the name of a configuration.
+      for (const name of names.filter((one) => !/^\d/.test(one)))
+        this.context.assertWritable?.(this.spool.path(name + this.spool.payloadSuffix));
       for (const group of inGroups(names)) await Promise.all(group.map((name) => this.delete(name)));
       // Fails unless the shard is empty.
       for (const shard of shardsOf(names)) await rmdir(this.spool.path(shard)).catch(() => {});

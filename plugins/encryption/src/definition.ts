@@ -10,7 +10,11 @@ import { Sealer } from "./sealer.ts";
 export const encryption = defineMiddleware({
   description: "Encrypts each payload on an output, and decrypts it on an input; metadata stays readable",
   schema: encryptionSchema,
+  readOnly: true,
+  // Each encryption uses a random nonce.
+  effects: (_, { side }) => ({ writes: { payload: [side === "input" ? "payload" : "generated"] } }),
   unsafeBufferReuse: true,
+  outputCapabilities: (inner) => ({ ...inner, encodesPayloads: true }),
   input(inner, settings, context) {
     const keyring = openKeyring(settings, context.baseDir);
     const opener = new Opener(keyring, settings.authenticate_metadata ?? [], verifiedKeys(context));

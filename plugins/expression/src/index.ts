@@ -2,6 +2,7 @@ import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
 import { compileComputation } from "./computation.ts";
 import { compileEvaluator } from "./evaluator.ts";
 import { compilePredicate } from "./predicate.ts";
+import { partsRead } from "./reads.ts";
 
 export { expressionErrors } from "./errors.ts";
 export { compileExpression, compileUnary, type Expression } from "./evaluate.ts";
@@ -10,6 +11,11 @@ export { compileExpression, compileUnary, type Expression } from "./evaluate.ts"
 const plugin: Plugin = definePlugin({
   name: "@mqb/expression",
   apiVersion: API_VERSION,
-  expressions: { predicate: compilePredicate, evaluator: compileEvaluator, computation: compileComputation },
+  expressions: {
+    predicate: compilePredicate,
+    evaluator: compileEvaluator,
+    computation: compileComputation,
+    reads: partsRead,
+  },
 });
 export default plugin;

@@ -30,7 +30,7 @@ export const fileConfig = z
       .min(1)
       .meta({
         "x-mqb-file": true,
-        "x-mqb-template": true,
+        "x-mqb-template": "required",
         description:
           "The file, relative to the working directory. A source also accepts a directory or a glob pattern, whose files it reads once in name order. A sink accepts a template. With `name_by: source_position`, the directory of the part files.",
         examples: ["/data/orders.jsonl"],

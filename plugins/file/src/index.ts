@@ -34,11 +34,16 @@ export const file = defineEndpoint<FileConfig>({
       redelivery: modeOf(config) !== "subscribe" && !isStdin(config.path) ? "durable" : "in-process",
       orderedCommit: true,
       replies: false,
-      stableIds: !config.infer_format && config.format !== "parquet" && isEnvelope(formatOf(config.format)),
+      stableIds: !config.infer_format && hasEnvelopes(config),
       positions: modeOf(config) === "consume" && !deletes(config) && !isStdin(config.path) ? "replayable" : "transient",
+      originKeys: ["mqb.src.file_path", "mqb.src.file_record", "mqb.src.file_epoch"],
+      metadataKeys: hasEnvelopes(config) || config.infer_format ? ["*"] : ["mq_bridge.*", "file_offset"],
+      // A record that is not an envelope gets a new id.
+      volatile: ["id"],
       bounded: true,
       advances: modeOf(config) === "group_subscribe" || deletes(config) || isStdin(config.path),
     }),
+    readOnly: ({ path }) => !isStdin(path) || "reading standard input consumes it",
     open: openSource,
   },
   output: {
@@ -46,7 +51,7 @@ export const file = defineEndpoint<FileConfig>({
       confirms: true,
       replies: false,
       ordered: true,
-      idempotent: writesParts(config),
+      idempotent: writesParts(config) && { key: ["position"] },
       unsafeBufferReuse: !writesParts(config),
       ...(writesParts(config) ? { requiresPositions: "name_by: source_position" } : {}),
     }),
@@ -55,6 +60,10 @@ export const file = defineEndpoint<FileConfig>({
     open: openSink,
   },
 });
+
+function hasEnvelopes({ format }: FileConfig): boolean {
+  return format !== "parquet" && isEnvelope(formatOf(format));
+}
 
 export default definePlugin({
   name: "@mqb/file",

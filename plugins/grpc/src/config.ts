@@ -1,4 +1,12 @@
-import { type Address, checkTls, formatAddress, maskLogin, parseAddress, tlsSchema } from "@mqb/net";
+import {
+  type Address,
+  checkTls,
+  formatAddress,
+  maskLogin,
+  maxBufferedBytesSchema,
+  parseAddress,
+  tlsSchema,
+} from "@mqb/net";
 import {
   type CheckContext,
   checkTrust,
@@ -88,6 +96,7 @@ export const schema = z.strictObject({
   max_decoding_message_size: field(size, DEFAULT_MAX_MESSAGE_BYTES, {
     description: "The largest message that is received, in bytes.",
   }),
+  max_buffered_bytes: maxBufferedBytesSchema,
   max_encoding_message_size: size
     .nullish()
     .meta({ description: "The largest message that is sent, in bytes. Default: unlimited." }),
@@ -209,7 +218,9 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
       report("error", "url", "grpc sends credentials only over TLS", "use an https:// URL");
     }
   }
-  if (side === "input" && !isServer) forbid("warning", ["trust_metadata"], "has no effect on a subscription");
+  if (side === "input" && !isServer) {
+    forbid("warning", ["trust_metadata", "max_buffered_bytes"], "has no effect without server_mode");
+  }
   forbid("warning", ["timeout_ms"], "is deprecated", "use connect_timeout_ms and request_timeout_ms");
   forbid("warning", ["server_streaming"], "is deprecated and ignored");
   return diagnostics;

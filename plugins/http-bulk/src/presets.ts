@@ -12,7 +12,6 @@ import {
   OUTPUT,
   pollingFields,
   schema,
-  TEMPLATE,
 } from "./config.ts";
 import { at, textOf } from "./json.ts";
 
@@ -22,7 +21,7 @@ const name = (description: string) =>
     .refine((text) => isIndexName(text.replace(/\$\{[^}]*\}/g, "x")), {
       error: "expected a name without spaces or any of / \\ ? # & % { } * ,",
     })
-    .meta({ description: `${description} An output accepts a template.`, ...TEMPLATE });
+    .meta({ description: `${description} An output accepts a template.`, "x-mqb-template": "required" });
 
 const presetFields = { ...commonFields, api_key: apiKey };
 

@@ -26,7 +26,7 @@ interface Request {
 
 /** Replies to each message with its entry of the response. */
 export const query: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Request>({
-  capabilities: () => ({ confirms: true, ordered: false, replies: true }),
+  capabilities: () => ({ confirms: true, ordered: false, replies: true, readOnly: true }),
   hints: () => ({ batchedReplies: true }),
   open(context) {
     const { client, clock, config, target } = context;

@@ -1,6 +1,7 @@
 import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { checkHttp } from "./check.ts";
 import { openSink } from "./sink/open.ts";
+import { GUARDED_KEYS } from "./sink/overrides.ts";
 import { probeHttp } from "./probe.ts";
 import { type HttpConfig, httpSchema } from "./config.ts";
 import { openSource, reserveSource } from "./source/open.ts";
@@ -14,6 +15,7 @@ export const http = defineEndpoint<HttpConfig>({
   children: ({ stream_response_to: to }, side) =>
     side === "output" && to !== undefined ? [{ path: "stream_response_to", side: "output", endpoint: to }] : [],
   input: {
+    readOnly: "it would accept requests that are never delivered",
     capabilities: (config): Partial<InputCapabilities> => ({
       // The client receives an error status and retries.
       redelivery: config.fire_and_forget ? "none" : "durable",
@@ -38,6 +40,7 @@ export const http = defineEndpoint<HttpConfig>({
       replies: config.stream_response_to === undefined,
       ordered: false,
       idempotent: false,
+      ...(!config.allow_override && { guardedKeys: GUARDED_KEYS }),
     }),
     open: openSink,
   },

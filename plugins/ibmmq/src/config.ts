@@ -24,11 +24,11 @@ export const schema = z
     channel: z.string().min(1).max(20).meta({ description: "The server-connection channel." }),
     queue: z.string().nullish().meta({
       description: "The queue; in an output it may be a template. Default: the route name.",
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
     }),
     topic: z.string().min(1).nullish().meta({
       description: "A topic string, used instead of `queue`; in an output it may be a template.",
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
     }),
     username: z.string().nullish().meta({ description: "The user name." }),
     password: z.string().nullish().meta({ description: "The password.", secret: true }),

@@ -21,6 +21,7 @@ interface Item {
 }
 
 export const source = pollSource<Config, Client, Item>({
+  readOnly: "backing a message out counts toward the backout threshold",
   capabilities: ({ topic }) => ({
     redelivery: topic ? "in-process" : "durable",
     orderedCommit: false,

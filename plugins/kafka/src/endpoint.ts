@@ -1,6 +1,6 @@
 import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCapabilities } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { checkKafka } from "./check.ts";
+import { checkKafka, readsConsumerGroup } from "./check.ts";
 import { asEnvironmentFault } from "./classify.ts";
 import { openConsumer } from "./source/open.ts";
 import { producerOptions } from "./options/producer.ts";
@@ -30,19 +30,23 @@ export const kafka = defineEndpoint<KafkaConfig>({
       replies: config.group_id != null,
       stableIds: true,
       positions: "replayable",
+      originKeys: ["mqb.src.kafka_topic", "mqb.src.kafka_partition", "mqb.src.kafka_offset"],
+      metadataKeys: ["*"],
+      system: { name: "kafka" },
       bounded: true,
       advances: config.group_id != null,
     }),
     hints: (config) => (config.group_id == null ? { durableSetting: "group_id" } : { scaling: "shared" }),
+    readOnly: true,
     open: reopening(openConsumer),
   },
   output: {
-    capabilities: (config): OutputCapabilities => ({
+    capabilities: (config, context): OutputCapabilities => ({
       confirms: config.delayed_ack !== true && producerOptions(config.producer_options).options.acks !== 0,
       replies: false,
       // Transactions are sequential, so that offsets only advance.
       ordered: config.transactional_id != null,
-      idempotent: config.transactional_id != null,
+      idempotent: config.transactional_id != null && readsConsumerGroup(context) && { key: ["position"] },
       ...(config.transactional_id == null ? {} : { requiresPositions: "transactional_id" }),
       unsafeBufferReuse: config.delayed_ack !== true,
     }),

@@ -1,5 +1,6 @@
+import { formatPath } from "@mqb/json";
 import { defineMiddleware, isMap, type MiddlewareContext } from "@mqb/core/plugin";
-import { ReconnectingPublisher } from "@mqb/sdk";
+import { type CheckContext, type MessageEffects, payloadPart, ReconnectingPublisher } from "@mqb/sdk";
 import { ResultCache } from "./cache.ts";
 import { check } from "./check.ts";
 import { LookupClient } from "./client.ts";
@@ -23,13 +24,15 @@ import { compiler } from "./templates.ts";
 export const lookup = defineMiddleware({
   description: "Queries other endpoints for each message and writes the results into the payload",
   schema: lookupSchema,
+  readOnly: true,
+  effects,
   async input(inner, settings, context) {
     const lookups = await openLookups(settings, context);
     return lookupConsumer(inner, new Enricher(lookups, settings), lookups, context);
   },
   async output(inner, settings, context) {
     const lookups = await openLookups(settings, context);
-    return lookupPublisher(inner, new Enricher(lookups, settings), lookups);
+    return lookupPublisher(inner, new Enricher(lookups, settings), lookups, context);
   },
   children: (settings) =>
     configuredLookups(settings).map((configured) => ({
@@ -40,10 +43,21 @@ export const lookup = defineMiddleware({
   check,
 });
 
-type Context = MiddlewareContext<unknown>;
+function effects(settings: LookupSettings, { children }: CheckContext): MessageEffects {
+  const paths = configuredLookups(settings).map((configured) => parseInto(configured.settings.into));
+  const keys = ["found", "error", ...paths.map((path) => `${formatPath(path)}.found`)];
+  const parts = [...paths.map(payloadPart), ...keys.map((key) => `metadata:lookup.${key}`)];
+  const writer = children.find((child) => !child.output?.readOnly);
+  return {
+    writes: Object.fromEntries(parts.map((part) => [part, ["generated"]])),
+    hazard: writer && {
+      reason: `repeats its request to "${writer.type}", which may change something`,
+      remedy: "look up with a read-only query",
+    },
+  };
+}
 
-/** Set in a dry run, in which endpoints record requests but do not respond. */
-const DRY_RUN = "mqb:dry-run";
+type Context = MiddlewareContext<unknown>;
 
 function openLookups(settings: LookupSettings, context: Context): Promise<readonly Lookup[]> {
   return openAll(
@@ -70,15 +84,16 @@ async function openLookup(
   const endpoint = withStatus(from);
   const open = () => context.openPublisher(endpoint, relative);
   const first = await open();
+  const toleratesOutages = on_error === "write_null" || on_error === "leave_out";
   const client = new LookupClient({
     // The route does not see tolerated failures, so the endpoint must reconnect itself.
-    publisher: on_error === "fail" ? first : new ReconnectingPublisher({ open, path, route, clock, log }, first),
+    publisher: toleratesOutages ? new ReconnectingPublisher({ open, path, route, clock, log }, first) : first,
     path,
     requests,
     batchedReplies,
     concurrency,
     timeoutMs: timeout_ms ?? undefined,
-    isDryRun: context.local(DRY_RUN, () => false),
+    isDryRun: context.readOnly === true,
     cache: cache && keys && { results: getCache(session, relative, cache), keys },
     clock,
   });

@@ -18,7 +18,7 @@ const options = z.strictObject({
   topic: z.string().nullish().meta({
     description:
       "Input: a topic filter, which may contain `+` and `#` or start with `$share/GROUP/`. Output: a topic or a template. Default: the route name.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
   username: z.string().nullish().meta({ description: "The user name. Overrides the one in `url`." }),
   password: z.string().nullish().meta({ description: "The password. Overrides the one in `url`.", secret: true }),
@@ -28,6 +28,10 @@ const options = z.strictObject({
       "Identifies the session; must be unique on the broker. Default: `mq-bridge-ROUTE` for an input, `mq-bridge-ROUTE-out` for an output, and a random id with `clean_session`.",
   }),
   protocol: field(z.enum(["v5", "v3"]), "v5", { description: "MQTT 5 or MQTT 3.1.1." }),
+  format: field(z.enum(["normal", "raw"]), "normal", {
+    description:
+      "`normal`: metadata travels as user properties, or with MQTT 3.1.1 in mq-bridge's JSON envelope. `raw`: an output sends only the payload, and an input never unwraps one.",
+  }),
   qos: field(integer(0, 255), 1, { description: "Quality of service: 0, 1 or 2. Other values act as 1." }),
   clean_session: field(z.boolean(), false, {
     description: "Discard the session on disconnect. Messages published while the route is offline are not received.",
@@ -55,6 +59,11 @@ const options = z.strictObject({
   }),
   retain: field(z.union([z.boolean(), z.literal("preserve")]), false, {
     description: "Publish retained messages. `preserve` copies the flag of a message from an MQTT input.",
+    "x-mqb-side": "output",
+  }),
+  preserve_expiration: z.boolean().nullish().meta({
+    description:
+      "MQTT 5: set the message expiry from `mqb.mqtt.message_expiry`, so that the broker discards the message after that time. Default: only with an `mqtt` input.",
     "x-mqb-side": "output",
   }),
   max_packet_size: integer(1, MAX_PACKET_BYTES).nullish().meta({
@@ -148,6 +157,10 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (config.protocol === "v3" && typeof config.session_expiry_interval === "number") {
     const message = "session_expiry_interval has no effect with MQTT 3.1.1";
     report("warning", "session_expiry_interval", message, "remove it, or use protocol: v5");
+  }
+  if (config.protocol === "v3" && config.preserve_expiration) {
+    const message = "preserve_expiration has no effect with MQTT 3.1.1";
+    report("warning", "preserve_expiration", message, "remove it, or use protocol: v5");
   }
   return diagnostics;
 }

@@ -2,7 +2,7 @@ import { type ConnectorContext, errors, kindOf, type Message, type OpenContext, 
 import type { IPublishPacket } from "mqtt";
 import { Client } from "./client.ts";
 import { type Config, ephemeralSetting, maxInflight, qosOf, topicOf } from "./config.ts";
-import { CORRELATION_DATA, CORRELATION_ID, packetSize, REPLY_TO, toContent, toMessage } from "./convert.ts";
+import { CORRELATION_DATA, CORRELATION_ID, Encoder, packetSize, REPLY_TO, toMessage } from "./convert.ts";
 import { filterPattern, topicProblem } from "./topic.ts";
 
 type Context = ConnectorContext<Config, Client>;
@@ -10,9 +10,14 @@ type Context = ConnectorContext<Config, Client>;
 const SUBSCRIBED = "mqtt subscribed";
 
 export const source = pushSource<Config, Client, IPublishPacket>({
+  readOnly: "subscribing takes over or creates a session at the broker",
   capabilities: (config) => ({
     redelivery: defersAcks(config) && !ephemeralSetting(config) ? "durable" : "in-process",
     replies: true,
+    originKeys: ["mqb.src.mqtt_topic"],
+    metadataKeys: ["*", "mqb.src.mqtt_qos", "mqb.src.mqtt_retain"],
+    system: { name: "mqtt" },
+    volatile: ["metadata:mqb.mqtt.message_expiry"],
   }),
   hints: (config) => ({
     scaling: config.topic?.startsWith("$share/") ? "shared" : "independent",
@@ -25,6 +30,11 @@ export const source = pushSource<Config, Client, IPublishPacket>({
     const filter = topicOf(config, context);
     const checkTopic = staleSubscriptionCheck(filter, context);
     const deferred = defersAcks(config);
+    // An MQTT 5 reply needs its correlation data in every format.
+    const encoder = new Encoder({
+      ...context,
+      config: config.protocol === "v5" ? { ...config, format: "normal" } : config,
+    });
     /** The unacknowledged messages in order of receipt, and whether each was committed. */
     const unacked = new Map<IPublishPacket, boolean>();
 
@@ -49,7 +59,7 @@ export const source = pushSource<Config, Client, IPublishPacket>({
     };
     return {
       ...(deferred && { ack }),
-      reply: (request, message) => reply(toMessage(request, config), message, context),
+      reply: (request, message) => reply(toMessage(request, config), message, encoder, context),
       // The receive maximum applies neither to QoS 0 messages nor to MQTT 3.1.1.
       flow: {
         pause: () => client.pause(),
@@ -91,14 +101,19 @@ function staleSubscriptionCheck(filter: string, { client, log }: Context): (topi
   };
 }
 
-async function reply(request: Message, response: Message, { client, config, log, target }: Context): Promise<void> {
+async function reply(
+  request: Message,
+  response: Message,
+  encoder: Encoder,
+  { client, log, target }: Context,
+): Promise<void> {
   const topic = request.metadata.get(REPLY_TO);
   if (topic === undefined) return;
   try {
     const problem = topic.startsWith("$") ? "it is a reserved topic" : topicProblem(topic);
     if (problem) throw errors.REJECTED({ target, reason: `invalid response topic: ${problem}` });
     const metadata = [CORRELATION_ID, CORRELATION_DATA].map((name) => [name, request.metadata.get(name)] as const);
-    const content = toContent(response.with({ metadata }), config, target);
+    const content = encoder.encode(response.with({ metadata }));
     if (packetSize(topic, content) > client.maxPacketBytes) throw errors.MESSAGE_TOO_LARGE({ target });
     const [outcome] = await client.publish([{ ...content, topic, qos: 1, retain: false, dynamicTopic: true }]);
     if (outcome?.type === "failed") throw outcome.error as Error;

@@ -27,7 +27,7 @@ export const natsSchema = z
         examples: ["nats://localhost:4222", "tls://n1:4222,tls://n2:4222"],
       }),
     subject: text.meta({
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
       description:
         "The subject; `*` matches one token and `>` all remaining ones. On an output it can be a template, or a wildcard that sends each message to the subject it was read from. Default: the route's name.",
       examples: ["orders.new", "orders.>", "orders.${payload:region}"],
@@ -70,7 +70,7 @@ export const natsSchema = z
       ...output,
       default: false,
       description:
-        "Send the message id as `Nats-Msg-Id` unless the metadata has one. The stream discards duplicates within its duplicate window (2 minutes by default).",
+        "Send the metadata `Nats-Msg-Id`, or else the message id, as that header. The stream discards duplicates within its duplicate window (2 minutes by default).",
     }),
     no_jetstream: flag.meta({
       default: false,

@@ -5,7 +5,7 @@ import { directoryOf, type Location, PROVIDERS, parseLocation } from "./location
 import type { problemCodes } from "./problem-codes.ts";
 
 /** Middlewares that remove or merge messages. Each gap in the positions would start another object. */
-const GAP_MIDDLEWARES = ["filter", "deduplication", "weak_join", "transform", "pack"];
+const GAP_MIDDLEWARES = ["filter", "deduplication", "weak_join", "transform", "pack", "split", "handler"];
 /** Inputs whose positions identify a record. A file's do not: tomorrow's file may have the same path. */
 const LOG_INPUTS = ["kafka", "postgres_cdc", "mysql_cdc", "mongodb", "sqlx"];
 const INPUT_ONLY = ["checkpoint_store", "cursor_id", "max_object_bytes"] as const;
@@ -18,7 +18,7 @@ type Report = (level: Diagnostic["level"], code: Code, field: keyof Config, mess
 export function namesByPosition(config: Config, context: CheckContext): boolean {
   const naming = configuredNaming(config);
   if (naming !== "auto") return naming === "source_position";
-  return context.upstream?.input.positions === "replayable" && obstacle(config, context) === undefined;
+  return context.upstream?.input.positions !== "none" && obstacle(config, context) === undefined;
 }
 
 /** Returns what makes `auto` fall back to `write_time`. */

@@ -13,7 +13,7 @@ export const schema = z.strictObject({
       description:
         "The bucket and prefix (`s3://`, `gs://`, `az://`, `abfss://`) or a local directory. An input may also name one object. The prefix of an output may be a template.",
       examples: ["s3://lake/orders", "file:///var/lib/orders"],
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
     }),
   endpoint: z
     .url({ protocol: /^https?$/ })

@@ -55,6 +55,7 @@ export const source = cursorSource<Config, Client>({
     volatile: ["id"],
     advances: cursor_id != null && checkpoint_store != null,
   }),
+  readOnly: true,
   hints: ({ cursor_id, checkpoint_store }) =>
     cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
   resume(written, id) {

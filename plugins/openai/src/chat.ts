@@ -12,7 +12,7 @@ interface Prompt {
 
 /** Replies to each message with the model's answer as JSON. */
 export const chat: Sink<ChatConfig, HttpClient> = batchSink<ChatConfig, HttpClient, Prompt>({
-  capabilities: () => ({ confirms: true, ordered: false, replies: true }),
+  capabilities: () => ({ confirms: true, ordered: false, replies: true, readOnly: true }),
   hints: () => ({ batchedReplies: true }),
   open({ client, clock, config, target }) {
     const options = { clock, env: process.env, counter: { next: 0 } };

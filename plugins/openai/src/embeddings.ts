@@ -13,7 +13,7 @@ interface Input {
 
 /** Replies to each message with its vector as a JSON array. */
 export const embeddings: Sink<EmbeddingsConfig, HttpClient> = batchSink<EmbeddingsConfig, HttpClient, Input>({
-  capabilities: () => ({ confirms: true, ordered: false, replies: true }),
+  capabilities: () => ({ confirms: true, ordered: false, replies: true, readOnly: true }),
   hints: () => ({ batchedReplies: true }),
   open({ client, clock, config, target }) {
     const { model, dimensions } = config;

@@ -9,12 +9,14 @@ export type { OtelConfig } from "./config.ts";
 const otel = defineMiddleware({
   description: "Creates an OpenTelemetry span for each message or batch and propagates the trace context in metadata",
   schema: otelSchema,
+  readOnly: true,
+  effects: () => ({ writes: { "metadata:traceparent": ["generated"], "metadata:tracestate": ["generated"] } }),
   async input(inner, { spans }, context) {
-    const tracing = await openTracing(context);
+    const tracing = !context.readOnly && (await openTracing(context));
     return tracing ? tracedConsumer(inner, tracing, spans) : inner;
   },
   async output(inner, { spans }, context) {
-    const tracing = await openTracing(context);
+    const tracing = !context.readOnly && (await openTracing(context));
     return tracing ? tracedPublisher(inner, tracing, spans) : inner;
   },
 });

@@ -14,7 +14,7 @@ const options = z.strictObject({
   }),
   stream: name.meta({
     description: "The stream's key. An output accepts a template. Default: the route name.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
   username: z.string().nullish().meta({ description: "The ACL user. A user in the URL takes precedence." }),
   password: z
@@ -51,6 +51,11 @@ const options = z.strictObject({
   reader_connections: field(integer(1, 64), 1, {
     ...INPUT,
     description: "The number of connections that read a group's backlog in parallel. The order is preserved.",
+  }),
+  format: field(z.enum(["normal", "fields"]), "normal", {
+    ...INPUT,
+    description:
+      "`normal`: a field named `payload` is the payload, and the others are metadata. `fields`: the payload is always a JSON object of all fields.",
   }),
   source_metadata: field(z.boolean(), false, {
     ...INPUT,

@@ -1,6 +1,7 @@
+import { groupInfo } from "./client.ts";
 import { type ConnectorContext, errors, type Poller, pollSource, provision, type Source } from "@mqb/sdk";
 import type { Redis } from "ioredis";
-import { type Config, streamOf } from "./config.ts";
+import { type Config, streamOf, groupOf } from "./config.ts";
 import { type Entry, toMessage } from "./convert.ts";
 import { ignore } from "./errors.ts";
 import { DRAIN_POLL_MS, openGroup } from "./group.ts";
@@ -27,7 +28,8 @@ export const source: Source<Config, Redis> = {
       if (context.draining) await requireStream(context);
       return context.config.subscriber_mode ? openSubscriber(context) : openGroup(context);
     },
-    toMessage: (entry, { config, positions, target }) => toMessage(entry, target, config.source_metadata || positions),
+    toMessage: (entry, { config, positions, target }) =>
+      toMessage(entry, target, config.source_metadata || positions, config.format === "fields"),
   }),
   resume(written, id) {
     if (id === undefined || written["subscriber_mode"] !== true) return written;
@@ -57,10 +59,13 @@ async function openSubscriber(context: ConnectorContext<Config, Redis>): Promise
   const { client, config, session } = context;
   const stream = streamOf(config, context);
   const [newest] = await client.xrevrange(stream, "+", "-", "COUNT", 1);
+  // In a dry run, a group's entries are read without joining it.
+  const group = config.subscriber_mode ? undefined : await groupInfo(client, stream, groupOf(config, context));
+  if (group) session.set(POSITION_KEY, group.lastDelivered);
   if (!session.has(POSITION_KEY)) session.set(POSITION_KEY, newest && !config.read_from_start ? newest[0] : "0-0");
   const readers = await Readers.open(context, 1);
   // A drain of the whole stream ends after an empty read, which must not block.
-  const isBounded = context.draining && config.read_from_start;
+  const isBounded = context.draining && (config.read_from_start || !config.subscriber_mode);
   const block = isBounded ? [] : ["BLOCK", readers.blockMs];
   return {
     intervalMs: isBounded ? DRAIN_POLL_MS : 0,

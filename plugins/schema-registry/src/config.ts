@@ -28,12 +28,23 @@ export const schema = z.strictObject({
   }),
   subject: name.meta({
     description: "Encoding: the subject of the schema, usually `TOPIC-value`. Accepts a template.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
-  version: positive.meta({ description: "Encoding: the version of the subject. Default: the latest." }),
+  version: z
+    .union([integer(1, 2 ** 31 - 1), z.literal("latest")])
+    .nullish()
+    .meta({
+      description:
+        "Encoding: the version of the subject. Default: the latest, except that a payload which the route decoded from a version of this subject and did not change keeps that version.",
+    }),
   schema_id: positive.meta({ description: "Encoding: the id of the schema, instead of `subject`." }),
   message_name: name.meta({
-    description: "Encoding Protobuf: the full name of the message type. Default: the first one in the schema.",
+    description:
+      "Encoding Protobuf: the full name of the message type. Default: the metadata `mqb.schema.type` if the schema defines that type, otherwise the first one.",
+  }),
+  map_entries: z.enum(["count", "skip"]).nullish().meta({
+    description:
+      "Protobuf source with `map<>` fields: whether message indexes count each map as a nested type (Python) or not (Java). Default: a message fails if its type depends on this.",
   }),
   refresh_interval_ms: field(milliseconds(1), 300_000, {
     description: "Encoding: how long the latest version of a subject is cached.",

@@ -8,7 +8,7 @@ export const schema = z.strictObject({
     .meta({ description: "The database directory, created if missing.", examples: ["/var/lib/mqb/queue"] }),
   tree: field(z.string(), "default", {
     description: "The name of a queue within the database. An output accepts a template.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
   delete_after_read: field(z.boolean(), false, {
     "x-mqb-side": "input",

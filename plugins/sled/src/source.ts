@@ -11,10 +11,12 @@ export const source = pollSource<Config, string, Row>({
   capabilities: (config) => ({
     redelivery: config.delete_after_read || config.read_from_start ? "durable" : "in-process",
     orderedCommit: false,
+    metadataKeys: ["*"],
     stableIds: true,
     bounded: true,
     advances: config.delete_after_read === true,
   }),
+  readOnly: true,
   hints: () => ({ durableSetting: "delete_after_read: true" }),
   toMessage: ({ id, metadata, payload }) =>
     new Message(payload, new Map(JSON.parse(metadata) as [string, string][]), id),

@@ -17,6 +17,13 @@ import { Transformer } from "./transformer.ts";
 export const transform = defineMiddleware({
   description: "Reshapes JSON: a mapping, an expression and a schema that coerces and validates, in this order",
   schema: transformSchema,
+  readOnly: true,
+  effects: ({ expression }, context) => ({
+    writes: {
+      payload: ["payload", ...(expression == null ? [] : context.expressions().reads(expression))],
+      "metadata:mqb.transform_error": ["payload"],
+    },
+  }),
   unsafeBufferReuse: true,
   async input(inner, settings, context) {
     const transformer = await open(settings, context);
@@ -24,7 +31,7 @@ export const transform = defineMiddleware({
   },
   async output(inner, settings, context) {
     const transformer = await open(settings, context);
-    return transformer ? transformSent(inner, transformer, context.below) : inner;
+    return transformer ? transformSent(inner, transformer, context) : inner;
   },
   check,
 });

@@ -25,12 +25,6 @@ export const errors = defineErrors("MQB_TRANSFORM", {
     kind: "permanent",
     message: (p) => `cannot split the field ${p.path}: ${p.reason}`,
   }),
-  SPLIT_POSITIONS: errorRow<{ setting: string }>({
-    kind: "config",
-    message: (p) =>
-      `split cannot be combined with ${p.setting}, because the parts of a message share its source position`,
-    hint: "remove that setting; for files and objects, set name_by: write_time",
-  }),
   HANDLER_IMPORT: errorRow<{ file: string }>({
     kind: "config",
     message: (p) => `cannot import the handler ${p.file}`,

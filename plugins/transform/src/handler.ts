@@ -6,9 +6,11 @@ import {
   ACCEPTED,
   batchOf,
   defineMiddleware,
-  FILTERED,
   failed,
+  FILTERED,
   type Handler,
+  handlerEffects,
+  inheritOrigin,
   kindOf,
   Message,
   type OpenContext,
@@ -29,6 +31,15 @@ const file = z
 const options = z.strictObject({
   file,
   export: z.string().min(1).nullish().meta({ description: "The name of the exported function.", default: "default" }),
+  pure: z.boolean().nullish().meta({
+    description: "The module changes nothing outside the process, so a dry run may call it.",
+    default: false,
+  }),
+  deterministic: z.boolean().nullish().meta({
+    description:
+      "Declares that the result depends only on the message's payload and metadata, so that an output keyed by the result can be `effectively_once`.",
+    default: false,
+  }),
 });
 
 const handlerSchema = z
@@ -43,6 +54,8 @@ export const handler = defineMiddleware<Settings>({
   description: "Calls a function of a TypeScript or JavaScript module for each message, and sends what it returns",
   schema: handlerSchema,
   loadsCode: true,
+  readOnly: ({ pure }) => pure === true || "its code could have any effect; if it has none, set pure: true",
+  effects: ({ deterministic }) => handlerEffects(deterministic ?? false),
   async output(inner, settings, context) {
     const handle = await load(settings, context);
     return wrapPublisher(inner, {
@@ -54,9 +67,10 @@ export const handler = defineMiddleware<Settings>({
         for (let index = 0; index < batch.length; index++) {
           try {
             signal.throwIfAborted();
-            const result = await handle(new ExactMessage(batch.payload(index), batch.metadata(index), batch.id(index)));
+            const message = new ExactMessage(batch.payload(index), batch.metadata(index), batch.id(index));
+            const result = await handle(message);
             if (!result) continue;
-            results.push(result);
+            results.push(inheritOrigin(result, message, context.routeInput?.originKeys));
             origins.push(index);
           } catch (cause) {
             // An unclassified error is named after the module; one with a kind keeps it.

@@ -1,7 +1,16 @@
 import { createHash } from "node:crypto";
 import { compileFields, FieldKind, parsePath } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import { defineMiddleware, field, flatMapBatch, idFromBytes, integer, Message, SOURCE_PREFIX } from "@mqb/sdk";
+import {
+  CHANGE_METADATA,
+  defineMiddleware,
+  field,
+  flatMapBatch,
+  idFromBytes,
+  integer,
+  Message,
+  SOURCE_PART,
+} from "@mqb/sdk";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { errors } from "./errors.ts";
@@ -24,24 +33,25 @@ export type SplitConfig = z.input<typeof splitSchema>;
 type Settings = z.output<typeof splitSchema>;
 
 /** Metadata by which sinks deduplicate. Each part gets its index as a suffix. */
-const IDENTITY_KEYS = ["mqb.id", "Nats-Msg-Id"];
+const IDENTITY_KEYS = ["mqb.id", CHANGE_METADATA.position, "Nats-Msg-Id"];
 /** Limits the copies that `keep_parent` creates of one payload. */
 const MAX_EXPANDED_BYTES = 256 * 1024 * 1024;
 const CLOSE_ARRAY = 0x5d;
 
-const parts = flatMapBatch(createSplitter);
-
 export const split = defineMiddleware<Settings>({
   description: "Creates one message per item of a JSON array. The source is acknowledged when all parts are",
   schema: splitSchema,
-  input: parts.input,
-  output(inner, settings, context) {
-    const setting = context.below.requiresPositions;
-    if (setting !== undefined) throw errors.SPLIT_POSITIONS({ setting });
-    return parts.output(inner, settings, context);
-  },
-  // Parts share one source position, so a sink that deduplicates by position would keep only the first.
-  inputCapabilities: (inner) => ({ ...inner, positions: "none" }),
+  readOnly: true,
+  ...flatMapBatch(createSplitter),
+  effects: () => ({
+    writes: {
+      payload: ["payload"],
+      "metadata:mqb.split.index": ["payload"],
+      "metadata:mqb.split.count": ["payload"],
+      "metadata:mqb.split.parent_id": ["id"],
+      [`metadata:${SOURCE_PART}`]: ["payload"],
+    },
+  }),
   check({ path }) {
     parsePath(path);
     return [];
@@ -79,10 +89,9 @@ function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts }: 
     // An empty payload is a tombstone, which must reach the sink.
     if (message.payload.length === 0) return [message];
     const payloads = payloadsOf(message);
-    const inherited = [...message.metadata].filter(([key]) => !key.startsWith(SOURCE_PREFIX));
     const id = partIdPrefix(message.id, path);
     return payloads.map((payload, index) => {
-      const metadata = new Map(inherited)
+      const metadata = new Map(message.metadata)
         .set("mqb.split.index", String(index))
         .set("mqb.split.count", String(payloads.length))
         .set("mqb.split.parent_id", message.id);

@@ -120,6 +120,7 @@ describe("split", () => {
     expect(again.sent.map(({ id }) => id)).toEqual(ids);
     expect(Object.fromEntries(first.sent[1]!.metadata)).toEqual({
       "mqb.id": "o1#1",
+      "mqb.src.kafka_offset": "5",
       tenant: "t",
       "mqb.split.index": "1",
       "mqb.split.count": "2",
@@ -141,11 +142,6 @@ describe("split", () => {
     const consumer = await definition.input!(source, settings, fakeContext() as never);
     await (await consumer.receive(10, signal)).commit([ACK, ACK, NACK, ACK]);
     expect(committed).toEqual([ACK, NACK]);
-  });
-
-  it("is rejected before a sink that deduplicates by source position", async () => {
-    const below = { requiresPositions: "name_by: source_position" };
-    await expect(send("split", {}, [], { below })).rejects.toMatchObject({ code: "MQB_TRANSFORM_SPLIT_POSITIONS" });
   });
 });
 

@@ -1,4 +1,14 @@
-import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds, type Side } from "@mqb/sdk";
+import {
+  type CheckContext,
+  type Diagnostic,
+  errors,
+  field,
+  integer,
+  milliseconds,
+  type Side,
+  checkTrust,
+  trustMetadataField,
+} from "@mqb/sdk";
 import * as z from "zod";
 
 const SOCKET_TYPES = { input: ["pull", "sub", "rep"], output: ["push", "pub", "req"] } as const;
@@ -15,9 +25,13 @@ export const schema = z.strictObject({
     .meta({ description: "Input: `pull` (default), `sub` or `rep`. Output: `push` (default), `pub` or `req`." }),
   topic: z.string().nullish().meta({
     description: "For `sub`, the prefix to subscribe to; default: everything. For `pub`, the topic or a template.",
-    "x-mqb-template": true,
+    "x-mqb-template": "required",
   }),
   bind: field(z.boolean(), false, { description: "Listen on `url` instead of connecting to it." }),
+  trust_metadata: trustMetadataField({
+    description: "With `bind`: accept `mqb.*` metadata from peers. By default only `mqb.id` is accepted.",
+    "x-mqb-side": "input",
+  }),
   format: field(z.enum(["raw_framed", "raw", "json"]), "raw_framed", {
     description:
       "`raw_framed`: a metadata frame and a payload frame. `raw`: only the payload. `json`: an array per batch.",
@@ -44,6 +58,11 @@ export type Config = z.output<typeof schema>;
 
 export function socketTypeOf(config: Config, side: Side): NonNullable<Config["socket_type"]> {
   return config.socket_type ?? SOCKET_TYPES[side][0];
+}
+
+/** Whether the peers of an input may set `mqb.*` metadata. Anyone can connect to a bound socket. */
+export function trustsPeers({ bind, trust_metadata }: Config): boolean {
+  return !bind || trust_metadata;
 }
 
 /** The host and port of a `tcp://` URL. */
@@ -76,5 +95,12 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   }
   if (config.topic && type !== "pub" && type !== "sub")
     report("warning", "topic", `topic has no effect on a ${type} socket`, "remove it, or use pub and sub");
-  return diagnostics;
+  if (side === "input" && config.trust_metadata && !config.bind)
+    report("warning", "trust_metadata", "trust_metadata has no effect without bind", "remove it");
+  // File permissions protect an ipc:// socket.
+  const trust = { trusted: config.bind && config.trust_metadata, authenticated: address === undefined };
+  return [
+    ...diagnostics,
+    ...checkTrust(trust, "restrict access to the port, because ZeroMQ peers are not authenticated"),
+  ];
 }

@@ -1,7 +1,7 @@
 import { type ConnectorContext, type Message, pollSource } from "@mqb/sdk";
 import type { Pull, Router, Subscriber } from "zeromq";
 import { attach, type Client, destroy, wouldBlock } from "./client.ts";
-import { type Config, socketTypeOf } from "./config.ts";
+import { type Config, socketTypeOf, trustsPeers } from "./config.ts";
 import { fromFrames, toJsonArray } from "./convert.ts";
 
 const MAX_POLL_BYTES = 16 * 1024 * 1024;
@@ -24,10 +24,14 @@ interface Item {
 }
 
 export const source = pollSource<Config, Client, Item>({
-  capabilities: ({ socket_type }) => ({
+  readOnly: "a received message is never delivered again",
+  capabilities: (config) => ({
     redelivery: "in-process",
     orderedCommit: false,
-    replies: socket_type === "rep",
+    originKeys: ["mqb.src.zeromq_topic"],
+    metadataKeys: ["*", "mqb.src.zeromq_extra_frames"],
+    replies: config.socket_type === "rep",
+    untrusted: !trustsPeers(config),
   }),
   hints: ({ socket_type }) => (socket_type === "sub" ? {} : { scaling: "shared" }),
   toMessage: ({ message }) => message,
@@ -44,7 +48,8 @@ export const source = pollSource<Config, Client, Item>({
         log.warn(`${problem}; they are only in mqb.src.zeromq_extra_frames. Use format: raw to forward them`);
       warned = true;
     };
-    const decode = (frames: Buffer[]) => fromFrames(frames, config.format, config.socket_type === "sub", warnOnce);
+    const decode = (frames: Buffer[]) =>
+      fromFrames(frames, config.format, config.socket_type === "sub", warnOnce, trustsPeers(config));
 
     // A socket allows only one pending send.
     let sending = Promise.resolve();

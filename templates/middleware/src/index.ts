@@ -11,6 +11,8 @@ export default definePlugin({
     postmark: defineMiddleware({
       description: "Adds a mark to the metadata, and optionally drops messages that already have it",
       schema: postmarkSchema,
+      readOnly: true,
+      effects: () => ({ writes: { metadata: ["metadata"] } }),
       ...flatMapBatch(createMarker),
     }),
   },

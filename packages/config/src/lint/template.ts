@@ -15,7 +15,7 @@ const SECRET_REFERENCE = /(?<!\$)\$\{(?:env|file):[^}]*\}/;
 export function template({ components }: LintContext): Problem[] {
   return components.flatMap((component) =>
     component.leaves.flatMap(({ path, value, field, annotations }) => {
-      if (typeof value !== "string" || field.types.size === 0 || annotations["template"] === true) return [];
+      if (typeof value !== "string" || field.types.size === 0 || annotations["template"]) return [];
       const reference = (field.isSecret ? SECRET_REFERENCE : ENV_REFERENCE).exec(value)?.[0];
       const token = reference ?? TOKEN.exec(value)?.[0];
       if (token === undefined) return [];

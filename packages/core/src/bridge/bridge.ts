@@ -1,3 +1,8 @@
+import { type Side } from "../contract/context.ts";
+import { maskTokens } from "../contract/secrets.ts";
+import { type Problem } from "../config/problem.ts";
+import { endpointWarnings } from "../config/warnings.ts";
+import { toDispositions } from "../contract/disposition.ts";
 import { type CheckedRoute, checkRoute } from "../config/check-route.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
@@ -33,6 +38,15 @@ export interface BridgeOptions {
    * faulty plugin as the cause of corrupt payloads. Default: `true`, unless the environment sets `MQB_BUFFER_REUSE=off`.
    */
   readonly reuseBuffers?: boolean;
+  /**
+   * Guarantees that nothing changes in any system: sources are never committed, writes to state stores stay in memory,
+   * and a component that does not declare `readOnly` fails to open with `MQB_CORE_NOT_READ_ONLY`. Default: `false`.
+   */
+  readonly readOnly?: boolean;
+  /** Called with the absolute path of each local file that a component is about to write. Throw to forbid it. */
+  readonly assertWritable?: ((path: string) => void) | undefined;
+  /** Masks secrets in the error text of dead letters. Default: well-known tokens and webhook URLs. */
+  readonly redact?: (text: string) => string;
 }
 
 /** Runs routes in this process. Routes, clients and in-process topics belong to it; nothing is global. */
@@ -55,8 +69,11 @@ export interface Bridge {
    * @throws A `config` error if the name is in use.
    */
   endpoint(name: string, config: unknown): void;
-  /** Opens a sink or a source directly, without a route. The caller closes it. */
-  openPublisher(config: unknown): Promise<Publisher>;
+  /**
+   * Opens a sink or a source directly, without a route. The caller closes it.
+   * @param options With `confidential`, local files are created readable only by their owner.
+   */
+  openPublisher(config: unknown, options?: { readonly confidential?: boolean }): Promise<Publisher>;
   /** @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. */
   openConsumer(config: unknown, options?: { readonly draining?: boolean }): Promise<Consumer>;
   /** Like `openPublisher`, for an output from the plan of a route. */
@@ -100,18 +117,29 @@ export function createBridge(options: BridgeOptions): Bridge {
     shared: new SharedResources(clock),
     reuseBuffers: options.reuseBuffers ?? process.env["MQB_BUFFER_REUSE"] !== "off",
     drainIdleMs: options.drainIdleMs ?? DRAIN_IDLE_MS,
+    readOnly: options.readOnly,
+    assertWritable: options.assertWritable,
+    redact: options.redact ?? maskTokens,
     local: <T>(key: string, create: () => T): T => getOrCreate(locals, key, create) as T,
   };
   const routes = new Map<string, Route>();
+  const logWarnings = (prefix: string, problems: readonly Problem[]): void => {
+    for (const { level, message, hint, code } of problems)
+      if (level === "warning") scope.log.warn(`${prefix}${message}${hint === undefined ? "" : `; ${hint}`}`, { code });
+  };
+  const resolveDirect = (config: unknown, side: Side, own: OpenScope): ResolvedEndpoint => {
+    const resolved = resolveToOpen(config, side, [side], own);
+    logWarnings("", endpointWarnings(resolved));
+    return resolved;
+  };
 
   return {
     check: (name, config) => checkRoute(scope.registry, name, config, references),
     route(name, config, run = {}) {
       const before = routes.get(name);
       if (before && !before.hasEnded) throw coreErrors.ROUTE_EXISTS({ route: name });
-      const { plan, problems } = checkRoute(scope.registry, name, config, references);
-      for (const problem of problems)
-        if (problem.level === "warning") scope.log.warn(`route ${name}: ${problem.message}`, { code: problem.code });
+      const { plan, problems } = checkRoute(scope.registry, name, config, references, run);
+      logWarnings(`route ${name}: `, problems);
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
       if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
@@ -135,17 +163,27 @@ export function createBridge(options: BridgeOptions): Bridge {
         throw coreErrors.DUPLICATE_NAME({ what: "endpoint name", name, first: "an earlier call", second: "this one" });
       endpoints.set(name, config);
     },
-    openPublisher: (config) =>
-      openDirectPublisher(scope, (own) => openPublisher(resolveToOpen(config, "output", ["output"], own), own)),
+    openPublisher: (config, { confidential } = {}) =>
+      openDirectPublisher(scope, (own) =>
+        openPublisher(resolveDirect(config, "output", own), { ...own, confidential }),
+      ),
     openPlanned: (route, output) => openDirectPublisher(scope, (own) => openPublisher(output, { ...own, route })),
     async openConsumer(config, { draining = false } = {}) {
       const opening = (direct: OpenScope) => {
         const own = { ...direct, draining };
-        return openConsumer(resolveToOpen(config, "input", ["input"], own), own);
+        return openConsumer(resolveDirect(config, "input", own), own);
       };
       const { end, close } = await openDirect(scope, opening);
       return {
-        receive: (max, signal) => end.receive(max, signal),
+        async receive(max, signal) {
+          const delivery = await end.receive(max, signal);
+          const { batch } = delivery;
+          return {
+            batch,
+            ...(delivery.unsafeRecycle && { unsafeRecycle: () => delivery.unsafeRecycle!() }),
+            commit: async (dispositions) => delivery.commit(toDispositions(dispositions, batch.length)),
+          };
+        },
         ...(end.describe && { describe: (table?: string) => end.describe!(table) }),
         close,
         ...(end.status && { status: () => end.status!() }),

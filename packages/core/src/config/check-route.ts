@@ -1,8 +1,12 @@
+import { endpointWarnings } from "./warnings.ts";
 import type { OnError } from "../contract/config-types.ts";
 import type { References } from "../contract/definition.ts";
+import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { type InferredGuarantee, inferGuarantee, isWeaker } from "../route/guarantee.ts";
+import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "../route/guarantee.ts";
+import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
+import { checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
 import { type Problem, Problems } from "./problem.ts";
 import { type ResolvedEndpoint, type ResolveScope, resolveEndpoint } from "./resolve.ts";
 import { type RouteOptions, readRouteOptions } from "./route-options.ts";
@@ -15,6 +19,8 @@ export interface RoutePlan {
   readonly input: ResolvedEndpoint;
   readonly output: ResolvedEndpoint;
   readonly guarantee: InferredGuarantee;
+  /** The input must add its `mqb.src.*` metadata. See `OpenContext.positions`. */
+  readonly positions: boolean;
   /** The failure policy: `options.onError`, or the default for this output. */
   readonly onError: OnError;
 }
@@ -26,26 +32,49 @@ export interface CheckedRoute {
   readonly problems: readonly Problem[];
 }
 
+/** The code that a route runs in addition to its configuration. */
+export interface RouteCode {
+  readonly handler?: unknown;
+  /**
+   * The payload and metadata that the handler returns depend only on those of the message, so an output that is keyed by
+   * them can be `effectively_once`. Default: `false`.
+   */
+  readonly deterministic?: boolean;
+}
+
 const NO_REFERENCES: References = { get: () => undefined, names: () => [] };
 
 /** Validates a raw route configuration without opening any endpoint. */
-export function checkRoute(registry: Registry, name: string, raw: unknown, references = NO_REFERENCES): CheckedRoute {
+export function checkRoute(
+  registry: Registry,
+  name: string,
+  raw: unknown,
+  references = NO_REFERENCES,
+  code: RouteCode = {},
+): CheckedRoute {
   const problems = new Problems();
-  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, problems) : undefined;
+  const plan = isMap(raw) ? planOf(name, raw, { registry, references }, handlerStage(code), problems) : undefined;
   if (!isMap(raw))
     problems.error("MQB_CONFIG_TYPE", `a route is a map with "input" and "output", not ${typeName(raw)}`);
   return { ...(plan && problems.errors.length === 0 ? { plan } : {}), problems: problems.list };
+}
+
+function handlerStage({ handler, deterministic = false }: RouteCode): Stage | undefined {
+  return handler
+    ? { subject: "the handler", effects: handlerEffects(deterministic), remedy: HANDLER_REMEDY }
+    : undefined;
 }
 
 function planOf(
   name: string,
   raw: Readonly<Record<string, unknown>>,
   known: Pick<ResolveScope, "registry" | "references">,
+  handler: Stage | undefined,
   problems: Problems,
 ): RoutePlan | undefined {
   const options = readRouteOptions(raw, problems);
   const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = options;
-  const scope = { ...known, route: name, draining, allowFaultInjection };
+  const scope = { ...known, route: name, draining, allowFaultInjection, requiredDelivery };
   const rawInput = raw["input"] ?? undefined;
   if (rawInput === undefined) problems.at("input").error("MQB_CONFIG_MISSING", `route "${name}" has no "input"`);
   const input = rawInput === undefined ? undefined : resolveEndpoint(rawInput, "input", scope, problems.at("input"));
@@ -56,16 +85,24 @@ function planOf(
   };
   const output = resolveEndpoint(raw["output"], "output", { ...scope, ...upstream }, problems.at("output"));
   if (!input || !output) return undefined;
+  for (const warning of [input, output].flatMap((one) => endpointWarnings(one, options.concurrency)))
+    problems.add(warning);
   checkPositions(input, output, problems.at("output"));
-  const guarantee = inferGuarantee(input, output);
+  const sinks: ReachedSink[] = [];
+  const checkReferences = checkMetadataReferences(input.type, problems);
+  followMessages({ input, output }, handler, (component, flow, isSink) => {
+    checkReferences(component, flow, isSink);
+    if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
+  });
+  const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
-    const setting = input.hints.durableSetting;
-    const { code, message, hint } = coreErrors.GUARANTEE({ required: requiredDelivery, setting, ...guarantee });
+    const { code, message, hint } = coreErrors.GUARANTEE({ required: requiredDelivery, ...guarantee });
     problems.add({ level: "error", code, path: ["required_delivery"], message, hint: hint! });
   }
   const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
   const onError = options.onError ?? (output.output!.appliesChanges ? "fail" : "drop");
-  return { name, options: { ...options, batchSize }, input, output, guarantee, onError };
+  const positions = output.output!.requiresPositions !== undefined || [input, output].some(referencesSourceMetadata);
+  return { name, options: { ...options, batchSize }, input, output, guarantee, positions, onError };
 }
 
 /** Reports a sink that requires positions from a source that has none. */

@@ -14,6 +14,7 @@ import type {
   References,
   ResolvedChild,
 } from "../contract/definition.ts";
+import type { MessageEffects } from "../contract/effects.ts";
 import type { ExpressionCompiler } from "../contract/expression.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError, isMqbError } from "../errors/mqb-error.ts";
@@ -34,6 +35,7 @@ export interface ResolvedMiddleware {
   readonly children: readonly ResolvedEndpoint[];
   /** The capabilities of the wrapped consumer or publisher. */
   readonly below: Capabilities;
+  readonly effects?: MessageEffects | undefined;
 }
 
 /** A validated endpoint. Its capabilities include changes made by its middlewares. */
@@ -51,12 +53,16 @@ export interface ResolvedEndpoint {
   readonly input?: InputCapabilities;
   readonly output?: OutputCapabilities;
   readonly hints: EndpointHints;
+  readonly effects?: MessageEffects | undefined;
   /** Nested endpoints, including those of its middlewares. */
   readonly children: readonly ResolvedEndpoint[];
 }
 
 export interface ResolveScope
-  extends Pick<CheckContext, "route" | "draining" | "allowFaultInjection" | "upstream" | "routeInput"> {
+  extends Pick<
+    CheckContext,
+    "route" | "draining" | "allowFaultInjection" | "upstream" | "routeInput" | "requiredDelivery"
+  > {
   readonly registry: Registry;
   readonly references: References;
 }
@@ -100,11 +106,11 @@ export function resolveEndpoint(
   if (!found || !own || problems.errors.length > before) return undefined;
 
   const { definition, name: type } = found;
-  const { config } = own;
+  const { config, effects } = own;
   const layers = guarded(report, () => layersOf(definition, side, own, middlewares));
   if (!layers) return undefined;
   const children = [...own.children, ...middlewares.flatMap((one) => one.children)];
-  return { type, side, definition, config, path: problems.path, configPath: report.path, children, ...layers };
+  return { type, side, definition, config, path: problems.path, configPath: report.path, children, effects, ...layers };
 }
 
 /** The context in which nested endpoints are resolved. */
@@ -121,6 +127,7 @@ type RegisteredComponent = Registered<EndpointDefinition | MiddlewareDefinition>
 interface Checked {
   readonly config: unknown;
   readonly context: CheckContext;
+  readonly effects: MessageEffects | undefined;
   readonly children: readonly ResolvedEndpoint[];
 }
 
@@ -136,7 +143,9 @@ function resolveMiddleware(parsed: Parsed, nested: NestedContext, report: Proble
     return report.error("MQB_CONFIG_WRONG_SIDE", message, `move it to the ${other}'s "middlewares"${instead}`);
   }
   const checked = checkConfig(found, parsed.config, nested, report);
-  return checked && { name, definition, config: checked.config, path: report.path, children: checked.children };
+  if (!checked) return undefined;
+  const { config, children, effects } = checked;
+  return { name, definition, config, path: report.path, children, effects };
 }
 
 /** Applies the schema, resolves nested endpoints and runs the definition's `check`. */
@@ -147,6 +156,7 @@ function checkConfig(
   report: Problems,
 ): Checked | undefined {
   const { side, scope, ancestors, middlewares } = nested;
+  const before = report.errors.length;
   const valid = guarded(report, () => validate(definition.schema, raw, name, report));
   if (!definition[side]) return undefined;
   const config = valid ? valid.value : raw;
@@ -164,13 +174,21 @@ function checkConfig(
   for (const { path, url } of storeFields(definition.schema, config)) {
     guarded(report.at(...path), () => findStore(url, scope.registry));
   }
-  const { route, draining, allowFaultInjection, routeInput } = scope;
+  const { route, draining, allowFaultInjection, routeInput, requiredDelivery } = scope;
   const expressions = (): ExpressionCompiler => expressionsOf(scope.registry, formatPath(report.path));
   const upstream = ancestors.length === 1 ? scope.upstream : undefined;
   const known = { side, route, draining, allowFaultInjection, routeInput, middlewares, ...(upstream && { upstream }) };
-  const context: CheckContext = { ...known, children: resolved, expressions, service: scope.registry.service };
+  const context: CheckContext = {
+    ...known,
+    requiredDelivery,
+    children: resolved,
+    expressions,
+    service: scope.registry.service,
+  };
   for (const diagnostic of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(diagnostic);
-  return { config, context, children };
+  const isValid = report.errors.length === before;
+  const effects = isValid ? guarded(report, () => definition.effects?.(config, context)) : undefined;
+  return { config, context, children, effects };
 }
 
 /** Returns the expression compiler, or throws a `config` error for `path`. */

@@ -65,6 +65,11 @@ export interface InputCapabilities {
    */
   readonly untrusted?: boolean;
   /**
+   * The broker whose records the source reads, and its stream if a sink needs it. The source sets that system's restoration
+   * metadata, such as `amqp_expiration`, itself, so a sink of the same system may act on it.
+   */
+  readonly system?: { readonly name: string; readonly stream?: string | undefined };
+  /**
    * An ack consumes the message or stores a position beyond it, so that the next run does not read it. Default: `true`.
    * A source that leaves its messages in place and stores no position declares `false`.
    */
@@ -95,6 +100,8 @@ export interface OutputCapabilities {
   readonly replies: boolean;
   /** The sink applies change events (see `changeMode` in `@mqb/sdk`), so the route's policy defaults to `fail`. */
   readonly appliesChanges?: boolean;
+  /** A middleware compresses or encrypts the payloads, so the sink cannot see that one was empty. */
+  readonly encodesPayloads?: boolean;
   /**
    * Metadata keys that give the sink orders, which it takes from the configuration but not from a sender. The route marks
    * the values that it receives, so that `configuredValue` can tell them apart. Case, and `_` versus `-`, are ignored.

@@ -3,6 +3,7 @@ import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
 import type { ChildDescription, MiddlewareContext, OpenContext, Side } from "./context.ts";
 import type { RetainedLog } from "./dead-letter.ts";
 import type { Diagnostic } from "./diagnostic.ts";
+import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { ConfigSchema } from "./schema.ts";
@@ -25,7 +26,7 @@ export interface References {
 export interface ResolvedChild extends ChildEndpoint, ChildDescription {}
 
 /** Passed to `check`, `capabilities` and `hints`. Compile expressions in `check` to report errors before startup. */
-export interface CheckContext extends Pick<OpenContext, "expressions" | "service" | "routeInput"> {
+export interface CheckContext extends Pick<OpenContext, "requiredDelivery" | "expressions" | "service" | "routeInput"> {
   readonly side: Side;
   /** The route name, which is the default topic, queue or collection name. */
   readonly route: string;
@@ -74,10 +75,21 @@ export interface ProbeResult {
   readonly identity?: string;
 }
 
+/**
+ * Whether a component can run in a read-only bridge, as in a dry run: `true`, or the reason why it cannot, such as
+ * `receiving a message counts as a delivery`. A component that does not declare it is rejected there.
+ */
+export type ReadOnlySupport<C> = true | string | { of(config: C): true | string }["of"];
+
 /** The source or sink role of an endpoint type. */
 export interface EndpointSide<C, Capabilities, End> {
   capabilities(config: C, context: CheckContext): Partial<Capabilities>;
   hints?(config: C, context: CheckContext): EndpointHints;
+  /**
+   * Declares that, with `OpenContext.readOnly`, opening, reading and closing change nothing in any system. Deliveries
+   * are then never committed. Structural endpoints need not declare it.
+   */
+  readonly readOnly?: ReadOnlySupport<C> | undefined;
   /**
    * Connects. Called at startup and at every reconnect.
    * @throws A `connection` error to be retried, or a `config` error to fail startup. Once a continuous route has
@@ -101,6 +113,11 @@ export interface EndpointDefinition<C = unknown> {
   readonly structural?: boolean;
   /** A structural output that sends payloads to its nested endpoints unchanged. See `OpenContext.describeInput`. */
   readonly preservesPayload?: boolean;
+  /**
+   * For a structural endpoint: what it does with the messages that it passes to or from its nested endpoints. See
+   * `MiddlewareDefinition.effects`.
+   */
+  effects?(config: C, context: CheckContext): MessageEffects | undefined;
   /** A field that defaults to the route name. */
   readonly nameField?: string;
   readonly input?: EndpointSide<C, InputCapabilities, Consumer>;
@@ -168,10 +185,22 @@ export interface MiddlewareDefinition<C = unknown> {
    * sends them to the wrapped publisher again.
    */
   readonly deadLetters?: boolean;
+  /** On an input: takes metadata from the payload, so the sender chooses it. See `OutputCapabilities.guardedKeys`. */
+  readonly restoresMetadata?: boolean;
   /** Imports a module that its options name. A host rejects it in a route that a remote caller submits. */
   readonly loadsCode?: boolean;
+  /**
+   * Declares that, with `OpenContext.readOnly`, it changes nothing outside the process. State stores and nested
+   * endpoints that it opens through its context are already covered.
+   */
+  readonly readOnly?: ReadOnlySupport<C> | undefined;
   input?(inner: Consumer, config: C, context: MiddlewareContext<InputCapabilities>): MaybePromise<Consumer>;
   output?(inner: Publisher, config: C, context: MiddlewareContext<OutputCapabilities>): MaybePromise<Publisher>;
+  /**
+   * Declares what it does with each message on `context.side`. Called only for a valid configuration. Without it, the
+   * middleware may set any metadata, and the route is not `effectively_once`.
+   */
+  effects?(config: C, context: CheckContext): MessageEffects | undefined;
   /** Returns the capabilities of the wrapped consumer. Default: unchanged. */
   inputCapabilities?(inner: InputCapabilities, config: C): InputCapabilities;
   outputCapabilities?(inner: OutputCapabilities, config: C): OutputCapabilities;

@@ -1,11 +1,12 @@
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
+import type { MessagePart } from "./effects.ts";
 
 /** The result of applying a predicate to a batch. */
 export interface Matches {
   /** Indices of the matching messages, ascending. */
   readonly matched: Uint32Array;
-  /** Messages that the expression could not be evaluated for; they are not in `matched`. */
+  /** Messages that the expression could not be evaluated for; they are not in `matched`. Excludes empty payloads. */
   readonly failed?: readonly { readonly index: number; readonly error: unknown }[];
 }
 
@@ -60,4 +61,6 @@ export interface ExpressionCompiler {
   evaluator(source: string): Evaluator;
   /** @param variables Variable names. They shadow payload fields. */
   computation(source: string, variables: readonly string[]): Computation;
+  /** The parts of a message that an expression reads, with `generated` if it uses the clock or random numbers. */
+  reads(source: string): readonly MessagePart[];
 }

@@ -38,7 +38,9 @@ export interface SchemaIssue {
  * - `secret: true`: the value is redacted.
  * - `x-mqb-endpoint`: a nested endpoint; `"input"`, `"output"` or `"same"` (the parent's side).
  * - `x-mqb-side`: the only side on which the field applies.
- * - `x-mqb-template`, `x-mqb-file`, `x-mqb-store`: a message template, file path or state store URL.
+ * - `x-mqb-template`: a message template. The value `"required"` marks a destination or key, for which `check` verifies that
+ *   the input can provide the metadata.
+ * - `x-mqb-file`, `x-mqb-store`: a file path or state store URL.
  * - `x-mqb-listens: { side?, when?, unless?, except?, server?, mustDiffer? }`: a listen address (on `side`, if flag `when` is
  *   set and flag `unless` is not, and the value does not match the pattern `except`). Endpoints of one type or `server`
  *   can share it if they differ in an `mustDiffer` field.

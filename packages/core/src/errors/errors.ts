@@ -23,8 +23,22 @@ const [config, connection, permanent, retryable] = [
   kind("retryable"),
 ];
 
+const DLQ_OR_DROP =
+  "(mqb copy: append '|dlq?endpoint=file:dead.jsonl' to the target), or discard it with the route's on_error: drop (mqb copy: --on-error drop)";
+/** By the location of the failure. `component` is a middleware whose own `on_error` is `fail`. */
+const WAYS_FORWARD = {
+  output: `correct the record, add a dlq to the output ${DLQ_OR_DROP}`,
+  input: `correct the record, move the middleware to the output and add a dlq ${DLQ_OR_DROP}`,
+  component:
+    "correct the record, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)",
+};
+
 /** Every error that core itself throws or reports. */
 export const coreErrors = defineErrors("MQB_CORE", {
+  NOT_READ_ONLY: config<{ what: string; reason: string | undefined }>(
+    (p) => `${p.what} cannot run without side effects: ${p.reason ?? "its plugin does not declare that it can"}`,
+    "use mqb test, which needs no server, or tap the running route",
+  ),
   NOT_A_PLUGIN: config<{ what: string }>(
     (p) => `${p.what} is not an mqb plugin`,
     "its default export must be created with definePlugin from @mqb/core/plugin",
@@ -47,14 +61,9 @@ export const coreErrors = defineErrors("MQB_CORE", {
   INVALID_ENDPOINT: config<{ problems: readonly ProblemSummary[] }>(
     (p) => `the endpoint cannot be opened: ${formatProblems(p.problems)}`,
   ),
-  MESSAGE_FAILED: permanent<{ record: string; side: "input" | "output" | "component" }>(
+  MESSAGE_FAILED: permanent<{ record: string; side: "input" | "output" | "component"; remedy?: string | undefined }>(
     (p) => `${p.record} failed and stays at the source`,
-    (p) => {
-      if (p.side === "component")
-        return "correct the record, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)";
-      const dlq = p.side === "input" ? "move the middleware to the output and add a dlq" : "add a dlq to the output";
-      return `correct the record, ${dlq} (mqb copy: append '|dlq?endpoint=file:dead.jsonl' to the target), or discard it with the route's on_error: drop (mqb copy: --on-error drop)`;
-    },
+    (p) => (p.remedy === undefined ? "" : `${p.remedy}. Otherwise `) + WAYS_FORWARD[p.side],
   ),
   ROUTE_EXISTS: config<{ route: string }>(
     (p) => `there is a route named "${p.route}" already`,
@@ -104,9 +113,9 @@ export const coreErrors = defineErrors("MQB_CORE", {
   DRAIN_GAVE_UP: connection<{ route: string; reconnects: number }>(
     (p) => `route "${p.route}" failed to drain after ${p.reconnects} reconnects`,
   ),
-  GUARANTEE: config<{ required: string; level: string; reason: string; setting: string | undefined }>(
+  GUARANTEE: config<{ required: string; level: string; reason: string; remedy?: string | undefined }>(
     (p) => `required_delivery is ${p.required}, but this route is ${p.level}: ${p.reason}`,
-    (p) => `${p.setting ? `set ${p.setting} on the input` : `ask for ${p.level}`}, or remove required_delivery`,
+    (p) => `${p.remedy ?? `ask for ${p.level}`}, or remove required_delivery`,
   ),
   NO_STORE: config<{ scheme: string; known: readonly string[]; install?: string }>(
     (p) => `no state store for "${p.scheme}:" URLs; available: ${p.known.join(", ") || "none"}`,

@@ -1,5 +1,6 @@
 import { closeEndpoint } from "../bridge/close.ts";
 import { openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
+import { GuardedKeys } from "../bridge/provenance.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
@@ -48,22 +49,23 @@ export class Connection {
     // Separate counters, so that late updates from an aborted connection can be ignored.
     const accounting = new Accounting(settings.accounting);
     const { plan, bridge, sessions } = settings;
-    const { exitOnEmpty: draining, allowFaultInjection } = plan.options;
-    const positions = plan.output.output!.requiresPositions !== undefined;
+    const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = plan.options;
     const { signal } = this.lifetime;
     this.injector = settings.interactive ? new Injector() : undefined;
     this.reentries = settings.interactive ? new Map() : undefined;
     this.scope = {
       reentries: this.reentries,
+      guarded: new GuardedKeys(),
       bridge,
       route: plan.name,
       signal,
       draining,
       allowFaultInjection,
-      positions,
+      requiredDelivery,
+      positions: plan.positions,
       accounting,
       routeInput: plan.input.input!,
-      stopsAtFailure: accounting.policy.action() === "stop",
+      failsToRoute: true,
       sessions,
       willReconnect: () => this.willReconnect(),
       reachedEnd: () => this.reachedEnd,
@@ -118,7 +120,7 @@ export class Connection {
       if (policy) {
         waitingFor = "the dead-letter endpoint";
         const endpoint = resolveToOpen(policy.deadLetter, "output", ["onHandlerError", "deadLetter"], this.scope);
-        this.deadLetter = await openPublisher(endpoint, { ...this.scope, stopsAtFailure: false });
+        this.deadLetter = await openPublisher(endpoint, { ...this.scope, failsToRoute: false });
       }
       waitingFor = "the input";
       this.consumer = await openConsumer(plan.input, this.scope, this.injector);
@@ -137,7 +139,7 @@ export class Connection {
     const recycleBuffers =
       bridge.reuseBuffers && plan.output.output!.unsafeBufferReuse === true && !ends.some(retainsBatches) && !handler;
     const policy = this.deadLetter && { ...onHandlerError, publisher: this.deadLetter };
-    const runner = handler && new HandlerRunner(handler, plan.name, bridge.clock, policy);
+    const runner = handler && new HandlerRunner(handler, plan.name, bridge.clock, policy, plan.input.input!.originKeys);
     const settings = { ...this.settings, accounting: this.scope.accounting, recycleBuffers, handler: runner };
     this.pump = new Pump(this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();

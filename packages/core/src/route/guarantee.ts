@@ -1,16 +1,30 @@
+import type { MessageFlow } from "../config/message-flow.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import type { Guarantee } from "../contract/config-types.ts";
+import type { ReplayHazard } from "../contract/effects.ts";
 
 export interface InferredGuarantee {
   readonly level: Guarantee;
-  /** An explanation that names the limiting endpoint. */
+  /** An explanation that names the limiting endpoint or middleware. */
   readonly reason: string;
+  /** How to reach the next level, if that is known. */
+  readonly remedy?: string | undefined;
+}
+
+/** An output without nested outputs, and the messages that reach it. */
+export interface ReachedSink {
+  readonly endpoint: ResolvedEndpoint;
+  readonly flow: MessageFlow;
 }
 
 const ORDER: readonly Guarantee[] = ["at_most_once", "at_least_once", "effectively_once"];
 
-/** The delivery guarantee that follows from the declared capabilities of both sides. */
-export function inferGuarantee(input: ResolvedEndpoint, output: ResolvedEndpoint): InferredGuarantee {
+/** The delivery guarantee that follows from the declarations of every endpoint and middleware of a route. */
+export function inferGuarantee(
+  input: ResolvedEndpoint,
+  output: ResolvedEndpoint,
+  sinks: readonly ReachedSink[],
+): InferredGuarantee {
   const [source, sink] = [input.input!, output.output!];
   if (source.redelivery !== "durable") {
     // The first entry is the outermost, so the first one above a durable layer is the one that weakens it.
@@ -18,19 +32,55 @@ export function inferGuarantee(input: ResolvedEndpoint, output: ResolvedEndpoint
     const reason = weakening
       ? `the middleware "${weakening.name}" acknowledges messages before they are delivered`
       : `the input "${input.type}" cannot redeliver a message after a crash`;
-    return { level: "at_most_once", reason };
+    const setting = input.hints.durableSetting;
+    return { level: "at_most_once", reason, ...(setting !== undefined && { remedy: `set ${setting} on the input` }) };
   }
   if (!sink.confirms) return { level: "at_most_once", reason: `the output "${output.type}" does not confirm writes` };
-  // A sink that deduplicates by position does not benefit from stable ids.
-  const repeats = source.positions === "replayable" || (source.stableIds && sink.requiresPositions === undefined);
-  if (sink.idempotent && repeats) {
-    const reason = `the input "${input.type}" has stable ids or positions and the output "${output.type}" is idempotent`;
-    return { level: "effectively_once", reason };
+  const hazard = sinks.map(hazardAt).find(Boolean);
+  if (hazard) return { level: "at_least_once", ...hazard };
+  const reasons = new Set(sinks.flatMap(({ endpoint }) => describeIdempotence(endpoint) ?? []));
+  if (reasons.size === 0) return { level: "at_least_once", ...notIdempotent(output) };
+  return { level: "effectively_once", reason: [...reasons].join(", and ") };
+}
+
+function hazardAt({ endpoint, flow }: ReachedSink): ReplayHazard | undefined {
+  const { idempotent, readOnly } = endpoint.output!;
+  if (readOnly) return flow.hazard;
+  // A plugin in JavaScript may declare `true`.
+  if (!idempotent || !Array.isArray(idempotent.key)) return notIdempotent(endpoint);
+  const parts = [...idempotent.key, ...(idempotent.values ?? [])];
+  const subject = `the output "${endpoint.type}"`;
+  if (parts.includes("generated")) {
+    const reason = `${subject} uses a generated value, which differs on a replay`;
+    return { reason, remedy: "replace ${gen:…} with a value of the message" };
   }
-  const missing = sink.idempotent
-    ? `the input "${input.type}" has no stable ids or positions`
-    : `the output "${output.type}" may write a repeated message twice`;
-  return { level: "at_least_once", reason: missing };
+  if (parts.includes("metadata:mqb.id") && !flow.hasIdentity) {
+    const reason = `${subject} is keyed by mqb.id, which no middleware of this route sets`;
+    return {
+      reason,
+      remedy: 'add id: "${payload:order_id}" to the input, or id: "${metadata:mqb.id}" if senders set it',
+    };
+  }
+  const difference = flow.difference(parts);
+  return flow.hazard ?? (difference && { ...difference, reason: `${difference.reason}, and ${subject} depends on it` });
+}
+
+function notIdempotent({ type, output }: ResolvedEndpoint): ReplayHazard {
+  const { hazard = { reason: "may write a repeated message twice" } } = output!;
+  return { ...hazard, reason: `the output "${type}" ${hazard.reason}` };
+}
+
+function describeIdempotence({ type, output }: ResolvedEndpoint): string | undefined {
+  const { idempotent } = output!;
+  if (!idempotent) return undefined;
+  const key = idempotent.key.length > 0 ? idempotent.key.join(", ") : "its content";
+  const condition = idempotent.verifies === undefined ? "" : ` (startup verifies that ${idempotent.verifies})`;
+  return `the output "${type}" recognizes a replayed message by ${key}${condition}`;
+}
+
+/** The reason for a guarantee, followed by the remedy if there is one. */
+export function describeGuarantee({ reason, remedy }: InferredGuarantee): string {
+  return remedy === undefined ? reason : `${reason}; ${remedy}`;
 }
 
 export function isWeaker(inferred: Guarantee, required: Guarantee): boolean {

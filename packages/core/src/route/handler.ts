@@ -7,13 +7,15 @@ import { coreErrors } from "../errors/errors.ts";
 import { asError, describeError, kindOf } from "../errors/mqb-error.ts";
 import { batchOf, type MessageBatch } from "../message/batch.ts";
 import { Message } from "../message/message.ts";
+import { inheritOrigin } from "../message/origin.ts";
 import { createBackoff } from "./backoff.ts";
 import { Yielder } from "./yielder.ts";
 
 /**
  * Application code between input and output. Called sequentially within a batch; batches run in parallel up to the
  * route's `concurrency`. Retries on the output do not call it again.
- * @returns The message to publish, or nothing to ack without publishing.
+ * @returns The message to publish, or nothing to ack without publishing. A new message inherits the source position,
+ *   `mqb.id` and the change event (see `inheritOrigin`).
  * @throws To fail this message only. An error without a kind is `retryable`. See `HandlerErrorPolicy`.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: an async handler without a return has a promise of void
@@ -48,15 +50,23 @@ export class HandlerRunner {
   private readonly route: string;
   private readonly clock: Clock;
   private readonly policy: OpenPolicy | undefined;
+  private readonly originKeys: readonly string[] | undefined;
   private readonly yielder = new Yielder();
   /** Serializes dead-letter writes, because the endpoint may not support concurrent sends. */
   private lastWrite: Promise<unknown> = Promise.resolve();
 
-  constructor(handler: Handler, route: string, clock: Clock, policy: OpenPolicy | undefined) {
+  constructor(
+    handler: Handler,
+    route: string,
+    clock: Clock,
+    policy: OpenPolicy | undefined,
+    originKeys: readonly string[] | undefined,
+  ) {
     this.handler = handler;
     this.route = route;
     this.clock = clock;
     this.policy = policy;
+    this.originKeys = originKeys;
   }
 
   /** Never rejects: a failure becomes the outcome of its message. */
@@ -72,7 +82,7 @@ export class HandlerRunner {
         const result = isThenable(returned) ? await returned : returned;
         if (result !== undefined && result !== null) {
           if (!isMessage(result)) throw coreErrors.HANDLER_RESULT({ route, what: typeof result });
-          publish.push(result);
+          publish.push(inheritOrigin(result, message, this.originKeys));
           positions.push(index);
         }
       } catch (thrown) {

@@ -1,11 +1,12 @@
+import { describeGuarantee } from "./guarantee.ts";
 import { disposeSessions } from "../bridge/close.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope } from "../bridge/scope.ts";
-import type { RoutePlan } from "../config/check-route.ts";
+import type { RouteCode, RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/clock.ts";
 import type { Disposition } from "../contract/disposition.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { describeError } from "../errors/mqb-error.ts";
+import { describeError, findMqbError, codeOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { Accounting } from "./accounting.ts";
@@ -18,7 +19,7 @@ import { HealthMonitor } from "./health.ts";
 import { type PumpEnd, toPumpEnd } from "./pump.ts";
 import { HEALTHY_STATES, type RouteResult, type RouteState, type RouteStatus } from "./status.ts";
 
-export interface RouteRunOptions {
+export interface RouteRunOptions extends RouteCode {
   readonly handler?: Handler;
   /** Without a policy, a permanent handler error follows the route's `on_error`, and any other error nacks the message. */
   readonly onHandlerError?: HandlerErrorPolicy;
@@ -214,13 +215,15 @@ export class Route {
     const problem = this.hasEnded ? undefined : (this.connection?.problem ?? this.settings.health.problem);
     const error =
       this.lastError ?? problem ?? this.connection?.lastError ?? unhealthyEnd?.error ?? this.drops.lastCause;
+    const errorCode = codeOf(error);
     return {
       name: this.name,
       state: this.current,
+      ...(errorCode !== undefined && { errorCode }),
       healthy: HEALTHY_STATES.includes(this.current) && problem === undefined && !unhealthyEnd,
       ...(error === undefined ? {} : { error: describeError(error) }),
       guarantee: this.plan.guarantee.level,
-      guaranteeReason: this.plan.guarantee.reason,
+      guaranteeReason: describeGuarantee(this.plan.guarantee),
       accounting: this.accounting.snapshot(),
       drops,
       reconnects: this.reconnects,
@@ -270,7 +273,9 @@ export class Route {
     await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
     this.finish(end, reportStart);
     // A startup failure is reported to the caller of `start` instead.
-    if (end.reason === "failed" && !starting) log.error(`route ${this.name} failed: ${describeError(end.error)}`);
+    if (end.reason !== "failed" || starting) return;
+    const hint = findMqbError(end.error, (link) => link.hint !== undefined)?.hint;
+    log.error(`route ${this.name} failed: ${describeError(end.error)}`, hint === undefined ? undefined : { hint });
   }
 
   /** One connection: opens both ends, pumps, closes both. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { InputCapabilities, OutputCapabilities } from "../../src/contract/capabilities.ts";
+import type { MessagePart } from "../../src/contract/effects.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { sink, source } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
@@ -13,30 +14,32 @@ function routeBetween(input: Partial<InputCapabilities>, output: Partial<OutputC
 const route = { input: { in: {} }, output: { out: {} } };
 
 describe("the guarantee of a route", () => {
-  it.each([
-    [
-      "at_most_once",
-      { redelivery: "none" } as const,
-      { idempotent: true },
-      'the input "in" cannot redeliver a message after a crash',
-    ],
-    ["at_most_once", {}, { confirms: false, idempotent: true }, 'the output "out" does not confirm writes'],
+  const recognizes = (key: string) => `the output "out" recognizes a replayed message by ${key}`;
+  const differs = (part: string) =>
+    `the input "in" may produce a different ${part} on a replay, and the output "out" depends on it`;
+  const by = (...key: MessagePart[]) => ({ idempotent: { key } });
+
+  it.each<[string, Partial<InputCapabilities>, Partial<OutputCapabilities>, string]>([
+    ["at_most_once", { redelivery: "none" }, by("payload"), 'the input "in" cannot redeliver a message after a crash'],
+    ["at_most_once", {}, { confirms: false, ...by("payload") }, 'the output "out" does not confirm writes'],
     ["at_least_once", { stableIds: true }, {}, 'the output "out" may write a repeated message twice'],
-    ["at_least_once", {}, { idempotent: true }, 'the input "in" has no stable ids or positions'],
     [
-      "effectively_once",
+      "at_least_once",
       { stableIds: true },
-      { idempotent: true },
-      'the input "in" has stable ids or positions and the output "out" is idempotent',
+      { idempotent: true as never },
+      'the output "out" may write a repeated message twice',
     ],
-    [
-      "effectively_once",
-      { positions: "replayable" } as const,
-      { idempotent: true },
-      'the input "in" has stable ids or positions and the output "out" is idempotent',
-    ],
+    ["at_least_once", {}, by("id"), differs("message id")],
+    ["at_least_once", { positions: "replayable" }, by("id"), differs("message id")],
+    ["at_least_once", { stableIds: true, positions: "transient" }, by("position"), differs("source position")],
+    ["at_least_once", { volatile: ["payload"] }, by("payload:id"), differs("payload")],
+    ["at_least_once", {}, { idempotent: { key: ["payload:id"], values: ["id"] } }, differs("message id")],
+    ["at_least_once", {}, by("metadata:mqb.src.attempt"), differs('metadata "mqb.src.attempt"')],
+    ["effectively_once", {}, by("payload:id"), recognizes("payload:id")],
+    ["effectively_once", { stableIds: true }, by("id"), recognizes("id")],
+    ["effectively_once", { positions: "replayable" }, by("position"), recognizes("position")],
   ])("is %s for %j to %j", (level, input, output, reason) => {
-    expect(check(route, routeBetween(input, output)).plan?.guarantee).toEqual({ level, reason });
+    expect(check(route, routeBetween(input, output)).plan?.guarantee).toMatchObject({ level, reason });
   });
 });
 
@@ -45,7 +48,7 @@ describe("required_delivery", () => {
   const ends = [
     routeBetween({ redelivery: "none" }, {}),
     routeBetween({}, {}),
-    routeBetween({ stableIds: true }, { idempotent: true }),
+    routeBetween({ stableIds: true }, { idempotent: { key: ["id"] } }),
   ];
   for (const [have, options] of ends.entries())
     for (const [want, level] of levels.entries())

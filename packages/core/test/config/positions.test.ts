@@ -8,7 +8,10 @@ import { check, errorsOf } from "./support.ts";
 const routeBetween = (input: Partial<InputCapabilities>) => ({
   endpoints: {
     in: source(() => new FakeConsumer(), input),
-    out: sink(() => new FakePublisher(), { idempotent: true, requiresPositions: "name_by: source_position" }),
+    out: sink(() => new FakePublisher(), {
+      idempotent: { key: ["position"] },
+      requiresPositions: "name_by: source_position",
+    }),
   },
 });
 const route = { input: { in: {} }, output: { out: {} } };

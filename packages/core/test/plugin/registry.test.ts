@@ -11,6 +11,7 @@ const endpoint = source(() => new FakeConsumer());
 const compiler = {
   predicate: () => ({ test: () => ({ matched: new Uint32Array() }) }),
   evaluator: () => never(),
+  reads: () => ["payload"],
   computation: () => never(),
 };
 

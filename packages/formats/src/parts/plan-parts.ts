@@ -12,22 +12,22 @@ export interface PartPlan {
   readonly parts: readonly PlannedPart[];
   /** Messages without a usable position. */
   readonly withoutPosition: readonly number[];
-  /** Messages that repeat a position within the batch. */
-  readonly repeated: readonly number[];
-  /** The number of messages that existing parts already contain. */
-  readonly covered: number;
+  /** Messages that repeat a position within the batch, each with the index of the first message at that position. */
+  readonly repeated: readonly (readonly [index: number, first: number])[];
+  /** Messages whose position is already in a part. */
+  readonly covered: readonly number[];
 }
 
 /** Splits a batch into runs of consecutive source positions, skipping those already written. */
 export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan {
   const withoutPosition: number[] = [];
-  const repeated: number[] = [];
-  let coveredCount = 0;
+  const repeated: [number, number][] = [];
+  const stored: number[] = [];
   const sequences = new Map<string, { readonly index: number; readonly at: SourcePosition }[]>();
   for (let index = 0; index < batch.length; index++) {
     const at = positionOf(batch.metadata(index));
     if (!at) withoutPosition.push(index);
-    else if (covered.has(at)) coveredCount += 1;
+    else if (covered.has(at)) stored.push(index);
     else {
       const key = `${at.partition}/${at.topic}`;
       const list = sequences.get(key);
@@ -42,7 +42,7 @@ export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan
     for (const item of list) {
       const last = run.at(-1);
       if (last && item.at.value === last.at.value) {
-        repeated.push(item.index);
+        repeated.push([item.index, last.index]);
         continue;
       }
       if (last && item.at.value !== last.at.value + 1n) {
@@ -53,7 +53,7 @@ export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan
     }
     parts.push(partOf(run));
   }
-  return { parts, withoutPosition, repeated, covered: coveredCount };
+  return { parts, withoutPosition, repeated, covered: stored };
 }
 
 function partOf(run: readonly { readonly index: number; readonly at: SourcePosition }[]): PlannedPart {

@@ -1,4 +1,4 @@
-import type { Metadata } from "@mqb/core/plugin";
+import { type Metadata, SOURCE_PART, SOURCE_SNAPSHOT } from "@mqb/core/plugin";
 
 /** The source position of a message, as used in part names. */
 export interface SourcePosition {
@@ -14,6 +14,22 @@ const FILE_PATH = "mqb.src.file_path";
 
 /** Reads the source position from metadata. Returns undefined if there is none that can name a part. */
 export function positionOf(metadata: Metadata): SourcePosition | undefined {
+  let position = messagePosition(metadata);
+  const pass = parseInteger(metadata.get(SOURCE_SNAPSHOT));
+  if (position && pass !== undefined) position = { ...position, topic: `${position.topic}-${pad(pass, 20)}` };
+  // The parts of one message form a sequence of their own, whose name sorts like the message's position.
+  for (const index of metadata.get(SOURCE_PART)?.split(".") ?? []) {
+    if (!position) break;
+    position = createPosition(
+      `${position.topic}-${pad(position.partition, 10)}-${pad(position.value, 20)}`,
+      "0",
+      index,
+    );
+  }
+  return position;
+}
+
+function messagePosition(metadata: Metadata): SourcePosition | undefined {
   const get = (key: string): string | undefined => metadata.get(`mqb.src.${key}`);
   const filePath = metadata.get(FILE_PATH);
   if (filePath !== undefined) return createPosition(fileTopic(filePath, get("file_epoch")), "0", get("file_record"));

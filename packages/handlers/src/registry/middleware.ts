@@ -3,10 +3,11 @@ import {
   ACK,
   batchOf,
   type Consumer,
-  type Delivery,
   defineMiddleware,
+  type Delivery,
   FILTERED,
-  type InputCapabilities,
+  handlerEffects,
+  inheritOrigin,
   type MaybePromise,
   type Message,
   type MiddlewareDefinition,
@@ -45,12 +46,17 @@ export interface MiddlewareOptions {
    * stable across redeliveries, so the route cannot be `effectively_once` by id. Default: false.
    */
   readonly keepIds?: boolean;
+  /**
+   * Each result depends only on the payload and metadata of its message, and the functions keep no state. Without this,
+   * the route is not `effectively_once`. Default: false.
+   */
+  readonly deterministic?: boolean;
 }
 
 export function toMiddlewareDefinition(
   name: string,
   factory: MiddlewareFactory,
-  { description = "Defined by the host application", keepIds = false }: MiddlewareOptions = {},
+  { description = "Defined by the host application", keepIds = false, deterministic = false }: MiddlewareOptions = {},
 ): MiddlewareDefinition {
   const create = async (config: unknown, context: OpenContext): Promise<CodeMiddleware> => {
     const middleware = await factory(context.route, config, factoryContext(context));
@@ -61,25 +67,28 @@ export function toMiddlewareDefinition(
   return defineMiddleware({
     description,
     schema: ANY_CONFIG,
-    inputCapabilities: (inner) => (keepIds ? inner : withoutIdentity(inner)),
+    inputCapabilities: (inner) => ({ ...inner, stableIds: inner.stableIds && keepIds }),
+    effects(_, { side }) {
+      if (!deterministic) return undefined;
+      const { writes } = handlerEffects(true);
+      return { writes: keepIds && side === "input" ? { ...writes, id: ["id"] } : writes };
+    },
     async input(inner, config, context) {
       const middleware = await create(config, context);
-      const mapMessages = createMapper(name, "onReceive", middleware, keepIds);
+      const mapMessages = createMapper(name, "onReceive", middleware, keepIds, context);
       return mappedConsumer(inner, mapMessages, closeOnce(inner, middleware), (count) => {
         context.accounting.settle("filtered", count);
       });
     },
     async output(inner, config, context) {
       const middleware = await create(config, context);
-      return mappedPublisher(inner, createMapper(name, "onSend", middleware, false), closeOnce(inner, middleware));
+      return mappedPublisher(
+        inner,
+        createMapper(name, "onSend", middleware, false, context),
+        closeOnce(inner, middleware),
+      );
     },
   });
-}
-
-/** Positions survive if the code preserves metadata, but with new ids they no longer identify redeliveries. */
-function withoutIdentity(inner: InputCapabilities): InputCapabilities {
-  const positions = inner.positions === "none" ? "none" : "transient";
-  return { ...inner, stableIds: false, positions };
 }
 
 /** The messages that remain in a batch. */
@@ -97,6 +106,7 @@ function createMapper(
   method: "onReceive" | "onSend",
   middleware: CodeMiddleware,
   keepIds: boolean,
+  { routeInput }: OpenContext,
 ): BatchMapper | undefined {
   if (!middleware[method]) return undefined;
   return async (before) => {
@@ -109,7 +119,8 @@ function createMapper(
     for (const [i, body] of (after as readonly (Body | null | undefined)[]).entries()) {
       if (body === null || body === undefined) continue;
       const original = before[i]!;
-      const message = toMessage(body, `${method} of "${name}"`, original);
+      const result = toMessage(body, `${method} of "${name}"`, original);
+      const message = inheritOrigin(result, original, routeInput?.originKeys);
       messages.push(keepIds && message.id !== original.id ? message.with({ id: original.id }) : message);
       positions.push(i);
     }

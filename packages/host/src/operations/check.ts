@@ -1,3 +1,4 @@
+import { describeGuarantee } from "@mqb/core";
 import * as z from "zod";
 import { load } from "../configuration/load.ts";
 import { defineOperation } from "../operation.ts";
@@ -36,7 +37,10 @@ export const check = defineOperation({
       notes: count("note"),
       routes: configuration.routes.map(({ name, enabled }) => {
         const plan = routes.find((route) => route.name === name)?.plan;
-        const guarantee = plan && { guarantee: plan.guarantee.level, guarantee_reason: plan.guarantee.reason };
+        const guarantee = plan && {
+          guarantee: plan.guarantee.level,
+          guarantee_reason: describeGuarantee(plan.guarantee),
+        };
         return { name, enabled, ok: !enabled || plan !== undefined, ...guarantee };
       }),
       problems: toProblems(problems, folder, context),

@@ -1,4 +1,10 @@
-import { formatPath, type ResolvedEndpoint, type ResolvedMiddleware, type RoutePlan } from "@mqb/core";
+import {
+  describeGuarantee,
+  formatPath,
+  type ResolvedEndpoint,
+  type ResolvedMiddleware,
+  type RoutePlan,
+} from "@mqb/core";
 import { jsonSchemaOf } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errorsOf, load, selectRoutes } from "../configuration/load.ts";
@@ -82,7 +88,11 @@ function explainPlan(plan: RoutePlan): z.input<typeof explanationSchema> {
   return {
     description: options.description,
     steps: stepsOf(plan),
-    guarantee: { level: guarantee.level, reason: guarantee.reason, required: options.requiredDelivery ?? null },
+    guarantee: {
+      level: guarantee.level,
+      reason: describeGuarantee(guarantee),
+      required: options.requiredDelivery ?? null,
+    },
     scaling: { kind: scaling, text: SCALING[scaling] },
     order: ordering(plan),
     duplicated: duplicates(plan),
@@ -152,7 +162,12 @@ function ordering({ options: { concurrency, batchSize }, input, output }: RouteP
 
 function duplicates({ input, output, guarantee }: RoutePlan): string[] {
   if (input.input!.redelivery !== "durable") return [`None: the input "${input.type}" does not redeliver.`];
-  if (guarantee.level === "effectively_once") return [`None: redeliveries are recognized, since ${guarantee.reason}.`];
+  if (guarantee.level === "effectively_once") {
+    const result = [`None: ${guarantee.reason}.`];
+    if (output.middlewares.some(({ definition }) => definition.deadLetters))
+      result.push("A replayed message that fails again is dead-lettered again.");
+    return result;
+  }
   const result = ["Messages that were written but not yet acknowledged when the process or a connection fails."];
   if (!output.output!.idempotent)
     result.push(`Messages that are resent because the response of the output "${output.type}" was lost.`);

@@ -30,7 +30,7 @@ export interface ConnectorOptions<Config, Client>
   readonly sink?: Sink<Config, Client>;
   /**
    * Lets an option be a template if the sink writes to only one name: the SDK then opens one sink per name. Annotate the
-   * option with `"x-mqb-template": true`. `validate` returns why a name is invalid.
+   * option with `"x-mqb-template": "required"`. `validate` returns why a name is invalid.
    */
   readonly destination?: {
     readonly option: keyof Config & string;
@@ -71,6 +71,7 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
     role: Role<Config, Client, Capabilities, End>,
   ): EndpointSide<Config, Capabilities, End> => ({
     capabilities: (config, context) => role.capabilities(config, context),
+    readOnly: role.readOnly,
     hints: (config, context) => role.hints?.(config, context) ?? {},
     open: (config, context) => role.open(config, context, () => acquireClient(options, config, context)),
   });

@@ -7,7 +7,7 @@ export type NameValidator = (name: string) => string | undefined;
 
 /**
  * A topic, routing key, stream or table name that may contain `${metadata:…}` and `${payload:…}`. Annotate its field
- * with `"x-mqb-template": true`.
+ * with `"x-mqb-template": "required"`.
  *
  * @example
  * const topic = new Destination(config.topic, context, (name) => (name.includes("#") ? "it has a wildcard" : undefined));

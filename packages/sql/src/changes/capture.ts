@@ -1,3 +1,4 @@
+import { SOURCE_SNAPSHOT } from "@mqb/sdk";
 import type { FindService, InputCapabilities, TableDescription } from "@mqb/core/plugin";
 import type { SqlxConfig } from "../config.ts";
 import type { ChangeCapture, ChangeSettings, Dialect, SqlDriver, TableInfo } from "../contract.ts";
@@ -6,16 +7,21 @@ import { driverFor } from "../driver.ts";
 import { errors } from "../errors.ts";
 import { type SourceTable, sourceTableName } from "./table-pattern.ts";
 
-/** The capabilities of every change source. */
-export const CHANGES: Partial<InputCapabilities> = {
-  redelivery: "durable",
-  orderedCommit: true,
-  replies: false,
-  stableIds: true,
-  positions: "replayable",
-  bounded: true,
-  changes: true,
-};
+/** The capabilities of a change source. */
+export function changeCapabilities(mode: ConsumeMode): Partial<InputCapabilities> {
+  return {
+    redelivery: "durable",
+    orderedCommit: true,
+    replies: false,
+    stableIds: true,
+    // Each snapshot numbers its rows anew.
+    positions: mode === "capture_new" ? "replayable" : "transient",
+    originKeys: ["mqb.src.postgres_*", "mqb.src.mysql_*", SOURCE_SNAPSHOT],
+    metadataKeys: ["postgres.*", "mysql.*", "mqb.*"],
+    bounded: true,
+    changes: true,
+  };
+}
 
 /** The values of the `consume` option of a CDC endpoint. */
 export const CONSUME_MODES = ["capture_new", "capture_all", "snapshot", "mirror"] as const;

@@ -1,7 +1,7 @@
 import { idFromBytes, type MessageId, type Metadata } from "@mqb/core/plugin";
 import type { SlabFields } from "@mqb/core/unstable";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import { formatChangeKey, writeChangeEvent } from "@mqb/sdk";
+import { formatChangeKey, SOURCE_SNAPSHOT, writeChangeEvent } from "@mqb/sdk";
 import { JSON_NULLS } from "../json-nulls.ts";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
@@ -55,6 +55,8 @@ export interface FieldOptions {
   /** Add the `mqb.src.*` metadata. */
   readonly sourceMetadata: boolean;
   readonly isSnapshot: boolean;
+  /** Identifies the pass over a snapshot within which rows are numbered. */
+  readonly pass?: number;
 }
 
 const DIGITS = Buffer.from("0123456789abcdef");
@@ -121,6 +123,7 @@ export class ChangeFields implements SlabFields {
       metadata.set(names.sourceKey, options.source);
       metadata.set(names.positionKey, `${lsn}`);
       metadata.set(names.ordinalKey, `${chunk.ordinals[row]}`);
+      if (options.pass !== undefined) metadata.set(SOURCE_SNAPSHOT, `${options.pass}`);
     }
     return metadata;
   }

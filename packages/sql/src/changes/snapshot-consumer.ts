@@ -71,7 +71,7 @@ export class SnapshotConsumer implements Consumer, SnapshotOutput {
     const { reader, rows = 0 } = setup;
     this.setup = setup;
     this.log = new ChangeLog(reader.position);
-    const fields = { ...reader.fields, isSnapshot: true };
+    const fields = { ...reader.fields, isSnapshot: true, pass: Date.now() };
     this.deliveries = new DeliveryQueue(this.log, fields, (settled) => this.settled(settled));
     this.ordinal = this.acked = rows;
     this.reading = this.read().catch((error: unknown) => this.fail(error));

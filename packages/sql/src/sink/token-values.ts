@@ -23,6 +23,8 @@ export class TokenValues {
   /** For each token, the column that would coerce its value, if known. */
   private readonly coerced: readonly (ColumnInfo | undefined)[];
   private readonly binding: Binding;
+  /** The tokens that must have a value, because a NULL key never conflicts. */
+  private readonly keyTokens: readonly number[];
   private readonly fields: PayloadFields;
   /** The field index of each token, or -1 for a metadata token. */
   private readonly fieldIndexes: readonly number[];
@@ -34,7 +36,9 @@ export class TokenValues {
     binding: Binding,
     warnings: Warnings | undefined,
     columns: readonly (ColumnInfo | undefined)[] = [],
+    keyTokens: readonly number[] = [],
   ) {
+    this.keyTokens = keyTokens;
     // A string token for a JSON column is JSON text on every database.
     this.coerced = columns.map((column) =>
       column?.coercion?.type === "json"
@@ -75,6 +79,12 @@ export class TokenValues {
     const { sources, tokens } = this.statement;
     this.fields.select(batch, index);
     if (this.fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
+    for (const i of this.keyTokens) {
+      const source = sources[i]!;
+      const isSet =
+        source.from === "metadata" ? batch.metadata(index).has(source.key) : this.fields.has(this.fieldIndexes[i]!);
+      if (!isSet) throw errors.KEY_TOKEN_MISSING({ token: tokens[i]! });
+    }
     for (let i = 0; i < sources.length; i++) {
       const source = sources[i]!;
       const text = source.from === "metadata" ? batch.metadata(index).get(source.key) : undefined;

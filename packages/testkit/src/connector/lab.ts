@@ -210,6 +210,7 @@ export class ConnectorLab implements AsyncDisposable {
       plugins: [plugin, ...plugins],
       baseDir: tmpdir(),
       draining: options.draining ?? false,
+      positions: options.positions ?? false,
       session,
     });
   }

@@ -9,6 +9,8 @@ export interface OpenOptions {
   /** Overrides the target's configuration, for example to use a proxy. */
   readonly config?: unknown;
   readonly draining?: boolean;
+  /** See `OpenContext.positions`. Default: false. */
+  readonly positions?: boolean;
   /** Simulates a process restart by using a new session. Default: false. */
   readonly newSession?: boolean;
 }

@@ -19,7 +19,7 @@ export const publishFaults: Faults = {
   },
   "claims to be idempotent": {
     scenario: "sent twice is stored once",
-    fault: { output: { idempotent: true } },
+    fault: { output: { idempotent: { key: ["id"] } } },
   },
   "accepts before it has stored": {
     scenario: "accepted messages are stored once send resolves and the sink is closed",

@@ -47,7 +47,7 @@ export function logPlugin(fault: Fault = {}): Plugin {
         confirms: true,
         replies: false,
         ordered: true,
-        idempotent: true,
+        idempotent: { key: ["id"] },
         ...fault.output,
       }),
       open(config, context) {

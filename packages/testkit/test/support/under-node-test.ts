@@ -21,7 +21,7 @@ const some: Runner = {
 };
 
 testConnector(some, {
-  plugin: queuePlugin(process.env["BROKEN"] ? { output: { idempotent: true } } : {}),
+  plugin: queuePlugin(process.env["BROKEN"] ? { output: { idempotent: { key: ["id"] } } } : {}),
   endpoint: "queue",
   config: { input: config, output: config },
   fixture: {

@@ -17,7 +17,7 @@ export function createMoment(value: Value, zone: string = UTC): Moment {
   return new Moment(parsed.offset ? parsed.wall - parsed.offset : epochOf(parsed.wall, zone), zone, parsed.nanos);
 }
 
-function isZoneName(text: string): boolean {
+export function isZoneName(text: string): boolean {
   if (!/^(?:UTC|[A-Z][a-z]{1,15}\/[\w/+-]{1,40})$/.test(text)) return false;
   try {
     offsetAt(0, text);

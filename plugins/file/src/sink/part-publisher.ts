@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import {
   ACCEPTED,
+  DEDUPLICATED,
   type EndpointStatus,
   failed,
   type MessageBatch,
@@ -23,7 +24,7 @@ import {
   planParts,
   type RecordEncoder,
 } from "@mqb/formats";
-import { errors } from "@mqb/sdk";
+import { errors, fileModes } from "@mqb/sdk";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
@@ -38,7 +39,7 @@ const MAX_CONCURRENT_PARTS = 8;
 /** Opens a directory of part files. */
 export async function openPartPublisher(config: FileConfig, path: string, context: OpenContext): Promise<Publisher> {
   try {
-    await mkdir(path, { recursive: true });
+    await mkdir(path, { recursive: true, mode: fileModes(context).directory });
   } catch (cause) {
     throw fileErrors.PART_DIRECTORY({ path: config.path, reason: reasonOf(cause) }, { cause });
   }
@@ -94,11 +95,8 @@ class PartPublisher implements Publisher {
     const plan = planParts(batch, this.covered);
     const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
     for (const index of plan.withoutPosition) outcomes[index] = failed(formatErrors.POSITION_MISSING({}));
-    if (plan.repeated.length > 0)
-      this.context.log.warn(
-        `${this.target}: ${plan.repeated.length} messages repeat a source position and are dropped`,
-      );
-    if (plan.covered > 0) this.reportDuplicates(plan.covered);
+    for (const index of plan.covered) outcomes[index] = DEDUPLICATED;
+    if (plan.covered.length > 0) this.reportDuplicates(plan.covered.length);
     const pending = [...plan.parts];
     const written: PlannedPart[] = [];
     const worker = async (): Promise<void> => {
@@ -108,7 +106,11 @@ class PartPublisher implements Publisher {
     };
     await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_PARTS, pending.length) }, worker));
     await this.makeDurable(written, outcomes);
-    return outcomes.some((outcome) => outcome.type === "failed") ? outcomes : undefined;
+    for (const [index, first] of plan.repeated) {
+      const isCopy = Buffer.compare(batch.payload(first), batch.payload(index)) === 0;
+      outcomes[index] = isCopy ? outcomes[first]! : failed(formatErrors.POSITION_REPEATED({}));
+    }
+    return outcomes.some((outcome) => outcome !== ACCEPTED) ? outcomes : undefined;
   }
 
   async close(): Promise<void> {
@@ -166,7 +168,7 @@ class PartPublisher implements Publisher {
   private async publish(chunks: readonly Buffer[], path: string): Promise<void> {
     const staging = join(this.directory, `${STAGING_PREFIX}${randomUUID()}`);
     try {
-      const fd = await open(staging, "wx");
+      const fd = await open(staging, "wx", fileModes(this.context).file);
       try {
         for (const chunk of chunks) await writeAll(fd, chunk);
         await sync(fd);

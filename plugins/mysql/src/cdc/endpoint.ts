@@ -1,5 +1,5 @@
 import { defineEndpoint } from "@mqb/core/plugin";
-import { CHANGES, consumeOf, selectsChangedTables } from "@mqb/sql";
+import { changeCapabilities, consumeOf, selectsChangedTables } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
@@ -11,8 +11,12 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   schema: cdcSchema,
   aliases: ["mysql-cdc"],
   input: {
-    capabilities: (config) => ({ ...CHANGES, advances: consumeOf(config) !== "snapshot" }),
+    capabilities: (config) => ({
+      ...changeCapabilities(consumeOf(config)),
+      advances: consumeOf(config) !== "snapshot",
+    }),
     hints: (config) => (consumeOf(config) === "snapshot" ? {} : { scaling: "standby" }),
+    readOnly: true,
     open: openCdc,
   },
   check: checkCdc,

@@ -11,7 +11,13 @@ const WARNING_INTERVAL_MS = 5000;
 
 /** Subscribes to a core NATS subject. There is no backpressure, so messages are dropped while the buffer is full. */
 export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
-  capabilities: () => ({ redelivery: "none", orderedCommit: false, replies: true }),
+  capabilities: () => ({
+    redelivery: "none",
+    orderedCommit: false,
+    originKeys: ["mqb.src.nats_subject"],
+    metadataKeys: ["*"],
+    replies: true,
+  }),
   toMessage: (message) => message,
   async subscribe(context, inbox) {
     const { client, config, clock, log, route, target } = context;

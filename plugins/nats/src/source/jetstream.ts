@@ -40,6 +40,7 @@ export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
     orderedCommit: false,
     originKeys: ["mqb.src.nats_subject", "mqb.src.nats_stream_sequence"],
     metadataKeys: ["*"],
+    system: { name: "nats", stream: config.stream ?? undefined },
     replies: true,
     stableIds: true,
     bounded: true,

@@ -1,5 +1,5 @@
 import { defineEndpoint } from "@mqb/core/plugin";
-import { CHANGES, consumeOf, selectsChangedTables, slotFor, sqlErrors } from "@mqb/sql";
+import { changeCapabilities, consumeOf, selectsChangedTables, slotFor, sqlErrors } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
@@ -11,7 +11,10 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   schema: cdcSchema,
   aliases: ["postgres-cdc"],
   input: {
-    capabilities: (config) => ({ ...CHANGES, advances: consumeOf(config) !== "snapshot" }),
+    capabilities: (config) => ({
+      ...changeCapabilities(consumeOf(config)),
+      advances: consumeOf(config) !== "snapshot",
+    }),
     hints(config) {
       if (config.temporary_slot) return { ephemeralSetting: "temporary_slot" };
       // The slot excludes a second reader only while it streams, so reading the tables needs the lease in the store.
@@ -19,6 +22,7 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
       const isExclusive = consume === "capture_new" || (consume !== "snapshot" && config.checkpoint_store != null);
       return isExclusive ? { scaling: "standby" } : {};
     },
+    readOnly: true,
     open: openCdc,
   },
   check: checkCdc,

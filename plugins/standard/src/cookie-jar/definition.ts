@@ -8,6 +8,8 @@ import { Session } from "./session.ts";
 export const cookieJar = defineMiddleware({
   description: "Stores cookies and other session values and adds them to later messages",
   schema: cookieJarSchema,
+  readOnly: true,
+  effects: () => ({ writes: { metadata: ["generated"] } }),
   input(inner, settings, context) {
     const session = new Session(settings, getJar(settings, context));
     return wrapConsumer(inner, {

@@ -16,6 +16,8 @@ export type DelayConfig = z.input<typeof delaySchema>;
 export const delay = defineMiddleware({
   description: "Pauses before each receive or send; for tests and for crude pacing",
   schema: delaySchema,
+  readOnly: true,
+  effects: () => ({}),
   preservesPayload: true,
   input(inner, { delay_ms }, { clock, draining }) {
     const sleeper = new Sleeper(clock);

@@ -1,4 +1,11 @@
-import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext, outputDigest } from "@mqb/core/plugin";
+import {
+  type CheckContext,
+  type Diagnostic,
+  defineMiddleware,
+  type OpenContext,
+  outputDigest,
+  maskTokens,
+} from "@mqb/core/plugin";
 import { Budget, type BudgetLimits } from "./budget.ts";
 import { type DlqSettings, dlqSchema, thresholdOf } from "./config.ts";
 import { DlqPublisher, type DlqState } from "./publisher.ts";
@@ -7,6 +14,8 @@ import { RecentLetters } from "./recent-letters.ts";
 export const dlq = defineMiddleware({
   description: "Sends messages that failed permanently to another endpoint",
   schema: dlqSchema,
+  readOnly: true,
+  effects: () => ({}),
   preservesPayload: true,
   deadLetters: true,
   async output(inner, settings, context) {
@@ -18,6 +27,8 @@ export const dlq = defineMiddleware({
       letters: await context.openPublisher(settings.endpoint, "endpoint"),
       state: stateOf(limits, context),
       limits,
+      keepsCredentials: settings.keep_credentials === true,
+      redact: context.redact ?? maskTokens,
       route,
       path,
       output: () => (digest ??= outputDigest(route, context.endpoint)),

@@ -8,6 +8,7 @@ import { FanoutPublisher } from "./publisher.ts";
 export const fanout = defineEndpoint({
   description: "Sends every message to each of several endpoints",
   schema: fanoutSchema,
+  effects: () => ({}),
   structural: true,
   preservesPayload: true,
   output: {

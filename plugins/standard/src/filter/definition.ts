@@ -8,10 +8,12 @@ import { filterPublisher } from "./publisher.ts";
 export const filter = defineMiddleware({
   description: "Keeps only the messages for which an expression is true",
   schema: filterSchema,
+  readOnly: true,
+  effects: ({ expression }, context) => ({ selectsBy: context.expressions().reads(expression) }),
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: (inner, settings, context) => filterConsumer(inner, matcher(settings, context), context),
-  output: (inner, settings, context) => filterPublisher(inner, matcher(settings, context), context.draining),
+  output: (inner, settings, context) => filterPublisher(inner, matcher(settings, context), context),
   check(settings, context) {
     context.expressions().predicate(settings.expression);
     return [];

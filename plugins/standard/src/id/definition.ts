@@ -1,6 +1,6 @@
 import { type CheckContext, type Clock, type Diagnostic, defineMiddleware, systemClock } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { Template } from "@mqb/sdk";
+import { Template, templateParts } from "@mqb/sdk";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { idConsumer } from "./consumer.ts";
@@ -8,7 +8,7 @@ import { idConsumer } from "./consumer.ts";
 export const idSchema = z.string({ error: "expected a string, the template of the id" }).meta({
   description: "Template for the id. A message that lacks one of its values gets no id.",
   examples: ["${payload:order_id}", "${metadata:tenant}/${payload:id}"],
-  "x-mqb-template": true,
+  "x-mqb-template": "required",
   "x-mqb-sets": ["mqb.id"],
 });
 
@@ -17,6 +17,8 @@ export type IdConfig = z.input<typeof idSchema>;
 export const id = defineMiddleware({
   description: "Sets the metadata `mqb.id` to an id that is stable across redeliveries",
   schema: idSchema,
+  readOnly: true,
+  effects: (text) => ({ writes: { "metadata:mqb.id": templateParts(text) } }),
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: (inner, text, context) => idConsumer(inner, templateOf(text, context.clock), context),

@@ -19,6 +19,8 @@ export type LimiterConfig = z.input<typeof limiterSchema>;
 export const limiter = defineMiddleware({
   description: "Limits the message rate",
   schema: limiterSchema,
+  readOnly: true,
+  effects: () => ({}),
   preservesPayload: true,
   input: (inner, settings, context) =>
     limitedConsumer(inner, getRateLimiter(settings.messages_per_second, context), context),

@@ -12,10 +12,10 @@ export const memorySchema = z
     topic: name.meta({
       description:
         "Topic name, shared by the routes of one bridge. `ipc://NAME`, `ipc:///PATH`, `unix:///PATH` and, on Windows, `pipe://NAME` connect processes. Required unless `url` is set. An output accepts a template for an in-process topic.",
-      "x-mqb-template": true,
+      "x-mqb-template": "required",
       examples: ["orders", "memory://orders", "ipc:///run/app/orders.sock"],
     }),
-    url: name.meta({ description: "Alias of `topic`.", "x-mqb-template": true }),
+    url: name.meta({ description: "Alias of `topic`.", "x-mqb-template": "required" }),
     capacity: integer(1).nullish().meta({
       default: DEFAULT_CAPACITY,
       description:

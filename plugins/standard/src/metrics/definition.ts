@@ -12,6 +12,8 @@ export type MetricsConfig = z.input<typeof metricsSchema>;
 export const metrics = defineMiddleware({
   description: "Counts messages and measures how long they take, for each side of a route",
   schema: metricsSchema,
+  readOnly: true,
+  effects: () => ({}),
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: (inner, _, context) => measuredConsumer(inner, sideOf(context), context.clock),

@@ -20,6 +20,7 @@ export const nullEndpoint = defineEndpoint({
       replies: false,
       ordered: false,
       idempotent: false,
+      readOnly: true,
     }),
     open: () => discard,
   },

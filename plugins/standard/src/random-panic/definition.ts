@@ -21,6 +21,8 @@ export type RandomPanicSettings = z.output<typeof randomPanicSchema>;
 export const randomPanic = defineMiddleware({
   description: "Injects receive or send failures; for tests only",
   schema: randomPanicSchema,
+  readOnly: true,
+  effects: () => ({}),
   preservesPayload: true,
   input: (inner, settings, context) =>
     isEnabled(settings, context) ? faultyConsumer(inner, settings.mode, triggerOf(settings, context), context) : inner,

@@ -17,6 +17,7 @@ export type RefConfig = z.input<typeof refSchema>;
 export const ref = defineEndpoint({
   description: "An endpoint that is registered under a name",
   schema: refSchema,
+  effects: () => ({}),
   structural: true,
   preservesPayload: true,
   input: {

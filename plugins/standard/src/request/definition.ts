@@ -16,6 +16,13 @@ import { RequestPublisher } from "./publisher.ts";
 export const request = defineEndpoint({
   description: "Sends each message as a request to one endpoint and forwards the reply to another",
   schema: requestSchema,
+  effects: () => ({
+    writes: { metadata: ["generated"] },
+    hazard: {
+      reason: "forwards a reply, which may differ on a replay",
+      remedy: "use the lookup middleware for a query",
+    },
+  }),
   structural: true,
   output: { capabilities, open },
   probe: probeComposite,

@@ -1,11 +1,13 @@
 import { defineMiddleware } from "@mqb/core/plugin";
 import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { retrySchema } from "./config.ts";
-import { retryPublisher } from "./publisher.ts";
+import { ATTEMPT, retryPublisher } from "./publisher.ts";
 
 export const retry = defineMiddleware({
   description: "Retries transient failures with exponential backoff",
   schema: retrySchema,
+  readOnly: true,
+  effects: () => ({ writes: { [`metadata:${ATTEMPT}`]: ["generated"] } }),
   preservesPayload: true,
   output(inner, settings, { clock, local, route }) {
     const registry = local(METRICS, () => new MetricsRegistry());

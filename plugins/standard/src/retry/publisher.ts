@@ -16,7 +16,7 @@ import { errors } from "../errors.ts";
 import { Sleeper } from "../sleeper.ts";
 import type { RetrySettings } from "./config.ts";
 
-const ATTEMPT = "mq_bridge.retry.attempt";
+export const ATTEMPT = "mq_bridge.retry.attempt";
 
 /**
  * Resends messages with a retryable failure, with exponential backoff. Other failures pass through: the route handles a

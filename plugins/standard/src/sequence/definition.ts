@@ -18,6 +18,7 @@ import { Marker } from "./marker.ts";
 export const sequence = defineEndpoint({
   description: "Reads several inputs one after another; the last one until the route stops",
   schema: sequenceSchema,
+  effects: () => ({}),
   structural: true,
   input: {
     capabilities: (settings, { children }) => capabilitiesOf(settings, children),
@@ -41,6 +42,7 @@ function capabilitiesOf(settings: SequenceSettings, children: readonly ResolvedC
     stableIds: all.every((item) => item.stableIds),
     positions:
       (["none", "transient"] as const).find((level) => all.some((item) => item.positions === level)) ?? "replayable",
+    originKeys: all.flatMap((item) => item.originKeys ?? []),
     // The sequence reports its own end; an idle phase does not end it.
     bounded: true,
     changes: all.some((item) => item.changes),

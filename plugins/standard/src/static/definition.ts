@@ -18,12 +18,14 @@ export const staticEndpoint = defineEndpoint({
   schema: staticSchema,
   structural: true,
   input: {
-    capabilities: (): Partial<InputCapabilities> => ({
+    capabilities: ({ body, metadata }): Partial<InputCapabilities> => ({
       redelivery: "durable",
       orderedCommit: false,
       replies: false,
       stableIds: false,
       positions: "none",
+      metadataKeys: ["mq_bridge.*", ...Object.keys(metadata)],
+      volatile: body.includes("${") ? ["payload"] : [],
       bounded: true,
       advances: false,
     }),
@@ -43,6 +45,7 @@ export const staticEndpoint = defineEndpoint({
       replies: true,
       ordered: false,
       idempotent: false,
+      readOnly: true,
     }),
     hints: () => ({ batchedReplies: true }),
     open(config, context) {

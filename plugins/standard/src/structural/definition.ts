@@ -18,7 +18,11 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
     confirms: all.every((item) => item.confirms),
     replies: all.some((item) => item.replies),
     ordered: all.some((item) => item.ordered),
-    idempotent: all.every((item) => item.idempotent),
+    idempotent: all.every((item) => item.idempotent) && {
+      key: all.flatMap(({ idempotent }) => (idempotent ? idempotent.key : [])),
+      values: all.flatMap(({ idempotent }) => (idempotent && idempotent.values) || []),
+    },
+    ...(all.every((item) => item.readOnly) && { readOnly: true }),
     ...(all.some((item) => item.appliesChanges) && { appliesChanges: true }),
     ...(requiresPositions === undefined ? {} : { requiresPositions }),
   };

@@ -1,4 +1,11 @@
-import { type CheckContext, type Diagnostic, defineEndpoint, isMqbError, type OpenContext } from "@mqb/core/plugin";
+import {
+  type CheckContext,
+  defineEndpoint,
+  type Diagnostic,
+  isMqbError,
+  type MessageEffects,
+  type OpenContext,
+} from "@mqb/core/plugin";
 import { combineCapabilities, probeComposite } from "../structural/definition.ts";
 import { openAll } from "../structural/lifecycle.ts";
 import { destinationsOf, type SwitchSettings, switchSchema } from "./config.ts";
@@ -8,6 +15,7 @@ import { routerOf } from "./router.ts";
 export const switchEndpoint = defineEndpoint({
   description: "Sends each message to one of several endpoints, by a metadata value or by expressions",
   schema: switchSchema,
+  effects,
   structural: true,
   preservesPayload: true,
   output: {
@@ -18,6 +26,15 @@ export const switchEndpoint = defineEndpoint({
   children: destinationsOf,
   check,
 });
+
+function effects(
+  { metadata_key: key, when, default: fallback }: SwitchSettings,
+  context: CheckContext,
+): MessageEffects {
+  if (key == null) return { selectsBy: (when ?? []).flatMap((item) => context.expressions().reads(item.if)) };
+  // Without a default, every message that lacks the key would be discarded.
+  return { selectsBy: [`metadata:${key}`], requires: fallback === undefined ? [`metadata:${key}`] : [] };
+}
 
 async function open(settings: SwitchSettings, context: OpenContext): Promise<SwitchPublisher> {
   const { route, clock, log, draining } = context;

@@ -23,6 +23,8 @@ export type TimeoutConfig = z.input<typeof timeoutSchema>;
 export const timeout = defineMiddleware({
   description: "Fails a send with a retryable error if it does not finish in time",
   schema: timeoutSchema,
+  readOnly: true,
+  effects: () => ({}),
   preservesPayload: true,
   // A late send still references its buffers, but its messages are nacked, and nacked buffers are not recycled.
   unsafeBufferReuse: true,

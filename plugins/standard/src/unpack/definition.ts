@@ -5,6 +5,7 @@ import { UnpackingConsumer } from "./consumer.ts";
 export const unpack = defineMiddleware({
   description: "Restores the messages that `pack` combined",
   schema: unpackSchema,
+  readOnly: true,
   effects: () => ({
     writes: {
       payload: ["payload"],
@@ -15,6 +16,7 @@ export const unpack = defineMiddleware({
     },
   }),
   counterpart: "pack",
+  restoresMetadata: true,
   input: (inner, settings, context) => new UnpackingConsumer(inner, settings, context, !context.below.untrusted),
   inputCapabilities: (inner, { format }) => ({
     ...inner,

@@ -6,6 +6,14 @@ import { detachBatches, Groups, type JoinState } from "./groups.ts";
 export const weakJoin = defineMiddleware({
   description: "Joins related messages into one",
   schema: weakJoinSchema,
+  readOnly: true,
+  effects: () => ({
+    writes: { metadata: ["generated"] },
+    hazard: {
+      reason: "may join other messages on a replay",
+      remedy: "write the branches to a table and join them there",
+    },
+  }),
   input: (inner, settings, context) => new JoinConsumer(inner, settings, getState(settings, context), context),
   inputCapabilities: (below, { ack }) => ({
     ...below,

@@ -24,6 +24,7 @@ function language() {
       evaluator: () => {
         throw new Error("not needed here");
       },
+      reads: () => ["payload"],
       computation: () => {
         throw new Error("not needed here");
       },

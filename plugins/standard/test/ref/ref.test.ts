@@ -9,7 +9,7 @@ function setUp(endpoints: Record<string, unknown>) {
   const sink = new CollectingPublisher();
   const fakes = fakePlugin({
     source: { consumer: source },
-    sink: { publisher: sink, output: { ordered: true, idempotent: true } },
+    sink: { publisher: sink, output: { ordered: true, idempotent: { key: ["id"] } } },
   });
   const bridge = createBridge({ registry: createRegistry([standard, fakes, fakeExpressions]), endpoints });
   return { source, sink, bridge };
@@ -36,7 +36,7 @@ it("resolves on both sides and wraps the endpoint's middlewares", async () => {
 it("has the capabilities of the endpoint", () => {
   const { bridge } = setUp({ out: { sink: {} }, again: { ref: "out" }, in: { source: {} } });
   const { plan } = bridge.check("r", { input: { ref: "in" }, output: { ref: "again" } });
-  expect(plan?.output.output).toMatchObject({ ordered: true, idempotent: true });
+  expect(plan?.output.output).toMatchObject({ ordered: true, idempotent: { key: ["id"] } });
   expect(plan?.input.input).toMatchObject({ stableIds: true });
   expect(plan?.guarantee.level).toBe("effectively_once");
 });

@@ -11,7 +11,7 @@ const fakes = fakePlugin({
   no_replies: { ...sink, output: { replies: false } },
   unconfirmed: { ...sink, output: { confirms: false, replies: false } },
   ordered: { ...sink, output: { ordered: true, replies: false }, hints: { defaultBatchSize: 7 } },
-  once: { ...sink, output: { idempotent: true, replies: false, requiresPositions: "name_by" } },
+  once: { ...sink, output: { idempotent: { key: ["id"] }, replies: false, requiresPositions: "name_by" } },
 });
 const bridge = createBridge({ registry: createRegistry([standard, fakes, fakeExpressions]) });
 const checked = (output: object) => bridge.check("r", { input: { source: {} }, output: output as never });

@@ -15,16 +15,21 @@ import {
 import {
   batchOf,
   defineMiddleware,
+  mapBatch,
   type Message,
   type MessageBatch,
-  mapBatch,
+  type MessageEffects,
+  type MessagePart,
   type OpenContext,
-  PayloadFields,
   parseTemplate,
+  PayloadFields,
+  payloadPart,
   silentLogger,
+  SOURCE_PREFIX,
   systemClock,
   Template,
   type TemplateOptions,
+  templateParts,
 } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { toJsonValue } from "../json-value.ts";
@@ -41,12 +46,26 @@ export const edit = defineMiddleware<EditSettings>({
   description:
     "Sets, hashes, masks and removes JSON fields, in this order, and sets metadata. Other bytes are unchanged",
   schema: editSchema,
+  readOnly: true,
+  effects,
   ...mapBatch(createEditor),
   check(settings) {
     createEditor(settings, { clock: systemClock, log: silentLogger, session: new Map() });
     return [];
   },
 });
+
+function effects({ set, metadata }: EditSettings): MessageEffects {
+  const writes: { [Part in MessagePart]?: MessagePart[] } = {};
+  for (const [text, value] of Object.entries(set)) {
+    // A nested path keeps the other members of its top-level field.
+    const part = payloadPart(exactPath(text));
+    writes[part] = [...(writes[part] ?? [part]), ...(typeof value === "string" ? templateParts(value) : [])];
+  }
+  for (const [key, value] of Object.entries(metadata))
+    if (value !== null) writes[`metadata:${key}`] = templateParts(String(value));
+  return { writes };
+}
 
 function createEditor(settings: EditSettings, { clock, log, session }: Context): (message: Message) => Message {
   if (!session.has("counter")) session.set("counter", { next: 0 });
@@ -58,6 +77,9 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
   const metadata = Object.entries(settings.metadata).map(
     ([key, value]) => [key, value === null ? undefined : new Template(String(value), options)] as const,
   );
+  const removed = Object.keys(settings.metadata)
+    .filter((key) => key.includes("*") && settings.metadata[key] === null)
+    .map(toKeyPattern);
   const rules = (["hash", "mask", "remove"] as const).flatMap((action) =>
     settings[action].map((text) => ({ action, text, pattern: parsePattern(text), isChecked: false })),
   );
@@ -93,11 +115,21 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
 
   return (message) => {
     const batch = batchOf([message]);
+    const matches = removed.flatMap((pattern) => [...message.metadata.keys()].filter((key) => pattern.test(key)));
     return message.with({
       payload: editPayload(batch),
-      metadata: metadata.map(([key, template]) => [key, template?.resolve(batch, 0)] as const),
+      metadata: [
+        ...matches.map((key) => [key, undefined] as const),
+        ...metadata.map(([key, template]) => [key, template?.resolve(batch, 0)] as const),
+      ],
     });
   };
+}
+
+/** `*` matches any characters. Only a pattern that starts with `mqb.src.` removes the position, which sinks may need. */
+function toKeyPattern(text: string): RegExp {
+  const source = text.replace(/[\\^$.+?()[\]{}|]/g, "\\$&").replaceAll("*", ".*");
+  return new RegExp(`^${text.startsWith(SOURCE_PREFIX) ? "" : "(?!mqb\\.src\\.)"}${source}$`, "s");
 }
 
 function parse(payload: Uint8Array): JsonValue {

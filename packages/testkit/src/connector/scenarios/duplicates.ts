@@ -1,4 +1,5 @@
 import { deepEqual } from "node:assert/strict";
+import { freshId, type Idempotence, type Message } from "@mqb/core/plugin";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
 import { idempotent, requires, stored } from "../requirements.ts";
 
@@ -11,13 +12,25 @@ export const duplicates: ConnectorScenario = {
   async run(lab) {
     const sent = lab.messages(COUNT);
     await sendOnce(lab, sent);
-    await sendOnce(lab, [...sent.slice(4), ...lab.messages(2, COUNT)]);
+    await sendOnce(lab, [
+      ...sent.slice(4).map((message) => replayed(message, lab.subject.output!.idempotent)),
+      ...lab.messages(2, COUNT),
+    ]);
     deepEqual(
       await lab.stored(COUNT + 2),
       Array.from({ length: COUNT + 2 }, (_, n) => n),
     );
   },
 };
+
+/** Changes what the sink does not declare to depend on, as a source without stable ids does. */
+function replayed(message: Message, idempotence: Idempotence | false): Message {
+  const parts = idempotence ? [...idempotence.key, ...(idempotence.values ?? [])] : [];
+  return message.with({
+    ...(!parts.includes("id") && { id: freshId() }),
+    ...(!parts.includes("metadata") && { metadata: { replayed: "true" } }),
+  });
+}
 
 async function sendOnce(lab: ConnectorLab, sent: ReturnType<ConnectorLab["messages"]>): Promise<void> {
   const publisher = await lab.publisher();

@@ -1,8 +1,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { describeError, kindOf } from "@mqb/core/plugin";
+import { describeError, kindOf, matchesKey } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
-import { output, preserves, requires } from "../requirements.ts";
+import { input, output, preserves, requires } from "../requirements.ts";
 
 const PLAIN: readonly (readonly [string, string])[] = [
   ["region", "north"],
@@ -21,6 +21,20 @@ const EDGE_CASES: readonly { readonly name: string; readonly pair: readonly [str
 ];
 
 export const metadata: readonly ConnectorScenario[] = [
+  {
+    name: "a message has only the metadata keys that the source declares",
+    skipReason: requires(input, (s) => (s.input!.metadataKeys ? undefined : "the source declares no metadata keys")),
+    async run(lab) {
+      const { metadataKeys = [], originKeys = [] } = lab.subject.input!;
+      const { reader, sent } = await lab.begin(lab.messages(1), { positions: true });
+      const received = await reader.take(1);
+      await reader.commit(received);
+      await sent;
+      const keys = [...received.messages[0]!.metadata.keys()];
+      const undeclared = keys.filter((key) => !matchesKey([...metadataKeys, ...originKeys], key));
+      deepEqual(undeclared, [], "check would reject a template that uses these keys");
+    },
+  },
   {
     name: "metadata arrives with its message",
     skipReason: requires(output, preserves("metadata")),

@@ -1,0 +1,73 @@
+import { type JsonSchema, jsonSchemaOf } from "../contract/schema.ts";
+import { IDENTITY_KEY, SOURCE_PREFIX } from "../message/origin.ts";
+import { type FlowVisitor, type MessageFlow, metadataKeyOf } from "./message-flow.ts";
+import { nearest } from "./nearest.ts";
+import type { Path } from "./path.ts";
+import type { Problems } from "./problem.ts";
+import type { ResolvedEndpoint } from "./resolve.ts";
+import { isMap } from "./value-type.ts";
+
+const METADATA_TOKEN = /(?<!\$)\$\{\s*metadata\s*:([^}|]*)/g;
+/** Configurations built in code can be cyclic. */
+const MAX_DEPTH = 6;
+
+/** Whether a template, an expression or another option of an endpoint, at any depth, names an `mqb.src.*` key. */
+export function referencesSourceMetadata({ config, middlewares, children }: ResolvedEndpoint): boolean {
+  const strings = [config, ...middlewares.map((one) => one.config)].flatMap((value) => stringsIn(value, []));
+  return strings.some(({ text }) => text.includes(SOURCE_PREFIX)) || children.some(referencesSourceMetadata);
+}
+
+/** Returns a visitor that reports each destination or key that needs metadata which no message can have. */
+export function checkMetadataReferences(input: string, problems: Problems): FlowVisitor {
+  return (component, flow, isSink) => {
+    const { config, definition, effects } = component;
+    const [name, at] = "type" in component ? [component.type, component.configPath] : [component.name, component.path];
+    const missing = new Map<string, Path>();
+    const idempotence = isSink && "type" in component ? component.output?.idempotent : undefined;
+    for (const part of [...(effects?.requires ?? []), ...((idempotence && idempotence.key) || [])]) {
+      const key = metadataKeyOf(part);
+      if (key !== undefined && !flow.mayHave(key)) missing.set(key, []);
+    }
+    for (const { path, text } of stringsIn(config, [])) {
+      for (const [, selector] of text.matchAll(METADATA_TOKEN)) {
+        const key = selector!.trim();
+        if (flow.mayHave(key)) continue;
+        // Generating a JSON Schema costs startup time, so it comes last.
+        if (missing.has(key) || isRequiredTemplate(jsonSchemaOf(definition.schema), path)) missing.set(key, path);
+      }
+    }
+    for (const [key, path] of missing) {
+      const message = `"${name}" needs the metadata "${key}", which neither the input "${input}" nor an earlier middleware sets`;
+      problems.at(...at, ...path).error("MQB_CONFIG_NO_METADATA", message, hintFor(key, flow));
+    }
+  };
+}
+
+function hintFor(key: string, flow: MessageFlow): string {
+  const order = "the last entry of a middleware list runs first";
+  if (key === IDENTITY_KEY) return `add id: "\${payload:FIELD}" to the input's middlewares; ${order}`;
+  const available = flow.keys.filter((one) => one !== "*");
+  const similar = nearest(key, available);
+  if (similar !== undefined) return `did you mean "${similar}"?`;
+  if (!key.startsWith(SOURCE_PREFIX))
+    return `write \${payload:${key}} for a field of the payload, or set the key with the edit middleware; ${order}`;
+  const sourceKeys = available.filter((one) => one.startsWith(SOURCE_PREFIX));
+  return sourceKeys.length > 0 ? `use one of ${sourceKeys.join(", ")}` : "use a field of the payload";
+}
+
+function stringsIn(value: unknown, path: Path): { readonly path: Path; readonly text: string }[] {
+  if (typeof value === "string") return [{ path, text: value }];
+  if (path.length === MAX_DEPTH || ArrayBuffer.isView(value)) return [];
+  if (Array.isArray(value)) return value.flatMap((item, index) => stringsIn(item, [...path, index]));
+  return isMap(value) ? Object.entries(value).flatMap(([key, member]) => stringsIn(member, [...path, key])) : [];
+}
+
+function isRequiredTemplate(schema: JsonSchema | undefined, path: Path): boolean {
+  if (!schema) return false;
+  if (schema["x-mqb-template"] === "required") return true;
+  const variants = ["anyOf", "oneOf", "allOf"].flatMap((key) => (schema[key] as JsonSchema[] | undefined) ?? []);
+  if (variants.some((variant) => isRequiredTemplate(variant, path))) return true;
+  const [step, ...rest] = path;
+  if (step === undefined) return false;
+  return isRequiredTemplate(typeof step === "number" ? schema.items : schema.properties?.[step], rest);
+}

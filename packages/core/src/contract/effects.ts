@@ -1,0 +1,63 @@
+/**
+ * A part of a message, from which a key or another part can be computed.
+ * - `payload`, or one top-level JSON field, such as `payload:order_id`.
+ * - `metadata`, or one key, such as `metadata:tenant`. `metadata` excludes the keys that every result inherits: `mqb.id`,
+ *   `mqb.change.*` and `mqb.src.*`.
+ * - `id`: the message id.
+ * - `position`: the source position.
+ * - `generated`: anything that may differ when the message is replayed, such as the clock, a random number or the
+ *   response of another system.
+ */
+export type MessagePart =
+  | "payload"
+  | `payload:${string}`
+  | "metadata"
+  | `metadata:${string}`
+  | "id"
+  | "position"
+  | "generated";
+
+/** Why a replayed message can have an effect. */
+export interface ReplayHazard {
+  /** A clause that follows the name of the component, such as `counts a replayed message again`. */
+  readonly reason: string;
+  /** An instruction, such as `name the key in ON CONFLICT (…)`. */
+  readonly remedy?: string | undefined;
+}
+
+/**
+ * What a middleware or a structural endpoint does with each message. The delivery guarantee and the validation of
+ * templates are derived from it. `{}` means that messages pass unchanged.
+ *
+ * @example
+ * effects: () => ({ writes: { "metadata:tenant": ["payload:tenant"], "payload:seen_at": ["generated"] } })
+ */
+export interface MessageEffects {
+  /** The parts that it may set or replace, each with the parts from which the new value is computed. */
+  readonly writes?: { readonly [Part in MessagePart]?: readonly MessagePart[] };
+  /** The parts that decide whether a message is passed on, or to which endpoint. */
+  readonly selectsBy?: readonly MessagePart[];
+  /** The parts without which it cannot process a message. Templates marked `required` need not be listed. */
+  readonly requires?: readonly MessagePart[];
+  /** Set if a replay has an effect even with an idempotent sink, for example on a stored sum. */
+  readonly hazard?: ReplayHazard | undefined;
+}
+
+/** The conditions under which a sink absorbs a replay: all listed parts must have the same value as the first time. */
+export interface Idempotence {
+  /** The parts by which the sink recognizes a record, including those that select its table or collection. */
+  readonly key: readonly MessagePart[];
+  /** The parts that it writes over an existing record. Omit it if the sink keeps the first record. */
+  readonly values?: readonly MessagePart[];
+  /** What the sink verifies when it opens, as a clause such as `the table has a unique key`. */
+  readonly verifies?: string;
+}
+
+/**
+ * The effects of application code that replaces messages.
+ * @param deterministic The result's payload and metadata depend only on the payload and metadata of the message.
+ */
+export function handlerEffects(deterministic: boolean): Required<Pick<MessageEffects, "writes">> {
+  const sources: MessagePart[] = deterministic ? ["payload", "metadata"] : ["generated"];
+  return { writes: { payload: sources, metadata: sources, id: ["generated"] } };
+}

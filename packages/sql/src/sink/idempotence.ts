@@ -1,0 +1,62 @@
+import {
+  type CheckContext,
+  type MessagePart,
+  type OutputCapabilities,
+  type ReplayHazard,
+  templateParts,
+  tokenPart,
+} from "@mqb/sdk";
+import { keyNames, type SqlxConfig } from "../config.ts";
+import type { SqlDatabase } from "../contract.ts";
+import { errors } from "../errors.ts";
+import { conflictHandling, isReadOnly } from "../statement/conflict.ts";
+import { parseStatement, type Statement } from "../statement/parse.ts";
+import { parseTableName } from "../table-name.ts";
+
+const NO_KEY: ReplayHazard = { reason: "inserts a repeated message again", remedy: "set columns: auto and key" };
+const UNVERIFIED: ReplayHazard = {
+  reason: "has an insert_query that is idempotent only if it fills a unique key of the table",
+  remedy: "set required_delivery: effectively_once, which verifies that at startup",
+};
+
+/** What a replay does to the target of a valid output configuration. */
+export function replayCapabilities(
+  config: SqlxConfig,
+  { requiredDelivery }: CheckContext,
+): Pick<OutputCapabilities, "idempotent" | "hazard" | "readOnly"> {
+  if (config.lookup_query != null)
+    return { idempotent: false, readOnly: isReadOnly(parseStatement(config.lookup_query, "lookup_query")) };
+  if (config.insert_query == null) {
+    if (config.columns == null || keyNames(config.key).length === 0) return { idempotent: false, hazard: NO_KEY };
+    const key = keyNames(config.key).map((name): MessagePart => `payload:${name}`);
+    return { idempotent: { key: [...key, ...templateParts(config.table)], values: ["payload"] } };
+  }
+  const statement = parseStatement(config.insert_query, "insert_query");
+  const handling = conflictHandling(statement);
+  if ("reason" in handling) return { idempotent: false, hazard: handling };
+  const { columns, target, overwrites } = handling;
+  const partsOf = (tokens: readonly number[]) => [...new Set(tokens.map((i) => tokenPart(statement.sources[i]!)))];
+  if (target) {
+    const key = partsOf(target.flatMap((name) => columns.get(name)!));
+    return { idempotent: { key, values: partsOf(overwrites) } };
+  }
+  if (requiredDelivery !== "effectively_once") return { idempotent: false, hazard: UNVERIFIED };
+  const key = partsOf([...columns.values()].flat());
+  return { idempotent: { key: [], values: key, verifies: "insert_query fills a unique key of the table" } };
+}
+
+/**
+ * Returns the tokens that fill the key of an idempotent `insert_query`.
+ * @throws A `config` error if the statement relies on a unique key that the table does not have.
+ */
+export async function keyTokens(statement: Statement, database: SqlDatabase, signal: AbortSignal): Promise<number[]> {
+  const handling = conflictHandling(statement);
+  if ("reason" in handling) return [];
+  const { table, columns, target } = handling;
+  if (target) return target.flatMap((name) => columns.get(name)!);
+  const info = await database.describe(parseTableName(table, "insert_query"), signal);
+  const keys = (info?.uniqueKeys ?? []).map((key) => key.map((name) => name.toLowerCase()));
+  const filled = keys.find((key) => key.every((name) => columns.has(name)));
+  if (!filled) throw errors.KEY_NOT_FILLED({ table });
+  return filled.flatMap((name) => columns.get(name)!);
+}

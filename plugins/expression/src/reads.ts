@@ -1,0 +1,45 @@
+import type { MessagePart } from "@mqb/core/plugin";
+import { compile } from "./compile/compile.ts";
+import { chainOf, Fields } from "./compile/fields.ts";
+import { isZoneName } from "./dates/create.ts";
+import { parseExpression } from "./syntax/parser.ts";
+import type { Node } from "./syntax/tree.ts";
+
+const CLOCK_METHODS = new Set(["isToday", "isYesterday", "isTomorrow"]);
+
+/**
+ * Returns the parts of a message that an expression reads.
+ * @throws A `config` error.
+ */
+export function partsRead(source: string): MessagePart[] {
+  const tree = parseExpression(source);
+  const fields = new Fields();
+  compile(tree, { source, fields, variables: new Set() });
+  const parts: MessagePart[] = fields.readsRoot || fields.paths.length > 0 ? ["payload"] : [];
+  for (const node of nodesIn(tree)) {
+    if (isGenerated(node)) parts.push("generated");
+    if (node.type === "name" && node.name === "meta") parts.push("metadata");
+    const chain = chainOf(node);
+    if (chain?.name === "meta" && chain.path.length > 0) parts.push(`metadata:${chain.path.join(".")}`);
+  }
+  return [...new Set(parts)];
+}
+
+function isGenerated(node: Node): boolean {
+  if (node.type === "method")
+    return CLOCK_METHODS.has(node.name) || (node.inputs.some(isZoneLiteral) && node.name !== "tz");
+  if (node.type !== "call") return false;
+  const [first] = node.inputs;
+  return node.name === "rand" || (node.name === "d" && (first === undefined || isZoneLiteral(first)));
+}
+
+/** Where a date is expected, the name of a zone means the current time there. */
+function isZoneLiteral(node: Node): boolean {
+  return node.type === "literal" && typeof node.value === "string" && isZoneName(node.value);
+}
+
+function nodesIn(value: unknown): Node[] {
+  if (typeof value !== "object" || value === null) return [];
+  const nested = Object.values(value).flatMap(nodesIn);
+  return "type" in value ? [value as Node, ...nested] : nested;
+}

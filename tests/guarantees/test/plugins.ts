@@ -1,0 +1,69 @@
+import type { Plugin } from "@mqb/core";
+import aggregate from "@mqb/aggregate";
+import amqp from "@mqb/amqp";
+import aws from "@mqb/aws";
+import clickhouse from "@mqb/clickhouse";
+import compression from "@mqb/compression";
+import dedup from "@mqb/dedup";
+import dirSpool from "@mqb/dir-spool";
+import encryption from "@mqb/encryption";
+import expression from "@mqb/expression";
+import file from "@mqb/file";
+import grpc from "@mqb/grpc";
+import http from "@mqb/http";
+import httpBulk from "@mqb/http-bulk";
+import ibmmq from "@mqb/ibmmq";
+import kafka from "@mqb/kafka";
+import lookup from "@mqb/lookup";
+import mongodb from "@mqb/mongodb";
+import mqtt from "@mqb/mqtt";
+import mysql from "@mqb/mysql";
+import nats from "@mqb/nats";
+import objectStore from "@mqb/object-store";
+import openai from "@mqb/openai";
+import otel from "@mqb/otel";
+import postgres from "@mqb/postgres";
+import redis from "@mqb/redis";
+import schemaRegistry from "@mqb/schema-registry";
+import sled from "@mqb/sled";
+import sqlite from "@mqb/sqlite";
+import standard from "@mqb/standard";
+import transform from "@mqb/transform";
+import websocket from "@mqb/websocket";
+import zeromq from "@mqb/zeromq";
+
+/** Every plugin of the repository. */
+export const plugins: readonly Plugin[] = [
+  aggregate,
+  amqp,
+  aws,
+  clickhouse,
+  compression,
+  dedup,
+  dirSpool,
+  encryption,
+  expression,
+  file,
+  grpc,
+  http,
+  httpBulk,
+  ibmmq,
+  kafka,
+  lookup,
+  mongodb,
+  mqtt,
+  mysql,
+  nats,
+  objectStore,
+  openai,
+  otel,
+  postgres,
+  redis,
+  schemaRegistry,
+  sled,
+  sqlite,
+  standard,
+  transform,
+  websocket,
+  zeromq,
+];
