@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -98,6 +98,16 @@ describe("dlq_list", () => {
 });
 
 describe("dlq_replay", () => {
+  it("does not take a sender's metadata for configured", async () => {
+    const line = JSON.stringify({ message_id: "1", payload: "a", metadata: { order: "delete" } });
+    const { setRules, drain, replay, read } = setUp([line], undefined, { file: { path: "in.txt" } });
+    setRules({ a: "permanent" });
+    await drain();
+    setRules({});
+    await replay();
+    expect(read("out.txt")).toBe("a\n");
+  });
+
   it("replays each selected letter once, and keeps the others and those that fail again", async () => {
     const { setRules, drain, list, listed, replay, read } = setUp(["a", "b", "c", "d"]);
     setRules({ a: "permanent", b: "retryable", c: "permanent", d: "permanent" });
@@ -250,5 +260,51 @@ describe("route_send", () => {
     await expect(send("not base64")).rejects.toThrow("invalid base64");
     await host.execute(operations.routePause, { name: route });
     await expect(send("")).rejects.toThrow("it is paused");
+  });
+});
+
+describe("stored dead letters", () => {
+  const metadata = {
+    authorization: "Bearer hidden",
+    "X-Gitlab-Token": "hidden",
+    "private-token": "hidden",
+    http_query: "access_token=hidden&page=2",
+    referer: "https://user:hidden@host/?api_key=hidden",
+    kind: "order",
+  };
+  const input = { file: undefined, static: { body: "bad", metadata } };
+
+  it("hold no credentials, and can be replayed", async () => {
+    const { setRules, drain, read, replay } = setUp([], undefined, input);
+    setRules({ bad: "permanent" });
+    await drain();
+    expect(read("dead.jsonl")).not.toContain("hidden");
+    expect(JSON.parse(read("dead.jsonl")).metadata).toMatchObject({ kind: "order", http_query: "page=2" });
+    setRules({});
+    expect(await replay()).toMatchObject({ replayed: 1 });
+  });
+
+  it("keep credentials on request", async () => {
+    const middlewares = [{ dlq: { ...DLQ.dlq, keep_credentials: true } }];
+    const { setRules, drain, read } = setUp([], { picky: { path: "out.txt" }, middlewares }, input);
+    setRules({ bad: "permanent" });
+    await drain();
+    expect(JSON.parse(read("dead.jsonl")).metadata).toMatchObject(metadata);
+  });
+
+  it.runIf(process.platform !== "win32")("are readable only by their owner, like positions", async () => {
+    const middlewares = [{ dlq: { endpoint: { file: { path: "dead/letters.jsonl" } } } }];
+    const group = { file: { ...INPUT.file, mode: "group_subscribe", group_id: "g" } };
+    const phases = { endpoints: [group, { static: "x" }], cursor_id: "c", checkpoint_store: "state/phase.json" };
+    const output = { picky: { path: "out.txt" }, middlewares };
+    const { setRules, drain, path, replay } = setUp(["bad"], output, { file: undefined, sequence: phases });
+    setRules({ bad: "permanent" });
+    await drain();
+    setRules({});
+    await replay();
+    const modeOf = (name: string): number => statSync(path(name)).mode & 0o777;
+    for (const name of ["dead/letters.jsonl", "dead/letters.jsonl.replayed", "in.txt.g.offset", "state/phase.json"])
+      expect(modeOf(name), name).toBe(0o600);
+    expect(["dead", "state"].map(modeOf)).toEqual([0o700, 0o700]);
   });
 });

@@ -28,7 +28,7 @@ export const httpErrors = defineErrors("MQB_HTTP", {
   NOT_FORWARDED: errorRow<Failure>({
     kind: "retryable",
     message: (p) => `cannot forward the request to ${p.target}: ${p.reason}`,
-    hint: "the path and method of the incoming request replace those of the output; set pass_through_status to return the status to the caller",
+    hint: "check the output's url and method, and the message's http_path and http_method; set pass_through_status to return the status to the caller",
   }),
   FORBIDDEN: errorRow<Failure>({
     kind: "retryable",

@@ -39,9 +39,19 @@ describe("a route from http to http", () => {
     await using upstream = await stubServer((request, _, response) =>
       response.writeHead(request.url === "/known" ? 200 : status).end(),
     );
-    await using proxy = await listening({}, { http: { url: `${upstream.url}/orders` } });
+    await using proxy = await listening({}, { http: { url: `${upstream.url}/orders`, allow_override: true } });
     expect(await sendRequest(`${proxy.url}/hook`)).toMatchObject({ status: 500 });
     expect(await sendRequest(`${proxy.url}/known`)).toMatchObject({ status: 200 });
+    expect(proxy.route.status()).toMatchObject({ reconnects: 0, accounting: { dropped: 0 } });
+  });
+
+  it.each([403, 404])("keeps its listener when the configured target responds to one body with %i", async (status) => {
+    await using upstream = await stubServer((_, body, response) =>
+      response.writeHead(body.length ? status : 200).end(),
+    );
+    await using proxy = await listening({}, { http: { url: `${upstream.url}/orders` } });
+    expect(await sendRequest(proxy.url, { body: "blocked" })).toMatchObject({ status: 500 });
+    expect(await sendRequest(proxy.url)).toMatchObject({ status: 200 });
     expect(proxy.route.status()).toMatchObject({ reconnects: 0, accounting: { dropped: 0 } });
   });
 

@@ -64,7 +64,7 @@ describe("reserved metadata", () => {
 
   it("makes check warn if a trusting listener has no authentication", () => {
     const codes = (options: Partial<HttpOptions>) => {
-      const input = { http: { url: "0.0.0.0:8080", trust_metadata: true, ...options } };
+      const input = { http: { url: "127.0.0.1:8080", trust_metadata: true, ...options } };
       const { problems } = checkRoute(createRegistry([plugin, standard]), "r", { input, output: { null: {} } });
       return problems.map(({ level, path }) => `${level} ${path.at(-1)}`);
     };

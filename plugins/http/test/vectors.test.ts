@@ -26,6 +26,7 @@ const names = (await readdir(vectors)).sort();
 /** Deliberate differences from mq-bridge; see docs/compatibility.md. */
 const DIFFERENT_WORDING = new Set(["306-http-in-file/resp-badgzip.bin"]);
 const OMITS_REQUEST_HEADERS = new Set(["322-http-in-lookup-input/resp-ok.bin"]);
+const NEEDS_OVERRIDE = new Set(["325-http-out-method-metadata"]);
 const LENGTH_OF_EMPTY_BODY = new Set(["325-http-out-method-metadata/requests/01.bin"]);
 
 describe("recorded mq-bridge runs", () => {
@@ -56,7 +57,9 @@ describe("recorded mq-bridge runs", () => {
     const vector = await copy(name, dir);
     await using server = await recordingServer(RESPONDERS[name.slice(0, 3)]!);
     const routes = await configured(dir, (config) =>
-      config.replaceAll(/127\.0\.0\.1:\d+/g, `127.0.0.1:${server.port}`),
+      config
+        .replaceAll(/127\.0\.0\.1:\d+/g, `127.0.0.1:${server.port}`)
+        .replace("method: PUT", NEEDS_OVERRIDE.has(name) ? "$&, allow_override: true" : "$&"),
     );
     const route = createBridge({ registry, baseDir: dir.path }).route("r", routes["r"] as never);
     await route.start();

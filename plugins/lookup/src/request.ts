@@ -1,4 +1,4 @@
-import { asBuffer, batchOf, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
+import { asBuffer, batchOf, Message, type MessageBatch, type Metadata, RECEIVED_PREFIX } from "@mqb/core/plugin";
 import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
 import type { EntrySettings } from "./config.ts";
@@ -66,7 +66,10 @@ export class RequestBuilder {
     if (this.metadata.length === 0 && !NOT_INHERITED.some((key) => inherited.has(key))) return inherited;
     const metadata = new Map(inherited);
     for (const key of NOT_INHERITED) metadata.delete(key);
-    for (const [key, template] of this.metadata) metadata.set(key, template.render(batch, at));
+    for (const [key, template] of this.metadata) {
+      metadata.set(key, template.render(batch, at));
+      metadata.delete(RECEIVED_PREFIX + key);
+    }
     return metadata;
   }
 }

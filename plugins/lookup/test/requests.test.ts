@@ -1,4 +1,4 @@
-import { Message } from "@mqb/core/plugin";
+import { configuredValue, Message, RECEIVED_PREFIX } from "@mqb/core/plugin";
 import { CollectingPublisher, fakeContext, fakePlugin, slabOf } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { lookupSchema } from "../src/config.ts";
@@ -72,6 +72,12 @@ describe("a request", () => {
       ["http_method", "GET"],
       ["id", message.id],
     ]);
+  });
+
+  it("counts its metadata as configured, even if the sender chose the same value", async () => {
+    const message = new Message("{}", { http_method: "GET", [`${RECEIVED_PREFIX}http_method`]: "GET" });
+    const { metadata } = await requestFor({ metadata: { http_method: "GET" } }, message);
+    expect(configuredValue(metadata, "http_method")).toBe("GET");
   });
 
   it("has the configured payload", async () => {

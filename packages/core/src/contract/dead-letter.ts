@@ -12,10 +12,14 @@ export const DEAD_LETTER = {
   attempts: "mqb.dlq.attempts",
   /** The `mqb.src.*` metadata without its prefix, such as `kafka_partition=0 kafka_offset=7`. */
   position: "mqb.dlq.position",
+  /** The keys whose values the sender chose, separated by spaces, so that a replay does not take them for configured. */
+  received: "mqb.dlq.received",
   /** The config path of the middleware that captured the message. */
   path: "mqb.dlq.path",
   /** The {@link outputDigest} of the endpoint that rejected the message. */
   output: "mqb.dlq.output",
+  /** The names of the metadata from which credentials were removed, separated by commas. */
+  redacted: "mqb.dlq.redacted",
 } as const;
 
 /**

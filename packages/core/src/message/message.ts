@@ -8,11 +8,23 @@ export type Metadata = ReadonlyMap<string, string>;
 /** The shared empty metadata. Do not modify it. */
 export const NO_METADATA: Metadata = new Map();
 
+/** `mqb.src.received.KEY` holds the value that the sender gave to KEY. See `OutputCapabilities.guardedKeys`. */
+export const RECEIVED_PREFIX = "mqb.src.received.";
+
+/**
+ * Returns the value of a key if a middleware, a handler or the application set it, and `undefined` if it is absent or the
+ * sender's. The output must list the key in its `guardedKeys`.
+ */
+export function configuredValue(metadata: Metadata, key: string): string | undefined {
+  const value = metadata.get(key);
+  return value === metadata.get(RECEIVED_PREFIX + key) ? undefined : value;
+}
+
 /** Changes for `Message.with`. Omitted properties are unchanged. */
 export interface MessageChanges {
   /** A string is encoded as UTF-8. */
   readonly payload?: Uint8Array | string;
-  /** Pairs to set; `undefined` removes a key. */
+  /** Pairs to set; `undefined` removes a key. A value that is set counts as configured (see `configuredValue`). */
   readonly metadata?: Iterable<readonly [string, string | undefined]> | Readonly<Record<string, string | undefined>>;
   readonly id?: MessageId;
 }
@@ -87,6 +99,9 @@ export class Message {
       const copy = new Map(metadata);
       const pairs = Symbol.iterator in changes.metadata ? changes.metadata : Object.entries(changes.metadata);
       for (const [name, value] of pairs) {
+        // Removing metadata by pattern must not turn a sender's value into a configured one.
+        if (value === undefined && name.startsWith(RECEIVED_PREFIX)) continue;
+        copy.delete(RECEIVED_PREFIX + name);
         if (value === undefined) copy.delete(name);
         else copy.set(name, value);
       }

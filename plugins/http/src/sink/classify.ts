@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { MqbError } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
 import { errorForStatus, retryAfterMs } from "@mqb/net/http-client";
-import { errors } from "@mqb/sdk";
+import { errors, displayUrl } from "@mqb/sdk";
 import { httpErrors } from "../errors.ts";
 
 /** Maximum number of body bytes in an error. */
@@ -43,7 +43,8 @@ export interface HttpResponse {
 /**
  * Returns the error for a status other than 2xx. A status that every message would get is an environment fault; it is
  * marked `exhausted` because mq-bridge lets a `dlq` take the message.
- * @param isCallerWaiting The message is a request to an HTTP input, whose caller would take a drop for success.
+ * @param isCallerWaiting The message is a request to an HTTP input, whose caller would take a drop for success. The
+ *   route does not reconnect for it, because that would close the listener for all callers.
  * @param now Unix milliseconds.
  */
 export function classifyStatus(
@@ -60,18 +61,19 @@ export function classifyStatus(
   };
   if (UNAUTHORIZED.has(status)) {
     // One forbidden path must not make the route reconnect, but the credentials may still be at fault: nack.
-    if (overrides.path || overrides.method) return httpErrors.FORBIDDEN(failure, { exhausted: true });
+    if (overrides.path || overrides.method || isCallerWaiting)
+      return httpErrors.FORBIDDEN(failure, { exhausted: true });
     const error = status === 401 || status === 407 ? errors.AUTH_FAILED : errors.PERMISSION_DENIED;
     return error(failure, { exhausted: true, hint: "check basic_auth, oauth2 and custom_headers" });
   }
   const hint = status === 415 && { hint: "set content-type in custom_headers to a type that the server accepts" };
   // 304 is the response to a conditional header, not a redirect.
   const causes = status < 400 && status !== 304 ? (["path"] as const) : OVERRIDES.get(status);
+  if (causes && isCallerWaiting) return httpErrors.NOT_FORWARDED(failure, { exhausted: true });
   if (causes && !causes.some((part) => overrides[part])) {
     const error = status === 404 || status === 410 ? errors.NOT_FOUND : errors.UNAVAILABLE;
     return error(failure, { exhausted: true, hint: "check the url and method of the output", ...hint });
   }
-  if (causes && isCallerWaiting) return httpErrors.NOT_FORWARDED(failure, { exhausted: true });
   if (causes || (status < 500 && !TRANSIENT.has(status))) return errors.REJECTED(failure, { ...hint });
   const delay = retryAfterMs(headers["retry-after"], now);
   return errorForStatus(status, failure, delay === undefined ? {} : { retryAfterMs: delay });
@@ -80,8 +82,16 @@ export function classifyStatus(
 function summarize({ status, headers, body }: HttpResponse): string {
   const location = headers["location"];
   if (status >= 300 && status < 400 && typeof location === "string") {
-    return `it redirects to ${maskLogin(location).slice(0, 200)}, which is not followed`;
+    return `it redirects to ${displayLocation(location).slice(0, 200)}, which is not followed`;
   }
   const part = body.subarray(0, MAX_SUMMARY_BYTES);
   return Buffer.from(part.buffer, part.byteOffset, part.length).toString("utf8").trim();
+}
+
+/** A redirect often repeats the path of the request, which may contain a token. */
+function displayLocation(location: string): string {
+  const url = URL.parse(location);
+  return url
+    ? displayUrl(url)
+    : displayUrl({ protocol: "", host: "", pathname: maskLogin(location).split("?", 1)[0]! }).slice(2);
 }

@@ -1,6 +1,7 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { OpenContext, Publisher } from "@mqb/core/plugin";
 import { createPool, openTokenSource, sharePool } from "@mqb/net/http-client";
+import { HeaderEncoder } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
 import { signer } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
@@ -11,6 +12,8 @@ import { HttpPublisher } from "./publisher.ts";
 import { RequestHeaders } from "./request-headers.ts";
 import type { SinkSettings } from "./settings.ts";
 import { invalidUrl, parseTarget, type Target } from "./target.ts";
+
+const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 
 /** Opens the sink. It connects on the first request. */
 export async function openSink(config: HttpConfig, context: OpenContext): Promise<Publisher> {
@@ -23,6 +26,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
   const headers = new RequestHeaders(
     { fixed: fixedHeaders(config, target), idempotencyHeader: config.idempotency_key_header?.toLowerCase() },
     dropped,
+    new HeaderEncoder(context),
   );
   const connection = { path: `${context.path}.http`, tls: config.tls, proxy: config.proxy };
   const tokens = await openTokenSource({ ...connection, auth: { oauth2: config.oauth2 } }, context);
@@ -42,7 +46,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     hasWaitingCallers: () => hasWaitingCallers(context),
     compress,
     codings: new Codings(),
-    maxResponseBytes: config.max_body_bytes,
+    maxResponseBytes: config.max_body_bytes ?? MAX_RESPONSE_BYTES,
     sign: config.webhook_signature ? signer(config.webhook_signature) : undefined,
     repeatable: config.idempotency_key_header != null,
     stream,

@@ -1,10 +1,12 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import { type HeaderEncoder, type HeaderRules, PACKED_METADATA } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
   encodeValue,
   FRAMING,
   isHeaderName,
+  isSensitive,
   METHOD,
   PATH,
   QUERY,
@@ -13,6 +15,7 @@ import {
   TRAILER_PREFIX,
   VERSION,
 } from "../wire/headers.ts";
+import { canonicalName } from "./overrides.ts";
 
 /** Metadata that is internal or would change how the server reads the request. */
 const EXCLUDED: ReadonlySet<string> = new Set([
@@ -28,6 +31,21 @@ const EXCLUDED: ReadonlySet<string> = new Set([
   "proxy-authorization",
 ]);
 
+/** Headers that describe one request. As the metadata of a message from another system, they are data. */
+const PER_REQUEST: ReadonlySet<string> = new Set([...FRAMING, "accept-encoding", "content-encoding", "host"]);
+/** Many servers reject a larger header. */
+const MAX_HEADER_BYTES = 8000;
+
+const RULES: HeaderRules = {
+  lowercases: true,
+  maxBytes: MAX_HEADER_BYTES,
+  fit(key, value) {
+    const name = key.toLowerCase();
+    if (PER_REQUEST.has(name) || !isHeaderName(key) || encodeValue(value) === undefined) return "invalid";
+    return /^[ \t]|[ \t]$/.test(value) ? "altered" : "exact";
+  },
+};
+
 export interface HeaderSettings {
   /** Sent with every request, overriding metadata. Names are in lower case. */
   readonly fixed: readonly (readonly [string, string])[];
@@ -40,17 +58,18 @@ export class RequestHeaders {
   private readonly names: ReadonlySet<string>;
   private readonly idempotencyHeader: string | undefined;
   private readonly dropped: DroppedHeaders;
+  private readonly encoder: HeaderEncoder;
   private readonly jsonStack = new Uint8Array(MAX_JSON_DEPTH);
 
-  constructor({ fixed, idempotencyHeader }: HeaderSettings, dropped: DroppedHeaders) {
+  constructor({ fixed, idempotencyHeader }: HeaderSettings, dropped: DroppedHeaders, encoder: HeaderEncoder) {
     this.fixed = fixed.flat();
-    this.names = new Set(fixed.map(([name]) => name.toLowerCase()));
+    this.names = new Set(fixed.map(([name]) => canonicalName(name)));
     this.idempotencyHeader = idempotencyHeader;
     this.dropped = dropped;
+    this.encoder = encoder;
   }
 
-  of(batch: MessageBatch, index: number, extra: readonly (readonly [string, string])[]): string[] {
-    const metadata = batch.metadata(index);
+  of(batch: MessageBatch, index: number, metadata: Metadata, extra: readonly (readonly [string, string])[]): string[] {
     const { idempotencyHeader } = this;
     const headers = this.fixed.slice();
     this.addMetadata(headers, metadata, extra);
@@ -75,13 +94,22 @@ export class RequestHeaders {
   }
 
   private addMetadata(headers: string[], metadata: Metadata, extra: readonly (readonly [string, string])[]): void {
+    const entries: [string, string][] = [];
     for (const [key, text] of metadata) {
       const name = key.toLowerCase();
-      if (name.startsWith(SOURCE_PREFIX) || EXCLUDED.has(name) || this.names.has(name)) continue;
-      if (extra.some(([extraName]) => extraName === name)) continue;
-      const value = name.startsWith(TRAILER_PREFIX) || !isHeaderName(key) ? undefined : encodeValue(text);
-      if (value === undefined) this.dropped.add(key);
-      else headers.push(name, value);
+      const canonical = canonicalName(name);
+      if (name.startsWith(SOURCE_PREFIX) || this.names.has(canonical)) continue;
+      if (EXCLUDED.has(name) && (metadata.has(VERSION) || !PER_REQUEST.has(name))) continue;
+      if (extra.some(([extraName]) => extraName === canonical)) continue;
+      // A credential is never packed: a server that logs headers would not recognize it.
+      const value = isSensitive(name) ? encodeValue(text) : text;
+      if (value === undefined || name.startsWith(TRAILER_PREFIX)) this.dropped.add(key);
+      else if (isSensitive(name)) headers.push(name, value);
+      else entries.push([key, text]);
+    }
+    for (const [key, text] of this.encoder.encode(entries, RULES)) {
+      if (key === PACKED_METADATA && text.length > MAX_HEADER_BYTES) this.dropped.add(key);
+      else headers.push(key.toLowerCase(), encodeValue(text)!);
     }
   }
 }

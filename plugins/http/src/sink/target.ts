@@ -1,6 +1,6 @@
 import type { Metadata } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
-import { errors } from "@mqb/sdk";
+import { errors, displayUrl } from "@mqb/sdk";
 import { METHOD, PATH, QUERY } from "../wire/headers.ts";
 
 /** The URL of a sink. A message cannot change its scheme, host or port. */
@@ -11,7 +11,7 @@ export interface Target {
   readonly path: string;
   /** The user and password in the URL. */
   readonly login: readonly [string, string] | undefined;
-  /** The URL without credentials and query, for errors and status. */
+  /** The URL without credentials, query and tokens in its path, for errors and status. */
   readonly display: string;
 }
 
@@ -26,7 +26,8 @@ export function parseTarget(url: string): Target {
   }
   const { protocol, username, password, host, pathname, search, hash, origin } = parsed;
   const hasCredentials = username !== "" || password !== "" || hash.includes("@");
-  const display = host === "" ? maskLogin(url) : `${protocol}//${hasCredentials ? "***@" : ""}${host}${pathname}`;
+  const display =
+    host === "" ? maskLogin(url) : displayUrl({ protocol, host: hasCredentials ? `***@${host}` : host, pathname });
   if (protocol !== "http:" && protocol !== "https:") {
     throw invalidUrl(display, `the scheme is ${protocol}//, not http:// or https://`);
   }
@@ -36,7 +37,7 @@ export function parseTarget(url: string): Target {
     secure: protocol === "https:",
     path: pathname + search,
     login: username === "" && password === "" ? undefined : [decoded(username, display), decoded(password, display)],
-    display: origin + pathname,
+    display: displayUrl(parsed),
   };
 }
 

@@ -1,8 +1,9 @@
-import { DEAD_LETTER, describeError, isMqbError, kindOf, type Metadata } from "@mqb/core/plugin";
+import { withoutCredentials } from "./credentials.ts";
+import { configuredValue, DEAD_LETTER, describeError, isMqbError, kindOf, type Metadata } from "@mqb/core/plugin";
 
 const SOURCE_PREFIX = "mqb.src.";
-/** Source metadata that is not a position: request credentials and the subject. */
-const NON_POSITION_KEYS = /^mqb\.src\.(?:http_|nats_subject$)/;
+/** Source metadata that is not a position: request credentials, sender marks and the subject. */
+const NON_POSITION_KEYS = /^mqb\.src\.(?:http_|received\.|nats_subject$)/;
 
 export interface Failure {
   readonly error: unknown;
@@ -11,18 +12,24 @@ export interface Failure {
   readonly path: string;
   readonly output: string;
   readonly time: number;
+  readonly keepsCredentials: boolean;
+  /** Masks secrets in the text of the error. */
+  readonly redact: (text: string) => string;
 }
 
 /** The metadata that a dead letter gets. `undefined` removes a value left by an earlier failure. */
 export function deadLetterMetadata(original: Metadata, failure: Failure): Record<string, string | undefined> {
   const position = positionOf(original).map(([name, value]) => `${name.slice(SOURCE_PREFIX.length)}=${value}`);
+  const received = [...original.keys()].filter((key) => configuredValue(original, key) === undefined);
   return {
-    [DEAD_LETTER.error]: failureText(failure.error),
+    ...(!failure.keepsCredentials && withoutCredentials(original)),
+    [DEAD_LETTER.error]: failure.redact(failureText(failure.error)),
     [DEAD_LETTER.route]: failure.route,
     [DEAD_LETTER.time]: String(failure.time),
     [DEAD_LETTER.code]: rootCode(failure.error),
     [DEAD_LETTER.attempts]: String(failure.attempts),
     [DEAD_LETTER.position]: position.length > 0 ? position.join(" ") : undefined,
+    [DEAD_LETTER.received]: received.length > 0 ? received.join(" ") : undefined,
     [DEAD_LETTER.path]: failure.path,
     [DEAD_LETTER.output]: failure.output,
   };

@@ -13,6 +13,7 @@ import {
   type Outcome,
   outputDigest,
   type Publisher,
+  RECEIVED_PREFIX,
 } from "@mqb/core/plugin";
 import { acquireFileLock } from "@mqb/state";
 import { hostErrors } from "../../errors.ts";
@@ -20,6 +21,14 @@ import type { Capture, DeadLetterQueue, Journal, Letter } from "./queue.ts";
 
 const MAX_ERRORS = 100;
 const WITHOUT_FAILURE = Object.values(DEAD_LETTER).map((key) => [key, undefined] as const);
+
+/** Returns a letter as the route had it when it failed. */
+function restore(letter: Message): Message {
+  const { metadata } = letter;
+  const received = metadata.get(DEAD_LETTER.received)?.split(" ") ?? [];
+  const marks = received.map((key) => [RECEIVED_PREFIX + key, metadata.get(key)] as const);
+  return letter.with({ metadata: [...WITHOUT_FAILURE, ...marks] });
+}
 
 export interface ReplayTarget {
   readonly name: string;
@@ -79,7 +88,7 @@ export class Replay {
   }
 
   private async replay(letters: readonly Letter[], capture: Capture, journal: Journal): Promise<void> {
-    const batch = batchOf(letters.map(({ message }) => message.with({ metadata: WITHOUT_FAILURE })));
+    const batch = batchOf(letters.map(({ message }) => restore(message)));
     const outcomes = await this.send(batch, capture);
     const settled: string[] = [];
     let outputError: unknown;

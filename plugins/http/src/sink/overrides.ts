@@ -1,0 +1,66 @@
+import { configuredValue, type Logger, type Metadata } from "@mqb/sdk";
+import type { HttpConfig } from "../config.ts";
+import { METHOD, METHOD_HEADERS, PATH, PATH_HEADERS, QUERY } from "../wire/headers.ts";
+import type { Target } from "./target.ts";
+
+/** The metadata that chooses what a request does. */
+export const GUARDED_KEYS: readonly string[] = [METHOD, PATH, QUERY, ...METHOD_HEADERS, ...PATH_HEADERS];
+
+const METHOD_KEYS: ReadonlySet<string> = new Set([METHOD, ...METHOD_HEADERS].map(canonicalName));
+const ALL_KEYS: ReadonlySet<string> = new Set(GUARDED_KEYS.map(canonicalName));
+
+/** CGI and its descendants give `x_a` and `X-A` the same name. */
+export function canonicalName(name: string): string {
+  return name.toLowerCase().replaceAll("_", "-");
+}
+
+/**
+ * Decides which parts of a request the sender of its message may choose. A configured path or query also fixes the
+ * method, because such a URL may itself be a credential, as that of a chat webhook is.
+ */
+export class OverridePolicy {
+  private readonly allowsAll: boolean;
+  private readonly fixesAll: boolean;
+  private readonly fixesMethod: boolean;
+  private readonly log: Logger;
+  private hasLogged = false;
+
+  constructor(config: HttpConfig, target: Target, log: Logger) {
+    this.allowsAll = config.allow_override;
+    this.fixesAll = target.path !== "/" || hasCredentials(config, target);
+    this.fixesMethod = config.method != null;
+    this.log = log;
+  }
+
+  /** Returns the metadata without the orders that its sender may not give. */
+  apply(metadata: Metadata): Metadata {
+    const fixed = this.fixedKeys(metadata);
+    if (!fixed) return metadata;
+    let allowed: Map<string, string> | undefined;
+    for (const key of metadata.keys()) {
+      if (!fixed.has(canonicalName(key)) || configuredValue(metadata, key) !== undefined) continue;
+      allowed ??= new Map(metadata);
+      allowed.delete(key);
+    }
+    if (allowed && !this.hasLogged) {
+      this.hasLogged = true;
+      this.log.info(
+        "the http output ignores the method, path or query that senders choose; allow_override forwards them",
+      );
+    }
+    return allowed ?? metadata;
+  }
+
+  private fixedKeys(metadata: Metadata): ReadonlySet<string> | undefined {
+    if (this.allowsAll) return undefined;
+    const isConfigured = (key: string): boolean => configuredValue(metadata, key) !== undefined;
+    if (this.fixesAll || isConfigured(PATH) || isConfigured(QUERY)) return ALL_KEYS;
+    return this.fixesMethod || isConfigured(METHOD) ? METHOD_KEYS : undefined;
+  }
+}
+
+/** Any custom header may be a key. */
+function hasCredentials(config: HttpConfig, { login }: Target): boolean {
+  const credentials = login ?? config.basic_auth ?? config.oauth2 ?? config.webhook_signature ?? config.tls?.cert_file;
+  return credentials != null || Object.keys(config.custom_headers ?? {}).length > 0;
+}
