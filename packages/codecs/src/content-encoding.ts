@@ -1,9 +1,13 @@
+import type { Transform } from "node:stream";
 import { promisify } from "node:util";
-import { brotliDecompress, gunzip, gzip, inflate } from "node:zlib";
+import { createBrotliDecompress, createGunzip, createInflate, gzip } from "node:zlib";
 import { type CodecName, GrowingBuffer, openPayloadCodec, type PayloadCodec, RATIO_EXEMPT_BYTES } from "./index.ts";
 
-/** Maximum expansion ratio for output beyond 16 MiB. */
+/** Maximum expansion ratio of all codings together, for output beyond 16 MiB. */
 const MAX_RATIO = 1000;
+/** A Brotli decoder fills a window of up to 16 MiB before it returns any output. */
+const MAX_DECODERS = 2;
+const CHUNK_BYTES = 64 * 1024;
 
 export class TooLarge extends Error {
   constructor(limit: number) {
@@ -11,16 +15,24 @@ export class TooLarge extends Error {
   }
 }
 
+/** The caller's `reserve` function stopped the decoding. */
+export class Interrupted extends Error {
+  constructor() {
+    super("there is no memory to decompress it");
+  }
+}
+
+/** Accounts for `bytes` more of decoded output. Returns `false` to stop decoding. */
+export type Reserve = (bytes: number) => boolean;
+
 /** Supported `Content-Encoding` values. */
 export const CODINGS: ReadonlySet<string> = new Set(["gzip", "x-gzip", "deflate", "br", "lz4", "zstd"]);
 
-type Decompress = (bytes: Buffer, options: { maxOutputLength: number }) => Promise<Buffer>;
-
-const NATIVE: Readonly<Record<string, Decompress>> = {
-  gzip: promisify(gunzip) as Decompress,
-  "x-gzip": promisify(gunzip) as Decompress,
-  deflate: promisify(inflate) as Decompress,
-  br: promisify(brotliDecompress) as Decompress,
+const NATIVE: Readonly<Record<string, (options: { chunkSize: number }) => Transform>> = {
+  gzip: createGunzip,
+  "x-gzip": createGunzip,
+  deflate: createInflate,
+  br: createBrotliDecompress,
 };
 
 const gzipAsync = promisify(gzip) as (bytes: Uint8Array) => Promise<Buffer>;
@@ -34,12 +46,37 @@ export function codingsOf(header: string): string[] {
 /** Encodes and decodes HTTP bodies, loading each codec on first use. */
 export class Codings {
   private readonly codecs = new Map<CodecName, Promise<PayloadCodec>>();
+  private readonly waiting: (() => void)[] = [];
+  private decoders = 0;
 
-  /** Throws `TooLarge` if the output exceeds `limit` bytes, and other errors for corrupt data. */
-  async decode(bytes: Buffer, codings: readonly string[], limit: number): Promise<Buffer> {
-    let body = bytes;
-    for (const coding of codings) body = await this.decodeOne(body, coding, limit);
-    return body;
+  /**
+   * @throws `TooLarge` if the output exceeds `limit` bytes or the ratio limit, `Interrupted` if `reserve` returns `false`,
+   *   and other errors for corrupt data.
+   */
+  async decode(
+    bytes: Buffer,
+    codings: readonly string[],
+    limit: number,
+    reserve: Reserve = () => true,
+  ): Promise<Buffer> {
+    const allowed = Math.min(limit, Math.max(RATIO_EXEMPT_BYTES, bytes.length * MAX_RATIO));
+    if (this.decoders < MAX_DECODERS) this.decoders += 1;
+    else await new Promise<void>((resolve) => this.waiting.push(resolve));
+    try {
+      let body = bytes;
+      for (const coding of codings) {
+        if (!reserve(0)) throw new Interrupted();
+        const create = NATIVE[coding];
+        body = create
+          ? await decodeStream(create({ chunkSize: CHUNK_BYTES }), body, allowed, reserve)
+          : await this.decodeBlock(body, coding as CodecName, allowed, reserve);
+      }
+      return body;
+    } finally {
+      const next = this.waiting.shift();
+      if (next) next();
+      else this.decoders -= 1;
+    }
   }
 
   async encode(bytes: Uint8Array, codec: CodecName): Promise<Buffer> {
@@ -54,21 +91,20 @@ export class Codings {
     return Buffer.from(out.bytes.subarray(out.starts[0]!, out.ends[0]!));
   }
 
-  private async decodeOne(bytes: Buffer, coding: string, limit: number): Promise<Buffer> {
-    const allowed = Math.min(limit, Math.max(RATIO_EXEMPT_BYTES, bytes.length * MAX_RATIO));
-    const native = NATIVE[coding];
+  /** Decodes synchronously, so only one output at a time is not accounted for. */
+  private async decodeBlock(bytes: Buffer, name: CodecName, allowed: number, reserve: Reserve): Promise<Buffer> {
+    const codec = await this.codec(name);
+    const out = new GrowingBuffer(Math.min(allowed, 4 * bytes.length));
     try {
-      if (native) return await native(bytes, { maxOutputLength: allowed });
-      const out = new GrowingBuffer(Math.min(allowed, 4 * bytes.length));
-      const limits = { maxBytes: limit, maxRatio: MAX_RATIO };
-      (await this.codec(coding as CodecName)).decompress(bytes, 0, bytes.length, limits, out);
-      return out.written();
+      codec.decompress(bytes, 0, bytes.length, { maxBytes: allowed, maxRatio: MAX_RATIO }, out);
     } catch (error) {
       const { code } = error as { code?: unknown };
       if (code === "ERR_BUFFER_TOO_LARGE" || /OUTPUT_TOO_LARGE|RATIO_TOO_HIGH/.test(String(code)))
         throw new TooLarge(allowed);
       throw error;
     }
+    if (!reserve(out.length)) throw new Interrupted();
+    return out.written();
   }
 
   private codec(name: CodecName): Promise<PayloadCodec> {
@@ -76,4 +112,17 @@ export class Codings {
     if (!codec) this.codecs.set(name, (codec = openPayloadCodec(name)));
     return codec;
   }
+}
+
+async function decodeStream(decoder: Transform, bytes: Buffer, allowed: number, reserve: Reserve): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  decoder.end(bytes);
+  for await (const chunk of decoder as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > allowed) throw new TooLarge(allowed);
+    if (!reserve(chunk.length)) throw new Interrupted();
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks, size);
 }

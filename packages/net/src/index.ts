@@ -5,4 +5,5 @@ export { type TlsConfig, type TlsRole, tlsSchema } from "./config.ts";
 export { errors as tlsErrors } from "./errors.ts";
 export { tlsFailure } from "./failure.ts";
 export { maskLogin } from "./mask-login.ts";
+export * from "./memory-budget.ts";
 export { readTls, type TlsLocation, type TlsMaterial } from "./material.ts";

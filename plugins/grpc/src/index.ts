@@ -34,7 +34,7 @@ type Item = { readonly message: Message };
 const TRANSPORT_OPTIONS = [
   ...["url", "tls", "server_mode", "max_decoding_message_size", "max_encoding_message_size"],
   ...["http2_keepalive_interval_ms", "http2_keepalive_timeout_ms", "concurrency_limit_per_connection"],
-  ...["initial_stream_window_size", "initial_connection_window_size"],
+  ...["initial_stream_window_size", "initial_connection_window_size", "max_buffered_bytes"],
 ] as (keyof Config)[];
 
 // The modules that use the gRPC and Protobuf libraries are imported when an endpoint opens.

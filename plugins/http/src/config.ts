@@ -1,5 +1,5 @@
 import { CODEC_NAMES } from "@mqb/codecs";
-import { tlsSchema } from "@mqb/net";
+import { maxBufferedBytesSchema, tlsSchema } from "@mqb/net";
 import { oauth2Schema, proxySchema } from "@mqb/net/http-client";
 import { originsSchema } from "@mqb/net/http-listener";
 import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
@@ -114,7 +114,8 @@ export const httpSchema = z.strictObject({
   }),
   compression_threshold_bytes: field(integer(0), 1024, { description: "Smaller bodies are not compressed." }),
   concurrency_limit: field(integer(1), 100, {
-    description: "Maximum number of concurrent requests. Further requests wait up to two seconds and then get 503.",
+    description:
+      "Maximum number of completely received requests in progress. Further requests wait up to two seconds and then get 503.",
     ...input,
   }),
   header_read_timeout_ms: milliseconds(1)
@@ -123,10 +124,11 @@ export const httpSchema = z.strictObject({
       description: "Timeout for receiving the request headers. Default: 60,000.",
       ...input,
     }),
-  max_body_bytes: field(integer(1), 268_435_456, {
+  max_body_bytes: integer(1).nullish().meta({
     description:
-      "Maximum body size, also after decompression. Input: larger requests get 413. Output: limits responses.",
+      "Maximum body size, also after decompression. Input: larger requests get 413; default: 64 MiB. Output: limits responses; default: 256 MiB.",
   }),
+  max_buffered_bytes: maxBufferedBytesSchema,
   basic_auth: z
     .tuple([z.string().meta({ secret: true }), z.string().meta({ secret: true })])
     .nullish()
@@ -138,6 +140,11 @@ export const httpSchema = z.strictObject({
   proxy: proxySchema.meta({ ...proxySchema.meta(), ...output }),
   webhook_signature: signatureSchema.nullish().meta({
     description: "Input: verify request signatures, and respond with 401 if one is invalid. Output: sign requests.",
+  }),
+  allow_override: field(z.boolean(), false, {
+    description:
+      "Let the sender of a message choose the method, path and query, even if this output configures them or has credentials.",
+    ...output,
   }),
   trust_metadata: trustMetadataField(),
   allowed_origins: originsSchema.nullish().meta({

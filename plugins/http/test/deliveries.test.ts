@@ -16,6 +16,7 @@ function entry(
     since: 0,
     isCanceled: false,
     isStreamed: false,
+    discarded: () => {},
     accepted: nothing,
     reject: nothing,
     settle,

@@ -1,5 +1,5 @@
 import { type Address, formatAddress, maskLogin } from "@mqb/net";
-import { errors } from "@mqb/sdk";
+import { errors, displayUrl } from "@mqb/sdk";
 
 /** Matches a `ws://` or `wss://` URL that names a remote server: it has a host name, credentials, a query or no port. */
 export const REMOTE_URL = /^wss?:\/\/(?!(?:localhost|[\d.]*|\*|\[[^\]]*\]):\d+(?:\/[^?#]*)?$)/i;
@@ -83,7 +83,7 @@ export function serverUrl(url: string): ServerUrl {
   const secure = protocol === "wss:";
   return {
     secure,
-    text: `${protocol}//${host}${pathname}`,
+    text: displayUrl({ protocol, host, pathname }),
     host: port === "" ? `${hostname}:${secure ? 443 : 80}` : host,
   };
 }

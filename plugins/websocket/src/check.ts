@@ -20,7 +20,9 @@ function checkClient({ url, tls }: WebSocketSettings): readonly Diagnostic[] {
 
 function checkClientSource(config: WebSocketSettings): readonly Diagnostic[] {
   const hint = "put the path and credentials in the url, or set connect: false to listen";
-  const misplaced = (["path", "basic_auth", "max_connections", "trust_metadata", "allowed_origins"] as const)
+  const misplaced = (
+    ["path", "basic_auth", "max_connections", "max_buffered_bytes", "trust_metadata", "allowed_origins"] as const
+  )
     .filter((name) => config[name] != null && config[name] !== false)
     .map((name) => invalid(name, `${name} applies to a listener, but this input connects to a server`, hint));
   return [...checkClient(config), ...misplaced];

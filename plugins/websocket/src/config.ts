@@ -1,4 +1,4 @@
-import { tlsSchema } from "@mqb/net";
+import { maxBufferedBytesSchema, tlsSchema } from "@mqb/net";
 import { originsSchema } from "@mqb/net/http-listener";
 import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";
@@ -101,6 +101,7 @@ export const websocketSchema = z.strictObject({
     ...input,
     description: "A larger incoming message closes the connection with code 1009.",
   }),
+  max_buffered_bytes: maxBufferedBytesSchema,
   ping_interval_ms: field(milliseconds(), 30_000, {
     description:
       "Interval between pings. A peer that is silent for a whole interval is disconnected. 0 disables pings.",

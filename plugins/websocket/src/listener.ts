@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { formatAddress } from "@mqb/net";
+import { formatAddress, messageLimits } from "@mqb/net";
 import {
   BASIC_CHALLENGE,
   basicAuth,
@@ -32,6 +32,7 @@ import { MAX_BUFFERED_BYTES, type Received } from "./convert.ts";
 import { Handshake } from "./handshake.ts";
 import { Heartbeat } from "./heartbeat.ts";
 import { isLink, LINK_HEADER, LINK_VERSION, LinkReader } from "./link.ts";
+import { meter } from "./meter.ts";
 import { Peer } from "./peer.ts";
 
 /** Grace period for clients to complete the closing handshake. */
@@ -80,17 +81,18 @@ export function listenerClient(context: OpenContext): ClientDefinition<WebSocket
 
 /** Accepts the clients of one path and passes their messages to `inbox`. */
 export async function serveClients(
-  { client: { value: listener }, config, clock, route }: ConnectorContext<WebSocketSettings, Shared<Listener>>,
+  { client: { value: listener }, config, clock, log, route }: ConnectorContext<WebSocketSettings, Shared<Listener>>,
   inbox: Inbox<Received>,
 ): Promise<Subscription<Received>> {
   const { WebSocketServer } = await import("ws");
-  const maxPayload = config.max_message_bytes;
+  const { budgetBytes, messageBytes: maxPayload } = messageLimits(config.max_buffered_bytes, config.max_message_bytes);
   const server = new WebSocketServer({ noServer: true, clientTracking: false, perMessageDeflate: false, maxPayload });
   const authenticate = config.basic_auth && basicAuth(config.basic_auth);
   const heartbeat = new Heartbeat(clock, config.ping_interval_ms);
   const peers = new Set<Peer>();
   let paused = false;
   let rejected = 0;
+  let evicted = 0;
   let undeliveredReplies = 0;
 
   const acceptsLink = (request: IncomingMessage): boolean => config.trust_metadata && isLink(request);
@@ -98,9 +100,16 @@ export async function serveClients(
     if (acceptsLink(request)) headers.push(`${LINK_HEADER}: ${LINK_VERSION}`);
   });
 
+  function countEviction(): void {
+    evicted += 1;
+    if (evicted > 1) return;
+    log.warn("disconnected a client during a message, because max_buffered_bytes is exhausted", { route });
+  }
+
   function accept(socket: WebSocket, stream: Duplex, request: IncomingMessage): void {
     const handshake = new Handshake(request, config.message_id_header);
     const peer = new Peer(socket, stream, heartbeat);
+    meter(peer, listener.budget, budgetBytes, countEviction);
     const link = acceptsLink(request) ? new LinkReader() : undefined;
     const receive = (data: Buffer, binary: boolean): void => {
       const metadata = handshake.metadata(binary);
@@ -178,6 +187,7 @@ export async function serveClients(
       bound_addr: listener.address,
       connections: peers.size,
       ...(rejected > 0 && { rejected }),
+      ...(evicted > 0 && { evicted }),
       ...(undeliveredReplies > 0 && { undelivered_replies: undeliveredReplies }),
     }),
     async close() {

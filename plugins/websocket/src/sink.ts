@@ -1,5 +1,5 @@
 import type {} from "@mqb/core/unstable";
-import { batchSink } from "@mqb/sdk";
+import { batchSink, isRestorationKey, OmittedMetadata } from "@mqb/sdk";
 import type { WebSocketSettings } from "./config.ts";
 import { type Frame, TEXT, toFrame } from "./convert.ts";
 import { toPreamble } from "./link.ts";
@@ -20,6 +20,7 @@ export const sink = batchSink<WebSocketSettings, Peer, Outgoing>({
   capabilities: () => ({ ordered: false, unsafeBufferReuse: true }),
   open({ client: server, log, route, target }) {
     const { socket, stream } = server;
+    const omitted = new OmittedMetadata({ log, route });
     let ignored = 0;
     socket.on("message", () => {
       if (ignored++ === 0) log.warn(`${target} sends messages, which a websocket output ignores`, { route });
@@ -30,6 +31,8 @@ export const sink = batchSink<WebSocketSettings, Peer, Outgoing>({
       limits: { bytes: MAX_WRITE_BYTES },
       toRecord(batch, index) {
         const metadata = batch.metadata(index);
+        const restoration = server.isLink ? undefined : [...metadata.keys()].find(isRestorationKey);
+        if (restoration) omitted.report(restoration, "only a websocket input with trust_metadata receives it");
         const preamble = server.isLink ? toPreamble(batch.id(index), metadata) : undefined;
         return { frame: toFrame(batch.payload(index), metadata), preamble };
       },

@@ -1,5 +1,6 @@
 import type { Clock } from "@mqb/core/plugin";
 import { type Address, formatAddress } from "../address.ts";
+import { MemoryBudget } from "../memory-budget.ts";
 import { errors } from "./errors.ts";
 import type { Mounts } from "./mounts.ts";
 import type { Mount, MountHandle, Request, Response, UpgradeHandler } from "./protocol.ts";
@@ -19,6 +20,8 @@ export class Listener {
   readonly settings: ListenerSettings;
   /** The route that opened the listener. */
   readonly route: string;
+  /** Shared by the requests and messages of all routes. */
+  readonly budget: MemoryBudget;
   private readonly mounts: Mounts;
   private readonly server: HttpServer;
   private readonly watchers = new Set<(error: unknown) => void>();
@@ -26,6 +29,7 @@ export class Listener {
   private constructor(settings: ListenerSettings, route: string, context: { clock: Clock }) {
     this.settings = settings;
     this.route = route;
+    this.budget = new MemoryBudget(context.clock);
     this.mounts = settings.mounts;
     this.server = new HttpServer(settings, context.clock, {
       request: this.dispatch,

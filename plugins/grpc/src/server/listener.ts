@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
-import { formatAddress } from "@mqb/net";
-import { type ConnectContext, describeError, errors, REJECTION_PREFIX } from "@mqb/sdk";
+import { formatAddress, messageLimits } from "@mqb/net";
+import { type Clock, type ConnectContext, describeError, errors, REJECTION_PREFIX } from "@mqb/sdk";
 import { transportOptions } from "../client.ts";
 import { type Config, DEFAULT_TOPIC, parseUrl, TOPIC_KEY, topicName } from "../config.ts";
 import type { Method } from "../method.ts";
@@ -23,6 +23,7 @@ import {
 } from "../protocol.ts";
 import { reflect } from "../reflection.ts";
 import { credentialsOf } from "./credentials.ts";
+import { CallMeter } from "./metered-call.ts";
 import type { SubscribeCall, Subscribers } from "./subscribers.ts";
 
 /** A stream is not read while its client leaves this many responses unread. */
@@ -48,9 +49,18 @@ export function nacked(id: string, reason: string): PublishResponse {
   return { result: { case: "ack", value: { id, status: NACKED, reason } } };
 }
 
+function topicOf({ metadata }: BridgeMessage): string {
+  return topicName(entryValue(metadata, TOPIC_KEY));
+}
+
+function unrouted(message: BridgeMessage): PublishResponse {
+  return nacked(message.id, `No route for topic '${topicOf(message)}'`);
+}
+
 /** A gRPC server that the routes on one address share. */
 export class Listener {
   private readonly server: grpc.Server;
+  private readonly meter: CallMeter;
   private readonly tcp = createServer({ noDelay: true });
   private readonly sockets = new Set<Socket>();
   private readonly topics = new Map<string, Topic>();
@@ -58,7 +68,7 @@ export class Listener {
 
   static async create(config: Config, context: ConnectContext): Promise<Listener> {
     const { host, port } = parseUrl(config);
-    const listener = new Listener(config, await credentialsOf(config, context));
+    const listener = new Listener(config, await credentialsOf(config, context), context.clock);
     try {
       await once(listener.tcp.listen(port, host), "listening");
     } catch (error) {
@@ -70,10 +80,14 @@ export class Listener {
     return listener;
   }
 
-  private constructor(config: Config, credentials: grpc.ServerCredentials) {
+  private constructor(config: Config, credentials: grpc.ServerCredentials, clock: Clock) {
     const limit = config.concurrency_limit_per_connection;
+    const limits = messageLimits(config.max_buffered_bytes, config.max_decoding_message_size);
+    this.meter = new CallMeter(limits, clock);
     this.server = new grpc.Server({
       ...transportOptions(config),
+      "grpc.max_receive_message_length": limits.messageBytes,
+      interceptors: [this.meter.interceptor],
       ...(limit && { "grpc.max_concurrent_streams": limit }),
     });
     // The library does not close connections that never complete the handshake, so the sockets are tracked here.
@@ -137,7 +151,11 @@ export class Listener {
     output: Codec<Out>,
     handler: unknown,
   ): boolean {
-    return this.server.register(path, handler as grpc.handleUnaryCall<In, Out>, output.encode, input.decode, type);
+    const metered: grpc.handleUnaryCall<In, Out> = (call, done) => {
+      if (type !== "bidi") this.meter.consumed(call);
+      (handler as grpc.handleUnaryCall<In, Out>)(call, done);
+    };
+    return this.server.register(path, metered, output.encode, input.decode, type);
   }
 
   private find(name: string): Topic | undefined {
@@ -147,18 +165,12 @@ export class Listener {
     return candidates.length === 1 ? candidates[0] : undefined;
   }
 
-  private topicOf(message: BridgeMessage, respond: Respond): Topic | undefined {
-    const name = topicName(entryValue(message.metadata, TOPIC_KEY));
-    const topic = this.find(name);
-    if (!topic) respond(nacked(message.id, `No route for topic '${name}'`));
-    return topic;
-  }
-
   private readonly publish: grpc.handleUnaryCall<BridgeMessage, PublishResponse> = ({ request }, done) => {
     const respond: Respond = (response) => done(null, response);
-    const topic = this.topicOf(request, respond);
-    if (topic?.isBlocked()) done(BUSY);
-    else topic?.receive(request, respond);
+    const topic = this.find(topicOf(request));
+    if (!topic) respond(unrouted(request));
+    else if (topic.isBlocked()) done(BUSY);
+    else topic.receive(request, respond);
   };
 
   private readonly publishBatch: grpc.handleBidiStreamingCall<BridgeMessage, PublishResponse> = (call) => {
@@ -180,9 +192,17 @@ export class Listener {
     };
     this.streams.add(call);
     call.on("data", (message: BridgeMessage) => {
+      topic = this.find(topicOf(message));
+      if (topic?.isBlocked()) {
+        // Otherwise each of many streams would add a message to the full queue.
+        updateFlow();
+        call.unshift(message);
+        return;
+      }
+      this.meter.consumed(call);
       unanswered += 1;
-      topic = this.topicOf(message, respond);
-      topic?.receive(message, respond);
+      if (topic) topic.receive(message, respond);
+      else respond(unrouted(message));
       updateFlow();
     });
     call.on("drain", updateFlow).on("end", endIfDone);
@@ -211,7 +231,10 @@ export class Listener {
   private readonly reflect: grpc.handleBidiStreamingCall<ReflectionRequest, ReflectionResponse> = (call) => {
     const services = new Map([["mqbridge.Bridge", BRIDGE_FILES]]);
     for (const { method } of this.topics.values()) if (method) services.set(method.service, method.registry);
-    call.on("data", (request: ReflectionRequest) => call.write(reflect(request, services)) || call.pause());
+    call.on("data", (request: ReflectionRequest) => {
+      this.meter.consumed(call);
+      if (!call.write(reflect(request, services))) call.pause();
+    });
     call.on("drain", () => call.resume()).on("end", () => call.end());
   };
 }

@@ -1,27 +1,10 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { CODINGS, codingsOf } from "@mqb/codecs/content-encoding";
-import {
-  BASIC_CHALLENGE,
-  FOREIGN_ORIGIN,
-  isDisconnected,
-  type Request,
-  type Response,
-  respondEarly,
-} from "@mqb/net/http-listener";
+import { BASIC_CHALLENGE, FOREIGN_ORIGIN, type Request, type Response, respondEarly } from "@mqb/net/http-listener";
 import type { SourceContext } from "./context.ts";
-import type { Owner } from "./entry.ts";
+import type { Entry, EntryQueue, OpenRequest, Owner } from "./entry.ts";
 import { Exchange } from "./exchange.ts";
 import { StreamExchange } from "./stream-exchange.ts";
-
-type ActiveExchange = Exchange | StreamExchange;
-
-interface QueuedRequest {
-  readonly request: Request;
-  readonly response: Response;
-  readonly expectsContinue: boolean;
-  readonly codings: readonly string[];
-  readonly since: number;
-}
 
 interface Rejection {
   readonly status: number;
@@ -37,22 +20,28 @@ const RETRY_AFTER: OutgoingHttpHeaders = { "retry-after": "1" };
 /** The maximum interval between timeout checks. */
 const MAX_CHECK_INTERVAL_MS = 500;
 
-/** Enforces the concurrency limit, and checks the timeouts of all requests on one timer. */
-export class Admission {
+const OVERLOADED = "The route has too many requests";
+
+/**
+ * Enforces the concurrency limit, and checks the timeouts of all requests on one timer. A request asks for a slot only
+ * when it has something for the route, so that slow clients take none; until then the memory budget limits it.
+ */
+export class Admission implements Owner {
   private readonly context: SourceContext;
-  private readonly consumer: Owner;
-  private readonly open = new Set<ActiveExchange>();
-  private waiting: QueuedRequest[] = [];
+  private readonly queue: EntryQueue;
+  private readonly open = new Set<OpenRequest>();
+  private readonly active = new Set<OpenRequest>();
+  /** The requests that wait for a slot, and since when. */
+  private readonly waiting = new Map<OpenRequest, number>();
   private readonly checkIntervalMs: number;
   private readonly maxWaiting: number;
   private cancelCheck: (() => void) | undefined;
   private closeReason: string | undefined;
   private admitting = false;
-  active = 0;
 
-  constructor(context: SourceContext, consumer: Owner) {
+  constructor(context: SourceContext, queue: EntryQueue) {
     this.context = context;
-    this.consumer = consumer;
+    this.queue = queue;
     this.maxWaiting = Math.max(MIN_QUEUE_LENGTH, QUEUED_PER_ACTIVE * context.settings.concurrency);
     this.checkIntervalMs = Math.max(
       5,
@@ -60,28 +49,45 @@ export class Admission {
     );
   }
 
+  /** The number of open requests. */
+  get count(): number {
+    return this.open.size;
+  }
+
   handle(request: Request, response: Response, expectsContinue: boolean): void {
+    const { context } = this;
     const encoding = request.headers["content-encoding"];
     const codings = encoding === undefined ? NONE : codingsOf(encoding);
     const rejection = this.validate(request, codings);
     if (rejection) {
-      const headers = { ...this.context.responder.extraHeaders(request, undefined), ...rejection.headers };
+      const headers = { ...context.responder.extraHeaders(request, undefined), ...rejection.headers };
       respondEarly(request, response, rejection.status, rejection.text, headers);
-    } else if (this.active < this.context.settings.concurrency) {
-      this.start(request, response, expectsContinue, codings);
-    } else if (this.waiting.length >= this.maxWaiting) {
-      this.rejectOverload(request, response);
-    } else {
-      this.waiting.push({ request, response, expectsContinue, codings, since: this.context.clock.monotonic() });
-      this.scheduleCheck();
+      return;
     }
+    const exchange = context.settings.streamable
+      ? new StreamExchange(request, response, context, this)
+      : new Exchange(request, response, codings, context, this);
+    exchange.since = context.clock.monotonic();
+    this.open.add(exchange);
+    this.scheduleCheck();
+    exchange.read(expectsContinue);
   }
 
-  finished(request: object): void {
-    this.open.delete(request as ActiveExchange);
-    this.active -= 1;
-    // A request that is rejected immediately finishes inside `admit`, which must not recurse.
-    if (this.admitting) return;
+  enqueue(entry: Entry): void {
+    this.queue.enqueue(entry);
+  }
+
+  requestSlot(request: OpenRequest): void {
+    if (this.active.size < this.context.settings.concurrency) {
+      this.active.add(request);
+      request.admitted();
+    } else if (this.waiting.size >= this.maxWaiting) request.reject(503, OVERLOADED);
+    else this.waiting.set(request, this.context.clock.monotonic());
+  }
+
+  releaseSlot(request: OpenRequest): void {
+    // A request that is rejected immediately releases its slot inside `admit`, which must not recurse.
+    if (!this.active.delete(request) || this.admitting || this.waiting.size === 0) return;
     this.admitting = true;
     try {
       this.admit();
@@ -90,13 +96,17 @@ export class Admission {
     }
   }
 
+  finished(request: OpenRequest): void {
+    this.open.delete(request);
+    this.waiting.delete(request);
+    this.releaseSlot(request);
+  }
+
   close(text: string): void {
     this.closeReason = text;
     this.cancelCheck?.();
     this.cancelCheck = undefined;
-    for (const { request, response } of this.waiting)
-      respondEarly(request, response, 503, text, { "retry-after": "1" });
-    this.waiting = [];
+    this.waiting.clear();
     for (const exchange of [...this.open]) exchange.reject(503, text);
     this.open.clear();
   }
@@ -127,27 +137,12 @@ export class Admission {
   }
 
   private admit(): void {
-    while (this.waiting.length > 0 && this.active < this.context.settings.concurrency) {
-      const next = this.waiting.shift()!;
-      if (!isDisconnected(next.response)) this.start(next.request, next.response, next.expectsContinue, next.codings);
+    for (const next of this.waiting.keys()) {
+      if (this.active.size >= this.context.settings.concurrency) return;
+      this.waiting.delete(next);
+      if (next.isAbandoned) next.closed();
+      else this.requestSlot(next);
     }
-  }
-
-  private start(request: Request, response: Response, expectsContinue: boolean, codings: readonly string[]): void {
-    this.active += 1;
-    const { context, consumer } = this;
-    const exchange = context.settings.streamable
-      ? new StreamExchange(request, response, context, consumer)
-      : new Exchange(request, response, codings, context, consumer);
-    exchange.since = context.clock.monotonic();
-    this.open.add(exchange);
-    this.scheduleCheck();
-    exchange.read(expectsContinue);
-  }
-
-  private rejectOverload(request: Request, response: Response): void {
-    const headers = { ...this.context.responder.extraHeaders(request, undefined), ...RETRY_AFTER };
-    respondEarly(request, response, 503, "The route has too many requests", headers);
   }
 
   private scheduleCheck(): void {
@@ -158,17 +153,19 @@ export class Admission {
     this.cancelCheck = undefined;
     const { timeoutMs, queueTimeoutMs } = this.context.settings;
     const now = this.context.clock.monotonic();
-    this.consumer.expire(now);
+    this.queue.expire(now);
     for (const exchange of this.open) {
       // A closed connection notifies only the response that it was writing, not the pipelined ones.
       if (exchange.isAbandoned) exchange.closed();
       else if (now - exchange.since > timeoutMs) exchange.expire();
     }
-    while (this.waiting.length > 0 && now - this.waiting[0]!.since > queueTimeoutMs) {
-      const { request, response } = this.waiting.shift()!;
-      this.rejectOverload(request, response);
+    for (const exchange of this.active) {
+      if (this.waiting.size > 0) exchange.yieldSlot(now);
     }
-    if (this.open.size > 0 || this.waiting.length > 0) this.scheduleCheck();
+    for (const [exchange, since] of this.waiting) {
+      if (now - since > queueTimeoutMs) exchange.reject(503, OVERLOADED);
+    }
+    if (this.open.size > 0) this.scheduleCheck();
   };
 }
 

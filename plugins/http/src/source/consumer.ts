@@ -5,7 +5,7 @@ import { httpErrors } from "../errors.ts";
 import { Admission } from "./admission.ts";
 import type { SourceContext } from "./context.ts";
 import { EMPTY_DELIVERY, HttpDelivery } from "./delivery.ts";
-import type { Entry, Owner } from "./entry.ts";
+import type { Entry, EntryQueue } from "./entry.ts";
 
 /** The source's registration on a listener. */
 export interface Registration {
@@ -16,7 +16,7 @@ export interface Registration {
 }
 
 /** Delivers buffered requests as batches, and responds to them when they are committed. */
-export class HttpConsumer implements Consumer, Owner {
+export class HttpConsumer implements Consumer, EntryQueue {
   private readonly context: SourceContext;
   private readonly clock: Clock;
   private readonly admission: Admission;
@@ -73,6 +73,7 @@ export class HttpConsumer implements Consumer, Owner {
   enqueue(entry: Entry): void {
     if (this.closing) {
       entry.reject(503, "The route is stopping");
+      entry.discarded();
       return;
     }
     entry.since = this.clock.monotonic();
@@ -80,10 +81,6 @@ export class HttpConsumer implements Consumer, Owner {
     this.acceptQueued();
     // Requests that arrive in the same event loop iteration form one batch.
     if (this.waiting && !this.gathering) this.gathering = setImmediate(this.wake);
-  }
-
-  finished(request: object): void {
-    this.admission.finished(request);
   }
 
   /** Called periodically while requests are open. */
@@ -114,7 +111,8 @@ export class HttpConsumer implements Consumer, Owner {
       ...(this.failure !== undefined && !this.closing ? { error: String(this.failure) } : {}),
       details: {
         bound_addr: this.registration?.address ?? "",
-        requests: this.admission.active,
+        requests: this.admission.count,
+        buffered_bytes: this.context.budget.used,
         ...this.context.dropped.details,
       },
     };
@@ -125,8 +123,10 @@ export class HttpConsumer implements Consumer, Owner {
     this.stopWaiting(undefined);
     const text = "The route is stopping";
     if (this.context.settings.fireAndForget && this.accepted > 0) this.context.lost(this.accepted);
-    for (const entry of this.queue) entry.reject(503, text);
-    for (const { entries } of this.delivered) for (const entry of entries) entry.reject(503, text);
+    for (const entry of [...this.queue, ...[...this.delivered].flatMap(({ entries }) => entries)]) {
+      entry.reject(503, text);
+      entry.discarded();
+    }
     this.queue = [];
     this.delivered.clear();
     this.admission.close(text);
@@ -148,6 +148,7 @@ export class HttpConsumer implements Consumer, Owner {
   /** Removes requests that were rejected or whose clients have disconnected. */
   private removeCanceled(): void {
     if (!this.queue.some((entry) => entry.isCanceled)) return;
+    for (const entry of this.queue) if (entry.isCanceled) entry.discarded();
     this.queue = this.queue.filter((entry) => !entry.isCanceled);
     this.accepted = Math.min(this.accepted, this.queue.length);
     this.acceptQueued();

@@ -1,5 +1,6 @@
 import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Clock } from "@mqb/core/plugin";
+import type { MemoryBudget } from "@mqb/net";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import type { Responder } from "./responder.ts";
 import type { SourceSettings } from "./settings.ts";
@@ -8,6 +9,7 @@ import type { TlsInfoCache } from "./tls-info.ts";
 /** State shared by all requests of one source. */
 export interface SourceContext {
   readonly settings: SourceSettings;
+  readonly budget: MemoryBudget;
   readonly codings: Codings;
   readonly responder: Responder;
   readonly clock: Clock;

@@ -1,6 +1,6 @@
-import { TooLarge } from "@mqb/codecs/content-encoding";
+import { Interrupted, TooLarge } from "@mqb/codecs/content-encoding";
 import { type Disposition, Message, type MessageId, type MessageSource, type Metadata } from "@mqb/core/plugin";
-import { Body } from "@mqb/net";
+import { Body, REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
 import {
   closeEmitter,
   isDisconnected,
@@ -10,20 +10,26 @@ import {
   setIdleTimeout,
 } from "@mqb/net/http-listener";
 import type { SourceContext } from "./context.ts";
-import type { Entry, Owner } from "./entry.ts";
+import { type Entry, type OpenRequest, OUT_OF_MEMORY, type Owner } from "./entry.ts";
 import { messageId } from "./message-id.ts";
 import { requestMetadata } from "./request-metadata.ts";
 import type { TlsInfo } from "./tls-info.ts";
 
 const EXCHANGE = Symbol("mqb.http.exchange");
 const EMPTY = Buffer.alloc(0);
+/** How long a response that its client does not read may keep a concurrency slot from other requests. */
+const UNREAD_RESPONSE_MS = 1000;
 
 interface Tagged {
   [EXCHANGE]: Exchange;
 }
 
-/** One request, its message and its response. */
-export class Exchange implements Entry, MessageSource {
+/**
+ * One request, its message and its response. It receives and verifies the body, waits for a concurrency slot, decodes the
+ * body and enters the queue. Its memory stays reserved until both the response is sent and the route has let go of the
+ * message, which may happen in either order.
+ */
+export class Exchange implements Entry, MessageSource, OpenRequest {
   since = 0;
   readonly isStreamed = false;
   readonly message: Message = Message.in(this, 0);
@@ -33,6 +39,7 @@ export class Exchange implements Entry, MessageSource {
   private readonly owner: Owner;
   private readonly tls: TlsInfo | undefined;
   private readonly codings: readonly string[];
+  private readonly reservation: Reservation;
   private body: Buffer = EMPTY;
   private chunks: Body | undefined;
   private size = 0;
@@ -44,6 +51,10 @@ export class Exchange implements Entry, MessageSource {
   private done = false;
   private canceled = false;
   private isComplete = false;
+  /** The queue or the route holds the message. */
+  private inRoute = false;
+  private wasQueued = false;
+  private replyBytes = 0;
 
   constructor(request: Request, response: Response, codings: readonly string[], context: SourceContext, owner: Owner) {
     this.request = request;
@@ -51,6 +62,7 @@ export class Exchange implements Entry, MessageSource {
     this.codings = codings;
     this.context = context;
     this.owner = owner;
+    this.reservation = context.budget.reserve(context.settings.budgetBytes, this);
     this.tls = context.tls.of(request);
     const closing = closeEmitter(response);
     (closing as unknown as Tagged)[EXCHANGE] = this;
@@ -67,6 +79,7 @@ export class Exchange implements Entry, MessageSource {
 
   /** Reads the body and then queues the entry. */
   read(expectsContinue: boolean): void {
+    if (!this.reserve(REQUEST_OVERHEAD_BYTES)) return;
     if (expectsContinue) this.response.writeContinue();
     const { headers } = this.request;
     if (headers["content-length"] === undefined && headers["transfer-encoding"] === undefined && !this.streamsBody()) {
@@ -97,15 +110,39 @@ export class Exchange implements Entry, MessageSource {
   }
 
   settle(disposition: Disposition | undefined): Promise<void> | undefined {
+    this.discarded();
     if (!this.claimResponse()) return undefined;
     const { request, response, message } = this;
     const { responder } = this.context;
     if (disposition?.type === "reply") {
+      this.replyBytes = disposition.message.payload.length;
       return responder.reply(request, response, message, disposition.message, this.codings.length > 0);
     }
     if (disposition?.type === "nack") responder.failed(request, response, message, disposition.error);
     else responder.processed(request, response, message);
     return undefined;
+  }
+
+  discarded(): void {
+    this.inRoute = false;
+    if (this.done) this.reservation.release();
+  }
+
+  admitted(): void {
+    if (this.codings.length === 0 || this.body.length === 0) this.enqueue();
+    else void this.decode();
+  }
+
+  yieldSlot(now: number): void {
+    if (!this.responded || this.inRoute || now - this.since < UNREAD_RESPONSE_MS) return;
+    this.reservation.resize(this.reservation.bytes + this.replyBytes);
+    this.reservation.setPinned(false);
+    this.owner.releaseSlot(this);
+  }
+
+  evict(): void {
+    if (this.responded) this.response.destroy();
+    else this.reject(503, OUT_OF_MEMORY);
   }
 
   abort(): void {
@@ -149,6 +186,7 @@ export class Exchange implements Entry, MessageSource {
       this.reject(413, `Request body exceeds maximum of ${maxBodyBytes} bytes`);
       return;
     }
+    if (!this.reserve(bytes.length)) return;
     if (this.size === bytes.length) this.body = bytes;
     else {
       if (!this.chunks) {
@@ -170,8 +208,8 @@ export class Exchange implements Entry, MessageSource {
       this.reject(401, problem);
       return;
     }
-    if (this.codings.length === 0 || this.body.length === 0) this.owner.enqueue(this);
-    else void this.decode();
+    this.reservation.setPinned(true);
+    this.owner.requestSlot(this);
   }
 
   /** Called when the response is complete or the client disconnects. */
@@ -182,15 +220,31 @@ export class Exchange implements Entry, MessageSource {
 
   private async decode(): Promise<void> {
     const { codings, settings } = this.context;
+    const reserve = (bytes: number): boolean => this.reservation.grow(bytes);
     try {
-      this.body = await codings.decode(this.body, this.codings, settings.maxBodyBytes);
+      this.body = await codings.decode(this.body, this.codings, settings.maxBodyBytes, reserve);
     } catch (error) {
+      if (error instanceof Interrupted) return this.reject(503, OUT_OF_MEMORY);
       if (error instanceof TooLarge) {
         return this.reject(413, `Request body exceeds maximum of ${settings.maxBodyBytes} bytes: ${error.message}`);
       }
       return this.reject(400, `Failed to decompress request body: ${(error as Error).message}`);
     }
-    if (!this.responded && !this.done) this.owner.enqueue(this);
+    this.reservation.resize(REQUEST_OVERHEAD_BYTES + this.body.length);
+    if (!this.responded && !this.done) this.enqueue();
+  }
+
+  private enqueue(): void {
+    this.wasQueued = true;
+    this.inRoute = true;
+    this.owner.enqueue(this);
+  }
+
+  /** Rejects the request if the listener has no memory for `bytes` more. */
+  private reserve(bytes: number): boolean {
+    const fits = this.reservation.grow(bytes);
+    if (!fits) this.reject(503, OUT_OF_MEMORY);
+    return fits;
   }
 
   /** Claims the response. Returns `false` if there already is one or the client has disconnected. */
@@ -204,6 +258,10 @@ export class Exchange implements Entry, MessageSource {
   private finish(): void {
     if (this.done) return;
     this.done = true;
+    this.chunks = undefined;
+    // A rejection that its client does not read keeps this object alive.
+    if (!this.wasQueued) this.body = EMPTY;
+    if (!this.inRoute) this.reservation.release();
     this.owner.finished(this);
   }
 

@@ -32,7 +32,6 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   };
   const responder = new Responder(settings, codings, dropped.add);
   const { clock } = context;
-  const consumer = new HttpConsumer({ settings, codings, responder, clock, tls: new TlsInfoCache(), lost, dropped });
   const shared = await openListener(
     {
       url: config.url,
@@ -45,6 +44,9 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
     context,
   );
   const listener = shared.value;
+  const { budget } = listener;
+  const tls = new TlsInfoCache();
+  const consumer = new HttpConsumer({ settings, budget, codings, responder, clock, tls, lost, dropped });
   const path = mountPath(config.path);
   const method = config.method?.toUpperCase();
   try {

@@ -1,5 +1,5 @@
 import type { Request } from "@mqb/net/http-listener";
-import { acceptMetadata } from "@mqb/sdk";
+import { acceptMetadata, unpackMetadata } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
   decodeValue,
@@ -31,7 +31,9 @@ export function requestMetadata(
 ): Map<string, string> {
   const metadata = new Map<string, string>();
   const add = (raw: readonly string[], prefix: string): void => {
-    for (const [name, value] of acceptMetadata(readHeaders(raw, dropped), settings.trustsMetadata)) {
+    const headers = readHeaders(raw, dropped);
+    if (settings.trustsMetadata) unpackMetadata(headers, (name) => isSensitive(name.toLowerCase()));
+    for (const [name, value] of acceptMetadata(headers, settings.trustsMetadata)) {
       if (name.startsWith(TRAILER_PREFIX) || OWN_KEYS.has(name)) continue;
       metadata.set(isSensitive(name) ? `${SOURCE_PREFIX}http_${name}` : prefix + name, value);
     }

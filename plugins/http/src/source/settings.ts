@@ -1,3 +1,4 @@
+import { messageLimits } from "@mqb/net";
 import { type BasicAuth, basicAuth, isForeignOrigin, isLocalRequest, type Request } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../config.ts";
 import { type SignatureCheck, signatureCheck } from "../webhook/check.ts";
@@ -9,6 +10,8 @@ export interface SourceSettings {
   /** How long a request may wait for capacity. */
   readonly queueTimeoutMs: number;
   readonly maxBodyBytes: number;
+  /** The limit for all bodies on the listener. */
+  readonly budgetBytes: number;
   readonly concurrency: number;
   readonly bufferSize: number;
   readonly fireAndForget: boolean;
@@ -30,13 +33,16 @@ export interface SourceSettings {
 }
 
 const MAX_QUEUE_TIMEOUT_MS = 2000;
+const MAX_BODY_BYTES = 64 * 1024 * 1024;
 
 export function sourceSettings(config: HttpConfig): SourceSettings {
   const timeoutMs = config.request_timeout_ms;
+  const limits = messageLimits(config.max_buffered_bytes, config.max_body_bytes ?? MAX_BODY_BYTES);
   return {
     timeoutMs,
     queueTimeoutMs: Math.min(MAX_QUEUE_TIMEOUT_MS, timeoutMs / 2),
-    maxBodyBytes: config.max_body_bytes,
+    maxBodyBytes: limits.messageBytes,
+    budgetBytes: limits.budgetBytes,
     concurrency: config.concurrency_limit,
     bufferSize: config.internal_buffer_size,
     fireAndForget: config.fire_and_forget,

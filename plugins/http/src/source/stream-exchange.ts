@@ -1,4 +1,5 @@
 import { type Disposition, freshId, Message, type Metadata } from "@mqb/core/plugin";
+import { REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
 import {
   closeEmitter,
   isDisconnected,
@@ -16,13 +17,21 @@ import {
   type StreamItem,
 } from "../stream/splitter.ts";
 import type { SourceContext } from "./context.ts";
-import type { Entry, Owner } from "./entry.ts";
+import { type Entry, type OpenRequest, OUT_OF_MEMORY, type Owner } from "./entry.ts";
 import { requestMetadata } from "./request-metadata.ts";
 import { FAILED } from "./responder.ts";
 import { StreamResponse } from "./stream-response.ts";
 
-/** A request whose body is split into messages as it arrives, and whose response consists of their replies. */
-export class StreamExchange {
+/** The approximate memory of a parsed item without its payload. */
+const ITEM_OVERHEAD_BYTES = 64;
+/** Reading pauses while the unsettled items of a request exceed this. */
+const MAX_UNSETTLED_BYTES = 1024 * 1024;
+
+/**
+ * A request whose body is split into messages as it arrives, and whose response consists of their replies. It holds a
+ * concurrency slot only while it has items in the route.
+ */
+export class StreamExchange implements OpenRequest {
   since = 0;
   readonly id: string = freshId();
   readonly format: StreamFormat;
@@ -30,7 +39,8 @@ export class StreamExchange {
   private readonly response: Response;
   private readonly context: SourceContext;
   private readonly owner: Owner;
-  private readonly splitter: Splitter;
+  private readonly reservation: Reservation;
+  private splitter: Splitter;
   private readonly output: StreamResponse;
   /** Queued or delivered items that are not settled. */
   private readonly items = new Set<StreamEntry>();
@@ -39,6 +49,9 @@ export class StreamExchange {
   private backlogIndex = 0;
   private shared: Metadata | undefined;
   private count = 0;
+  /** The memory of `items` and `backlog`. */
+  private itemBytes = 0;
+  private slot: "none" | "requested" | "held" = "none";
   private paused = false;
   private ended = false;
   /** The response is complete, but may not have been sent yet. */
@@ -50,6 +63,7 @@ export class StreamExchange {
     this.response = response;
     this.context = context;
     this.owner = owner;
+    this.reservation = context.budget.reserve(context.settings.budgetBytes, this);
     this.format = formatOfStream(request.headers["content-type"]);
     this.splitter = createSplitter(this.format, context.settings.maxBodyBytes);
     this.output = new StreamResponse(request, response, this.format, context.responder);
@@ -62,6 +76,7 @@ export class StreamExchange {
   }
 
   read(expectsContinue: boolean): void {
+    if (!this.account()) return;
     if (expectsContinue) this.response.writeContinue();
     this.request.on("data", (chunk: Buffer) => this.add(() => this.splitter.push(chunk)));
     this.request.on("end", () => {
@@ -81,8 +96,26 @@ export class StreamExchange {
     if (!this.items.delete(entry) || this.responded) return;
     this.since = this.context.clock.monotonic();
     this.output.settle(entry.index, entry.message, disposition);
+    this.itemBytes -= entry.message.payload.length + ITEM_OVERHEAD_BYTES;
+    this.account();
     this.resume();
     this.complete();
+  }
+
+  admitted(): void {
+    this.slot = "held";
+    this.resume();
+  }
+
+  yieldSlot(): void {
+    if (this.slot !== "held" || this.items.size > 0) return;
+    this.slot = "none";
+    this.owner.releaseSlot(this);
+  }
+
+  evict(): void {
+    if (this.responded) this.response.destroy();
+    else this.reject(503, OUT_OF_MEMORY);
   }
 
   reject(status: number, text: string): void {
@@ -91,6 +124,7 @@ export class StreamExchange {
     if (this.response.headersSent) this.response.destroy();
     else {
       const headers = this.context.responder.extraHeaders(this.request, undefined);
+      if (status === 503) headers["retry-after"] = "1";
       respondEarly(this.request, this.response, status, text, headers);
     }
     this.release();
@@ -114,28 +148,53 @@ export class StreamExchange {
     if (this.responded) return;
     this.since = this.context.clock.monotonic();
     try {
-      for (const item of split()) this.backlog.push(item);
+      for (const item of split()) {
+        this.backlog.push(item);
+        this.itemBytes += item.payload.length + ITEM_OVERHEAD_BYTES;
+      }
     } catch (error) {
       this.reject(413, (error as Error).message);
       return;
     }
+    if (!this.account()) return;
     this.feed();
     const { bufferSize } = this.context.settings;
-    const isFull = this.items.size >= bufferSize || this.backlog.length > 0 || needsDrain(this.response);
+    const isFull = this.items.size >= bufferSize || this.isBackedUp;
     if (isFull && !this.ended && !this.responded) {
       this.paused = true;
       this.request.pause();
     }
   }
 
+  private get isBackedUp(): boolean {
+    return this.backlog.length > 0 || this.itemBytes > MAX_UNSETTLED_BYTES || needsDrain(this.response);
+  }
+
+  /** Updates the reservation, and rejects the request if it does not fit. */
+  private account(): boolean {
+    const bytes = REQUEST_OVERHEAD_BYTES + this.splitter.buffered + this.itemBytes;
+    const fits = this.reservation.grow(bytes - this.reservation.bytes);
+    if (!fits) this.reject(503, OUT_OF_MEMORY);
+    return fits;
+  }
+
   /** Queues items up to the buffer size. */
   private feed(): void {
     const { bufferSize } = this.context.settings;
-    while (this.backlogIndex < this.backlog.length && this.items.size < bufferSize && !needsDrain(this.response)) {
+    const canFeed = (): boolean =>
+      this.backlogIndex < this.backlog.length && this.items.size < bufferSize && !needsDrain(this.response);
+    if (this.slot === "none" && canFeed()) {
+      this.slot = "requested";
+      this.owner.requestSlot(this);
+      return;
+    }
+    while (this.slot === "held" && canFeed()) {
       const entry = new StreamEntry(this, this.count++, this.backlog[this.backlogIndex++]!);
       this.items.add(entry);
       this.owner.enqueue(entry);
     }
+    this.reservation.setPinned(this.items.size > 0);
+    this.yieldSlot();
     if (this.backlogIndex < this.backlog.length) return;
     this.backlog = [];
     this.backlogIndex = 0;
@@ -145,8 +204,7 @@ export class StreamExchange {
   private readonly resume = (): void => {
     if (this.responded) return;
     this.feed();
-    if (!this.paused || this.backlog.length > 0 || this.items.size > this.context.settings.bufferSize / 2) return;
-    if (needsDrain(this.response)) return;
+    if (!this.paused || this.isBackedUp || this.items.size > this.context.settings.bufferSize / 2) return;
     this.paused = false;
     this.request.resume();
   };
@@ -164,6 +222,9 @@ export class StreamExchange {
     this.backlog = [];
     for (const entry of this.items) entry.isCanceled = true;
     this.items.clear();
+    // The connection can outlive the request, and must not retain an incomplete item.
+    this.splitter = createSplitter(this.format, 0);
+    this.reservation.release();
     this.owner.finished(this);
   }
 
@@ -197,6 +258,9 @@ export class StreamEntry implements Entry {
 
   /** A streamed request is never acknowledged early. */
   accepted(): void {}
+
+  /** The request has already released the memory of its items. */
+  discarded(): void {}
 
   settle(disposition: Disposition | undefined): undefined {
     this.exchange.settled(this, disposition);

@@ -32,13 +32,15 @@ export class ItemTooLarge extends Error {
  * Splits a body into items. Buffers at most `limit` bytes of an incomplete item, and throws `ItemTooLarge` beyond that.
  */
 export interface Splitter {
+  /** The size of the incomplete item in bytes. */
+  readonly buffered: number;
   push(chunk: Buffer): StreamItem[];
   /** Returns the remaining items at the end of the body. */
   end(): StreamItem[];
 }
 
 export function createSplitter(format: StreamFormat, limit: number): Splitter {
-  if (format === "raw_chunks") return { push: (payload) => [{ payload }], end: () => [] };
+  if (format === "raw_chunks") return { buffered: 0, push: (payload) => [{ payload }], end: () => [] };
   return format === "ndjson" ? new LineSplitter(limit) : new EventSplitter(limit);
 }
 
@@ -76,6 +78,10 @@ class LineSplitter implements Splitter {
 
   constructor(limit: number) {
     this.limit = limit;
+  }
+
+  get buffered(): number {
+    return this.rest.length;
   }
 
   push(chunk: Buffer): StreamItem[] {
@@ -121,6 +127,10 @@ class EventSplitter implements Splitter {
 
   constructor(limit: number) {
     this.limit = limit;
+  }
+
+  get buffered(): number {
+    return this.rest.length + this.size;
   }
 
   push(chunk: Buffer): StreamItem[] {
