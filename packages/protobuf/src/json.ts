@@ -2,13 +2,14 @@ import {
   type DescMessage,
   fromBinary,
   fromJson,
-  type Message,
   type JsonValue as PlainJson,
   type Registry,
   toBinary,
-  toJsonString,
+  toJson,
 } from "@bufbuild/protobuf";
-import { JsonNumber, parseJson } from "@mqb/json";
+import { hasCustomJsonRepresentation } from "@bufbuild/protobuf/wkt";
+import { JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import { type Layout, type Part, packedType, scan } from "./scan.ts";
 
 export interface JsonCodecOptions {
   /** Write the field names of the schema instead of lowerCamelCase. Both are always read. Default: false. */
@@ -19,7 +20,10 @@ export interface JsonCodecOptions {
   onUnknownField(typeName: string, fieldNumber: number): void;
 }
 
-/** Converts one message type between the binary format and canonical JSON, in which 64-bit integers are strings. */
+/**
+ * Converts one message type between the binary format and canonical JSON, in which 64-bit integers are strings.
+ * Map entries keep their order in both directions.
+ */
 export class JsonCodec {
   readonly type: DescMessage;
   private readonly options: JsonCodecOptions & { readonly registry: Registry };
@@ -30,45 +34,124 @@ export class JsonCodec {
     this.options = { ...options, registry };
   }
 
-  /** @throws If the bytes are not a message of this type. */
+  /** @throws If the bytes are not a message of this type, or JSON cannot represent a value. */
   toJson(binary: Uint8Array): Buffer {
-    const message = fromBinary(this.type, binary);
-    this.reportUnknownFields(message);
-    return Buffer.from(toJsonString(this.type, message, this.options));
+    const layout = scan(this.type, binary, this.options);
+    const json = fromPlain(toJson(this.type, fromBinary(this.type, binary), this.options));
+    visitMaps(layout, json, (map, entries) => {
+      for (const { key } of entries) {
+        const value = map.get(key);
+        if (map.delete(key)) map.set(key, value);
+      }
+    });
+    return writeJson(json);
   }
 
   /**
    * Reads 64-bit integers exactly, whether they are strings or numbers.
-   * @throws If the JSON is invalid, has an unknown field, or has a value that does not fit its field.
+   * @throws If the JSON is invalid, has an unknown or duplicate field, or has a value that does not fit its field.
    */
   fromJson(json: Uint8Array): Uint8Array {
-    return this.fromValue(parseJson(json));
+    return this.fromValue(parseJson(json, { duplicateKeys: "reject" }));
   }
 
   /** Like `fromJson`, for a parsed value. A bigint stands for a 64-bit integer. */
   fromValue(value: unknown): Uint8Array {
-    return toBinary(this.type, fromJson(this.type, toPlain(value), { registry: this.options.registry }));
-  }
-
-  private reportUnknownFields(value: unknown): void {
-    if (typeof value !== "object" || value === null || value instanceof Uint8Array) return;
-    const { $typeName, $unknown } = value as Partial<Message>;
-    if ($typeName && $unknown?.[0]?.data instanceof Uint8Array) this.options.onUnknownField($typeName, $unknown[0].no);
-    for (const member of Object.values(value)) this.reportUnknownFields(member);
+    const { registry } = this.options;
+    const state = { registry, isReordered: false };
+    const binary = toBinary(this.type, fromJson(this.type, toPlain(value, this.type, state), { registry }));
+    if (state.isReordered) visitMaps(scan(this.type, binary, { registry, onUnknownField() {} }), value, sortEntries);
+    return binary;
   }
 }
 
-/** Integers that a double would round become strings, which every numeric field accepts. */
-function toPlain(value: unknown): PlainJson {
-  if (typeof value === "bigint") return String(value);
-  if (value instanceof JsonNumber) {
-    const number = value.toNumber();
-    if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number;
-    const isLong = /^-?\d+$/.test(value.text) || Math.abs(number) <= 2 ** 64;
-    return isLong ? String(value.toBigInt() ?? value.text) : Number.isFinite(number) ? number : value.text;
+type Members = Map<string, unknown>;
+
+/** Calls `visit` with each map of a message and its JSON object. A map follows the maps in its values. */
+function visitMaps({ parts, packed }: Layout, value: unknown, visit: (map: Members, entries: Part[]) => void): void {
+  const json = packed && hasCustomJsonRepresentation(packed) ? memberOf(value, "value") : value;
+  for (let start = 0, end = 0; start < parts.length; start = end) {
+    const { field } = parts[start]!;
+    while (parts[end]?.field === field) end += 1;
+    const run = parts.slice(start, end);
+    const member = isDynamic(field.parent) ? json : (memberOf(json, field.name) ?? memberOf(json, field.jsonName));
+    for (const [index, part] of run.entries()) {
+      if (field.fieldKind === "message") visitMaps(part, member, visit);
+      else visitMaps(part, Array.isArray(member) ? member[index] : memberOf(member, part.key), visit);
+    }
+    if (field.fieldKind === "map" && member instanceof Map) visit(member as Members, run);
   }
+}
+
+function memberOf(json: unknown, name: string): unknown {
+  return json instanceof Map ? json.get(name) : undefined;
+}
+
+/** Rearranges adjacent map entries in place, into the order of their keys in JSON. */
+function sortEntries(map: Members, entries: Part[]): void {
+  const ranks = new Map(Array.from(map.keys(), (key, rank) => [key, rank]));
+  const sorted = entries.toSorted((a, b) => (ranks.get(a.key) ?? 0) - (ranks.get(b.key) ?? 0));
+  const bytes = Buffer.concat(sorted.map((entry) => entry.bytes));
+  const { buffer, byteOffset } = entries[0]!.bytes;
+  new Uint8Array(buffer, byteOffset, bytes.length).set(bytes);
+}
+
+/** Whether the type is `Struct`, `Value` or `ListValue`, whose JSON form is arbitrary JSON. */
+function isDynamic(type: DescMessage | undefined): boolean {
+  return type?.file.proto.name === "google/protobuf/struct.proto";
+}
+
+/** `JSON.stringify` would write -0 as 0. */
+function fromPlain(value: PlainJson): JsonValue {
+  if (typeof value === "number") return new JsonNumber(Object.is(value, -0) ? "-0" : String(value));
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(fromPlain);
+  return new Map(Object.entries(value).map(([key, member]) => [key, fromPlain(member)]));
+}
+
+interface PlainState {
+  readonly registry: Registry;
+  /** An object has an integer key, which JavaScript moves to the front. */
+  isReordered: boolean;
+}
+
+/** @param type The message type of the value or of its items. For a map, `isMap` is set, and it is that of the values. */
+function toPlain(value: unknown, type: DescMessage | undefined, state: PlainState, isMap = false): PlainJson {
+  if (typeof value === "bigint") return toPlain(JsonNumber.of(value), type, state);
+  if (value instanceof JsonNumber) return isDynamic(type) ? toDouble(value) : toScalar(value);
   if (typeof value !== "object" || value === null) return value as PlainJson;
-  if (Array.isArray(value)) return value.map(toPlain);
-  const members: [string, unknown][] = value instanceof Map ? [...value] : Object.entries(value);
-  return Object.fromEntries(members.map(([key, member]) => [key, toPlain(member)]));
+  if (Array.isArray(value)) return value.map((item) => toPlain(item, type, state));
+  const members = value instanceof Map ? (value as Members) : new Map<string, unknown>(Object.entries(value));
+  const url = !isMap && type?.typeName === "google.protobuf.Any" ? members.get("@type") : undefined;
+  const owner = typeof url === "string" ? packedType(url, state.registry) : type;
+  const isUniform = isMap || (owner !== undefined && hasCustomJsonRepresentation(owner));
+  const plain = Array.from(members, ([key, member]): [string, PlainJson] => {
+    state.isReordered ||= isUniform && /^\d/.test(key);
+    if (isUniform) return [key, toPlain(member, owner, state)];
+    const field = owner?.fields.find(({ name, jsonName }) => name === key || jsonName === key);
+    return [key, toPlain(member, field?.message, state, field?.fieldKind === "map")];
+  });
+  return Object.fromEntries(plain);
+}
+
+/** Integers that a double would round become strings, which every numeric field accepts. */
+function toScalar(value: JsonNumber): PlainJson {
+  const number = value.toNumber();
+  if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number;
+  if (isIntegerLiteral(value) || Math.abs(number) <= 2 ** 64) return String(value.toBigInt() ?? value.text);
+  return Number.isFinite(number) ? number : value.text;
+}
+
+/** Fractions are approximate by nature, but an integer is probably an identifier. */
+function toDouble(value: JsonNumber): number {
+  const number = value.toNumber();
+  if (Number.isFinite(number)) {
+    if (!isIntegerLiteral(value) || value.equals(JsonNumber.of(number))) return number;
+    if (value.toBigInt() === BigInt(number)) return number;
+  }
+  throw new Error("a number in a google.protobuf.Struct does not fit a double; write it as a string");
+}
+
+function isIntegerLiteral({ text }: JsonNumber): boolean {
+  return /^-?\d+$/.test(text);
 }

@@ -32,7 +32,7 @@ export function parseProto(name: string, source: string): FileDescriptorProto {
     ...(parsed.package && { package: parsed.package }),
     syntax: keyword === "syntax" && version === "proto3" ? "proto3" : "proto2",
     dependency: [...(parsed.imports ?? []), ...(parsed.weakImports ?? [])],
-    messageType: messagesOf(scope),
+    messageType: messagesOf(scope, "", declarationOrder(source)),
     enumType: enumsOf(scope),
     service: scope.nestedArray
       .filter((one) => one instanceof protobuf.Service)
@@ -59,22 +59,57 @@ function enumsOf(scope: protobuf.Namespace) {
     });
 }
 
-function messagesOf(scope: protobuf.Namespace): MessageInit[] {
-  return scope.nestedArray.filter((one) => one instanceof protobuf.Type).map(describeMessage);
+/** The rank of each message type and map entry, by its path in the file, such as `.Order.ItemsEntry`. */
+type Order = ReadonlyMap<string, number>;
+
+/** protoc numbers map entries and nested types in one sequence. protobufjs does not record how they interleave. */
+function declarationOrder(source: string): Order {
+  const order = new Map<string, number>();
+  const tokens = protobuf.tokenize(source, false);
+  const scopes = [""];
+  let statement: string[] = [];
+  for (let token = tokens.next(); token !== null; token = tokens.next()) {
+    if (token === '"' || token === "'") {
+      // The contents and the closing quote.
+      tokens.next();
+      tokens.next();
+    } else if (token === "{" || token === "}" || token === ";") {
+      const scope = scopes.at(-1)!;
+      const text = statement.join(" ");
+      const map = /^map < .* > (\w+) =/.exec(text)?.[1];
+      const type = /^(?:message|(?:\w+ )?group) (\w+)/.exec(text)?.[1];
+      if (map) order.set(`${scope}.${entryName(map)}`, order.size);
+      if (type && token === "{") order.set(`${scope}.${type}`, order.size);
+      if (token === "{") scopes.push(type ? `${scope}.${type}` : scope);
+      if (token === "}") scopes.pop();
+      statement = [];
+    } else statement.push(token);
+  }
+  return order;
 }
 
-function describeMessage(type: protobuf.Type): MessageInit {
+function entryName(field: string): string {
+  return `${field.replace(/(?:^|_)+(.?)/g, (_, first: string) => first.toUpperCase())}Entry`;
+}
+
+function messagesOf(scope: protobuf.Namespace, path: string, order: Order): MessageInit[] {
+  return scope.nestedArray
+    .filter((one) => one instanceof protobuf.Type)
+    .map((type) => describeMessage(type, `${path}.${type.name}`, order));
+}
+
+function describeMessage(type: protobuf.Type, path: string, order: Order): MessageInit {
   const isSynthetic = (oneof: protobuf.OneOf) =>
     Number(oneof.fieldsArray.some((one) => one.options?.["proto3_optional"]));
   const oneofs = type.oneofsArray.toSorted((a, b) => isSynthetic(a) - isSynthetic(b));
-  const nestedType = messagesOf(type);
+  const nestedType = messagesOf(type, path, order);
   const field = type.fieldsArray
     .filter((one) => !one.declaringField)
     .map((one): FieldInit => {
       const { json_name: jsonName, packed, proto3_optional: optional } = one.options ?? {};
       const common = { name: one.name, number: one.id, ...(typeof jsonName === "string" && { jsonName }) };
       if (one instanceof protobuf.MapField) {
-        const name = `${one.name.replace(/(?:^|_)+(.?)/g, (_, first: string) => first.toUpperCase())}Entry`;
+        const name = entryName(one.name);
         const key = { name: "key", number: 1, label: Label.OPTIONAL, ...typeOf(one.keyType) };
         const value = { name: "value", number: 2, label: Label.OPTIONAL, ...typeOf(one.type) };
         nestedType.push({ name, field: [key, value], options: { mapEntry: true } });
@@ -92,7 +127,11 @@ function describeMessage(type: protobuf.Type): MessageInit {
       };
     });
   const oneofDecl = oneofs.map(({ name }) => ({ name }));
-  return { name: type.name, field, nestedType, enumType: enumsOf(type), oneofDecl };
+  const rankOf = ({ name }: MessageInit) => order.get(`${path}.${name}`) ?? order.size;
+  nestedType.sort((a, b) => rankOf(a) - rankOf(b));
+  // Confluent's registry prints the map entries of a descriptor as messages with this option.
+  const options = type.options?.["map_entry"] === true ? { options: { mapEntry: true } } : {};
+  return { name: type.name, field, nestedType, enumType: enumsOf(type), oneofDecl, ...options };
 }
 
 function typeOf(name: string): { type: Type } | { typeName: string } {

@@ -64,7 +64,52 @@ describe("canonical JSON", () => {
   });
 });
 
+describe("a value that JSON or the parser could change", async () => {
+  const source = `syntax = "proto2"; import "google/protobuf/any.proto"; import "google/protobuf/struct.proto";
+    import "google/protobuf/wrappers.proto"; import "google/protobuf/field_mask.proto";
+    message M {
+      optional double d = 1; optional string s = 2; optional int32 i = 3; map<int32, M> m = 4; optional bool b = 5;
+      optional google.protobuf.Struct struct = 6; optional google.protobuf.Any any = 7;
+      optional google.protobuf.Int32Value wrapped = 8; optional google.protobuf.FieldMask mask = 9;
+    }`;
+  const onUnknownField = vi.fn((type: string, number: number) => {
+    throw new Error(`unknown field ${number} of ${type}`);
+  });
+  const codec = await codecOf(source, "M", onUnknownField);
+
+  it.each([
+    '{"d":-0}',
+    '{"m":{"2":{"m":{"9":{},"-1":{},"3":{}}},"1":{}}}',
+    '{"struct":{"b":100000000000000000000,"2":[-0,{"1":1152921504606847000,"0":null}]}}',
+    '{"any":{"m":{"2":{},"1":{}},"@type":"type.googleapis.com/M"}}',
+  ])("is preserved in %s", (json) => expect(codec.toJson(codec.fromJson(Buffer.from(json))).toString()).toBe(json));
+
+  it.each<[string, string, RegExp]>([
+    ["invalid UTF-8 in proto2", "1201ff", /UTF-8/],
+    ["another wire type", "1a021801", /wire type/],
+    ["an int32 that overflows", "188080808010", /range/],
+    ["a bool that overflows", "2802", /range/],
+    ["an unknown field in a map entry", "220408011801", /unknown field 3/],
+    ["an unknown field in a wrapper", "42021001", /unknown field 2/],
+    ["an unknown field in Any", "3a080a022f4d12027801", /unknown field 15/],
+    ["Any without a type", "3a0412021801", /type/],
+    ["a Value without a kind", "32070a050a01611200", /Value/],
+    ["a comma in a field mask", "4a050a03612c62", /path/],
+  ])("is rejected: %s", (_, hex, message) => expect(() => codec.toJson(Buffer.from(hex, "hex"))).toThrow(message));
+
+  it("is rejected if Struct would round an integer", () => {
+    expect(() => codec.fromJson(Buffer.from('{"struct":{"id":9007199254740993}}'))).toThrow(/double/);
+  });
+});
+
 describe("source files", () => {
+  it("place a map entry among the nested types where protoc does", () => {
+    const source = `message M { option (a) = { message: "map<" }; message A { map<int32, A> x = 1; } /* message Z {} */
+      map<string, A> map = 1; optional group G = 2 { oneof o { int32 a = 1; } } map<int32, int32> b_c = 3; message B {} }`;
+    const names = parseProto("a.proto", source).messageType[0]!.nestedType.map(({ name }) => name);
+    expect(names).toEqual(["A", "MapEntry", "G", "BCEntry", "B"]);
+  });
+
   it("follow the proto2 rules without a syntax statement", async () => {
     const source = "message M { required int32 a = 1; repeated int32 b = 2; repeated int32 c = 3 [packed = true]; }";
     const codec = await codecOf(source, "M");

@@ -1,5 +1,5 @@
 import { HttpClient, type HttpResponse } from "@mqb/net/http-client";
-import { asBuffer, errors, type OpenContext } from "@mqb/sdk";
+import { asBuffer, errors, type OpenContext, displayUrl } from "@mqb/sdk";
 import * as z from "zod";
 import { type Config, parseUrl } from "./config.ts";
 
@@ -13,6 +13,10 @@ const schemaResponse = z.object({
   references: z.array(z.object({ name: z.string(), subject: z.string(), version: z.int() })).nullish(),
 });
 type SchemaResponse = z.output<typeof schemaResponse>;
+
+const versionsResponse = z.array(z.object({ subject: z.string() }));
+/** Not every registry lists the versions of a schema id, or lets every client do so. */
+const NOT_OFFERED = new Set([403, 404, 405, 501]);
 
 /** A schema and everything that it references, directly or indirectly. */
 export interface RegisteredSchema {
@@ -28,12 +32,14 @@ export interface RegistryClient {
   /** Returns `undefined` if the registry reports that the id does not exist. */
   schema(id: number, signal: AbortSignal): Promise<RegisteredSchema | undefined>;
   idOf(subject: string, version: number | "latest", signal: AbortSignal): Promise<number>;
+  /** Returns the subjects that have the schema as a version. */
+  subjectsOf(id: number, signal: AbortSignal): Promise<string[]>;
   close(): Promise<void>;
 }
 
 export async function openClient(config: Config, context: OpenContext): Promise<RegistryClient> {
   const url = parseUrl(config);
-  const target = `the schema registry at ${url.origin}${url.pathname.replace(/\/+$/, "")}`;
+  const target = `the schema registry at ${displayUrl(url).replace(/\/+$/, "")}`;
   const { tls, proxy, auth, request_timeout_ms: timeoutMs } = config;
   const headers = { accept: "application/vnd.schemaregistry.v1+json, application/json", ...authorization(config) };
   const http = await HttpClient.open(
@@ -41,8 +47,8 @@ export async function openClient(config: Config, context: OpenContext): Promise<
     context,
   );
 
-  function toSchema(what: string, response: HttpResponse): SchemaResponse {
-    const parsed = schemaResponse.safeParse(bodyOf(response));
+  function parse<T>(shape: z.ZodType<T>, what: string, response: HttpResponse): T {
+    const parsed = shape.safeParse(bodyOf(response));
     if (response.status === 200 && parsed.success) return parsed.data;
     const failure = { target: `${what} in ${target}`, reason: `HTTP ${response.status}` };
     if (response.status === 401) throw errors.AUTH_FAILED({ ...failure, target });
@@ -58,7 +64,8 @@ export async function openClient(config: Config, context: OpenContext): Promise<
   async function version(subject: string, number: number | "latest", signal: AbortSignal): Promise<SchemaResponse> {
     // A schema can reference a version that was soft-deleted later.
     const path = `/subjects/${encodeURIComponent(subject)}/versions/${number}${number === "latest" ? "" : "?deleted=true"}`;
-    return toSchema(
+    return parse(
+      schemaResponse,
       `version ${number} of the subject ${JSON.stringify(subject)}`,
       await http.request({ path, signal }),
     );
@@ -69,7 +76,7 @@ export async function openClient(config: Config, context: OpenContext): Promise<
     async schema(id, signal) {
       const response = await http.request({ path: `/schemas/ids/${id}`, signal });
       if (bodyOf(response)?.error_code === SCHEMA_NOT_FOUND) return undefined;
-      const root = toSchema(`schema ${id}`, response);
+      const root = parse(schemaResponse, `schema ${id}`, response);
       const references = new Map<string, string>();
       const visited = new Set<string>();
       const visit = async (parent: SchemaResponse): Promise<void> => {
@@ -90,6 +97,11 @@ export async function openClient(config: Config, context: OpenContext): Promise<
       const { id } = await version(subject, number, signal);
       if (typeof id !== "number") throw errors.UNAVAILABLE({ target, reason: "the response has no schema id" });
       return id;
+    },
+    async subjectsOf(id, signal) {
+      const response = await http.request({ path: `/schemas/ids/${id}/versions`, signal });
+      if (NOT_OFFERED.has(response.status)) return [];
+      return parse(versionsResponse, `the versions of schema ${id}`, response).map(({ subject }) => subject);
     },
     close: () => http.close(),
   };

@@ -4,32 +4,35 @@ import {
   describeError,
   errors,
   isMqbError,
+  type Message,
   type MessageBatch,
   type MqbError,
   type OpenContext,
 } from "@mqb/sdk";
 import type { Config } from "./config.ts";
 import { conversionErrors } from "./errors.ts";
-import type { Schemas } from "./schemas.ts";
+import { type Origin, originOf, TYPE_KEY, withOrigin } from "./origin.ts";
+import type { CompiledSchema, Schemas } from "./schemas.ts";
 
 /** A zero byte, and the schema id as a big-endian 32-bit integer. */
 const HEADER_BYTES = 5;
 /** A message that does not fit the cached latest version is retried with a newer one, at most this often. */
 const RELOAD_INTERVAL_MS = 1000;
 
-/** A new payload, or the permanent error of its message. */
-export type Converted = Uint8Array | MqbError;
+/** A converted message, or the permanent error of the original. */
+export type Converted = Message | MqbError;
 
 /**
- * Converts each payload of a batch. An empty payload, such as a Kafka tombstone, is unchanged.
+ * Converts each message of a batch. One with an empty payload, such as a Kafka tombstone, is unchanged.
  * @throws If the registry fails.
  */
 export type Convert = (batch: MessageBatch) => Promise<Converted[]>;
 
 export function decoder(schemas: Schemas, config: Config, target: string): Convert {
   return async (batch) => {
-    const results = payloadsOf(batch);
-    const groups = groupBy(results, (payload) => {
+    const results = messagesOf(batch);
+    const groups = groupBy(results, nonEmpty(batch), (index) => {
+      const payload = batch.payload(index);
       if (payload.length < HEADER_BYTES || payload[0] !== 0) throw conversionErrors.NOT_FRAMED({});
       return asBuffer(payload).readUInt32BE(1);
     });
@@ -43,7 +46,7 @@ export function decoder(schemas: Schemas, config: Config, target: string): Conve
       }
       for (const index of indices) {
         results[index] = codec
-          ? attempt("decode", id, () => codec.decode(batch.payload(index).subarray(HEADER_BYTES)))
+          ? attempt("decode", id, () => decodeMessage(batch.at(index), id, codec))
           : conversionErrors.UNKNOWN_SCHEMA({ id, target });
       }
     }
@@ -57,49 +60,81 @@ export function encoder(schemas: Schemas, config: Config, context: OpenContext, 
     ? new Destination(config.subject, { clock: context.clock, target }, validate)
     : undefined;
   return async (batch) => {
-    const results = payloadsOf(batch);
+    const results = messagesOf(batch);
+    const originAt = (index: number): Origin | undefined => originOf(batch.payload(index));
     const encode = async (id: number, indices: readonly number[]): Promise<void> => {
       const codec = await schemas.codec(id);
       if (!codec) throw errors.NOT_FOUND({ target: `schema ${id} in ${target}` });
       const header = Buffer.alloc(HEADER_BYTES);
       header.writeUInt32BE(id, 1);
       for (const index of indices) {
-        results[index] = attempt("encode", id, () => Buffer.concat([header, codec.encode(batch.payload(index))]));
+        results[index] = attempt("encode", id, () => encodeMessage(batch.at(index), header, codec));
       }
     };
-    for (const [name, indices] of groupBy(results, (_, index) => subject?.resolve(batch, index) ?? "")) {
-      const id = config.schema_id ?? (await schemas.idOf(name, config.refresh_interval_ms));
+    const encodeSubject = async (name: string, indices: readonly number[]): Promise<void> => {
+      const id = await schemas.idOf(name, config.refresh_interval_ms);
+      const origin = config.version ? undefined : originAt(indices[0]!);
+      if (origin && origin.id !== id && (await schemas.isVersionOf(name, origin))) return encode(origin.id, indices);
       await encode(id, indices);
       const invalid = indices.filter((index) => isMqbError(results[index]));
-      if (invalid.length === 0 || config.schema_id) continue;
+      if (invalid.length === 0) return;
       const latest = await schemas.idOf(name, RELOAD_INTERVAL_MS);
       if (latest !== id) await encode(latest, invalid);
+    };
+    for (const [name, indices] of groupBy(results, nonEmpty(batch), (index) => subject?.resolve(batch, index) ?? "")) {
+      for (const group of groupBy(results, indices, (index) => originAt(index)?.id).values()) {
+        await (config.schema_id ? encode(config.schema_id, group) : encodeSubject(name, group));
+      }
     }
     return results;
   };
 }
 
-function payloadsOf(batch: MessageBatch): Converted[] {
-  return Array.from({ length: batch.length }, (_, index) => batch.payload(index));
+function decodeMessage(message: Message, id: number, codec: CompiledSchema): Message {
+  const body = message.payload.subarray(HEADER_BYTES);
+  const { json, type } = codec.decode(body);
+  return rewrite(message, withOrigin(json, { id, fingerprint: codec.fingerprint, type, body }), type);
 }
 
-/** Groups the indices of the payloads that are not empty. An error of `keyOf` replaces its payload. */
-function groupBy<K>(payloads: Converted[], keyOf: (payload: Uint8Array, index: number) => K): Map<K, number[]> {
+function encodeMessage(message: Message, header: Uint8Array, codec: CompiledSchema): Message {
+  const origin = originOf(message.payload);
+  const body = codec.encode(message.payload, {
+    claimedType: message.metadata.get(TYPE_KEY),
+    decodedType: origin?.type,
+    original: origin?.fingerprint === codec.fingerprint ? origin.body : undefined,
+  });
+  return rewrite(message, Buffer.concat([header, body]), undefined);
+}
+
+function rewrite(message: Message, payload: Uint8Array, type: string | undefined): Message {
+  if (message.metadata.get(TYPE_KEY) === type) return message.with({ payload });
+  return message.with({ payload, metadata: [[TYPE_KEY, type]] });
+}
+
+function messagesOf(batch: MessageBatch): Converted[] {
+  return Array.from({ length: batch.length }, (_, index) => batch.at(index));
+}
+
+function nonEmpty(batch: MessageBatch): number[] {
+  return Array.from({ length: batch.length }, (_, index) => index).filter((index) => batch.payload(index).length > 0);
+}
+
+/** Groups indices by their key. An error of `keyOf` becomes the result at that index. */
+function groupBy<K>(results: Converted[], indices: readonly number[], keyOf: (index: number) => K): Map<K, number[]> {
   const groups = new Map<K, number[]>();
-  for (const [index, payload] of (payloads as Uint8Array[]).entries()) {
-    if (payload.length === 0) continue;
+  for (const index of indices) {
     try {
-      const key = keyOf(payload, index);
+      const key = keyOf(index);
       if (!groups.get(key)?.push(index)) groups.set(key, [index]);
     } catch (error) {
       if (!isMqbError(error)) throw error;
-      payloads[index] = error;
+      results[index] = error;
     }
   }
   return groups;
 }
 
-function attempt(action: string, id: number, convert: () => Uint8Array): Converted {
+function attempt(action: string, id: number, convert: () => Message): Converted {
   try {
     return convert();
   } catch (error) {

@@ -42,7 +42,7 @@ async function openStage(config: Config, context: OpenContext) {
     signal: closing.signal,
     async convert(batch: MessageBatch): Promise<MessageBatch> {
       const messages = (await convert(batch)).map((result, index) => {
-        if (!isMqbError(result)) return batch.at(index).with({ payload: result });
+        if (!isMqbError(result)) return result;
         const message = batch.at(index).with({});
         invalid.set(message, result);
         return message;

@@ -8,7 +8,7 @@ const codecOf = (schema: unknown) =>
     references: new Map(),
   });
 const encode = (schema: unknown, json: string) => Buffer.from(codecOf(schema).encode(Buffer.from(json)));
-const decode = (schema: unknown, bytes: Buffer) => codecOf(schema).decode(bytes).toString();
+const decode = (schema: unknown, bytes: Buffer) => codecOf(schema).decode(bytes).json.toString();
 
 const logical = (type: string, logicalType: string, more = {}) => ({ type, logicalType, ...more });
 const record = (name: string, fields: Record<string, unknown>) => ({
@@ -26,8 +26,8 @@ describe("Avro", () => {
     ["float", "0.1", "cdcccc3d"],
     ["double", "-0", "0000000000000080"],
     ["double", '"-Infinity"', "000000000000f0ff"],
-    [DECIMAL, "1.28", "040080"],
-    [DECIMAL, "-0.01", "02ff"],
+    [["null", DECIMAL], "1.28", "02040080"],
+    [["null", DECIMAL], "-0.01", "0202ff"],
     [logical("fixed", "decimal", { name: "D", size: 3, precision: 5 }), "-2", "fffffe"],
     [
       logical("fixed", "uuid", { name: "U", size: 16 }),
@@ -40,8 +40,9 @@ describe("Avro", () => {
     [MILLIS, "9223372036854775807", "feffffffffffffffff01"],
     [logical("long", "unknown"), "1", "02"],
     [["long", "string"], '"1"', "020231"],
-    [["float", "long"], "16777217", "0282808010"],
-    [[record("A", { a: "int" }), record("B", { b: "int" })], '{"b":1}', "0202"],
+    [["float", "long"], '{"long":16777217}', "0282808010"],
+    ["bytes", '"AmE="', "0261"],
+    [[record("A", { a: "int" }), record("B", { b: "int" })], '{"B":{"b":1}}', "0202"],
     [record("n.List", { next: ["null", "List"] }), '{"next":{"next":null}}', "0200"],
     [
       record("R", { ["__proto__"]: { type: "fixed", name: "F", size: 1 }, b: "F" }),
@@ -56,6 +57,14 @@ describe("Avro", () => {
   it.each<[unknown, string, string]>([
     [MILLIS, '"2024-01-01 01:00:00+01"', '"2024-01-01T00:00:00.000Z"'],
     [DECIMAL, '"1.5e1"', "15.00"],
+    [["float", "long"], "16777217", '{"long":16777217}'],
+    [[record("A", { a: "int" }), record("B", { b: "int" })], '{"b":1}', '{"B":{"b":1}}'],
+    [["null", "long"], '{"long":"1"}', "1"],
+    [
+      { type: "record", name: "R", fields: [{ name: "a", type: ["int", "long"], default: 1 }] },
+      "{}",
+      '{"a":{"int":1}}',
+    ],
     ["long", '"9007199254740993"', "9007199254740993"],
     [
       '{"type":"record","name":"R","fields":[{"name":"a","type":"long","default":9007199254740993},{"name":"b","type":"bytes","default":"\\u00ff"},{"name":"c","type":["int","null"]}]}',
@@ -90,6 +99,8 @@ describe("Avro", () => {
   it.each<[unknown, string, RegExp]>([
     ["long", "0200", /trailing/],
     ["string", "08", /truncated/],
+    ["int", "8080808010", /32 bits/],
+    [{ type: "map", values: "int" }, "0402610202610400", /duplicate key/],
     ["string", "02ff", /UTF-8/],
     [{ type: "enum", name: "E", symbols: ["A"] }, "02", /no symbol/],
     [{ type: "array", items: "null" }, "feffffffffff0100", /more items/],

@@ -1,5 +1,13 @@
-import { batchOf, describeError, Message, type MqbError, type OpenContext, systemClock } from "@mqb/core";
-import { CollectingPublisher, fakeContext } from "@mqb/testkit";
+import {
+  batchOf,
+  describeError,
+  Message,
+  type MqbError,
+  type OpenContext,
+  type Publisher,
+  systemClock,
+} from "@mqb/core";
+import { fakeContext } from "@mqb/testkit";
 import { onTestFinished } from "vitest";
 import { schema } from "../src/config.ts";
 import type { SchemaRegistryConfig } from "../src/index.ts";
@@ -22,16 +30,27 @@ export const PEER_CASES = [
 ];
 
 /** Opens the middleware on an output. The returned function converts a message, or throws its error. */
-export async function converter(config: SchemaRegistryConfig, overrides: Partial<OpenContext> = {}) {
-  const sink = new CollectingPublisher();
+export async function stage(config: SchemaRegistryConfig, overrides: Partial<OpenContext> = {}) {
+  const sent: Message[] = [];
+  // Messages are not detached, so that a payload reaches the next stage as it does within a route.
+  const sink: Publisher = {
+    send: async (batch) => void sent.push(batch.at(0)),
+    close: async () => {},
+  };
   const context = fakeContext({ side: "output", clock: systemClock, ...overrides });
   const publisher = await output(sink, schema.parse({ proxy: "none", ...config }), context);
   onTestFinished(() => publisher.close());
-  return async (payload: Uint8Array | string | Message): Promise<Buffer> => {
+  return async (payload: Uint8Array | string | Message): Promise<Message> => {
     const message = payload instanceof Message ? payload : new Message(payload);
     const [outcome] = (await publisher.send(batchOf([message]), NEVER)) ?? [];
     if (outcome?.type === "failed")
       throw new Error(`${(outcome.error as MqbError).kind}: ${describeError(outcome.error)}`);
-    return Buffer.from(sink.messages.at(-1)!.payload);
+    return sent.at(-1)!;
   };
+}
+
+/** Like `stage`, but returns only the payload. */
+export async function converter(config: SchemaRegistryConfig, overrides: Partial<OpenContext> = {}) {
+  const convert = await stage(config, overrides);
+  return async (payload: Uint8Array | string | Message) => Buffer.from((await convert(payload)).payload);
 }

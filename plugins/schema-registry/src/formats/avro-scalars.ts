@@ -1,10 +1,14 @@
 import { isUtf8 } from "node:buffer";
 import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 
+export type JsonKind = "null" | "boolean" | "number" | "string" | "array" | "object";
+
 /** Converts between JSON and the values that avsc reads and writes. */
 export interface Converter<T = never> {
   /** Describes the JSON values that `write` accepts. */
   readonly expected: string;
+  /** What `read` returns: the usual kind, followed by that of exceptional values such as NaN. */
+  readonly kinds: readonly JsonKind[];
   read(value: T): JsonValue;
   /**
    * Returns `undefined` if the value does not fit.
@@ -24,10 +28,16 @@ export function scalarConverter(type: string, attributes: JsonObject): Converter
   const number = (name: string) => (attributes.get(name) as JsonNumber | undefined)?.toNumber?.();
   switch (type) {
     case "null":
-      return { expected: "null", read: () => null, write: (json) => (json === null ? null : undefined) };
+      return {
+        expected: "null",
+        kinds: ["null"],
+        read: () => null,
+        write: (json) => (json === null ? null : undefined),
+      };
     case "boolean":
       return {
         expected: "a boolean",
+        kinds: ["boolean"],
         read: (value) => value,
         write: (json) => (typeof json === "boolean" ? json : undefined),
       };
@@ -55,6 +65,7 @@ export function scalarConverter(type: string, attributes: JsonObject): Converter
 /** Strings are read as bytes, because avsc would replace invalid UTF-8 silently. */
 export const STRING: Converter<Buffer> = {
   expected: "a string",
+  kinds: ["string"],
   read(value) {
     if (!isUtf8(value)) throw new Error("a string is not valid UTF-8");
     return value.toString();
@@ -64,6 +75,7 @@ export const STRING: Converter<Buffer> = {
 
 const UUID: Converter<Buffer> = {
   expected: "a UUID",
+  kinds: ["string"],
   read: (value) => value.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-"),
   write(json, isDefault) {
     if (isDefault) return bytes(16).write(json, true);
@@ -75,6 +87,7 @@ const UUID: Converter<Buffer> = {
 function bytes(size: number | undefined): Converter<Buffer> {
   return {
     expected: size === undefined ? "Base64" : `${size} bytes in Base64`,
+    kinds: ["string"],
     read: (value) => value.toString("base64"),
     write(json, isDefault) {
       if (typeof json !== "string") return undefined;
@@ -101,7 +114,11 @@ function fit(type: "int" | "long", value: bigint | undefined): bigint | number |
 function integer(type: "int" | "long"): Converter<number | bigint> {
   return {
     expected: `a ${type === "int" ? 32 : 64}-bit integer`,
-    read: (value) => JsonNumber.of(value),
+    kinds: ["number"],
+    read(value) {
+      if (type === "int" && value !== (Number(value) | 0)) throw new Error("an int has more than 32 bits");
+      return JsonNumber.of(value);
+    },
     write: (json) => fit(type, numberOf(json)?.toBigInt()),
   };
 }
@@ -118,6 +135,7 @@ function floating(type: "float" | "double"): Converter<number> {
   };
   return {
     expected: `a number that fits a ${type}`,
+    kinds: ["number", "string"],
     read,
     write(json) {
       if (NON_FINITE.has(json)) return Number(json);
@@ -134,6 +152,7 @@ function floating(type: "float" | "double"): Converter<number> {
 function decimal(precision: number, scale: number, size: number | undefined): Converter<Buffer> {
   return {
     expected: `a decimal with at most ${precision - scale} digits before and ${scale} after the point`,
+    kinds: ["number"],
     read(value) {
       if (value.length > MAX_DECIMAL_DIGITS || scale > MAX_DECIMAL_DIGITS) throw new Error("a decimal is too long");
       const unscaled = BigInt.asIntN(value.length * 8, BigInt(`0x0${value.toString("hex")}`));
@@ -173,6 +192,7 @@ function temporal(type: "int" | "long", logical: JsonValue | undefined): Convert
     { date: "2024-01-31", time: "12:00:00", timestamp: "2024-01-31T12:00:00Z" }[kind] ?? "2024-01-31T12:00:00";
   return {
     expected: `a ${logical as string} such as "${example}"${digits > 0 ? ` with at most ${digits} decimal places` : ""}`,
+    kinds: ["string", "number"],
     read(value) {
       const nanos = BigInt(value) * nanosPerUnit;
       const fraction = ((nanos % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND;

@@ -11,15 +11,14 @@ import { asBuffer } from "@mqb/sdk";
 import avro from "avsc";
 import type { RegisteredSchema } from "../client.ts";
 import { limitItems } from "./avro-limits.ts";
+import { Mismatch, mismatchAt, write } from "./avro-mismatch.ts";
 import { type Converter, STRING, scalarConverter } from "./avro-scalars.ts";
+import { union } from "./avro-union.ts";
 import type { Codec } from "./codec.ts";
 
 /** Items can be zero bytes long, so the size of a message does not bound their number. */
 const MAX_EMPTY_ITEMS = 100_000;
 const NO_ATTRIBUTES: JsonObject = new Map();
-
-/** The order in which a union tries its branches, so that a value takes the most exact one. Other types rank 2. */
-const UNION_RANKS: Readonly<Record<string, number>> = { enum: 0, string: 1, map: 3, double: 3, float: 4 };
 
 const LONG = avro.types.LongType.__with({
   fromBuffer: (bytes: Buffer) => bytes.readBigInt64LE(),
@@ -34,18 +33,16 @@ const LONG = avro.types.LongType.__with({
   compare: (a: bigint, b: bigint) => Number(a > b) - Number(a < b),
 });
 
+const WIRE_TYPES: Readonly<Record<string, unknown>> = { long: LONG, string: "bytes" };
+
 interface Node extends Converter {
-  readonly type: string;
+  /** The full name of a named type, otherwise the name of the type, such as `long` or `map`. */
+  readonly name: string;
   /** An avsc schema with the same binary encoding. */
   readonly wire: unknown;
 }
 
 type Wrapped = Readonly<Record<string, never>>;
-
-/** A value that does not fit its type. The path is completed while the error propagates. */
-class Mismatch extends Error {
-  readonly path: string[] = [];
-}
 
 export function avroCodec(schema: RegisteredSchema): Codec {
   const compiler = new Compiler();
@@ -62,37 +59,26 @@ export function avroCodec(schema: RegisteredSchema): Codec {
   };
   for (const text of schema.references.values()) compile(text);
   const { node, type } = compile(schema.text);
+  // Confluent's serializers write a schema that is only `bytes` without a length.
+  const isBare = node.name === "bytes";
+  const recordName = node.kinds[0] === "object" && !["map", "union"].includes(node.name) ? node.name : undefined;
   return {
     decode(body) {
       remainingItems = body.length + MAX_EMPTY_ITEMS;
-      return writeJson(node.read(type.fromBuffer(asBuffer(body)) as never));
+      const value: unknown = isBare ? asBuffer(body) : type.fromBuffer(asBuffer(body));
+      return { json: writeJson(node.read(value as never)), type: recordName };
     },
-    encode(json) {
+    encode(json, hints) {
+      if (hints?.original) return hints.original;
       try {
-        return type.toBuffer(write(node, parseJson(json), false));
+        const value = write(node, parseJson(json, { duplicateKeys: "reject" }), false);
+        return isBare ? (value as Buffer) : type.toBuffer(value);
       } catch (error) {
         if (!(error instanceof Mismatch)) throw error;
         throw new Error(`${error.path.length > 0 ? `field ${error.path.join(".")}` : "the payload"} ${error.message}`);
       }
     },
   };
-}
-
-function write(node: Converter, json: JsonValue, isDefault: boolean, key?: string): unknown {
-  try {
-    const value = node.write(json, isDefault);
-    if (value === undefined) throw new Mismatch(`must be ${node.expected}`);
-    return value;
-  } catch (error) {
-    if (error instanceof Mismatch && key !== undefined) error.path.unshift(key);
-    throw error;
-  }
-}
-
-function mismatchAt(key: string, message: string): Mismatch {
-  const error = new Mismatch(message);
-  error.path.push(key);
-  return error;
 }
 
 /**
@@ -113,7 +99,7 @@ class Compiler {
     if (type === "map") return this.map(this.compile(attributes.get("values"), namespace));
     if (["record", "error", "enum", "fixed"].includes(type)) return this.define(type, attributes, namespace);
     const scalar = scalarConverter(type, attributes);
-    if (scalar) return { ...scalar, type, wire: type === "long" ? LONG : type === "string" ? "bytes" : type };
+    if (scalar) return { ...scalar, name: type, wire: WIRE_TYPES[type] ?? type };
     const node = this.named.get(`${namespace}.${type}`) ?? this.named.get(type.replace(/^\./, ""));
     if (!node) throw new Error(`the type ${type} is not defined`);
     return node;
@@ -128,18 +114,18 @@ class Compiler {
     const fullName = prefix ? `${prefix}.${name}` : name;
     const wireName = this.nextName();
     if (type === "enum") {
-      const node = enumeration(attributes.get("symbols") as string[]);
+      const node = enumeration(fullName, attributes.get("symbols") as string[]);
       this.named.set(fullName, node);
       return node;
     }
     if (type === "fixed") {
-      const node = { ...scalarConverter(type, attributes)!, type, wire: wireName };
+      const node = { ...scalarConverter(type, attributes)!, name: fullName, wire: wireName };
       this.named.set(fullName, node);
       return { ...node, wire: { type, name: wireName, size: (attributes.get("size") as JsonNumber).toNumber() } };
     }
     // Registered before its fields are compiled, because they may refer to it.
     const fields = new Map<string, Field>();
-    const node = { ...record(fullName, fields), type: "record", wire: wireName };
+    const node = { ...record(fullName, fields), name: fullName, wire: wireName };
     this.named.set(fullName, node);
     const namespace = fullName.slice(0, Math.max(0, fullName.lastIndexOf(".")));
     for (const field of attributes.get("fields") as JsonObject[]) {
@@ -156,7 +142,8 @@ class Compiler {
 
   private array(items: Node): Node {
     return {
-      type: "array",
+      name: "array",
+      kinds: ["array"],
       wire: { type: "array", items: this.wrap({ value: items.wire }) },
       expected: "an array",
       read: (list: Wrapped[]) => list.map((item) => items.read(item["value"]!)),
@@ -167,11 +154,15 @@ class Compiler {
 
   private map(values: Node): Node {
     return {
-      type: "map",
+      name: "map",
+      kinds: ["object"],
       wire: { type: "array", items: this.wrap({ key: "bytes", value: values.wire }) },
       expected: "an object",
-      read: (list: Wrapped[]) =>
-        new Map(list.map((one) => [STRING.read(one["key"]!) as string, values.read(one["value"]!)])),
+      read(list: Wrapped[]) {
+        const map = new Map(list.map((one) => [STRING.read(one["key"]!) as string, values.read(one["value"]!)]));
+        if (map.size < list.length) throw new Error("a map has a duplicate key");
+        return map;
+      },
       write(json, isDefault) {
         if (!isJsonObject(json)) return undefined;
         return Array.from(json, ([key, value]) => ({
@@ -182,34 +173,10 @@ class Compiler {
     };
   }
 
-  /** In JSON, a union is the value of its branch. */
   private union(nodes: readonly Node[]): Node {
-    const branches = nodes.map((node) => ({ node, wire: this.wrap({ value: node.wire }) }));
-    const byName = new Map(branches.map(({ node, wire }) => [wire.name, node]));
-    const ranked = branches.toSorted((a, b) => (UNION_RANKS[a.node.type] ?? 2) - (UNION_RANKS[b.node.type] ?? 2));
-    return {
-      type: "union",
-      wire: branches.map(({ wire }) => wire),
-      expected: nodes.map(({ expected }) => expected).join(" or "),
-      read(wrapped: Record<string, Wrapped>) {
-        const [name, branch] = Object.entries(wrapped)[0]!;
-        return byName.get(name)!.read(branch["value"]!);
-      },
-      write(json, isDefault) {
-        let nested: Mismatch | undefined;
-        for (const { node, wire } of isDefault ? branches : ranked) {
-          try {
-            const value = node.write(json, isDefault);
-            if (value !== undefined) return { [wire.name]: { value } };
-          } catch (error) {
-            if (!(error instanceof Mismatch)) throw error;
-            nested ??= error;
-          }
-        }
-        if (nested) throw nested;
-        return undefined;
-      },
-    };
+    const wires = nodes.map((node) => this.wrap({ value: node.wire }));
+    const branches = nodes.map((node, index) => ({ ...node, key: wires[index]!.name }));
+    return { ...union(branches), name: "union", wire: wires };
   }
 
   /** A record adds no bytes to its fields. */
@@ -235,6 +202,7 @@ interface Field {
 function record(fullName: string, fields: ReadonlyMap<string, Field>): Converter<Wrapped> {
   return {
     expected: `an object (${fullName})`,
+    kinds: ["object"],
     read: (value) => new Map(Array.from(fields, ([name, { key, node }]) => [name, node.read(value[key]!)])),
     write(json, isDefault) {
       if (!isJsonObject(json)) return undefined;
@@ -251,9 +219,10 @@ function record(fullName: string, fields: ReadonlyMap<string, Field>): Converter
   };
 }
 
-function enumeration(symbols: readonly JsonValue[]): Node {
+function enumeration(name: string, symbols: readonly JsonValue[]): Node {
   return {
-    type: "enum",
+    name,
+    kinds: ["string"],
     wire: "int",
     expected: `one of ${(symbols as string[]).join(", ")}`,
     read(index: number) {

@@ -14,10 +14,11 @@ export async function jsonSchemaCodec(schema: RegisteredSchema, encodes: boolean
   return {
     decode(body) {
       parseJson(body);
-      return body;
+      return { json: body };
     },
     encode(json) {
-      parseJson(json);
+      // Validation would see only the last of two equal keys.
+      parseJson(json, { duplicateKeys: "reject" });
       if (validate!(JSON.parse(asBuffer(json).toString()))) return json;
       const { instancePath, message, params } = validate!.errors![0]!;
       const extra = typeof params["additionalProperty"] === "string" ? ` (${params["additionalProperty"]})` : "";

@@ -1,11 +1,14 @@
+import { isJsonObject, parseJson } from "@mqb/json";
 import { type DescMessage, decodeFileDescriptor, JsonCodec, linkFiles, loadFiles, parseProto } from "@mqb/protobuf";
-import { asBuffer } from "@mqb/sdk";
-import avro from "avsc";
+import { describeError } from "@mqb/sdk";
 import type { RegisteredSchema } from "../client.ts";
-import type { Codec } from "./codec.ts";
+import type { Config } from "../config.ts";
+import type { Codec, Decoded, EncodeHints } from "./codec.ts";
+import { type Counting, indexPaths, readIndexes, writeIndexes } from "./protobuf-indexes.ts";
 
 const MAIN_FILE = "<registered schema>";
-const MAX_NESTING = 100;
+const BASE64 = /^[A-Za-z0-9+/]+=*$/;
+const COUNTING_HINT = "set map_entries to count (as Python does) or to skip (as Java does)";
 
 /** Imports that Confluent's clients provide themselves, so that schemas do not list them as references. */
 const BUILT_IN = new Map([
@@ -25,9 +28,6 @@ const BUILT_IN = new Map([
   ],
 ]);
 
-/** Message indexes are zigzag varints, like Avro's int. */
-const varint = avro.Type.forSchema("int");
-
 const JSON_OPTIONS = {
   // Filters and SQL sinks must see a zero as 0 rather than as a missing field, under the name that the schema declares.
   alwaysEmitImplicit: true,
@@ -37,54 +37,104 @@ const JSON_OPTIONS = {
   },
 };
 
-export async function protobufCodec(schema: RegisteredSchema, messageName: string | undefined): Promise<Codec> {
+interface MessageType {
+  readonly name: string;
+  readonly codec: JsonCodec;
+  /** The framing that identifies the type, unless it depends on the serializer. */
+  readonly prefix: Uint8Array | undefined;
+}
+
+type Options = Pick<Config, "message_name" | "map_entries">;
+
+export async function protobufCodec(schema: RegisteredSchema, options: Options): Promise<Codec> {
   const files = await loadFiles([parse(MAIN_FILE, schema.text)], async (name) => {
     const text =
       schema.references.get(name) ?? (BUILT_IN.has(name) ? `syntax = "proto3"; ${BUILT_IN.get(name)}` : undefined);
     return text === undefined ? undefined : parse(name, text);
   });
   const registry = linkFiles(files);
-  /** By the path of indexes from the file to the message type. */
-  const codecs = new Map<string, JsonCodec>();
-  const add = (types: readonly DescMessage[], parent: readonly number[]): void => {
-    for (const [index, type] of types.entries()) {
-      codecs.set([...parent, index].join(), new JsonCodec(type, registry, JSON_OPTIONS));
-      add(type.nestedMessages, [...parent, index]);
-    }
-  };
-  add(registry.getFile(MAIN_FILE)!.messages, []);
-
-  const selected = [...codecs].find(([, { type }]) => messageName === undefined || type.typeName === messageName);
-  if (!selected) {
-    const names = [...codecs.values()].map(({ type }) => type.typeName);
-    throw new Error(`it does not define ${messageName ?? "a message"}; it defines ${names.join(", ") || "nothing"}`);
+  const listsEntries = BASE64.test(schema.text) || /\boption\s+map_entry\s*=/.test(schema.text);
+  const counting: Counting = listsEntries ? "count" : (options.map_entries ?? "unknown");
+  const types = new Map<DescMessage, MessageType>();
+  const { written, typesAt } = indexPaths(registry.getFile(MAIN_FILE)!, counting);
+  for (const [type, path] of written) {
+    const codec = new JsonCodec(type, registry, JSON_OPTIONS);
+    types.set(type, { name: type.typeName, codec, prefix: path && writeIndexes(path) });
   }
-  const [path, encoder] = selected;
-  // An empty list is the short form for the first message type.
-  const indexes = path === "0" ? [] : path.split(",").map(Number);
-  const prefix = Buffer.concat([indexes.length, ...indexes].map((value) => varint.toBuffer(value)));
-
+  const encode = encoderOf([...types.values()], options.message_name ?? undefined);
   return {
-    encode: (json) => Buffer.concat([prefix, encoder.fromJson(json)]),
+    encode,
     decode(body) {
-      let offset = 0;
-      const next = (): number => {
-        const result = varint.decode(asBuffer(body), offset) as { value: number; offset: number };
-        if (result.offset < 0) throw new Error("the message indexes are truncated");
-        offset = result.offset;
-        return result.value;
-      };
-      const count = next();
-      const key = count < 0 || count > MAX_NESTING ? "" : Array.from({ length: count }, next).join() || "0";
-      const codec = codecs.get(key);
-      if (!codec) throw new Error(`the message indexes [${key}] do not identify a message type`);
-      return codec.toJson(body.subarray(offset));
+      const { path, rest } = readIndexes(body);
+      const candidates = typesAt(path).map((type) => types.get(type)!);
+      if (candidates.length === 0)
+        throw new Error(`the message indexes [${path.join()}] do not identify a message type`);
+      return decodeOneOf(candidates, rest);
     },
   };
 }
 
+/** Succeeds if the bytes are valid for exactly one of the types. */
+function decodeOneOf(candidates: readonly MessageType[], bytes: Uint8Array): Decoded {
+  const results: Decoded[] = [];
+  const failures: string[] = [];
+  for (const { name, codec } of candidates) {
+    try {
+      results.push({ json: codec.toJson(bytes), type: name });
+    } catch (error) {
+      failures.push(describeError(error));
+    }
+  }
+  if (results.length === 1) return results[0]!;
+  if (results.length === 0) throw new Error(failures.join("; "));
+  throw new Error(`its message indexes mean ${results.map(({ type }) => type).join(" or ")}; ${COUNTING_HINT}`);
+}
+
+function encoderOf(types: readonly MessageType[], messageName: string | undefined): Codec["encode"] {
+  const byName = new Map<string | undefined, MessageType>(types.map((type) => [type.name, type]));
+  const configured = byName.get(messageName);
+  if (types.length === 0 || (messageName !== undefined && !configured)) {
+    const names = types.map(({ name }) => name).join(", ");
+    throw new Error(`it does not define ${messageName ?? "a message"}; it defines ${names || "nothing"}`);
+  }
+  return (json, { claimedType, decodedType, original }: EncodeHints = {}) => {
+    const decoded = byName.get(decodedType);
+    if (decoded && configured && decoded !== configured) {
+      throw new Error(
+        `it was decoded as ${decoded.name}, but message_name is ${configured.name}; remove message_name to keep each type`,
+      );
+    }
+    if (original) return original;
+    const named = configured ?? decoded ?? byName.get(claimedType);
+    const { name, codec, prefix } = named ?? types[0]!;
+    if (!prefix) throw new Error(`the message indexes of ${name} depend on the consumer; ${COUNTING_HINT}`);
+    const bytes = codec.fromJson(json);
+    const rival = named || types.length === 1 ? undefined : findRival(types.slice(1), json);
+    if (rival) throw new Error(`it fits both ${name} and ${rival.name}; set message_name`);
+    return Buffer.concat([prefix, bytes]);
+  };
+}
+
+/** Finds a type from which the JSON could have been decoded: it accepts the JSON, and adds no field to it. */
+function findRival(types: readonly MessageType[], json: Uint8Array): MessageType | undefined {
+  const keys = keysOf(json);
+  return types.find(({ codec }) => {
+    if (!keys.every((key) => codec.type.fields.some(({ name }) => name === key))) return false;
+    try {
+      return keysOf(codec.toJson(codec.fromJson(json))).length === keys.length;
+    } catch {
+      return false;
+    }
+  });
+}
+
+function keysOf(json: Uint8Array): string[] {
+  const value = parseJson(json);
+  return isJsonObject(value) ? [...value.keys()] : [];
+}
+
 /** Some clients register a Base64-encoded descriptor instead of the source, and some registries return it unchanged. */
 function parse(name: string, text: string) {
-  if (!/^[A-Za-z0-9+/]+=*$/.test(text)) return parseProto(name, text);
+  if (!BASE64.test(text)) return parseProto(name, text);
   return Object.assign(decodeFileDescriptor(Buffer.from(text, "base64")), { name });
 }

@@ -1,0 +1,27 @@
+/** The metadata key for the full name of a decoded Protobuf message or Avro record. */
+export const TYPE_KEY = "mqb.schema.type";
+
+/**
+ * What a JSON payload was decoded from. Both binary formats have several encodings of one value, so only the original
+ * bytes are certain to be the same.
+ *
+ * It is attached to the payload's array rather than to the metadata: a sender cannot forge it, a transform drops it
+ * with the payload that it replaces, and no sink can leak a field that was removed.
+ */
+export interface Origin {
+  readonly id: number;
+  /** Identifies the schema's content, because an id means another schema in another registry. */
+  readonly fingerprint: string;
+  readonly type: string | undefined;
+  readonly body: Uint8Array;
+}
+
+const ORIGIN = Symbol("schema registry origin");
+
+export function withOrigin(json: Uint8Array, origin: Origin): Uint8Array {
+  return Object.defineProperty(json, ORIGIN, { value: origin });
+}
+
+export function originOf(payload: Uint8Array): Origin | undefined {
+  return (payload as { [ORIGIN]?: Origin })[ORIGIN];
+}
