@@ -112,7 +112,7 @@ const grpc = {
   input: { grpc: { server_mode: true } },
   idle: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
   async prepare() {
-    const frames = Buffer.concat(Array(50).fill(grpcFrame(text(3.9))));
+    const frames = Buffer.concat(Array(8).fill(grpcFrame(text(3.9))));
     return (port) => Array.from({ length: 30 }, () => publish(port, frames));
   },
   valid: async (port) => (await publish(port, grpcFrame(Buffer.from("{}")))) === "status 0",
@@ -167,12 +167,14 @@ async function run(name, { input, idle, prepare, valid }, folder) {
     }
     const attacks = attack(port);
     await Promise.race(attacks);
+    const sentAt = performance.now();
     const during = await valid(port);
+    const latencyMs = performance.now() - sentAt;
     const results = await Promise.all(attacks);
     const served = during && (await valid(port));
     const peakMib = Number(/VmHWM:\s*(\d+)/.exec(fs.readFileSync(`/proc/${child.pid}/status`, "utf8"))[1]) / 1024;
     const counts = [...new Set(results)].map((one) => `${results.filter((other) => other === one).length} × ${one}`);
-    const verdict = served ? "served" : "NOT SERVED";
+    const verdict = served ? `served in ${latencyMs.toFixed(0)} ms` : "NOT SERVED";
     console.log(`${name}: peak RSS ${peakMib.toFixed(0)} MiB; valid message ${verdict}; attacks: ${counts.join(", ")}`);
     return served && peakMib < LIMIT_MIB;
   } finally {

@@ -8,6 +8,9 @@ const MAX_RATIO = 1000;
 /** A Brotli decoder fills a window of up to 16 MiB before it returns any output. */
 const MAX_DECODERS = 2;
 const CHUNK_BYTES = 64 * 1024;
+/** Output beyond `LARGE_BYTES` moves to a buffer of `LARGE_CAPACITY` at once. */
+const LARGE_BYTES = 3 * 1024 * 1024;
+const LARGE_CAPACITY = 64 * 1024 * 1024;
 
 export class TooLarge extends Error {
   constructor(limit: number) {
@@ -115,14 +118,14 @@ export class Codings {
 }
 
 async function decodeStream(decoder: Transform, bytes: Buffer, allowed: number, reserve: Reserve): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
+  const out = new GrowingBuffer(Math.min(allowed, 4 * bytes.length));
   decoder.end(bytes);
   for await (const chunk of decoder as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > allowed) throw new TooLarge(allowed);
+    if (out.length + chunk.length > allowed) throw new TooLarge(allowed);
     if (!reserve(chunk.length)) throw new Interrupted();
-    chunks.push(chunk);
+    // Unwritten pages take no memory, whereas each doubling leaves a copy for the garbage collector.
+    if (out.length > LARGE_BYTES) out.reserve(Math.min(allowed, LARGE_CAPACITY) - out.length);
+    out.append(chunk);
   }
-  return Buffer.concat(chunks, size);
+  return out.written();
 }

@@ -17,3 +17,11 @@ describe("Body", () => {
     expect([body.count, body.size, body.toBuffer().length]).toEqual([300, 300 * 1024, 300 * 1024]);
   });
 });
+
+it("collects a large body of known length in one buffer", () => {
+  const chunks = Array.from({ length: 40 }, (_, i) => Buffer.alloc(65_536, i));
+  const body = new Body(40 * 65_536);
+  for (const chunk of chunks) body.add(chunk);
+  expect(body.toBuffer().equals(Buffer.concat(chunks))).toBe(true);
+  expect(body.count).toBe(0);
+});

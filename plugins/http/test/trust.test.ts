@@ -116,6 +116,10 @@ describe("a request of a web page to a loopback listener", () => {
     expect(await statusOf({}, headers as Record<string, string>)).toBe(403);
   });
 
+  it("is not confused with a message that has a header named origin", async () => {
+    expect(await statusOf({}, { origin: "billing" })).toBe(202);
+  });
+
   it.each<Partial<HttpOptions>>([
     { allowed_origins: ["https://app.example"] },
     { allowed_origins: ["*"] },

@@ -190,7 +190,7 @@ export class Exchange implements Entry, MessageSource, OpenRequest {
     if (this.size === bytes.length) this.body = bytes;
     else {
       if (!this.chunks) {
-        this.chunks = new Body();
+        this.chunks = new Body(Number(this.request.headers["content-length"] ?? 0));
         this.chunks.add(this.body);
       }
       this.chunks.add(bytes);

@@ -68,5 +68,9 @@ function originCheck(config: HttpConfig): SourceSettings["isForeign"] {
   const cors = customHeaders(config).flatMap(([name, value]) =>
     name === "access-control-allow-origin" ? [value] : [],
   );
-  return (request) => isForeignOrigin(request, cors) && isLocalRequest(request);
+  return (request) => {
+    // A message from another system may have a header of this name, such as `origin: billing`.
+    const { origin = "null" } = request.headers;
+    return (origin === "null" || origin.includes("://")) && isForeignOrigin(request, cors) && isLocalRequest(request);
+  };
 }
