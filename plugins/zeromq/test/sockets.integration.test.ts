@@ -192,3 +192,17 @@ describe("a bound address is free when close() resolves", () => {
     }
   });
 });
+
+it.each([
+  [false, ["mqb.id"]],
+  [true, ["mqb.id", "mqb.change.operation"]],
+])("a bound input accepts mqb.* metadata only with trust_metadata (%s)", async (trust_metadata, expected) => {
+  const url = freshUrl();
+  const { take } = await openSource({ url, bind: true, trust_metadata });
+  const peer = new Push({ linger: 0 });
+  peer.connect(url);
+  await peer.send(['{"mqb.id":"1","mqb.change.operation":"truncate"}', "x"]);
+  const [message] = await take(1);
+  peer.close();
+  expect([...message!.metadata.keys()]).toEqual(expected);
+});
