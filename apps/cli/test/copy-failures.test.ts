@@ -13,18 +13,23 @@ const STORES_POSITION = "in.jsonl?mode=group_subscribe&group_id=g";
 const copy = (target: string, ...flags: string[]) => folder.mqb(["copy", STORES_POSITION, target, "--drain", ...flags]);
 
 describe("a copy that stores a position", () => {
-  it("fails at the same record in every run, and delivers it after the repair", async () => {
-    folder.write("in.jsonl", ROWS);
-    for (let run = 0; run < 2; run++) {
-      const { code, stderr } = await copy("out.csv", "--append");
-      expect(code).toBe(1);
-      expect(stderr).toMatch(/in\.jsonl.* failed and stays at the source/);
-      expect(stderr.match(/JSON object/g)).toHaveLength(1);
-    }
-    folder.write("in.jsonl", ROWS.replace('[200]\n{"id":3}', '{"id":2}\n{"id":3}'));
-    expect((await copy("out.csv", "--append")).code).toBe(0);
-    expect(read("out.csv")).toBe("id\n1\n2\n3\n");
-  });
+  it.each(["1024", "1"])(
+    "fails at the same record in every run until it is repaired, in batches of %s",
+    async (size) => {
+      folder.write("in.jsonl", ROWS);
+      for (let run = 0; run < 2; run++) {
+        const { code, stderr } = await copy("out.csv", "--append", "--batch-size", size);
+        expect(code).toBe(1);
+        expect(stderr).toMatch(/in\.jsonl.* failed and stays at the source/);
+        expect(stderr.match(/is not a JSON object/g)).toHaveLength(1);
+        expect(read("out.csv")).toBe("id\n1\n");
+      }
+      folder.write("in.jsonl", ROWS.replace('[200]\n{"id":3}', '{"id":2}\n{"id":3}'));
+      expect((await copy("out.csv", "--append")).code).toBe(0);
+      // A file whose beginning has changed counts as a new file.
+      expect(read("out.csv")).toBe("id\n1\n1\n2\n3\n");
+    },
+  );
 
   it("continues with the dead-letter suffix that its error suggests", async () => {
     folder.write("in.jsonl", ROWS);

@@ -9,6 +9,7 @@ it("closes the checkpoint store if the input fails to open", async () => {
   const closed: string[] = [];
   const database = {
     preparePages: async () => ({ kind: "int" }),
+    describe: async () => {},
     close: async () => void closed.push("database"),
   };
   const driver = { dialect: "postgres", target: () => "postgres://h/d", connect: async () => database };

@@ -1,5 +1,7 @@
 /** Dead-letter metadata that mq-bridge does not write. */
 const ADDED_BY_MQB = /,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g;
+/** The member of a checkpoint that identifies the delivered rows with the last cursor value. */
+const CHECKPOINT_DETAIL = /,"detail":"[\da-z,:]*"(?=,"updated_at_ms")/g;
 
 /** Removes values that vary between runs: ids, times and error messages. */
 function masked(text: string): string {
@@ -8,6 +10,7 @@ function masked(text: string): string {
       id.startsWith("01900000") ? id : "<UUID7>",
     )
     .replace(ADDED_BY_MQB, "")
+    .replace(CHECKPOINT_DETAIL, "")
     .replace(/("mq_bridge\.dlq\.timestamp_ms":)"\d+"/g, '$1"<MS>"')
     .replace(/("updated_at_ms\\?":)\d+/g, "$1<MS>")
     .replace(/("mq_bridge\.dlq\.error":)"(?:[^"\\]|\\.)*"/g, '$1"<ERROR>"');

@@ -62,6 +62,8 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
     const isInteger = type.name.includes("Int");
     const isTime = type.name.startsWith("DateTime");
     if (type.nullable) log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read`);
+    if (type.name.startsWith("Date"))
+      log.warn(`rows that are added to ${target} with a "${name}" before the cursor's position are not read`);
     // The server converts a string constant to the column's type.
     const bound = isTime
       ? `parseDateTime64BestEffort({after:String}, ${(type.name === "DateTime" ? ["0", ...type.args] : type.args).join()})`

@@ -125,6 +125,20 @@ export function testIncremental(server: Server): void {
     expect(await created()).toEqual([]);
   });
 
+  it("a running cursor delivers a row that gets the last value", async () => {
+    const db = await createDatabase(server, table, `INSERT INTO t VALUES ${values(2, 2)}`);
+    const consumer = await createBridge({ registry }).openConsumer({
+      sqlx: { url: db.url, table: "t", cursor_column: "at", polling_interval_ms: 5 },
+    });
+    onTestFinished(() => consumer.close());
+    for (const id of [2, 1]) {
+      const { batch, commit } = await consumer.receive(10, new AbortController().signal);
+      expect(Array.from(batch, (message) => JSON.parse(message.text()) as unknown)).toMatchObject([{ id }]);
+      await commit();
+      await db.query(`INSERT INTO t VALUES ${values(id - 1, id - 1)}`);
+    }
+  });
+
   if (server === "sqlite") return;
   const serial = `CREATE TABLE t (id serial PRIMARY KEY, at ${time}, v text)`;
   const insert = (at: string, v: string): string => `INSERT INTO t (at, v) VALUES (${at}, '${v}')`;

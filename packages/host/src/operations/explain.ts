@@ -174,7 +174,7 @@ function duplicates({ input, output, guarantee }: RoutePlan): string[] {
   return result;
 }
 
-function losses({ input, output }: RoutePlan): string[] {
+function losses({ input, output, onError }: RoutePlan): string[] {
   const result: string[] = [];
   if (input.input!.redelivery !== "durable")
     result.push(
@@ -183,11 +183,13 @@ function losses({ input, output }: RoutePlan): string[] {
   if (!output.output!.confirms)
     result.push(`Messages that the output "${output.type}" has not written when it fails: it does not confirm writes.`);
   const deadLetters = output.middlewares.find(({ name }) => name === "dlq")?.children[0];
-  result.push(
-    deadLetters
-      ? `Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`
-      : "Messages that fail permanently: without `dlq` they are logged, counted and dropped.",
-  );
+  if (deadLetters) result.push(`Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`);
+  else if (onError === "drop" || input.input!.redelivery === "none")
+    result.push("Messages that fail permanently: without `dlq` they are logged, counted and dropped.");
+  else {
+    const effect = input.input!.listener ? "the caller receives the error" : "the route stops at such a message";
+    result.push(`Permanent failures are not dropped: with \`on_error: fail\`, ${effect}.`);
+  }
   if (input.middlewares.length + output.middlewares.length > 0)
     result.push("Messages that a middleware removes by design. They are acknowledged at the source.");
   return result;
