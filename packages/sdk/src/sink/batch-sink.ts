@@ -125,6 +125,7 @@ class BatchPublisher<Item> implements Publisher {
   /** Rejects the writes in flight. Clients often never settle them after a disconnect. */
   private readonly pending = new Set<(error: MqbError) => void>();
   private failure: MqbError | undefined;
+  private hasLoggedDuplicate = false;
   /** A client without a persistent connection learns of an outage only from a write. */
   private lastSendError: MqbError | undefined;
 
@@ -146,6 +147,7 @@ class BatchPublisher<Item> implements Publisher {
     const workers = Math.min(this.writer.concurrency ?? 1, chunks.length);
     await (workers > 1 ? Promise.all(Array.from({ length: workers }, work)) : work());
     this.lastSendError = result.transient?.kind === "connection" ? result.transient : undefined;
+    this.logDuplicates(batch, result.outcomes);
     return result.outcomes;
   }
 
@@ -165,6 +167,16 @@ class BatchPublisher<Item> implements Publisher {
 
   status(): EndpointStatus {
     return this.reporter.status(this.failure ?? this.lastSendError);
+  }
+
+  /** Logs the first duplicate. The route counts all of them. */
+  private logDuplicates(batch: MessageBatch, outcomes: readonly Outcome[] | undefined): void {
+    const index = this.hasLoggedDuplicate ? -1 : (outcomes?.findIndex(({ type }) => type === "deduplicated") ?? -1);
+    if (index < 0) return;
+    this.hasLoggedDuplicate = true;
+    const { log, route } = this.context;
+    const text = `${this.connection.target} discarded message ${batch.id(index)} as a duplicate`;
+    log.warn(`${text}; such messages are counted as deduplicated`, { route });
   }
 
   private split(batch: MessageBatch, result: SendResult): Chunk<Item>[] {
