@@ -1,20 +1,45 @@
-import { asBuffer, idFromText, type Logger, Message, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { isUtf8 } from "node:buffer";
+import {
+  asBuffer,
+  hashId,
+  HeaderEncoder,
+  type HeaderRules,
+  idFromText,
+  Message,
+  type OpenContext,
+  outgoingMetadata,
+  PACKED_METADATA,
+  SOURCE_PREFIX,
+  unpackMetadata,
+} from "@mqb/sdk";
 import type { Message as Delivery, Options } from "amqplib";
-import { checkName, MAX_NAME_BYTES } from "./config.ts";
+import { type Config, checkName, MAX_NAME_BYTES } from "./config.ts";
 import { fieldToText, readTable, textToHeader } from "./field-table.ts";
-import { rawHeaders } from "./raw-headers.ts";
+import { type BinaryStrings, binaryStrings, rawHeaders } from "./raw-headers.ts";
 
 /** A JSON object with the AMQP type of each header that is not a string. */
 const HEADER_TYPES = "amqp_header_types";
+/** A JSON object with the Base64 of each property or header name that is not UTF-8, by metadata key. */
+const BINARY = "amqp_binary";
+const MESSAGE_ID = "amqp_message_id";
+const EXPIRATION = "amqp_expiration";
 /** Prefixes the metadata key of a header whose own name is reserved for a property. */
 const HEADER_PREFIX = "amqp_header.";
 /** RabbitMQ closes the channel if a message expires later than in ten years. */
 const MAX_EXPIRATION_MS = 315_360_000_000;
+const REPLACEMENT_CHARACTER = "\ufffd";
+
+const HEADER_RULES: HeaderRules = {
+  // RabbitMQ would route the message to the queues that CC and BCC name, possibly back to its source.
+  fit: (key) => (key === "CC" || key === "BCC" || checkName(key) ? "invalid" : "exact"),
+  // amqplib encodes at most 64 KiB.
+  maxBytes: 60_000,
+};
 
 interface Property {
   readonly name: keyof Options.Publish & keyof Delivery["properties"];
   /** Returns the property's value, or `undefined` if the broker would not accept the text. */
-  parse(text: string, message: Message, username: string | undefined): string | number | undefined;
+  parse(text: string, username: string | undefined): string | number | undefined;
 }
 
 const shortString = (text: string) => (checkName(text) ? undefined : text);
@@ -25,18 +50,15 @@ const unsigned = (text: string, max: number) =>
 const PROPERTIES = new Map<string, Property>([
   ["correlation_id", { name: "correlationId", parse: shortString }],
   ["reply_to", { name: "replyTo", parse: shortString }],
-  [
-    "amqp_message_id",
-    { name: "messageId", parse: (text, { id }) => (!text || idFromText(text) === id ? shortString(text) : undefined) },
-  ],
+  [MESSAGE_ID, { name: "messageId", parse: shortString }],
   ["amqp_content_type", { name: "contentType", parse: shortString }],
   ["amqp_content_encoding", { name: "contentEncoding", parse: shortString }],
   ["amqp_type", { name: "type", parse: shortString }],
   ["amqp_app_id", { name: "appId", parse: shortString }],
-  ["amqp_user_id", { name: "userId", parse: (text, _message, username) => (text === username ? text : undefined) }],
+  ["amqp_user_id", { name: "userId", parse: (text, username) => (text === username ? text : undefined) }],
   ["amqp_priority", { name: "priority", parse: (text) => unsigned(text, 255) }],
   ["amqp_timestamp", { name: "timestamp", parse: (text) => unsigned(text, 2 ** 63) }],
-  ["amqp_expiration", { name: "expiration", parse: (text) => unsigned(text, MAX_EXPIRATION_MS) }],
+  [EXPIRATION, { name: "expiration", parse: (text) => unsigned(text, MAX_EXPIRATION_MS) }],
 ]);
 
 /** Converts a received message. */
@@ -45,15 +67,17 @@ export function toMessage({ content, fields, properties }: Delivery, sourceMetad
   const types: [key: string, type: string][] = [];
   for (const [name, field] of readTable(rawHeaders(properties))) {
     if (name.startsWith(SOURCE_PREFIX)) continue;
-    const reserved = PROPERTIES.has(name) || name === HEADER_TYPES || name.startsWith(HEADER_PREFIX);
-    const key = reserved ? HEADER_PREFIX + name : name;
+    const key = isReserved(name) ? HEADER_PREFIX + name : name;
     metadata.set(key, fieldToText(field));
     if (field[0] !== "string") types.push([key, field[0]]);
   }
+  unpackMetadata(metadata, (key) => key === EXPIRATION);
   if (types.length > 0) metadata.set(HEADER_TYPES, JSON.stringify(Object.fromEntries(types)));
   for (const [key, { name }] of PROPERTIES) {
     if (properties[name] !== undefined) metadata.set(key, String(properties[name]));
   }
+  const binary = hasReplacements(metadata) ? binaryStrings(properties) : undefined;
+  if (binary?.size) metadata.set(BINARY, serializeBinary(binary));
   if (sourceMetadata) {
     metadata.set(`${SOURCE_PREFIX}amqp_exchange`, fields.exchange);
     metadata.set(`${SOURCE_PREFIX}amqp_routing_key`, fields.routingKey);
@@ -61,7 +85,39 @@ export function toMessage({ content, fields, properties }: Delivery, sourceMetad
     metadata.set(`${SOURCE_PREFIX}amqp_redelivered`, String(fields.redelivered));
     metadata.set(`${SOURCE_PREFIX}amqp_delivery_mode`, String(properties.deliveryMode ?? 1));
   }
-  return new Message(content, metadata, properties.messageId ? idFromText(properties.messageId) : undefined);
+  const id = properties.messageId ? idOf(properties.messageId, binary?.get("messageId")) : undefined;
+  return new Message(content, metadata, id);
+}
+
+function idOf(messageId: string, bytes: Buffer | undefined): string {
+  return bytes ? hashId(bytes) : idFromText(messageId);
+}
+
+function hasReplacements(metadata: ReadonlyMap<string, string>): boolean {
+  for (const [key, value] of metadata)
+    if (key.includes(REPLACEMENT_CHARACTER) || value.includes(REPLACEMENT_CHARACTER)) return true;
+  return false;
+}
+
+function serializeBinary(strings: BinaryStrings): string {
+  const keyOf = (name: string) => [...PROPERTIES].find(([, property]) => property.name === name)?.[0] ?? name;
+  return JSON.stringify(
+    Object.fromEntries([...strings].map(([name, bytes]) => [keyOf(name), bytes.toString("base64")])),
+  );
+}
+
+/** Keeps the valid entries whose metadata was not changed since it was read. */
+function parseBinary(metadata: ReadonlyMap<string, string>): Map<string, Buffer> | undefined {
+  const entries = parseObject(metadata.get(BINARY));
+  if (!entries) return undefined;
+  const strings = new Map<string, Buffer>();
+  for (const [key, base64] of entries) {
+    const property = PROPERTIES.get(key);
+    const bytes = Buffer.from(typeof base64 === "string" ? base64 : "", "base64");
+    if (isUtf8(bytes) || bytes.length > MAX_NAME_BYTES || (property && property.parse !== shortString)) continue;
+    if (bytes.toString() === (property ? metadata.get(key) : key)) strings.set(property?.name ?? key, bytes);
+  }
+  return strings;
 }
 
 /** A message that is ready to be published. */
@@ -69,52 +125,89 @@ export interface Publication {
   readonly routingKey: string;
   readonly content: Buffer;
   readonly options: Options.Publish;
+  readonly binary?: BinaryStrings | undefined;
+}
+
+interface EncoderContext extends Pick<OpenContext, "log" | "route" | "routeInput"> {
+  readonly config: Pick<Config, "preserve_expiration">;
+  readonly client: { readonly username: string | undefined };
 }
 
 /** Converts messages for publishing. Metadata that is not a valid property becomes a header. */
 export class Encoder {
   private readonly defaults: Options.Publish;
-  private readonly username: string | undefined;
-  private readonly log: Logger;
-  private warned = false;
+  private readonly context: EncoderContext;
+  private readonly headers: HeaderEncoder;
+  private readonly readsAmqp: boolean;
+  /** The last message whose `message_id` was restored. */
+  private restored: { readonly id: string; readonly messageId: string } | undefined;
 
-  constructor(defaults: Options.Publish, username: string | undefined, log: Logger) {
+  constructor(defaults: Options.Publish, context: EncoderContext) {
     this.defaults = defaults;
-    this.username = username;
-    this.log = log;
+    this.context = context;
+    this.headers = new HeaderEncoder(context);
+    this.readsAmqp = context.routeInput?.system?.name === "amqp";
   }
 
   encode(message: Message, routingKey: string): Publication {
+    const { id, metadata } = message;
     const headers: Record<string, unknown> = Object.create(null);
-    const options: Record<string, unknown> = { ...this.defaults, messageId: message.id, headers };
-    const types = parseTypes(message.metadata.get(HEADER_TYPES));
-    for (const [key, text] of outgoingMetadata(message.metadata)) {
-      if (key === HEADER_TYPES && types) continue;
+    const options: Record<string, unknown> = { ...this.defaults, messageId: id, headers };
+    const types = parseObject(metadata.get(HEADER_TYPES));
+    const binary = parseBinary(metadata);
+    const entries: [key: string, text: string][] = [];
+    for (const [key, text] of outgoingMetadata(metadata)) {
+      if ((key === HEADER_TYPES && types) || (key === BINARY && binary)) continue;
       const property = PROPERTIES.get(key);
-      const value = property?.parse(text, message, this.username);
-      const name = headerName(key);
-      const type = types?.get(key);
+      const bytes = property && binary?.get(property.name);
+      let value = bytes ? text : property?.parse(text, this.context.client.username);
+      if (key === MESSAGE_ID && !this.ownsMessageId(id, text, bytes)) value = undefined;
+      if (key === EXPIRATION && value !== undefined && !this.mayExpire()) continue;
       if (property && value !== undefined) options[property.name] = value;
-      else if (checkName(name)) this.warnOmitted(message);
-      else headers[name] = typeof type === "string" ? textToHeader(type, text) : text;
+      else entries.push([key, text]);
     }
-    return { routingKey, content: asBuffer(message.payload), options };
+    for (const [key, text] of this.headers.encode(entries, HEADER_RULES)) {
+      const type = key === PACKED_METADATA ? undefined : types?.get(key);
+      headers[headerName(key)] = typeof type === "string" ? textToHeader(type, text) : text;
+    }
+    return { routingKey, content: asBuffer(message.payload), options, binary };
   }
 
-  private warnOmitted({ id }: Message): void {
-    if (this.warned) return;
-    this.warned = true;
-    this.log.warn(`omitting metadata whose key is longer than ${MAX_NAME_BYTES} bytes, first in message ${id}`);
+  /**
+   * Split parts and handler results inherit `amqp_message_id`, but must not share it. After a hop through a system that
+   * assigns its own ids, only a repetition reveals them.
+   */
+  private ownsMessageId(id: string, messageId: string, bytes: Buffer | undefined): boolean {
+    if (messageId === "" || idOf(messageId, bytes) === id) return true;
+    if (this.readsAmqp || !this.context.routeInput) return false;
+    if (this.restored?.messageId === messageId) return this.restored.id === id;
+    this.restored = { id, messageId };
+    return true;
   }
+
+  private mayExpire(): boolean {
+    const configured = this.context.config.preserve_expiration;
+    if (typeof configured === "boolean") return configured;
+    if (!this.readsAmqp)
+      this.headers.omitted.report(EXPIRATION, "set preserve_expiration: true to let senders expire messages");
+    return this.readsAmqp;
+  }
+}
+
+function isOwnKey(key: string): boolean {
+  return PROPERTIES.has(key) || key === HEADER_TYPES || key === BINARY;
+}
+
+/** Whether the metadata key of a header needs `HEADER_PREFIX`. */
+function isReserved(name: string): boolean {
+  return isOwnKey(name.replace(/^(?:amqp_header\.)+/, ""));
 }
 
 function headerName(key: string): string {
-  const name = key.startsWith(HEADER_PREFIX) ? key.slice(HEADER_PREFIX.length) : key;
-  // RabbitMQ would route the message to the queues that these headers name, possibly back to its source.
-  return name === "CC" || name === "BCC" ? `x-original-${name}` : name;
+  return key.startsWith(HEADER_PREFIX) && isReserved(key) ? key.slice(HEADER_PREFIX.length) : key;
 }
 
-function parseTypes(text: string | undefined): Map<string, unknown> | undefined {
+function parseObject(text: string | undefined): Map<string, unknown> | undefined {
   try {
     return text?.startsWith("{") ? new Map(Object.entries(JSON.parse(text))) : undefined;
   } catch {

@@ -86,6 +86,11 @@ export function readTable(bytes: Buffer): [name: string, field: Field][] {
   return new FieldReader(bytes).table();
 }
 
+/** Splits a field table into the bytes of each name and of its tagged value. */
+export function splitTable(bytes: Buffer): [name: Buffer, value: Buffer][] {
+  return new FieldReader(bytes).split();
+}
+
 class FieldReader {
   private readonly bytes: Buffer;
   private offset = 0;
@@ -96,6 +101,15 @@ class FieldReader {
 
   table(): [string, Field][] {
     return this.repeat(() => [this.take(this.take(1).readUInt8()).toString(), this.field()]);
+  }
+
+  split(): [Buffer, Buffer][] {
+    return this.repeat(() => {
+      const name = this.take(this.take(1).readUInt8());
+      const start = this.offset;
+      this.field();
+      return [name, this.bytes.subarray(start, this.offset)];
+    });
   }
 
   private field(): Field {

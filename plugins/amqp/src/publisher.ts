@@ -1,8 +1,9 @@
 import { ACCEPTED, classifyError, errors, failed, type MqbError, type Outcome } from "@mqb/sdk";
-import type { ConfirmChannel, Message as Returned } from "amqplib";
+import type { ConfirmChannel, Options, Message as Returned } from "amqplib";
 import type { Client } from "./client.ts";
 import type { Publication } from "./convert.ts";
 import { classify, isTooLarge } from "./errors.ts";
+import { publishBinary } from "./raw-headers.ts";
 
 interface PooledChannel {
   readonly channel: ConfirmChannel;
@@ -67,10 +68,13 @@ export class Publisher {
           if (--unconfirmed === 0) resolve(outcomes);
         };
         for (const [index, record] of records.entries()) {
-          try {
-            pooled.channel.publish(this.exchange, record.routingKey, record.content, record.options, (error) =>
+          const publish = (options: Options.Publish): void =>
+            void pooled.channel.publish(this.exchange, record.routingKey, record.content, options, (error) =>
               settle(index, error ? this.failure(pooled, error, records.length) : this.confirmed(pooled, record)),
             );
+          try {
+            if (record.binary?.size) publishBinary(pooled.channel, record.options, record.binary, publish);
+            else publish(record.options);
           } catch (cause) {
             settle(index, failed(this.encodingError(cause)));
           }

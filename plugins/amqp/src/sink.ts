@@ -30,14 +30,14 @@ export const sink = batchSink<Config, Client, Publication>({
   }),
 
   async open(context) {
-    const { client, config, target, log } = context;
+    const { client, config, target } = context;
     const { exchange, routingKey } = namesOf(config, context.route);
     const destination = new Destination(routingKey, context, checkName);
     const fromMessage = /\$\{(metadata|payload|message)\b/.test(routingKey);
     await declareOutput(context);
     // A broadcast without subscribers is not an error.
     const defaults = { mandatory: !config.subscribe_mode, persistent: !config.no_persistence };
-    const encoder = new Encoder(defaults, client.username, log);
+    const encoder = new Encoder(defaults, context);
     const publisher = new Publisher(client, exchange, target, (key) => {
       const reason = `no queue receives the routing key ${JSON.stringify(key)}`;
       const hint = exchange ? "bind a queue to the exchange, or give it an alternate exchange" : "create the queue";

@@ -3,27 +3,42 @@ import {
   ACCEPTED,
   batchSink,
   type ConnectorContext,
+  DEDUPLICATED,
   Destination,
-  errors,
   failed,
+  HeaderEncoder,
   type MessageBatch,
+  type Metadata,
   type Outcome,
 } from "@mqb/sdk";
 import { type Client, sumAttributes } from "./client.ts";
 import { type Config, isTemplate, MAX_ENTRIES, mayBeFifo, nameProblem, QUEUE_URL, TOPIC_ARN } from "./config.ts";
-import { type Content, GROUP_ID, TRACE_HEADER, toContent } from "./convert.ts";
+import {
+  type Content,
+  GROUP_ID,
+  MAX_ATTRIBUTES,
+  MAX_MESSAGE_BYTES,
+  RESTORED_GROUP_ID,
+  toContent,
+  TRACE_HEADER,
+} from "./convert.ts";
 import { entryError, type FailedEntry } from "./errors.ts";
 
 type Context = ConnectorContext<Config, Client>;
 
-const MAX_ATTRIBUTES = 10;
 const MAX_REQUEST_BYTES = 256 * 1024;
-const MAX_MESSAGE_BYTES = 1024 * 1024;
+/** The number of message ids that a sink remembers to recognize duplicates. */
+const MAX_STORED_IDS = 100_000;
 
 /** The queue or topic of one message, and the ids that apply there. */
 interface Address {
   readonly name: string;
   readonly ids: { MessageGroupId?: string; MessageDeduplicationId?: string };
+}
+
+interface BatchResult {
+  readonly Failed?: FailedEntry[] | undefined;
+  readonly Successful?: { Id?: string | undefined; MessageId?: string | undefined }[] | undefined;
 }
 
 interface Outgoing extends Content {
@@ -41,16 +56,19 @@ export const sink = batchSink<Config, Client, Outgoing>({
     const { client, config, log, target } = context;
     const queue = config.queue_url ? addressResolver(config.queue_url, QUEUE_URL, context) : undefined;
     const topic = config.topic_arn ? addressResolver(config.topic_arn, TOPIC_ARN, context) : undefined;
-    const warned = new Set<string>();
-    const warnOnce = (kind: string, text: string): void => {
-      if (!warned.has(kind)) log.warn(text);
-      warned.add(kind);
-    };
-    const onOmitted = (key: string): void =>
-      warnOnce(
-        "omitted",
-        `metadata with an empty value or an invalid name, such as ${JSON.stringify(key.slice(0, 80))}, is not sent to ${target}`,
-      );
+    const encoder = new HeaderEncoder(context);
+    const options = { binary: config.binary_payload_mode, isQueue: queue !== undefined, target, encoder };
+    const storedIds = new Set<string>();
+    let hasWarned = false;
+
+    /** A FIFO queue or topic confirms a duplicate with the id of the message that it stored earlier. */
+    function isDuplicate(address: Address, messageId: string): boolean {
+      if (address.ids.MessageDeduplicationId === undefined) return false;
+      if (storedIds.has(messageId)) return true;
+      if (storedIds.size >= MAX_STORED_IDS) storedIds.clear();
+      storedIds.add(messageId);
+      return false;
+    }
 
     return {
       limits: { messages: MAX_ENTRIES, bytes: MAX_REQUEST_BYTES, messageBytes: MAX_MESSAGE_BYTES },
@@ -58,12 +76,12 @@ export const sink = batchSink<Config, Client, Outgoing>({
       groupBy: (record) => `${record.queue?.name} ${record.topic?.name}`,
       toRecord(batch, index) {
         const message = batch.at(index);
-        const content = toContent(message, config.binary_payload_mode, target, onOmitted);
+        const content = toContent(message, options);
         const count = Object.keys(content.attributes).length;
-        if (count > MAX_ATTRIBUTES) {
+        if (count > MAX_ATTRIBUTES && !hasWarned) {
+          hasWarned = true;
           const reason = `it has ${count} attributes and SQS allows ${MAX_ATTRIBUTES}`;
-          if (queue) throw errors.REJECTED({ target, reason }, { hint: "remove metadata before this output" });
-          warnOnce("attributes", `${target} will not deliver a message to raw SQS subscriptions: ${reason}`);
+          log.warn(`${target} will not deliver a message to raw SQS subscriptions: ${reason}`);
         }
         return {
           ...content,
@@ -74,18 +92,25 @@ export const sink = batchSink<Config, Client, Outgoing>({
       },
       async write(records, abortSignal) {
         const outcomes = new Array<Outcome>(records.length).fill(ACCEPTED);
-        const report = ({ Failed = [] }: { Failed?: FailedEntry[] | undefined }): void => {
+        const [stored, duplicates] = [new Set<number>(), new Set<number>()];
+        const report = ({ Failed = [], Successful = [] }: BatchResult, side: "queue" | "topic"): void => {
           for (const entry of Failed) outcomes[Number(entry.Id)] = failed(entryError(entry, target));
+          for (const { Id, MessageId } of Successful) {
+            const index = Number(Id);
+            if (isDuplicate(records[index]![side]!, MessageId!)) duplicates.add(index);
+            else stored.add(index);
+          }
         };
         if (client.sqs) {
-          const Entries = records.map(toQueueEntry);
-          report(await client.sqs.sendMessageBatch({ QueueUrl: records[0]!.queue!.name, Entries }, { abortSignal }));
+          const request = { QueueUrl: records[0]!.queue!.name, Entries: records.map(toQueueEntry) };
+          report(await client.sqs.sendMessageBatch(request, { abortSignal }), "queue");
         }
         if (client.sns && outcomes.includes(ACCEPTED)) {
           const PublishBatchRequestEntries = records.map(toTopicEntry).filter((_, i) => outcomes[i] === ACCEPTED);
           const request = { TopicArn: records[0]!.topic!.name, PublishBatchRequestEntries };
-          report(await client.sns.publishBatch(request, { abortSignal }));
+          report(await client.sns.publishBatch(request, { abortSignal }), "topic");
         }
+        for (const i of duplicates) if (outcomes[i] === ACCEPTED && !stored.has(i)) outcomes[i] = DEDUPLICATED;
         return outcomes;
       },
       ...(client.sqs &&
@@ -117,6 +142,12 @@ function idProblem(id: string): string | undefined {
   return /^[!-~]{1,128}$/.test(id) ? undefined : "an id consists of 1 to 128 ASCII letters, digits and punctuation";
 }
 
+/** A group that has passed through another system is not trusted to be valid. */
+function groupOf(metadata: Metadata): string | undefined {
+  const restored = metadata.get(RESTORED_GROUP_ID);
+  return metadata.get(GROUP_ID) ?? (restored === undefined || idProblem(restored) ? undefined : restored);
+}
+
 function addressResolver(text: string, pattern: RegExp, context: Context) {
   const { message_group_id: groupTemplate, message_deduplication_id: deduplicationTemplate } = context.config;
   const [, prefix, template] = pattern.exec(text)!;
@@ -125,7 +156,7 @@ function addressResolver(text: string, pattern: RegExp, context: Context) {
   const keys = deduplicationTemplate ? new Destination(deduplicationTemplate, context, idProblem) : undefined;
   return (batch: MessageBatch, index: number, { body, attributes }: Content): Address => {
     const name = prefix! + names.resolve(batch, index);
-    const group = groups?.resolve(batch, index) ?? batch.metadata(index).get(GROUP_ID);
+    const group = groups?.resolve(batch, index) ?? groupOf(batch.metadata(index));
     if (!name.endsWith(".fifo")) return { name, ids: groups ? { MessageGroupId: group! } : {} };
     // The content is included because different messages can have the same id, for example when it derives from a key.
     const MessageDeduplicationId =

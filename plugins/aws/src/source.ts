@@ -26,7 +26,7 @@ export const source = pollSource<Config, Client, SqsMessage>({
       "mqb.src.sqs_sequence_number",
       "mqb.src.sqs_sent_timestamp",
     ],
-    metadataKeys: ["*", "mqb.src.sqs_trace_header", "mqb.src.sqs_attribute_types", "mqb.src.sqs_receive_count"],
+    metadataKeys: ["*", "mqb.src.sqs_trace_header", "mqb.src.sqs_receive_count"],
     stableIds: true,
     bounded: true,
   }),

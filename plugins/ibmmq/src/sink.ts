@@ -1,4 +1,4 @@
-import { ACCEPTED, batchSink, Destination, errors, failed, outgoingMetadata } from "@mqb/sdk";
+import { ACCEPTED, batchSink, Destination, errors, failed, OmittedMetadata } from "@mqb/sdk";
 import type { Client } from "./client.ts";
 import { type Config, destinationOf, MAX_MESSAGE_BYTES, queueProblem } from "./config.ts";
 import { toMqMessage } from "./convert.ts";
@@ -16,19 +16,16 @@ function topicProblem(topic: string): string | undefined {
 export const sink = batchSink<Config, Client, MqMessage & { readonly name: string }>({
   capabilities: () => ({ confirms: true }),
   async open(context) {
-    const { client, config, log, target } = context;
+    const { client, config, target } = context;
     const names = new Destination(destinationOf(config, context), context, config.topic ? topicProblem : queueProblem);
     if (names.constant !== undefined) await client.call("openOutput", names.constant);
-    let warned = false;
+    const omitted = new OmittedMetadata(context);
     return {
       limits: { messages: MAX_UNCOMMITTED, bytes: MAX_UNCOMMITTED_BYTES, messageBytes: MAX_MESSAGE_BYTES },
       groupBy: ({ name }) => name,
       toRecord(batch, index) {
         const metadata = batch.metadata(index);
-        if (!warned && outgoingMetadata(metadata).length > 0) {
-          warned = true;
-          log.warn(`only payloads are sent to ${target}; the metadata of the messages is omitted`);
-        }
+        omitted.reportAll(metadata, `only payloads are sent to ${target}`);
         return { name: names.resolve(batch, index), ...toMqMessage(batch.payload(index), metadata) };
       },
       async write(records) {

@@ -5,6 +5,13 @@ import { type Header, headersOf, metadataOf } from "./headers.ts";
 
 const CASES: readonly (readonly [label: string, headers: readonly Header[]])[] = [
   ["invalid UTF-8", [["sig", Buffer.of(0, 255, 128)]]],
+  [
+    "names that are not UTF-8",
+    [
+      [Buffer.of(255), Buffer.from("a")],
+      [Buffer.of(254), Buffer.from("b")],
+    ],
+  ],
   ["a null value", [["nul", null]]],
   [
     "a repeated name",

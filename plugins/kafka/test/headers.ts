@@ -1,9 +1,10 @@
+import { isUtf8 } from "node:buffer";
 import type { Metadata } from "@mqb/core/plugin";
 import { ChunkBuilder } from "../src/wire/chunk.ts";
 import { RecordFields } from "../src/wire/fields.ts";
 import { RecordWriter } from "../src/wire/record-writer.ts";
 
-export type Header = readonly [name: string, value: Buffer | null];
+export type Header = readonly [name: string | Buffer, value: Buffer | null];
 
 /** The metadata of a record with these headers. */
 export function metadataOf(headers: readonly Header[], onInexactHeaders = (): void => {}): Metadata {
@@ -47,7 +48,8 @@ export function headersOf(metadata: Metadata): Header[] {
   number();
   part();
   part();
-  const headers = Array.from({ length: number() }, (): Header => [part()!.toString(), part()]);
+  const textOrBytes = (name: Buffer) => (isUtf8(name) ? name.toString() : name);
+  const headers = Array.from({ length: number() }, (): Header => [textOrBytes(part()!), part()]);
   if (at !== bytes.length) throw new Error(`${bytes.length - at} bytes follow the record`);
   return headers.slice(1);
 }

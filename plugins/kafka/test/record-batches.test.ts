@@ -62,7 +62,7 @@ const sample = [
   ),
   new Message(Buffer.alloc(9000, 255), new Map([["a", "1"]])),
   new Message(Buffer.alloc(70_000, 1)),
-  new Message("tomb", new Map([["mqb.kafka.tombstone", "true"]])),
+  new Message("", new Map([["mqb.kafka.tombstone", "true"]])),
   new Message("secret", new Map([["mqb.src.kafka_offset", "7"]])),
 ];
 

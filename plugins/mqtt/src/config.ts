@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type Address, checkTls, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, field, integer, type ProbeContext } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, errors, field, formatField, integer, type ProbeContext } from "@mqb/sdk";
 import * as z from "zod";
 import { filterProblem, stringProblem, topicProblem } from "./topic.ts";
 
@@ -28,7 +28,7 @@ const options = z.strictObject({
       "Identifies the session; must be unique on the broker. Default: `mq-bridge-ROUTE` for an input, `mq-bridge-ROUTE-out` for an output, and a random id with `clean_session`.",
   }),
   protocol: field(z.enum(["v5", "v3"]), "v5", { description: "MQTT 5 or MQTT 3.1.1." }),
-  format: field(z.enum(["normal", "raw"]), "normal", {
+  format: formatField(["normal", "raw"], "normal", {
     description:
       "`normal`: metadata travels as user properties, or with MQTT 3.1.1 in mq-bridge's JSON envelope. `raw`: an output sends only the payload, and an input never unwraps one.",
   }),

@@ -1,26 +1,55 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, errors, idFromText, Message, type Metadata, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
+import {
+  asBuffer,
+  errors,
+  HeaderEncoder,
+  type HeaderRules,
+  idFromText,
+  isRestorationKey,
+  Message,
+  type Metadata,
+  type OpenContext,
+  outgoingMetadata,
+  PACKED_METADATA,
+  SOURCE_PREFIX,
+  unpackMetadata,
+} from "@mqb/sdk";
 import type { IPublishPacket } from "mqtt";
 import * as z from "zod";
 import type { Config } from "./config.ts";
 import { DISALLOWED, MAX_FIELD_BYTES, stringProblem, topicProblem } from "./topic.ts";
 
 type Properties = NonNullable<IPublishPacket["properties"]>;
+type UserProperties = Record<string, string | string[]>;
 
 const ID = "mq_bridge.message_id";
 export const REPLY_TO = "reply_to";
 export const CORRELATION_ID = "correlation_id";
 const PREFIX = `${SOURCE_PREFIX}mqtt_`;
 export const RETAIN = `${PREFIX}retain`;
-export const CORRELATION_DATA = `${PREFIX}correlation_data`;
-const CONTENT_TYPE = `${PREFIX}content_type`;
-const PAYLOAD_FORMAT = `${PREFIX}payload_format`;
-const MESSAGE_EXPIRY = `${PREFIX}message_expiry`;
+/** Restoration metadata. An input sets it only from the properties of a packet, and an output turns it back into them. */
+const OWN_PREFIX = "mqb.mqtt.";
+export const CORRELATION_DATA = `${OWN_PREFIX}correlation_data`;
+const CONTENT_TYPE = `${OWN_PREFIX}content_type`;
+const PAYLOAD_FORMAT = `${OWN_PREFIX}payload_format`;
+const MESSAGE_EXPIRY = `${OWN_PREFIX}message_expiry`;
 /** The user properties that metadata cannot represent, as JSON pairs of a name and all its values. */
-const USER_PROPERTIES = `${PREFIX}user_properties`;
+const USER_PROPERTIES = `${OWN_PREFIX}user_properties`;
+const OWN_KEYS: ReadonlySet<string> = new Set([
+  CORRELATION_DATA,
+  CONTENT_TYPE,
+  PAYLOAD_FORMAT,
+  MESSAGE_EXPIRY,
+  USER_PROPERTIES,
+]);
 
-/** The user property that carries metadata with characters that MQTT forbids, as an ASCII-only JSON object. */
-const ESCAPED = "mqb.escaped_metadata";
+const MAX_EXPIRY_SECONDS = 0xffff_ffff;
+/** The space that is reserved in a packet for its topic, id and other properties. */
+const PACKET_MARGIN_BYTES = 512;
+
+const repeatedProperties = z.array(
+  z.tuple([z.string(), z.array(z.string().refine((text) => !stringProblem(text))).min(1)]),
+);
 
 /** The variable parts of a PUBLISH packet. */
 export interface Content {
@@ -29,24 +58,105 @@ export interface Content {
 }
 
 export function toMessage(packet: IPublishPacket, config: Config): Message {
-  const message = config.protocol === "v5" ? fromProperties(packet) : fromPayload(packet.payload as Buffer);
+  const message = config.protocol === "v5" ? fromProperties(packet) : fromPayload(packet.payload as Buffer, config);
   const { metadata } = message;
   metadata.set(`${PREFIX}topic`, packet.topic).set(`${PREFIX}qos`, String(packet.qos));
   if (packet.retain) metadata.set(RETAIN, "true");
   if (config.source_metadata) {
     for (const [name, value] of metadata)
-      if (name.startsWith(PREFIX)) metadata.set(`mqb.mqtt.${name.slice(PREFIX.length)}`, value);
+      if (name.startsWith(PREFIX)) metadata.set(OWN_PREFIX + name.slice(PREFIX.length), value);
   }
   return new Message(message.payload, metadata, message.id === undefined ? undefined : idFromText(message.id));
 }
 
-/**
- * Encodes a message. The payload is a copy, because the socket may write it after the batch was recycled.
- * @throws `REJECTED` if a metadata entry is too long for MQTT.
- */
-export function toContent(message: Message, config: Config, target: string): Content {
-  if (config.protocol === "v3") return { payload: toPayload(message) };
-  return { payload: Buffer.from(message.payload), properties: toProperties(message, target) };
+interface EncoderContext extends Pick<OpenContext, "log" | "route" | "routeInput"> {
+  readonly config: Config;
+  readonly target: string;
+  readonly client: { readonly maxPacketBytes: number };
+}
+
+/** Converts messages for publishing. */
+export class Encoder {
+  private readonly context: EncoderContext;
+  private readonly headers: HeaderEncoder;
+
+  constructor(context: EncoderContext) {
+    this.context = context;
+    this.headers = new HeaderEncoder(context);
+  }
+
+  /**
+   * The payload is a copy, because the socket may write it after the batch was recycled.
+   * @throws `REJECTED` if a metadata entry is too long for MQTT.
+   */
+  encode(message: Message): Content {
+    const { format, protocol } = this.context.config;
+    if (format === "raw") return this.bare(message, "format: raw sends only payloads");
+    if (protocol === "v5") return { payload: Buffer.from(message.payload), properties: this.properties(message) };
+    const payload = asBuffer(message.payload);
+    const metadata = outgoingMetadata(message.metadata);
+    // A payload that is itself an envelope is wrapped too, or else the reader would unwrap it.
+    if (metadata.every(([name]) => isRestorationKey(name)) && !parseEnvelope(payload))
+      return this.bare(message, "MQTT 3.1.1 has no properties");
+    const body = isUtf8(payload) ? { payload: payload.toString() } : { payload_base64: payload.toString("base64") };
+    const wrapped = { message_id: message.id, ...body, metadata: Object.fromEntries(metadata) };
+    return { payload: Buffer.from(JSON.stringify(wrapped)) };
+  }
+
+  private bare({ payload, metadata }: Message, reason: string): Content {
+    this.headers.omitted.reportAll(metadata, reason);
+    return { payload: Buffer.from(payload) };
+  }
+
+  private properties(message: Message): Properties {
+    const { metadata, payload } = message;
+    const properties: Properties = {};
+    let entries = outgoingMetadata(metadata).filter(([name]) => !OWN_KEYS.has(name));
+    const replyTo = metadata.get(REPLY_TO);
+    if (replyTo !== undefined && !topicProblem(replyTo)) properties.responseTopic = replyTo;
+    const correlationData = correlationDataOf(metadata);
+    if (correlationData && correlationData.length <= MAX_FIELD_BYTES) {
+      properties.correlationData = correlationData;
+      if (!isUtf8(correlationData) || stringProblem(correlationData.toString()))
+        entries = entries.filter(([name]) => name !== CORRELATION_ID);
+    }
+    const contentType = metadata.get(CONTENT_TYPE);
+    if (contentType !== undefined && !stringProblem(contentType)) properties.contentType = contentType;
+    if (metadata.has(PAYLOAD_FORMAT) && isUtf8(payload)) properties.payloadFormatIndicator = true;
+    const expiry = this.expiry(metadata.get(MESSAGE_EXPIRY));
+    if (expiry !== undefined) properties.messageExpiryInterval = expiry;
+    properties.userProperties = this.userProperties(message, entries);
+    return properties;
+  }
+
+  private expiry(text: string | undefined): number | undefined {
+    if (text === undefined || !/^\d+$/.test(text) || Number(text) > MAX_EXPIRY_SECONDS) return undefined;
+    const { config, routeInput } = this.context;
+    const isAllowed = config.preserve_expiration ?? routeInput?.system?.name === "mqtt";
+    if (!isAllowed && typeof config.preserve_expiration !== "boolean")
+      this.headers.omitted.report(MESSAGE_EXPIRY, "set preserve_expiration: true to let senders expire messages");
+    return isAllowed ? Number(text) : undefined;
+  }
+
+  private userProperties(message: Message, entries: readonly [string, string][]): UserProperties {
+    const { client, target } = this.context;
+    const rules: HeaderRules = {
+      fit: (name, value) => (DISALLOWED.test(name) || DISALLOWED.test(value) ? "invalid" : "exact"),
+      maxBytes: Math.min(MAX_FIELD_BYTES, client.maxPacketBytes - message.payload.length - PACKET_MARGIN_BYTES),
+    };
+    const user: UserProperties = Object.create(null);
+    for (const [name, value] of this.headers.encode(entries, rules)) user[name] = value;
+    restoreRepeated(user, message.metadata);
+    const id = message.id.replaceAll("-", "");
+    user[ID] = [id, ...asList(user[ID] ?? []).filter((value) => value !== id)];
+    for (const [name, values] of Object.entries(user)) {
+      const problem = stringProblem(name) ?? asList(values).map(stringProblem).find(Boolean);
+      if (!problem) continue;
+      const reason = `metadata ${JSON.stringify(name.slice(0, 100))} is not a valid user property: ${problem}`;
+      throw errors.REJECTED({ target, reason }, { hint: "remove or encode this metadata before the output" });
+    }
+    return user;
+  }
 }
 
 /** The size of the PUBLISH packet, overestimated by at most eight bytes. */
@@ -74,12 +184,10 @@ function fromProperties({ payload, properties = {} }: IPublishPacket): Decoded {
   const { userProperties = {}, responseTopic, correlationData, contentType, messageExpiryInterval } = properties;
   const metadata = new Map<string, string>();
   const received = Object.entries(userProperties)
-    .filter(([name]) => !name.startsWith(SOURCE_PREFIX))
+    .filter(([name]) => !isReserved(name))
     .map(([name, values]) => [name, asList(values)] as const);
   for (const [name, values] of received) metadata.set(name, values.at(-1)!);
-  const escaped = parseEscaped(metadata.get(ESCAPED));
-  if (escaped) metadata.delete(ESCAPED);
-  for (const [name, value] of escaped ?? []) if (!name.startsWith(SOURCE_PREFIX)) metadata.set(name, value);
+  unpackMetadata(metadata, isReserved);
   if (responseTopic !== undefined) metadata.set(REPLY_TO, responseTopic);
   if (correlationData) metadata.set(CORRELATION_ID, correlationData.toString());
   if (correlationData && !isUtf8(correlationData)) metadata.set(CORRELATION_DATA, correlationData.toString("base64"));
@@ -87,7 +195,7 @@ function fromProperties({ payload, properties = {} }: IPublishPacket): Decoded {
   if (properties.payloadFormatIndicator) metadata.set(PAYLOAD_FORMAT, "utf8");
   if (messageExpiryInterval !== undefined) metadata.set(MESSAGE_EXPIRY, String(messageExpiryInterval));
   const hidden = received.filter(
-    ([name, values]) => name !== ESCAPED && (values.length > 1 || values[0] !== metadata.get(name)),
+    ([name, values]) => name !== PACKED_METADATA && (values.length > 1 || values[0] !== metadata.get(name)),
   );
   if (hidden.length > 0) metadata.set(USER_PROPERTIES, JSON.stringify(hidden));
   // A writer sends the message's own id first. A second value is metadata that was inherited from another message.
@@ -95,56 +203,19 @@ function fromProperties({ payload, properties = {} }: IPublishPacket): Decoded {
   return { payload: payload as Buffer, metadata, id: /^[0-9a-f]{32}$/i.test(id) ? id : undefined };
 }
 
-function toProperties(message: Message, target: string): Properties {
-  const { metadata } = message;
-  const user: Record<string, string | string[]> = Object.create(null);
-  for (const [name, value] of outgoingMetadata(metadata)) user[name] = value;
-  const properties: Properties = { userProperties: user };
-
-  const replyTo = metadata.get(REPLY_TO);
-  if (replyTo !== undefined && !topicProblem(replyTo)) properties.responseTopic = replyTo;
-  const correlationData = correlationDataOf(metadata);
-  if (correlationData && correlationData.length <= MAX_FIELD_BYTES) {
-    properties.correlationData = correlationData;
-    if (!isUtf8(correlationData) || stringProblem(correlationData.toString())) delete user[CORRELATION_ID];
+/** Restores repeated user properties, unless the route has changed their metadata. */
+function restoreRepeated(user: UserProperties, metadata: Metadata): void {
+  const json = metadata.get(USER_PROPERTIES);
+  if (json === undefined) return;
+  for (const [name, values] of repeatedProperties.safeParse(parseJson(json)).data ?? []) {
+    if (!metadata.has(name) || isReserved(name) || name === PACKED_METADATA || stringProblem(name)) continue;
+    if (name === REPLY_TO || name === CORRELATION_ID || values.at(-1) === metadata.get(name)) user[name] = values;
   }
-  const contentType = metadata.get(CONTENT_TYPE);
-  if (contentType !== undefined && !stringProblem(contentType)) properties.contentType = contentType;
-  if (metadata.has(PAYLOAD_FORMAT) && isUtf8(message.payload)) properties.payloadFormatIndicator = true;
-  if (metadata.has(MESSAGE_EXPIRY)) properties.messageExpiryInterval = Number(metadata.get(MESSAGE_EXPIRY)) >>> 0;
-  for (const [name, values] of JSON.parse(metadata.get(USER_PROPERTIES) ?? "[]") as [string, string[]][]) {
-    const wasShadowed = metadata.has(name) && (name === REPLY_TO || name === CORRELATION_ID);
-    if (wasShadowed || values.at(-1) === metadata.get(name)) user[name] = values;
-  }
-  escapeForbidden(user);
-  const id = message.id.replaceAll("-", "");
-  user[ID] = [id, ...asList(user[ID] ?? []).filter((value) => value !== id)];
-
-  for (const [name, values] of Object.entries(user)) {
-    const problem = stringProblem(name) ?? asList(values).map(stringProblem).find(Boolean);
-    if (!problem) continue;
-    const reason = `metadata ${JSON.stringify(name.slice(0, 100))} is not a valid user property: ${problem}`;
-    throw errors.REJECTED({ target, reason }, { hint: "remove or encode this metadata before the output" });
-  }
-  return properties;
 }
 
-/** Moves the properties that contain a forbidden character into the `ESCAPED` property. */
-function escapeForbidden(user: Record<string, string | string[]>): void {
-  const forbidden = Object.entries(user).filter(
-    ([name, value]) =>
-      typeof value === "string" && (name === ESCAPED || DISALLOWED.test(name) || DISALLOWED.test(value)),
-  );
-  if (forbidden.length === 0) return;
-  for (const [name] of forbidden) delete user[name];
-  const escapeUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  user[ESCAPED] = JSON.stringify(Object.fromEntries(forbidden)).replace(/[^ -~]/g, escapeUnit);
-}
-
-function parseEscaped(text: string | undefined): [string, string][] | undefined {
+function parseJson(text: string): unknown {
   try {
-    const pairs = text?.startsWith("{") ? Object.entries<string>(JSON.parse(text)) : undefined;
-    return pairs?.every(([, value]) => typeof value === "string") ? pairs : undefined;
+    return JSON.parse(text);
   } catch {
     return undefined;
   }
@@ -168,19 +239,15 @@ const envelope = z.union([
 /** Only an exact envelope is unwrapped: an application's JSON that resembles one must not lose its other fields. */
 function parseEnvelope(payload: Buffer): z.output<typeof envelope> | undefined {
   if (!payload.includes('"message_id"') || !isUtf8(payload)) return undefined;
-  try {
-    // Validated but not copied by zod, which would omit the metadata key `__proto__`.
-    const json = JSON.parse(payload.toString()) as z.output<typeof envelope>;
-    return envelope.safeParse(json).success ? json : undefined;
-  } catch {
-    return undefined;
-  }
+  // Validated but not copied by zod, which would omit the metadata key `__proto__`.
+  const json = parseJson(payload.toString()) as z.output<typeof envelope>;
+  return envelope.safeParse(json).success ? json : undefined;
 }
 
-function fromPayload(payload: Buffer): Decoded {
-  const json = parseEnvelope(payload);
+function fromPayload(payload: Buffer, { format }: Config): Decoded {
+  const json = format === "raw" ? undefined : parseEnvelope(payload);
   if (!json) return { payload, metadata: new Map() };
-  const pairs = Object.entries(json.metadata ?? {}).filter(([name]) => !name.startsWith(SOURCE_PREFIX));
+  const pairs = Object.entries(json.metadata ?? {}).filter(([name]) => !isReserved(name));
   return {
     payload: "payload" in json ? Buffer.from(json.payload) : Buffer.from(json.payload_base64, "base64"),
     metadata: new Map(pairs.map(([name, value]) => [name, String(value)])),
@@ -188,13 +255,8 @@ function fromPayload(payload: Buffer): Decoded {
   };
 }
 
-function toPayload(message: Message): Buffer {
-  const payload = asBuffer(message.payload);
-  const metadata = outgoingMetadata(message.metadata);
-  // A payload that is itself an envelope is wrapped too, or else the reader would unwrap it.
-  if (metadata.length === 0 && !parseEnvelope(payload)) return Buffer.from(payload);
-  const body = isUtf8(payload) ? { payload: payload.toString() } : { payload_base64: payload.toString("base64") };
-  return Buffer.from(JSON.stringify({ message_id: message.id, ...body, metadata: Object.fromEntries(metadata) }));
+function isReserved(name: string): boolean {
+  return name.startsWith(SOURCE_PREFIX) || OWN_KEYS.has(name);
 }
 
 function asList(values: string | string[]): string[] {

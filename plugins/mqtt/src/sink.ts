@@ -2,7 +2,7 @@ import { batchSink, Destination } from "@mqb/sdk";
 import type { Packet } from "mqtt";
 import type { Client, Publication } from "./client.ts";
 import { type Config, qosOf, topicOf } from "./config.ts";
-import { packetSize, RETAIN, toContent } from "./convert.ts";
+import { Encoder, packetSize, RETAIN } from "./convert.ts";
 import { topicProblem } from "./topic.ts";
 
 const NO_MATCHING_SUBSCRIBERS = 0x10;
@@ -18,6 +18,8 @@ export const sink = batchSink<Config, Client, Publication>({
       topic.startsWith("$") && !allowsReserved ? "it is a reserved topic" : topicProblem(topic),
     );
 
+    const encoder = new Encoder(context);
+
     const warnIfUnrouted = (packet: Packet): void => {
       if (!("reasonCode" in packet) || packet.reasonCode !== NO_MATCHING_SUBSCRIBERS) return;
       client.mqtt.off("packetreceive", warnIfUnrouted);
@@ -31,7 +33,7 @@ export const sink = batchSink<Config, Client, Publication>({
       toRecord(batch, index) {
         const message = batch.at(index);
         return {
-          ...toContent(message, config, target),
+          ...encoder.encode(message),
           topic: destination.resolve(batch, index),
           qos: qosOf(config),
           retain: config.retain === "preserve" ? message.metadata.get(RETAIN) === "true" : config.retain,

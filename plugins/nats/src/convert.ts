@@ -1,12 +1,16 @@
 import {
   freshId,
+  HeaderEncoder,
+  type HeaderRules,
   idFromBigInt,
   idFromText,
   Message,
   type MessageId,
   type Metadata,
   type OpenContext,
+  PACKED_METADATA,
   SOURCE_PREFIX,
+  unpackMetadata,
 } from "@mqb/sdk";
 import type { Msg } from "nats";
 import * as z from "zod";
@@ -23,20 +27,27 @@ const SOURCE_SUBJECT = `${SOURCE_PREFIX}nats_subject`;
 const EXACT_HEADERS = "mqb.nats.headers";
 
 const HEADER_NAME = /^[!-9;-~]+$/;
+/** The server executes these headers: `Nats-Rollup`, for example, purges the stream. */
+const COMMAND = /^(?:Nats-|KV-Operation$)/;
+/** JetStream rejects a larger header block. The margin is for the id headers. */
+const MAX_HEADER_BYTES = 0xffff;
+const HEADER_MARGIN_BYTES = 256;
 const NON_ASCII = /[\u0080-\uffff]/;
 const HEX_ID = /^[0-9a-f]{32}$/i;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 const MAX_WARNINGS = 16;
 const exactSchema = z.array(z.tuple([z.string(), z.array(z.string())]));
 
-/** Converts between metadata and headers. Whatever cannot be converted is counted, and logged once per cause. */
+/** Converts between metadata and headers. A name that cannot be read is counted, and logged once. */
 export class HeaderCodec {
   private readonly context: Pick<OpenContext, "log" | "route">;
   private readonly warnings = new Set<string>();
+  private readonly encoder: HeaderEncoder;
   private losses = 0;
 
   constructor(context: Pick<OpenContext, "log" | "route">) {
     this.context = context;
+    this.encoder = new HeaderEncoder(context);
   }
 
   /** Fields for the endpoint's status. */
@@ -44,23 +55,28 @@ export class HeaderCodec {
     return this.losses > 0 ? { unconvertedHeaders: this.losses } : {};
   }
 
-  /** Omits the id header, which the caller sets. */
-  encode(metadata: Metadata): HeaderRecord {
+  /**
+   * Omits the id header, which the caller sets. Headers that the server would execute are packed.
+   * @param maxBytes The space that the payload leaves for headers.
+   * @param commands The command headers that the configuration allows for this message.
+   */
+  encode(metadata: Metadata, maxBytes = MAX_HEADER_BYTES, commands: readonly string[] = []): HeaderRecord {
     const headers = Object.create(null) as HeaderRecord;
-    const exact = parseExact(metadata.get(EXACT_HEADERS));
-    const add = (name: string, values: string[]): void => {
-      if (name === ID_HEADER || isReserved(name)) return;
-      const problem = headerProblem(name, values);
-      if (problem) this.report(`the metadata ${quote(name)} is not sent to NATS: ${problem}`);
-      else headers[name] = values;
+    if (metadata.size === 0) return headers;
+    const exact = unchangedHeaders(metadata);
+    const entries = [...metadata];
+    for (const name of exact.keys()) if (!metadata.has(name)) entries.push([name, ""]);
+    const rules: HeaderRules = {
+      maxBytes: Math.min(maxBytes, MAX_HEADER_BYTES) - HEADER_MARGIN_BYTES,
+      fit(name, value) {
+        if (!HEADER_NAME.test(name) || /[\r\n]/.test(value)) return "invalid";
+        if (COMMAND.test(name) && !commands.includes(name)) return "invalid";
+        return exact.has(name) || !/^$|^\s|\s$/.test(value) ? "exact" : "altered";
+      },
     };
-    for (const [name, value] of metadata) if (!exact?.has(name)) add(name, [toBytes(value)]);
-    for (const [name, values] of exact ?? []) {
-      const current = metadata.get(name);
-      // A value that was changed or removed since the message was read takes precedence.
-      if (current === joinValues(values)) add(name, values);
-      else if (current !== undefined) add(name, [toBytes(current)]);
-    }
+    const outgoing = entries.filter(([name]) => name !== ID_HEADER && !isReserved(name));
+    for (const [name, value] of this.encoder.encode(outgoing, rules))
+      headers[name] = exact.get(name) ?? [toBytes(value)];
     return headers;
   }
 
@@ -73,13 +89,14 @@ export class HeaderCodec {
       if (!headers.get(name)?.push(value) && !isReserved(name)) headers.set(name, [value]);
     }
     const metadata = new Map<string, string>();
-    const exact: [string, string[]][] = [];
+    const exact = new Map<string, string[]>();
     for (const [name, values] of headers) {
       const text = joinValues(values);
       if (text !== undefined) metadata.set(name, text);
-      if (values.length > 1 || text === undefined || toBytes(text) !== values[0]) exact.push([name, values]);
+      if (values.length > 1 || text === undefined || toBytes(text) !== values[0]) exact.set(name, values);
     }
-    if (exact.length > 0) metadata.set(EXACT_HEADERS, JSON.stringify(exact));
+    for (const name of unpackMetadata(metadata, isReserved)) exact.delete(name);
+    if (exact.size > 0) metadata.set(EXACT_HEADERS, JSON.stringify([...exact]));
     return metadata;
   }
 
@@ -95,12 +112,14 @@ export function quote(untrusted: string): string {
   return JSON.stringify(untrusted.slice(0, 100));
 }
 
-function headerProblem(name: string, values: readonly string[]): string | undefined {
-  if (!HEADER_NAME.test(name)) return "it is not a valid header name";
-  // `Nats-Rollup`, for example, purges the stream.
-  if (name.startsWith("Nats-") && name !== DEDUP_HEADER) return "the server would interpret it as a command";
-  // A character above 0xFF in forged exact headers would be truncated to any byte, including a line break.
-  return values.some((value) => /[\r\n\u0100-\uffff]/.test(value)) ? "its value contains a line break" : undefined;
+/** The entries of `EXACT_HEADERS` that are valid, and whose metadata was not changed or removed since they were read. */
+function unchangedHeaders(metadata: Metadata): ReadonlyMap<string, string[]> {
+  // A character above 0xFF in a forged entry would be truncated to any byte, including a line break.
+  const isValid = (value: string): boolean => !/[\r\n\u0100-\uffff]/.test(value);
+  const entries = parseExact(metadata.get(EXACT_HEADERS)).filter(
+    ([name, values]) => name !== PACKED_METADATA && values.every(isValid) && metadata.get(name) === joinValues(values),
+  );
+  return new Map(entries);
 }
 
 /** Metadata that is never mapped to or from a header, so that a publisher cannot forge it. */
@@ -108,12 +127,12 @@ function isReserved(name: string): boolean {
   return name === SUBJECT_METADATA || name === EXACT_HEADERS || name.startsWith(SOURCE_PREFIX);
 }
 
-function parseExact(json: string | undefined): ReadonlyMap<string, string[]> | undefined {
-  if (json === undefined) return undefined;
+function parseExact(json: string | undefined): [name: string, values: string[]][] {
+  if (json === undefined) return [];
   try {
-    return new Map(exactSchema.parse(JSON.parse(json)));
+    return exactSchema.parse(JSON.parse(json));
   } catch {
-    return undefined;
+    return [];
   }
 }
 

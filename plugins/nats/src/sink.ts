@@ -2,10 +2,12 @@ import {
   ACCEPTED,
   batchSink,
   type ConnectorContext,
-  Destination,
+  DEDUPLICATED,
   describeError,
+  Destination,
   errors,
   failed,
+  hashId,
   Message,
   type MessageId,
   Notifier,
@@ -13,8 +15,8 @@ import {
   type Publisher,
   replied,
   type Sink,
-  type Writer,
   wrapPublisher,
+  type Writer,
 } from "@mqb/sdk";
 import type { ApiError, Msg } from "nats";
 import { type NatsClient, permissionDenied } from "./client.ts";
@@ -25,6 +27,8 @@ import { MAX_IN_FLIGHT, type Outgoing, publish, Requests } from "./requests.ts";
 import { Streams } from "./streams.ts";
 import { covers, hasWildcard, patternOf, untrustedSubjectProblem } from "./subjects.ts";
 
+/** Marks the deletion of a key in a key-value bucket. */
+const KV_OPERATION = "KV-Operation";
 const ACK_TIMEOUT_MS = 5000;
 const MAX_WRITE_BYTES = 16 * 1024 * 1024;
 
@@ -32,6 +36,13 @@ type Context = ConnectorContext<NatsConfig, NatsClient>;
 
 interface NatsRecord extends Outgoing {
   readonly id: MessageId;
+}
+
+interface PublishAck {
+  readonly error?: ApiError;
+  readonly stream?: unknown;
+  readonly seq?: unknown;
+  readonly duplicate?: unknown;
 }
 
 /** The part of a writer that depends on how messages are confirmed. */
@@ -52,6 +63,10 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
       : new Destination(subject, context, (name) => untrustedSubjectProblem(name, pattern));
     const usesStream = !config.request_reply && !config.no_jetstream;
     if (usesStream) await (await Streams.of(context)).ensureForOutput(context);
+    const deduplicates = usesStream && config.deduplicate === true;
+    const input = context.routeInput?.system;
+    const mayReadOwnStream = input?.name === "nats" && (config.stream ?? input.stream) === input.stream;
+    const copiesBucket = destination === undefined && subject.startsWith("$KV.");
     const codec = new HeaderCodec(context);
     const transport = openTransport(context, codec);
     return {
@@ -59,12 +74,17 @@ const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
       limits: { messages: MAX_IN_FLIGHT, bytes: MAX_WRITE_BYTES, messageBytes: client.maxPayload },
       sizeOf: ({ payload, headers }) => messageSize(payload, headers),
       toRecord(batch, index) {
-        const [id, metadata] = [batch.id(index), batch.metadata(index)];
-        const headers = codec.encode(metadata);
-        headers[ID_HEADER] = [id.replaceAll("-", "")];
-        if (usesStream && config.deduplicate && !headers[DEDUP_HEADER]?.[0]) headers[DEDUP_HEADER] = headers[ID_HEADER];
+        const [id, metadata, payload] = [batch.id(index), batch.metadata(index), batch.payload(index)];
         const to = destination?.resolve(batch, index) ?? originalSubject(metadata)!;
-        return { id, subject: to, payload: batch.payload(index), headers };
+        // The stream that holds the message has already seen its `Nats-Msg-Id`, and would discard the copy.
+        const needsOwnId = mayReadOwnStream && metadata.has(DEDUP_HEADER) && originalSubject(metadata) !== to;
+        const commands = deduplicates && !needsOwnId ? [DEDUP_HEADER] : [];
+        if (copiesBucket && payload.length === 0) commands.push(KV_OPERATION);
+        const headers = codec.encode(metadata, client.maxPayload - payload.length, commands);
+        headers[ID_HEADER] = [id.replaceAll("-", "")];
+        if (deduplicates && needsOwnId) headers[DEDUP_HEADER] = [hashId(`${to} ${metadata.get(DEDUP_HEADER)}`)];
+        else if (deduplicates && !headers[DEDUP_HEADER]?.[0]) headers[DEDUP_HEADER] = headers[ID_HEADER];
+        return { id, subject: to, payload, headers };
       },
       details: () => ({ ...transport.details?.(), ...codec.details }),
     };
@@ -138,9 +158,10 @@ function ackOutcome(response: Msg, target: string): Outcome | undefined {
       errors.UNAVAILABLE({ target, reason: "no stream captures the subject, or the stream has no leader" }),
     );
   try {
-    const { error, stream, seq } = response.json<{ error?: ApiError; stream?: unknown; seq?: unknown }>();
+    const { error, stream, seq, duplicate } = response.json<PublishAck>();
     if (error) return typeof error.code === "number" ? failed(classifyPublishError(error, target)) : undefined;
-    return typeof stream === "string" && typeof seq === "number" ? ACCEPTED : undefined;
+    if (typeof stream !== "string" || typeof seq !== "number") return undefined;
+    return duplicate === true ? DEDUPLICATED : ACCEPTED;
   } catch {
     return undefined;
   }
@@ -192,11 +213,14 @@ function delayedAcks(context: Context): Transport {
   const allAcked = new Notifier(clock);
   let unacked = 0;
   let rejected = 0;
+  let duplicates = 0;
   let inboxError: Error | undefined;
   const subscription = client.connection.subscribe(inbox, {
     callback(error, response) {
       inboxError ??= error ?? undefined;
       const outcome = error ? undefined : ackOutcome(response, target);
+      if (outcome?.type === "deduplicated" && duplicates++ === 0)
+        log.warn(`${target} discarded a message sent with delayed_ack as a duplicate`, { route });
       if (outcome?.type === "failed")
         log.error(`a message sent with delayed_ack is lost: ${describeError(outcome.error)}`, {
           route,
@@ -216,7 +240,11 @@ function delayedAcks(context: Context): Transport {
     async flush() {
       if (unacked > 0) await allAcked.wait(client.closed, ACK_TIMEOUT_MS);
     },
-    details: () => ({ unacknowledged: unacked, ...(rejected > 0 && { rejected }) }),
+    details: () => ({
+      unacknowledged: unacked,
+      ...(rejected > 0 && { rejected }),
+      ...(duplicates > 0 && { duplicates }),
+    }),
     close() {
       subscription.unsubscribe();
       allAcked.notify();

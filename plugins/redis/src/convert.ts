@@ -1,10 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
+import { isJsonArray, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
 import {
   asBuffer,
-  errors,
   idFromBytes,
-  isMap,
   Message,
   type MessageBatch,
   type MessageId,
@@ -44,14 +43,15 @@ const textOrBytes = (bytes: Buffer): Value => (isUtf8(bytes) ? bytes.toString() 
 /**
  * Converts an entry without losing a field. Of repeated names, the last is the regular one.
  * @param origin Identifies the stream, for the id of an entry that has none.
+ * @param allFields Treat a field named `payload` like any other.
  */
-export function toMessage(entry: Entry, origin: string, addEntryId: boolean): Message {
+export function toMessage(entry: Entry, origin: string, addEntryId: boolean, allFields = false): Message {
   const { fields } = entry;
   const names: Value[] = [];
   const last = new Map<Value, number>();
   for (let i = 0; i < fields.length; i += 2) last.set((names[i] = textOrBytes(fields[i]!)), i);
   const lastValue = (name: string): Buffer | undefined => (last.has(name) ? fields[last.get(name)! + 1] : undefined);
-  const payload = lastValue(PAYLOAD);
+  const payload = allFields ? undefined : lastValue(PAYLOAD);
   const ownId = lastValue(ID)
     ?.toString("latin1")
     .match(/^[0-9a-f]{1,32}$/i)?.[0];
@@ -64,7 +64,7 @@ export function toMessage(entry: Entry, origin: string, addEntryId: boolean): Me
     const name = names[i]!;
     const isRegular = typeof name === "string" && last.get(name) === i;
     if (typeof name === "string" && name.startsWith(SOURCE_PREFIX)) continue;
-    if (isRegular && (name === PAYLOAD || (name === ID && ownId))) continue;
+    if (isRegular && ((name === PAYLOAD && payload) || (name === ID && ownId))) continue;
     if (isRegular && name === DOCUMENTED_ID && documentedId === hexId) continue;
     const value = textOrBytes(fields[i + 1]!);
     const fits = isRegular && typeof value === "string" && ![ID, EXTRA_FIELDS, FIELDS_AS_PAYLOAD].includes(name);
@@ -98,11 +98,8 @@ function deriveId({ id, fields }: Entry, origin: string): MessageId {
   return idFromBytes(hash.digest().subarray(0, 16));
 }
 
-/**
- * Returns the alternating field names and values for XADD.
- * @throws `REJECTED` if the `mqb.redis.extra_fields` metadata is malformed.
- */
-export function toFields(batch: MessageBatch, index: number, target: string): Value[] {
+/** Returns the alternating field names and values for XADD. */
+export function toFields(batch: MessageBatch, index: number): Value[] {
   const bytes = asBuffer(batch.payload(index));
   // ioredis encodes a command much faster if all of its arguments are strings.
   const payload = bytes.length <= MAX_STRING_BYTES ? textOrBytes(bytes) : bytes;
@@ -111,19 +108,17 @@ export function toFields(batch: MessageBatch, index: number, target: string): Va
   if (metadata.size === 0) return [PAYLOAD, payload, ID, id, DOCUMENTED_ID, id];
 
   const extraJson = metadata.get(EXTRA_FIELDS);
-  const extra = extraJson === undefined ? [] : parsePairs(extraJson);
-  if (!extra) {
-    throw errors.REJECTED({ target, reason: `metadata ${EXTRA_FIELDS} must be a JSON array of [name, value] pairs` });
-  }
-  // A payload that was transformed into anything other than a list of fields is written as an ordinary payload.
-  const parsed = metadata.has(FIELDS_AS_PAYLOAD) && isUtf8(bytes) ? parsePairs(bytes.toString()) : undefined;
-  const own = parsed?.some(([name]) => name === PAYLOAD) ? undefined : parsed;
-  const fields: Value[] = [...extra.flat(), ...(own?.flat() ?? [PAYLOAD, payload]), ID, id];
+  const extra = extraJson === undefined ? undefined : parsePairs(Buffer.from(extraJson));
+  const own = metadata.has(FIELDS_AS_PAYLOAD) ? payloadFields(bytes) : undefined;
+  // An extra field named `payload` is a repetition; in an entry without one it would become the payload.
+  const repeated = extra?.filter(([name]) => !own || name !== PAYLOAD) ?? [];
+  const fields: Value[] = [...repeated.flat(), ...(own?.flat() ?? [PAYLOAD, payload]), ID, id];
   const written = new Set(own?.map(([name]) => name));
   if (!metadata.has(DOCUMENTED_ID)) fields.push(DOCUMENTED_ID, id);
   for (const [key, value] of outgoingMetadata(metadata)) {
     const name = NEEDS_ESCAPE.test(key) ? ESCAPE + key : key;
-    if (key !== EXTRA_FIELDS && key !== FIELDS_AS_PAYLOAD && !written.has(name)) fields.push(name, value);
+    const isRestored = key === FIELDS_AS_PAYLOAD || (key === EXTRA_FIELDS && extra !== undefined);
+    if (!isRestored && !written.has(name)) fields.push(name, value);
   }
   return fields;
 }
@@ -143,28 +138,39 @@ function fieldsToJson(pairs: readonly Pair[]): string {
   return `{${pairs.map((pair) => pair.map(valueToJson).join(":")).join(",")}}`;
 }
 
+/** The fields from which an input would build exactly this payload, if there are any. */
+function payloadFields(payload: Buffer): Pair[] | undefined {
+  const pairs = parsePairs(payload);
+  if (
+    !pairs ||
+    pairs.some(([name]) => name === PAYLOAD || (typeof name === "string" && name.startsWith(SOURCE_PREFIX)))
+  )
+    return undefined;
+  return payload.equals(Buffer.from(fieldsToJson(pairs))) ? pairs : undefined;
+}
+
 /** The inverse of `fieldsToJson`; `undefined` for any other text. */
-function parsePairs(text: string): Pair[] | undefined {
-  let json: unknown;
+function parsePairs(text: Buffer): Pair[] | undefined {
+  let json: JsonValue;
   try {
-    json = JSON.parse(text);
+    json = parseJson(text);
   } catch {
     return undefined;
   }
-  const items: unknown = isMap(json) ? Object.entries(json) : json;
-  if (!Array.isArray(items)) return undefined;
+  const items = isJsonObject(json) ? [...json] : json;
+  if (!isJsonArray(items)) return undefined;
   const pairs: Pair[] = [];
   for (const item of items) {
-    const [name, value] = Array.isArray(item) && item.length === 2 ? item.map(parseValue) : [];
+    const [name, value] = isJsonArray(item) && item.length === 2 ? item.map(parseValue) : [];
     if (name === undefined || value === undefined) return undefined;
     pairs.push([name, value]);
   }
   return pairs;
 }
 
-function parseValue(json: unknown): Value | undefined {
+function parseValue(json: JsonValue): Value | undefined {
   if (typeof json === "string") return json;
-  const base64 = isMap(json) && Object.keys(json).length === 1 ? json["base64"] : undefined;
+  const base64 = isJsonObject(json) && json.size === 1 ? json.get("base64") : undefined;
   const bytes = typeof base64 === "string" ? Buffer.from(base64, "base64") : undefined;
   return bytes?.toString("base64") === base64 ? bytes : undefined;
 }

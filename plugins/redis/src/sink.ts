@@ -16,7 +16,7 @@ const MAX_VALUE_BYTES = 512 * MIB;
 export const sink = batchSink<Config, Redis, Addition>({
   capabilities: () => ({ confirms: true }),
   open(context) {
-    const { client, config, target } = context;
+    const { client, config } = context;
     const destination = new Destination(streamOf(config, context), context, (name) =>
       name === "" ? "it is empty" : undefined,
     );
@@ -25,7 +25,7 @@ export const sink = batchSink<Config, Redis, Addition>({
       limits: { bytes: 16 * MIB, messageBytes: MAX_VALUE_BYTES },
       toRecord: (batch, index) => ({
         stream: destination.resolve(batch, index),
-        fields: toFields(batch, index, target),
+        fields: toFields(batch, index),
       }),
       async write(records) {
         const pipeline = client.pipeline();

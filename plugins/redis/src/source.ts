@@ -24,9 +24,10 @@ export const source: Source<Config, Redis> = {
       subscriber_mode
         ? { durableSetting: "subscriber_mode: false", ephemeralSetting: "subscriber_mode: true" }
         : { scaling: "shared" },
+    readOnly: true,
     async open(context) {
       if (context.draining) await requireStream(context);
-      return context.config.subscriber_mode ? openSubscriber(context) : openGroup(context);
+      return context.config.subscriber_mode || context.readOnly ? openSubscriber(context) : openGroup(context);
     },
     toMessage: (entry, { config, positions, target }) =>
       toMessage(entry, target, config.source_metadata || positions, config.format === "fields"),

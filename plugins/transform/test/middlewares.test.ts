@@ -36,6 +36,16 @@ async function send(name: string, config: unknown, messages: (string | Message)[
 describe("edit", () => {
   const EXACT = '"id":12345678901234567890, "price":1.10,"s":"\\u00e9"';
 
+  it.each([
+    [{ "mqb.kafka.*": null }, ["mqb_kafka_key", "a", "mqb.src.offset"]],
+    [{ "*": null, a: "${metadata:mqb.kafka.key}" }, ["mqb.src.offset", "a"]],
+    [{ "*key": null, "mqb.src.*": null }, ["a"]],
+  ])("removes metadata by pattern: %j", async (metadata, expected) => {
+    const keys = ["mqb.kafka.key", "mqb_kafka_key", "a", "mqb.src.offset"];
+    const { sent } = await send("edit", { metadata }, [new Message("x", new Map(keys.map((key) => [key, "v"])))]);
+    expect([...sent[0]!.metadata.keys()]).toEqual(expected);
+  });
+
   it.each<[EditConfig, string, string]>([
     [{ set: { a: "x", "b.c": [1, null] } }, `{${EXACT}}`, `{${EXACT},"a":"x","b":{"c":[1,null]}}`],
     [{ set: { n: "${payload:a}" }, remove: "a" }, '{"a":1e400,"z":0.10}', '{"z":0.10,"n":1e400}'],

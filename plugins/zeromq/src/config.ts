@@ -3,6 +3,7 @@ import {
   type Diagnostic,
   errors,
   field,
+  formatField,
   integer,
   milliseconds,
   type Side,
@@ -32,7 +33,7 @@ export const schema = z.strictObject({
     description: "With `bind`: accept `mqb.*` metadata from peers. By default only `mqb.id` is accepted.",
     "x-mqb-side": "input",
   }),
-  format: field(z.enum(["raw_framed", "raw", "json"]), "raw_framed", {
+  format: formatField(["raw_framed", "raw", "json"], "raw_framed", {
     description:
       "`raw_framed`: a metadata frame and a payload frame. `raw`: only the payload. `json`: an array per batch.",
   }),

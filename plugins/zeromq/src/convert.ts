@@ -1,5 +1,14 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, idFromText, isMap, Message, type Metadata, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
+import {
+  acceptMetadata,
+  asBuffer,
+  idFromText,
+  isMap,
+  Message,
+  type Metadata,
+  outgoingMetadata,
+  SOURCE_PREFIX,
+} from "@mqb/sdk";
 import * as z from "zod";
 import type { Config } from "./config.ts";
 
@@ -38,8 +47,15 @@ export function toJsonArray(messages: readonly Message[]): string {
  * Converts one multipart ZeroMQ message.
  * @param hasTopic The first of several frames is a topic.
  * @param onExtraFrames Called if there are frames that the format does not define.
+ * @param trusted Whether the peer may set `mqb.*` metadata.
  */
-export function fromFrames(frames: Buffer[], format: Format, hasTopic: boolean, onExtraFrames: () => void): Message[] {
+export function fromFrames(
+  frames: Buffer[],
+  format: Format,
+  hasTopic: boolean,
+  onExtraFrames: () => void,
+  trusted = true,
+): Message[] {
   const source: [string, string][] = [];
   if (hasTopic && frames.length > 1) source.push([TOPIC, frames.shift()!.toString()]);
   let messages: Message[];
@@ -51,6 +67,8 @@ export function fromFrames(frames: Buffer[], format: Format, hasTopic: boolean, 
     const metadata = format === "raw_framed" && frames.length > 0 ? parseMetadata(frames.at(-1)!) : undefined;
     if (metadata) frames.pop();
     messages = (format === "json" ? fromJson(payload) : undefined) ?? [new Message(payload, metadata)];
+    if (!trusted)
+      messages = messages.map((one) => new Message(one.payload, acceptMetadata(one.metadata, false), one.id));
     if (frames.length > 0) {
       source.push([EXTRA_FRAMES, frames.map((frame) => frame.toString("base64")).join(",")]);
       onExtraFrames();
@@ -60,7 +78,7 @@ export function fromFrames(frames: Buffer[], format: Format, hasTopic: boolean, 
 }
 
 const stringMap = z.custom<Record<string, string>>(isStringMap);
-const common = { message_id: z.string(), metadata: stringMap.optional() };
+const common = { message_id: z.guid(), metadata: stringMap.optional() };
 /** Strict, so that an application's JSON that resembles a message does not lose its other fields. */
 const envelopes = z.array(
   z.union([

@@ -9,10 +9,11 @@ import {
   type MessageBatch,
   type MqbError,
   Notifier,
+  OmittedMetadata,
   type Outcome,
   replied,
-  type Writer,
   withTimeout,
+  type Writer,
 } from "@mqb/sdk";
 import type { Push, Request, XPublisher } from "zeromq";
 import { attach, type Client, destroy, wouldBlock } from "./client.ts";
@@ -52,6 +53,7 @@ class SocketWriter implements Writer<Outgoing> {
   private readonly type: ReturnType<typeof socketTypeOf>;
   private readonly topic: Destination | undefined;
   private readonly timer: Notifier;
+  private readonly omitted: OmittedMetadata;
   /** Undefined after `flush` or a failed request, until the next write. */
   private socket: Socket | undefined;
   private flushed = Promise.resolve();
@@ -66,6 +68,7 @@ class SocketWriter implements Writer<Outgoing> {
     this.context = context;
     this.capacity = config.internal_buffer_size;
     this.type = socketTypeOf(config, "output");
+    this.omitted = new OmittedMetadata(context);
     this.timer = new Notifier(context.clock);
     if (this.type === "pub" && (config.topic || config.format === "raw_framed"))
       this.topic = new Destination(config.topic ?? "", context, () => undefined);
@@ -100,6 +103,8 @@ class SocketWriter implements Writer<Outgoing> {
   }
 
   toRecord(batch: MessageBatch, index: number): Outgoing {
+    if (this.context.config.format === "raw")
+      this.omitted.reportAll(batch.metadata(index), "format: raw sends only payloads");
     return { message: batch.at(index), prefix: this.topic ? [this.topic.resolve(batch, index)] : [] };
   }
 

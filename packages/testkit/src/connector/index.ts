@@ -31,6 +31,7 @@ import { publishing } from "./scenarios/publishing.ts";
 import { reconnecting } from "./scenarios/reconnecting.ts";
 import { rejectedTwice } from "./scenarios/rejected-twice.ts";
 import { replies } from "./scenarios/replies.ts";
+import { roundTrip } from "./scenarios/round-trip.ts";
 import { serverRestart } from "./scenarios/server-restart.ts";
 import { sharing } from "./scenarios/sharing.ts";
 import { signals } from "./scenarios/signals.ts";
@@ -43,6 +44,7 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   manyMessages,
   ...metadata,
   ...unusualMetadata,
+  ...roundTrip,
   ...ids,
   ...batches,
   receiveLimit,
@@ -85,6 +87,7 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
 const smokeScenarios: readonly ConnectorScenario[] = [
   ...payloads,
   ...metadata,
+  ...roundTrip,
   ...ids,
   acks[0]!,
   nacks[0]!,

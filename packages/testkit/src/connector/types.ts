@@ -52,6 +52,8 @@ export interface ConnectorFixture<T extends TestTarget = TestTarget> {
   readonly identify?: (message: Message) => number;
   /** Limits of the format or system itself. Do not use it to excuse a limitation of the connector. */
   readonly preserves?: Preserves;
+  /** The sink cannot carry metadata, and logs one warning about it, as every broker's sink must. Default: false. */
+  readonly reportsOmittedMetadata?: boolean;
   /** Messages sent while no consumer is connected are lost or rejected (a socket, an HTTP server). Default: false. */
   readonly ephemeral?: boolean;
   /** Creates a message that the sink rejects while it accepts the rest of the batch. */

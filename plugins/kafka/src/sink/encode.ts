@@ -1,6 +1,6 @@
 import { idToBytes, type MessageBatch, type Metadata } from "@mqb/core/plugin";
 import { CHANGE_METADATA } from "@mqb/sdk";
-import { RECORD } from "../wire/names.ts";
+import { RECORD, TOMBSTONE } from "../wire/names.ts";
 import type { Partitioner } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";
 import type { Identity } from "./identity.ts";
@@ -33,8 +33,10 @@ export interface EncodeOptions {
   readonly partitioner: Partitioner;
   /** The values of `partition_key` by index, if it is set. A message without one is keyed by its id. */
   readonly keys?: readonly (string | undefined)[] | undefined;
-  /** Whether `mqb.kafka.timestamp` becomes the record's timestamp. */
-  readonly preservesTimestamps?: boolean;
+  /** Whether a value of `mqb.kafka.timestamp` becomes the record's timestamp. Default: none does. */
+  readonly preservesTimestamp?: ((timestamp: number) => boolean) | undefined;
+  /** The payload of a tombstone is not empty, because a middleware has encoded it. */
+  readonly hasEncodedTombstones?: boolean | undefined;
   readonly maxRecords: number;
   readonly maxBytes: number;
 }
@@ -58,7 +60,8 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
     const key = ownKey === undefined ? id.subarray(idAt, idAt + 16) : ownKey;
     const partition = partitioner(key, 0, key?.length ?? 0, partitions);
     const payload = batch.payload(i);
-    const timestamp = options.preservesTimestamps ? timestampOf(metadata) : undefined;
+    const timestamp = timestampOf(metadata, options);
+    const isTombstone = (payload.length === 0 || options.hasEncodedTombstones) && metadata.get(TOMBSTONE) === "true";
     let draft = open.get(partition);
     if (
       !draft ||
@@ -73,7 +76,14 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
     }
     const { timestamps } = draft;
     if (timestamps) timestamps.max = Math.max(timestamps.max, timestamp!);
-    draft.writer.message(id, idAt, key, payload, metadata, timestamps ? timestamp! - timestamps.first : 0);
+    draft.writer.message(
+      id,
+      idAt,
+      key,
+      isTombstone ? null : payload,
+      metadata,
+      timestamps ? timestamp! - timestamps.first : 0,
+    );
     draft.positions.push(i);
     draft.isKeyed ||= ownKey !== undefined;
   }
@@ -104,9 +114,11 @@ function keyOf(metadata: Metadata): Buffer | null | undefined {
   return primaryKey === undefined ? undefined : Buffer.from(primaryKey);
 }
 
-function timestampOf(metadata: Metadata): number | undefined {
+function timestampOf(metadata: Metadata, { preservesTimestamp }: EncodeOptions): number | undefined {
   const value = metadata.get(RECORD.timestamp);
-  return value !== undefined && /^\d+$/.test(value) && Number(value) < 2 ** 52 ? Number(value) : undefined;
+  if (value === undefined || !/^\d+$/.test(value)) return undefined;
+  const timestamp = Number(value);
+  return timestamp < 2 ** 52 && preservesTimestamp?.(timestamp) ? timestamp : undefined;
 }
 
 /** Bisects a rejected batch, to isolate the invalid record. */

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { OpenContext, Publisher, Shared } from "@mqb/core/plugin";
-import { codeOf, isTemplate, once, provision, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
+import { codeOf, isTemplate, OmittedMetadata, once, provision, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
 import { createClient } from "../client/open.ts";
 import { ensureTopic, findTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
@@ -8,11 +8,16 @@ import { producerOptions } from "../options/producer.ts";
 import { outputTopics } from "../output-topics.ts";
 import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../config.ts";
 import { transactionLink } from "../transaction-source.ts";
+import { RECORD } from "../wire/names.ts";
+import type { EncodeOptions } from "./encode.ts";
 import { Producer } from "./producer.ts";
 import { KafkaPublisher } from "./publisher.ts";
 import { RecordBatches } from "./record-batches.ts";
 import { keyReader } from "./record-keys.ts";
 import { TransactionalPublisher } from "./transactional.ts";
+
+/** The default `message.timestamp.after.max.ms` of a topic. */
+const MAX_CLOCK_SKEW_MS = 3_600_000;
 
 /** Connects, and finds or creates the topic. The topics of a template are prepared when their first message arrives. */
 export async function openPublisher(
@@ -46,8 +51,8 @@ export async function openPublisher(
   const recordOptions = {
     readKey: keyReader(config.partition_key, context),
     stopsAtFailure: context.stopsAtFailure,
-    // Retention goes by timestamp: a dead letter must not expire early because its record was old.
-    preservesTimestamps: config.preserve_timestamp ?? !context.path.includes(".dlq."),
+    preservesTimestamp: timestampFilter(config, context),
+    hasEncodedTombstones: readsKafka(context) && context.declared?.encodesPayloads,
   };
   const settings = { delayedAck: config.delayed_ack ?? false, isReopened, route: context.route, log: context.log };
   if (isTemplate(topic)) {
@@ -120,6 +125,22 @@ function topicProblem(name: string): string | undefined {
 }
 
 /** Returns the producer for these connection settings, which is shared unless `shared` is false. */
+function readsKafka({ routeInput }: OpenContext): boolean {
+  return routeInput?.system?.name === "kafka";
+}
+
+function timestampFilter(config: KafkaConfig, context: OpenContext): EncodeOptions["preservesTimestamp"] {
+  // Retention goes by timestamp: a dead letter must not expire early because its record was old.
+  if (!(config.preserve_timestamp ?? !context.path.includes(".dlq."))) return undefined;
+  if (readsKafka(context)) return () => true;
+  const omitted = new OmittedMetadata(context);
+  return (timestamp) => {
+    if (timestamp < context.clock.now() + MAX_CLOCK_SKEW_MS) return true;
+    omitted.report(RECORD.timestamp, "a time in the future would suspend the topic's retention");
+    return false;
+  };
+}
+
 async function producerFor(config: KafkaConfig, context: OpenContext): Promise<Shared<Producer>> {
   const { options } = producerOptions(config.producer_options);
   const create = async (): Promise<Producer> => new Producer(await createClient(config, options, context), options);

@@ -9,7 +9,7 @@ import type { Producer, Transaction, WriteResult } from "./producer.ts";
 import type { BatchWriter } from "./publisher.ts";
 import type { KeyReader } from "./record-keys.ts";
 
-interface Mapping extends Pick<EncodeOptions, "preservesTimestamps"> {
+interface Mapping extends Pick<EncodeOptions, "preservesTimestamp" | "hasEncodedTombstones"> {
   readonly readKey?: KeyReader | undefined;
   /** See `OpenContext.stopsAtFailure`. Record batches that are in transit are still stored. */
   readonly stopsAtFailure?: boolean | undefined;
@@ -127,12 +127,11 @@ export class RecordBatches implements BatchWriter {
 
   private async encode({ batch, outcomes, keys }: Job, positions?: readonly number[]): Promise<Chunk[]> {
     const { producer, partitioner } = this;
-    const { preservesTimestamps = false } = this.mapping;
     const { leaders } = await producer.topic(this.topic);
     // After `send` was aborted, the source may have reused the batch's buffer.
     if (outcomes.isComplete) return [];
     const { maxBatchRecords: maxRecords, maxBatchBytes: maxBytes } = producer.options;
-    const options = { partitions: leaders.length, partitioner, keys, preservesTimestamps, maxRecords, maxBytes };
+    const options = { ...this.mapping, partitions: leaders.length, partitioner, keys, maxRecords, maxBytes };
     const chunks = encodeBatch(batch, options, positions);
     for (const chunk of chunks) await producer.compress(chunk);
     return chunks;

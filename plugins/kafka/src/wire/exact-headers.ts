@@ -1,11 +1,16 @@
+import { isUtf8 } from "node:buffer";
 import type { Metadata } from "@mqb/core/plugin";
 import { EXACT_HEADERS, isReserved, isUnlisted, TOMBSTONE } from "./names.ts";
 
 /** A record header, whose value is bytes or null. */
-export type Header = readonly [name: string, value: Buffer | string | null];
+export type Header = readonly [name: Buffer | string, value: Buffer | string | null];
 
-/** A bare name refers to a metadata entry; the pair form holds a value that metadata cannot represent. */
-type Entry = string | readonly [name: string, value: string | null | { readonly b64: string }];
+/**
+ * A bare name refers to a metadata entry; the array form holds a value that metadata cannot represent, and the Base64 of
+ * a name that is not UTF-8.
+ */
+type Entry = string | readonly [name: string, value: Value, binaryName?: string];
+type Value = string | null | { readonly b64: string };
 
 /** Limits of the exact form, which can be several times larger than the headers themselves. */
 export const MAX_HEADERS = 10_000;
@@ -21,17 +26,16 @@ export function headerText(value: Buffer | null): string {
  * order. Returns undefined if metadata is sufficient.
  */
 export function serializeHeaders(
-  headers: readonly (readonly [name: string, value: Buffer | null])[],
+  headers: readonly (readonly [name: Buffer, value: Buffer | null])[],
 ): string | undefined {
   const counts = new Map<string, number>();
-  for (const [name] of headers) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const entries = headers
-    .filter(([name]) => !isUnlisted(name))
-    .map(([name, value]): Entry => {
-      if (value === null) return [name, null];
-      const text = value.toString();
-      if (!value.equals(Buffer.from(text))) return [name, { b64: value.toString("base64") }];
-      return counts.get(name) === 1 ? name : [name, text];
+  const named = headers.map(([bytes, value]) => ({ name: bytes.toString(), bytes, value: toValue(value) }));
+  for (const { name } of named) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const entries = named
+    .filter(({ name }) => !isUnlisted(name))
+    .map(({ name, bytes, value }): Entry => {
+      if (!isUtf8(bytes)) return [name, value, bytes.toString("base64")];
+      return typeof value === "string" && counts.get(name) === 1 ? name : [name, value];
     });
   if (entries.every((entry) => typeof entry === "string")) return undefined;
   return JSON.stringify(entries);
@@ -56,20 +60,26 @@ export function restoreHeaders(metadata: Metadata): readonly Header[] | undefine
     const current = metadata.get(name);
     if (current === undefined || done.has(name) || isUnlisted(name)) continue;
     if (typeof entry !== "string" && originalText.get(name) === current) {
-      headers.push([name, bytesOf(entry[1])]);
+      const binaryName = entry[2] === undefined ? undefined : Buffer.from(entry[2], "base64");
+      headers.push([binaryName?.toString() === name ? binaryName : name, bytesOf(entry[1])]);
       continue;
     }
     done.add(name);
     headers.push([name, current]);
   }
-  const listed = new Set(headers.map(([name]) => name));
+  const listed = new Set(headers.map(([name]) => name.toString()));
   for (const [name, value] of metadata) {
     if (!listed.has(name) && !done.has(name) && !isReserved(name)) headers.push([name, value]);
   }
   return headers;
 }
 
-function bytesOf(value: string | null | { readonly b64: string }): Buffer | null {
+function toValue(bytes: Buffer | null): Value {
+  if (bytes === null) return null;
+  return isUtf8(bytes) ? bytes.toString() : { b64: bytes.toString("base64") };
+}
+
+function bytesOf(value: Value): Buffer | null {
   if (value === null) return null;
   return typeof value === "string" ? Buffer.from(value) : Buffer.from(value.b64, "base64");
 }
@@ -85,7 +95,8 @@ function parse(text: string): readonly Entry[] | undefined {
 
 function isEntry(entry: unknown): entry is Entry {
   if (typeof entry === "string") return true;
-  if (!Array.isArray(entry) || entry.length !== 2 || typeof entry[0] !== "string") return false;
+  if (!Array.isArray(entry) || typeof entry[0] !== "string") return false;
+  if (entry.length !== 2 && (entry.length !== 3 || typeof entry[2] !== "string")) return false;
   const value: unknown = entry[1];
   if (value === null || typeof value === "string") return true;
   return typeof value === "object" && "b64" in value && typeof value.b64 === "string";

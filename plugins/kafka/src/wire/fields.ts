@@ -63,7 +63,8 @@ export class RecordFields {
       const value = text(cursor);
       // A producer must not be able to forge this metadata: a tombstone marker would erase the value in the next topic.
       if (isReserved(name) || name === EXACT_HEADERS || name === TOMBSTONE) continue;
-      if (name !== ID_HEADER) isLossless &&= value !== undefined && !value.includes("\ufffd") && !metadata.has(name);
+      if (name !== ID_HEADER)
+        isLossless &&= value !== undefined && !(name + value).includes("\ufffd") && !metadata.has(name);
       metadata.set(name, value ?? "");
     }
     if (!isLossless && !storeExactHeaders(metadata, new Cursor(bytes, start), count))
@@ -106,17 +107,19 @@ function text(cursor: Cursor): string | undefined {
   return cursor.bytes.toString("utf8", start, cursor.at);
 }
 
+function nullableBytes(cursor: Cursor): Buffer | null {
+  const size = cursor.varint();
+  if (size < 0) return null;
+  cursor.at += size;
+  return cursor.bytes.subarray(cursor.at - size, cursor.at);
+}
+
 /** `cursor` is at the first of `count` headers. Returns false if they exceed the limits. */
 function storeExactHeaders(metadata: Map<string, string>, cursor: Cursor, count: number): boolean {
   if (count > MAX_HEADERS) return false;
-  const headers: [name: string, value: Buffer | null][] = [];
-  for (let left = count; left > 0; left--) {
-    const name = text(cursor) ?? "";
-    const size = cursor.varint();
-    const start = cursor.at;
-    if (size > 0) cursor.at += size;
-    headers.push([name, size < 0 ? null : cursor.bytes.subarray(start, cursor.at)]);
-  }
+  const headers: [name: Buffer, value: Buffer | null][] = [];
+  for (let left = count; left > 0; left--)
+    headers.push([nullableBytes(cursor) ?? Buffer.alloc(0), nullableBytes(cursor)]);
   const serialized = serializeHeaders(headers);
   if (serialized === undefined) return true;
   if (serialized.length > MAX_EXACT_LENGTH) return false;

@@ -29,21 +29,22 @@ export class RecordWriter {
 
   /**
    * Appends a message. Its id, the 16 bytes at `idAt`, is the first header, followed by the metadata.
+   * @param payload null for a tombstone
    * @param timestampDelta milliseconds since the first record of the batch; may be negative
    */
   message(
     id: Uint8Array,
     idAt: number,
     key: Uint8Array | null,
-    payload: Uint8Array,
+    payload: Uint8Array | null,
     metadata: Metadata,
     timestampDelta = 0,
   ): void {
-    const start = this.begin(RECORD_OVERHEAD + (key?.length ?? 0) + payload.length, timestampDelta);
+    const start = this.begin(RECORD_OVERHEAD + (key?.length ?? 0) + (payload?.length ?? 0), timestampDelta);
     if (key) this.lengthAndBytes(key);
     else this.bytes[this.length++] = 1;
-    if (metadata.get(TOMBSTONE) === "true") this.bytes[this.length++] = 1;
-    else this.lengthAndBytes(payload);
+    if (payload) this.lengthAndBytes(payload);
+    else this.bytes[this.length++] = 1;
     const headers = metadata.size === 0 ? NO_HEADERS : (restoreHeaders(metadata) ?? [...metadata].filter(isHeader));
     this.varint(headers.length + 1);
     this.idHeader(id, idAt);
@@ -103,9 +104,10 @@ export class RecordWriter {
     this.length = at;
   }
 
-  private header(name: string, value: Uint8Array | string | null): void {
+  private header(name: Uint8Array | string, value: Uint8Array | string | null): void {
     this.reserve(3 * (name.length + (value?.length ?? 0)) + 10);
-    this.text(name);
+    if (typeof name === "string") this.text(name);
+    else this.lengthAndBytes(name);
     if (typeof value === "string") this.text(value);
     else if (value) this.lengthAndBytes(value);
     else this.bytes[this.length++] = 1;
@@ -155,6 +157,6 @@ function varintSize(value: number): number {
   return value < 64 ? 1 : value < 8192 ? 2 : value < 1_048_576 ? 3 : value < 134_217_728 ? 4 : 5;
 }
 
-function isHeader([name]: Header): boolean {
+function isHeader([name]: readonly [string, string]): boolean {
   return !isReserved(name) && name !== TOMBSTONE;
 }

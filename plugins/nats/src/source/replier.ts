@@ -27,7 +27,7 @@ export class Replier {
     const { client } = this.context;
     const subject = request.metadata.get(REPLY_TO);
     if (subject === undefined) return;
-    const headers = this.codec.encode(metadata);
+    const headers = this.codec.encode(metadata, client.maxPayload - payload.length);
     delete headers[REPLY_TO];
     const isTooLarge = messageSize(payload, headers) > client.maxPayload;
     const problem = isTooLarge ? `it exceeds ${client.maxPayload} bytes` : untrustedSubjectProblem(subject);

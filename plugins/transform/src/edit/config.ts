@@ -35,8 +35,9 @@ export const editSchema = z
       z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
       {},
       {
-        description: "Metadata to set. A string is a template. Null or a missing value removes the key.",
-        examples: [{ tenant: "${payload:tenant}" }],
+        description:
+          "Metadata to set. A string is a template. Null or a missing value removes the key. A key with `*` and the value null removes all keys that match.",
+        examples: [{ tenant: "${payload:tenant}", "mqb.kafka.*": null }],
         "x-mqb-template": true,
       },
     ),
