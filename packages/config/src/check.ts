@@ -25,6 +25,8 @@ import { redactUri } from "./redact/uri.ts";
 
 /** Shorter secrets would match ordinary words. */
 const MIN_SECRET_LENGTH = 4;
+/** The number of problems that are reported for one route. */
+const MAX_PROBLEMS = 100;
 
 /** An enabled route after validation. */
 export interface ConfiguredRoute {
@@ -186,8 +188,11 @@ class ConfigurationChecker {
     walkRoute(config, this.registry, this.schemas, (entry) => visited.set(keyOfPath(entry.path), entry));
     this.classifyValues(route, visited);
     const related = this.configuration.hasSubstitutions ? this.relatedNodes(route, spansRoutes) : [];
+    // Explaining a problem takes time in proportion to the size of the route.
+    const errorsFirst = found.length > MAX_PROBLEMS ? found.toSorted((a, b) => isError(b) - isError(a)) : found;
+    const reported = errorsFirst.slice(0, MAX_PROBLEMS);
     return withoutFollowUps(
-      found.map((problem) => this.locateProblem(problem, route, config, visited, omitted, related)),
+      reported.map((problem) => this.locateProblem(problem, route, config, visited, omitted, related)),
     );
   }
 
@@ -379,6 +384,10 @@ function withoutSecrets(problem: Problem, visited: ReadonlyMap<string, VisitedVa
     redactUri(secrets.reduce((masked, secret) => masked.replaceAll(secret, "***"), text));
   const { message, hint } = problem;
   return { ...problem, message: clean(message), ...(hint === undefined ? {} : { hint: clean(hint) }) };
+}
+
+function isError({ level }: Problem): number {
+  return Number(level === "error");
 }
 
 function isOption(path: Path): boolean {

@@ -32,3 +32,4 @@ export { configurationSchema } from "./schema/configuration.ts";
 export { listValues, type ShownValue } from "./show.ts";
 export { type Command, toCommand, toCopyCommand } from "./to-cli/command.ts";
 export * from "./uri.ts";
+export { uriSecrets } from "./redact/variable-secrets.ts";

@@ -14,6 +14,8 @@ import {
   nack,
   systemClock,
   type UriConfig,
+  type DispositionLike,
+  toDispositions,
 } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
 
@@ -195,12 +197,14 @@ export class ReceivedBatch implements Iterable<Message> {
     return this.commit(new Array<Disposition>(this.length).fill(error === undefined ? NACK : nack(error)));
   }
 
-  /** Commits one disposition per message; by default, acknowledges all. Later calls have no effect. */
-  commit(dispositions?: readonly Disposition[]): Promise<void> {
-    if (dispositions && dispositions.length !== this.length) {
-      throw new TypeError(`${dispositions.length} dispositions for ${this.length} messages`);
-    }
-    return (this.settled ??= this.delivery.commit(dispositions));
+  /**
+   * Commits one disposition per message; by default, acknowledges all. Later calls have no effect.
+   * @param dispositions `"ack"`, `"nack"` (redeliver), `"reject"` (drop, or dead-letter at the broker) or `reply(message)`.
+   * @throws A `TypeError` for a wrong length or an unknown entry. Nothing is settled then.
+   */
+  commit(dispositions?: readonly DispositionLike[]): Promise<void> {
+    const checked = toDispositions(dispositions, this.length);
+    return (this.settled ??= this.delivery.commit(checked));
   }
 
   [Symbol.iterator](): Iterator<Message> {

@@ -204,3 +204,35 @@ describe("a loop over batches", () => {
     await batch.ack();
   });
 });
+
+describe("a commit from plain JavaScript", () => {
+  it("accepts the names of dispositions", async () => {
+    const { bridge } = await receiverWith("a", "b", "c");
+    await using receiver = await openReceiver(bridge, INPUT);
+    await (await receiver.receive()).commit(["ack", "nack", "reject"]);
+    const again = await receiver.receive({ timeoutMs: 0 });
+    expect(again.messages.map((message) => message.text())).toEqual(["b"]);
+  });
+
+  it.each([
+    [["ack", "nak"]],
+    [[true, false]],
+    [[{ type: "ack" }, { type: "NACK" }]],
+    [[{ type: "ack" }, undefined]],
+    [[{ type: "ack" }, { type: "reply" }]],
+    [[{ type: "nack" }]],
+    [new Array(2)],
+    [false],
+    ["no"],
+  ])("rejects %j and settles nothing", async (dispositions) => {
+    const { bridge } = await receiverWith("a", "b");
+    const consumer = await bridge.openConsumer(INPUT);
+    const delivery = await consumer.receive(2, new AbortController().signal);
+    await expect(delivery.commit(dispositions as never)).rejects.toThrow(TypeError);
+    await consumer.close();
+    await using receiver = await openReceiver(bridge, INPUT);
+    const batch = await receiver.receive({ timeoutMs: 0 });
+    expect(batch.length).toBe(2);
+    expect(() => batch.commit(dispositions as never)).toThrow(TypeError);
+  });
+});

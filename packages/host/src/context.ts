@@ -1,3 +1,5 @@
+import { type BridgeOptions } from "@mqb/core";
+import { type ProtectedPaths } from "./configuration/protected-paths.ts";
 import type { LogFilter, Redactor } from "@mqb/config";
 import type { Clock, Logger } from "@mqb/core/plugin";
 
@@ -14,6 +16,8 @@ export interface Installation {
 export interface ConfigurationSource {
   /** `CONFIG_FILE`. Default: the first existing file of config.yml, mqb.yaml, mqb.yml and mqb.config.*. */
   readonly file?: string | undefined;
+  /** The result of that search. The host sets it when it is created, so a file that appears later is never loaded. */
+  readonly defaultFile?: string | undefined;
   /** `CONFIG_STRING`: YAML that is merged over the file. */
   readonly text?: string | undefined;
   /** `INIT_CONFIG_FILE`: used if `file` does not exist. */
@@ -41,12 +45,17 @@ export interface HostContext {
   readonly plugins: readonly string[];
   /** The front end uses standard input and output for a protocol, so routes must not. */
   readonly reservesStdio?: boolean;
-  /** The inputs of operations come from another program, so the URIs of a copy must not load code. */
+  /** The inputs of operations come from another program, so they must not load code or write where it is loaded from. */
   readonly remoteCallers?: boolean;
   readonly clock: Clock;
   /** Learns the secrets of every configuration that the host reads. */
   readonly redactor: Redactor;
+  /** Learns the code and configuration files of the host. */
+  readonly protectedPaths: ProtectedPaths;
   readonly createLogger: (request: LoggerRequest) => Logger;
   /** The options that all bridges of the host share. */
-  readonly bridgeOptions: { readonly clock: Clock; readonly baseDir: string; readonly drainIdleMs?: number };
+  readonly bridgeOptions: Pick<BridgeOptions, "drainIdleMs" | "readOnly" | "assertWritable" | "redact"> & {
+    readonly clock: Clock;
+    readonly baseDir: string;
+  };
 }

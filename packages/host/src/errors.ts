@@ -147,6 +147,11 @@ export const hostErrors = defineErrors("MQB_HOST", {
     hint: (p) => `remove \`${p.field}\` from the URI`,
   }),
 
+  PROTECTED_PATH: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `${p.path} must not be written, because mqb could load it as code or configuration`,
+    hint: "write to another name or directory",
+  }),
   NO_CHECKPOINT: errorRow<{ source: string; owner: string }>({
     kind: "config",
     message: (p) => `${p.owner} has no checkpoint: its source is \`${p.source}\``,

@@ -1,4 +1,7 @@
-import { createRedactor, type Redactor } from "@mqb/config";
+import { delimiter, resolve } from "node:path";
+import { configurationFiles, findDefaultFile } from "./configuration/read.ts";
+import { ProtectedPaths } from "./configuration/protected-paths.ts";
+import { createRedactor } from "@mqb/config";
 import { silentLogger, systemClock } from "@mqb/core/plugin";
 import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
@@ -6,7 +9,8 @@ import { type InputOf, type Operation, type OperationContext, type OutputOf, red
 import * as operations from "./operations/index.ts";
 import { Supervisor } from "./supervisor/supervisor.ts";
 
-export type HostOptions = Pick<HostContext, "installation"> & Partial<Omit<HostContext, "bridgeOptions">>;
+export type HostOptions = Pick<HostContext, "installation"> &
+  Partial<Omit<HostContext, "bridgeOptions" | "protectedPaths">>;
 
 export interface ExecuteOptions {
   readonly signal?: AbortSignal;
@@ -35,17 +39,32 @@ export interface Host {
  */
 export function createHost(options: HostOptions): Host {
   const { cwd = process.cwd(), environment = process.env, clock = systemClock, redactor = createRedactor() } = options;
+  const source = { ...options.source, defaultFile: findDefaultFile(cwd) };
+  const protectedPaths = new ProtectedPaths(options.remoteCallers === true);
+  const pluginFolders = environment["MQB_PLUGIN_DIR"]?.split(delimiter).filter(Boolean) ?? [];
+  for (const folder of pluginFolders) protectedPaths.addModules(resolve(cwd, folder));
+  for (const path of [...configurationFiles({ source, cwd, environment }), process.execPath]) protectedPaths.add(path);
   const context: HostContext = {
-    source: {},
     plugins: [],
     createLogger: () => silentLogger,
     ...options,
     cwd,
     environment,
     clock,
+    source,
     redactor,
-    bridgeOptions: { clock, baseDir: cwd, ...drainIdleOption(environment) },
+    protectedPaths,
+    bridgeOptions: {
+      clock,
+      baseDir: cwd,
+      redact: (text) => redactor.text(text),
+      // The user of the command line can write any file anyway. Supervised routes are always restricted.
+      assertWritable: options.remoteCallers ? protectedPaths.assertWritable : undefined,
+      ...drainIdleOption(environment),
+    },
   };
+  /** Errors that were reported with the redactor of their draft. */
+  const draftErrors = new WeakMap<object, ErrorReport>();
   const supervisor = new Supervisor(context);
   return {
     version: options.installation.version,
@@ -53,25 +72,28 @@ export function createHost(options: HostOptions): Host {
     supervisor,
     async execute<O extends Operation>(operation: O, input: InputOf<O>, execution: ExecuteOptions = {}) {
       const { signal = new AbortController().signal, onProgress } = execution;
-      const parsed = operation.input.safeParse(input);
-      if (!parsed.success) {
-        const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".") || "input"}: ${message}`);
-        throw hostErrors.INVALID_INPUT({ message: issues.join("; ") });
+      // Masking the server's secrets in a draft would confirm a guess, and the draft's must not mask later output.
+      const isDraft = !operation.mutates && (input as { readonly document?: unknown } | null)?.document !== undefined;
+      const scoped = isDraft ? createRedactor() : redactor;
+      const bridgeOptions = { ...context.bridgeOptions, readOnly: !operation.mutates };
+      try {
+        const own = { ...context, redactor: scoped, bridgeOptions, supervisor, signal, onProgress };
+        const result = await operation.run(parseInput(operation, input), own);
+        return redact(operation.output, operation.output.parse(result), scoped) as OutputOf<O>;
+      } catch (error) {
+        if (isDraft && error instanceof Error) draftErrors.set(error, reportError(error, scoped));
+        throw error;
       }
-      // The secrets of a document that is only inspected must not be masked in all later output of the process.
-      const isDraft = !operation.mutates && parsed.data["document"] !== undefined;
-      const scoped = isDraft ? childRedactor(redactor) : redactor;
-      const result = await operation.run(parsed.data, { ...context, redactor: scoped, supervisor, signal, onProgress });
-      return redact(operation.output, operation.output.parse(result), scoped) as OutputOf<O>;
     },
-    reportError: (error) => reportError(error, redactor),
+    reportError: (error) => draftErrors.get(error as object) ?? reportError(error, redactor),
   };
 }
 
-/** Redacts the secrets of `parent` and its own, and does not add any to `parent`. */
-function childRedactor(parent: Redactor): Redactor {
-  const own = createRedactor();
-  return { ...own, text: (text) => own.text(parent.text(text)), json: (value) => own.json(parent.json(value)) };
+function parseInput(operation: Operation, input: unknown): Record<string, unknown> {
+  const parsed = operation.input.safeParse(input);
+  if (parsed.success) return parsed.data;
+  const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".") || "input"}: ${message}`);
+  throw hostErrors.INVALID_INPUT({ message: issues.join("; ") });
 }
 
 function drainIdleOption(environment: NodeJS.ProcessEnv): { drainIdleMs?: number } {

@@ -13,3 +13,8 @@ it.each([
   const routes = [{ name: "a", state, healthy } as RouteStatus];
   expect((["/live", "/ready", "/health"] as const).map((path) => probe(path, routes).status)).toEqual(expected);
 });
+
+it("reports the state and the error code of a route, but not the text of its error", () => {
+  const route = { name: "a", state: "reconnecting", healthy: false, error: "http://host/secret", errorCode: "MQB_X" };
+  expect(probe("/health", [route as RouteStatus]).body).toBe("a: reconnecting MQB_X\n");
+});

@@ -1,3 +1,4 @@
+import { ProtectedPaths } from "../src/configuration/protected-paths.ts";
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,6 +23,7 @@ export function testContext(overrides: Partial<HostContext> = {}): HostContext {
     plugins: [],
     clock: systemClock,
     redactor: createRedactor(),
+    protectedPaths: new ProtectedPaths(false),
     createLogger: () => silentLogger,
     bridgeOptions: { clock: systemClock, baseDir: "/" },
     ...overrides,

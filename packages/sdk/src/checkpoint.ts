@@ -130,7 +130,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     },
     async acquire(context) {
       // A dry run in the process of the running route would otherwise take its lease.
-      isDryRun = context.local?.("mqb:dry-run", () => false) ?? false;
+      isDryRun = context.readOnly === true;
       if (!isDryRun) lease = await CheckpointLease.acquire(record, context);
     },
     async renew() {

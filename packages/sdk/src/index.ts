@@ -12,7 +12,7 @@ export type { UriOptions } from "./connector/uri.ts";
 export * from "./mapped-batch.ts";
 export type { Durations } from "./durations.ts";
 export * from "./errors.ts";
-export { decimal, type FieldMeta, field, integer, MAX_TIMER_MS, milliseconds } from "./fields.ts";
+export { decimal, type FieldMeta, field, formatField, integer, MAX_TIMER_MS, milliseconds } from "./fields.ts";
 export { outgoingMetadata } from "./metadata.ts";
 export * from "./headers.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";

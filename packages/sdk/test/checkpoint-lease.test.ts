@@ -74,7 +74,7 @@ describe("checkpoint lease", () => {
     await leader.acquire();
     await leader.checkpoint.write("1");
     const stored = state.text;
-    await dryRun.checkpoint.acquire!({ ...dryRun, local: <T>(key: string) => (key === "mqb:dry-run") as T });
+    await dryRun.checkpoint.acquire!({ ...dryRun, readOnly: true });
     await dryRun.checkpoint.write("9");
     await dryRun.checkpoint.close!();
     expect(state.text).toBe(stored);

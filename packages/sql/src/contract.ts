@@ -95,7 +95,7 @@ export interface ConnectContext {
   /** Create and change no database file. */
   readonly readOnly?: OpenContext["readOnly"];
   readonly assertWritable?: OpenContext["assertWritable"];
-  readonly confidential?: OpenContext["confidential"];
+  readonly storesDeadLetters?: OpenContext["storesDeadLetters"];
 }
 
 /**

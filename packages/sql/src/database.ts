@@ -21,7 +21,10 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
   };
 }
 
-type Context = Pick<OpenContext, "path" | "side" | "baseDir" | "log" | "signal" | "share">;
+type Context = Pick<
+  OpenContext,
+  "path" | "side" | "baseDir" | "log" | "signal" | "share" | "assertWritable" | "storesDeadLetters"
+>;
 
 /** Endpoints with equal settings share one pool, unless `shared` is `false`. */
 export function openDatabase(driver: SqlDriver, config: SqlxConfig, context: Context): Promise<Shared<SqlDatabase>> {

@@ -16,6 +16,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   description:
     "PostgreSQL, MySQL, MariaDB and SQLite tables: exports, cursors, queues, inserts, upserts, mirrors and lookups",
   schema: sqlxSchema,
+  aliases: ["sqlite", "postgres", "postgresql", "mysql", "mariadb"],
   shared: true,
   input: {
     capabilities: inputCapabilities,

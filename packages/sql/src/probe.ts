@@ -16,7 +16,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
       return [missingFile(`${target} does not exist`, config, context.side)];
     const database = await driver.connect(
       { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 },
-      context,
+      { ...context, readOnly: true },
     );
     try {
       results.push({ check: "reachable", ok: true, detail: `connected to ${target}` });

@@ -43,3 +43,4 @@ export { testStateStore } from "./store/index.ts";
 export type { StateStoreUnderTest, StoreTarget } from "./store/types.ts";
 export type { Runner } from "./suite.ts";
 export { eventually, isPending, turns, within } from "./wait.ts";
+export { drainReadOnly } from "./read-only.ts";

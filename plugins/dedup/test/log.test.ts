@@ -132,11 +132,7 @@ describe("keys on disk", () => {
   it("in a dry run are read, and nothing is written", async () => {
     await deliver(["a"]);
     const before = readFileSync(first());
-    const dryRun = () => {
-      const scope = new FakeScope();
-      scope.local("mqb:dry-run", () => true);
-      return { scope };
-    };
+    const dryRun = () => ({ readOnly: true });
     expect(await deliver(["a", "b"], {}, dryRun())).toEqual(["b"]);
     expect(readFileSync(first()).equals(before)).toBe(true);
     expect(await deliver(["x"], { store: dir.file("never") }, dryRun())).toEqual(["x"]);

@@ -109,7 +109,7 @@ class SpoolWriter implements Writer<Message> {
   private async markDone(): Promise<void> {
     const { config, log, target } = this.context;
     try {
-      await writeFile(this.spool.path(config.done_file), "", { flag: OVERWRITE });
+      await writeFile(this.spool.path(config.done_file), "", { flag: OVERWRITE, mode: this.spool.modes.file });
       if (config.fsync === "chunk") await syncDirectory(this.spool.root);
     } catch (error) {
       log.error(`${target}: failed to create ${config.done_file}; a stop_on_done consumer keeps waiting`, { error });
@@ -176,8 +176,12 @@ class SpoolWriter implements Writer<Message> {
     for (const { path, content } of files) {
       for (let attempt = 1; ; attempt++) {
         try {
-          if (attempt > 1) await mkdir(dirname(path), { recursive: true });
-          await writeFile(path + suffix, content, { flag: OVERWRITE, flush: fsync === "chunk" });
+          if (attempt > 1) await mkdir(dirname(path), { recursive: true, mode: this.spool.modes.directory });
+          await writeFile(path + suffix, content, {
+            flag: OVERWRITE,
+            mode: this.spool.modes.file,
+            flush: fsync === "chunk",
+          });
           break;
         } catch (error) {
           // The shard is new, or the consumer has just pruned it.

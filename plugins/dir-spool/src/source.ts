@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { constants, lstat, readFile, rmdir, unlink } from "node:fs/promises";
 import { type ConnectorContext, describeError, errors, Message, type Poller, pollSource } from "@mqb/sdk";
 import type { Config } from "./config.ts";
@@ -45,6 +44,7 @@ export const source = pollSource<Config, Spool, Chunk>({
   toMessage: ({ message }) => message,
   async open(context) {
     const { client: spool, config, log, target } = context;
+    if (context.readOnly) return new SpoolReader(context, undefined);
     await spool.provision(context);
     if (config.drain_on_read) return new SpoolReader(context, await claimRole(context, config.consumer_file));
     const holder = await readHolder(spool.path(config.consumer_file));

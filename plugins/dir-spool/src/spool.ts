@@ -1,12 +1,13 @@
 import { lstat, mkdir, open, opendir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type ProvisionContext, provision } from "@mqb/sdk";
+import { type ProvisionContext, provision, DEFAULT_MODES, PRIVATE_MODES, type OpenContext } from "@mqb/sdk";
 import { type Config, suffixOf } from "./config.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";
 import { GUARD_SUFFIX, isShardName } from "./names.ts";
 
 /** The number of files that are read, written or deleted at the same time. */
 const FILES_IN_FLIGHT = 32;
+const WRITABLE_BY_OTHERS = 0o022;
 
 export interface Visitor {
   /** Receives paths relative to the spool, in no particular order within a directory. */
@@ -23,6 +24,8 @@ export class Spool {
   readonly payloadSuffix: string;
   /** Empty if the spool has no sidecars. */
   readonly sidecarSuffix: string;
+  /** Private, unless the directory was prepared for other users, who need write access to consume it. */
+  modes = PRIVATE_MODES;
   private readonly config: Config;
 
   constructor(root: string, config: Config) {
@@ -37,17 +40,21 @@ export class Spool {
   }
 
   /** Creates the directory when the route starts. Later it may be missing because its volume is not mounted. */
-  async provision(context: ProvisionContext): Promise<void> {
+  async provision(context: ProvisionContext & Pick<OpenContext, "assertWritable">): Promise<void> {
+    const { done_file, producer_file, consumer_file } = this.config;
+    const chunks = [this.payloadSuffix, this.sidecarSuffix].map((suffix) => `0${suffix}`);
+    for (const name of [done_file, producer_file, consumer_file, ...chunks]) context.assertWritable?.(this.path(name));
     await provision(context, {
       name: "the directory",
       find: async () => (await stat(this.root).catch(ignoreMissing))?.isDirectory(),
       create: () => this.create().then(() => true),
     });
+    if ((await stat(this.root)).mode & WRITABLE_BY_OTHERS) this.modes = DEFAULT_MODES;
   }
 
   /** Also syncs the parents of the new directories. */
   private async create(): Promise<void> {
-    const first = await mkdir(this.root, { recursive: true });
+    const first = await mkdir(this.root, { recursive: true, mode: PRIVATE_MODES.directory });
     if (first === undefined) return;
     for (let path = this.root; path.length >= first.length; path = dirname(path)) await syncDirectory(dirname(path));
   }

@@ -59,6 +59,7 @@ const definition: ClientDefinition<Config, Client> = {
 };
 
 const source = pushSource<Config, Client, Item>({
+  readOnly: "a call can have any effect at its server, and a listener would accept messages that are never delivered",
   capabilities(config) {
     if (config.server_mode) {
       const untrusted = !config.trust_metadata;

@@ -9,6 +9,7 @@ import {
   type ProbeResult,
   probeClient,
   type Role,
+  displayUrl,
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import { check, toDiagnostics } from "./check.ts";
@@ -74,8 +75,9 @@ export function bulkConnector<Config>({ expand, resume, ...options }: Options<Co
 }
 
 function targetOf({ url, product }: Api): string {
-  const { host = "", origin = "", pathname = "" } = URL.parse(url) ?? {};
-  return product ? `${product.target} at ${host}` : origin + pathname.replace(/\/$/, "");
+  const parsed = URL.parse(url);
+  if (product) return `${product.target} at ${parsed?.host ?? ""}`;
+  return parsed ? displayUrl(parsed).replace(/\/$/, "") : "";
 }
 
 function openClient(api: Api, context: ConnectContext): Promise<HttpClient> {

@@ -224,6 +224,7 @@ export function qdrant(config: z.output<typeof qdrantSchema>): Api {
     truncate: { path: `${points}/delete?wait=${wait}`, body: '{"filter":{}}' },
     read: {
       path: `${points}/scroll`,
+      safe: true,
       body: '{"limit":{limit},"offset":{cursor},"with_payload":true,"with_vector":true}',
       items: "/result/points",
       cursor: { response: "/result/next_page_offset" },

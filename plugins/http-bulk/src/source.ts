@@ -32,6 +32,16 @@ export const source: Source<Api, HttpClient> = cursorSource<Api, HttpClient>({
     const resumes = read.stream === "sse" || `${read.path}${read.body}`.includes("{cursor}");
     return { advances, bounded: false, redelivery: resumes ? "durable" : "none" };
   },
+  readOnly({ read }) {
+    const method = read?.method?.toUpperCase() ?? (read?.body == null ? "GET" : "POST");
+    if (read?.stream === "ndjson" && !`${read.path}${read.body}`.includes("{cursor}"))
+      return "a stream without a cursor cannot be read again";
+    return (
+      method === "GET" ||
+      read?.safe === true ||
+      `a ${method} request may change data; if it does not, set read.safe: true`
+    );
+  },
   hints: ({ read }) => (read?.cursor_id != null && read.checkpoint_store != null ? { scaling: "standby" } : {}),
   checkpoint({ url, read }, context) {
     if (read?.cursor_id == null || read.checkpoint_store == null) return undefined;

@@ -106,8 +106,7 @@ describe("an endpoint that returns no response", () => {
 
   it("only records the request in a dry run: nothing was found", async () => {
     const remote = new FakeEndpoint(() => undefined);
-    const context = contextWith({ remote });
-    context.local("mqb:dry-run", () => true);
+    const context = { ...contextWith({ remote }), readOnly: true };
     const { publisher, sink } = await openOutput(CONFIG, { remote }, context);
     await publisher.send(batch("{}"), never);
     expect([remote.texts, sink.messages.map((message) => message.text())]).toEqual([["{}"], ['{"user":null}']]);

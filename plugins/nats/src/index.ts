@@ -1,3 +1,4 @@
+import { browser } from "./source/browser.ts";
 import { API_VERSION, defineConnector, definePlugin, errors } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { client, type NatsClient } from "./client.ts";
@@ -39,7 +40,9 @@ export default definePlugin({
     source: {
       capabilities: (config, context) => sourceFor(config).capabilities(config, context),
       hints: (config) => (config.subscriber_mode ? {} : { scaling: "shared" }),
-      open: (config, context, connect) => sourceFor(config).open(config, context, connect),
+      readOnly: ({ no_jetstream }) => !no_jetstream || "a core NATS message is never delivered again",
+      open: (config, context, connect) =>
+        (context.readOnly ? browser : sourceFor(config)).open(config, context, connect),
       resume(config, id) {
         if (id === undefined) return config;
         throw errors.INVALID_CONFIG(

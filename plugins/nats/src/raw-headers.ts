@@ -18,6 +18,11 @@ export function readRawHeaders(msg: Msg): [name: string, value: string][] {
   return headers;
 }
 
+/** Creates a message from the header block and payload that a stream stores. Only its content can be read. */
+export function storedMsg(subject: string, headers: Buffer, data: Buffer): Msg {
+  return { subject, data, _msg: { hdr: headers.length }, _rdata: headers } as unknown as Msg;
+}
+
 /** Returns the `headers` option of `publish`, which calls only `encode`. */
 export function toRawHeaders(headers: HeaderRecord): MsgHdrs {
   let block = "NATS/1.0\r\n";

@@ -48,7 +48,8 @@ const plugin: Plugin = definePlugin({
     },
     target: ({ url }) => url,
     client: {
-      connect: (config, { baseDir, signal }) => connect(parseLocation(config.url, baseDir), config, signal),
+      connect: (config, context) =>
+        connect(parseLocation(config.url, context.baseDir), { ...config, local: context }, context.signal),
       close: ({ bucket }) => bucket.close?.(),
     },
     classify,

@@ -80,10 +80,18 @@ export async function groupInfo(client: Redis, stream: string, group: string): P
   const value = (name: string) => fields[fields.indexOf(name, 2) + 1];
   const lag = value("lag");
   const startsLate = value("entries-read") === null && value("last-delivered-id") !== "0-0";
-  return { pending: Number(value("pending")), lag: typeof lag === "number" ? lag : undefined, startsLate };
+  const lastDelivered = String(value("last-delivered-id"));
+  return {
+    lastDelivered,
+    pending: Number(value("pending")),
+    lag: typeof lag === "number" ? lag : undefined,
+    startsLate,
+  };
 }
 
 interface GroupInfo {
+  /** The id after which the group continues. */
+  readonly lastDelivered: string;
   readonly pending: number;
   /** Unknown before Redis 7, and after entries were deleted ahead of the group. */
   readonly lag: number | undefined;

@@ -53,6 +53,7 @@ return results`;
 export const store: StoreDefinition = {
   description: "Keys in Redis that several processes can share: redis://host[:port][/db][?prefix=…]",
   durable: true,
+  readOnly: true,
   async open(url, context, options) {
     const opened = new RedisStore(parseStoreUrl(url), context, options);
     const eviction = await opened.run(evictionRisk);

@@ -1,8 +1,8 @@
 import { randomInt } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
-import { mkdir, realpath } from "node:fs/promises";
+import { mkdir, realpath, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type ConnectorContext, errors, Notifier, provision, type Shared } from "@mqb/sdk";
+import { type ConnectorContext, errors, Notifier, provision, type Shared, PRIVATE_MODES } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type Connection, DATABASE_FILE, loadSqlite, rejectNativeSled, type Statement } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -55,12 +55,14 @@ export async function openDatabase(context: Context): Promise<Shared<Database>> 
   const { client: directory, target } = context;
   rejectNativeSled(directory, target);
   const Sqlite = await loadSqlite(target);
+  if (context.readOnly) return openToRead(join(directory, DATABASE_FILE), Sqlite, context);
+  context.assertWritable?.(join(directory, DATABASE_FILE));
   await provision<unknown>(context, {
     name: "the database",
     // A reader follows a database that is replaced.
     isTransient: true,
     find: async () => existsSync(directory),
-    create: () => mkdir(directory, { recursive: true }),
+    create: () => mkdir(directory, { recursive: true, mode: PRIVATE_MODES.directory }),
   });
   const path = join(await realpath(directory), DATABASE_FILE);
   const create = async (): Promise<Database> => {
@@ -71,7 +73,13 @@ export async function openDatabase(context: Context): Promise<Shared<Database>> 
     }
     let connection: Connection | undefined;
     try {
+      // SQLite gives its log files the mode of the database.
+      if (!existsSync(path)) await writeFile(path, "", { flag: "a", mode: PRIVATE_MODES.file });
       connection = new Sqlite(path);
+      connection.exec(SCHEMA);
+      connection
+        .prepare("INSERT INTO instance SELECT ? WHERE NOT EXISTS (SELECT 1 FROM instance)")
+        .run(randomInt(2 ** 31));
       return new Database(path, connection, new Notifier(context.clock), () => lock.release());
     } catch (error) {
       connection?.close();
@@ -80,6 +88,25 @@ export async function openDatabase(context: Context): Promise<Shared<Database>> 
     }
   };
   return await context.share(`sled ${path}`, create, (database) => database.close());
+}
+
+/** Takes no lock, so the route that owns the database can keep running. */
+function openToRead(
+  path: string,
+  Sqlite: new (path: string) => Connection,
+  { clock, target }: Context,
+): Shared<Database> {
+  if (!existsSync(path))
+    throw errors.INVALID_CONFIG({ target, reason: "it does not exist yet, and a dry run creates nothing" });
+  const connection = new Sqlite(path);
+  try {
+    connection.exec("PRAGMA busy_timeout = 1000; PRAGMA query_only = ON");
+    const value = new Database(path, connection, new Notifier(clock), async () => {});
+    return { value, release: () => value.close() };
+  } catch (error) {
+    connection.close();
+    throw error;
+  }
 }
 
 export class Database {
@@ -99,8 +126,6 @@ export class Database {
     this.connection = connection;
     this.changed = changed;
     this.unlock = unlock;
-    connection.exec(SCHEMA);
-    this.sql("INSERT INTO instance SELECT ? WHERE NOT EXISTS (SELECT 1 FROM instance)").run(randomInt(2 ** 31));
     this.id = this.number("SELECT id AS value FROM instance");
     this.inode = statSync(path, { bigint: true }).ino;
   }

@@ -1,5 +1,6 @@
-import { existsSync, realpathSync, statSync } from "node:fs";
-import { type SqlDatabase, type SqlDriver, sqlErrors } from "@mqb/sql";
+import { PRIVATE_MODES } from "@mqb/sdk";
+import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { type SqlDatabase, type SqlDriver, sqlErrors, type ConnectContext } from "@mqb/sql";
 import { classify, isTransient } from "./client/classify.ts";
 import { collectStatements, loadProvider } from "./client/provider.ts";
 import { BLOCKING_MS, Session } from "./client/session.ts";
@@ -30,15 +31,17 @@ export const sqliteDriver: SqlDriver = {
     if (typeof location === "string" || location.mode === "memory") return false;
     return mayCreate(location, create) && !existsSync(absolute(location, baseDir));
   },
-  connect: ({ url, create, acquireTimeoutMs }, { baseDir }) =>
-    connect(url, { baseDir, create, lockTimeoutMs: acquireTimeoutMs }),
+  connect: ({ url, create, acquireTimeoutMs }, context) =>
+    connect(url, { ...context, create, isPrivate: context.storesDeadLetters, lockTimeoutMs: acquireTimeoutMs }),
 };
 
 export function target(url: string): string {
   return url.replace(/\?.*$/s, "");
 }
 
-interface Options {
+interface Options extends Pick<ConnectContext, "readOnly" | "assertWritable"> {
+  /** Only the owner can read a new file. */
+  readonly isPrivate?: boolean | undefined;
   readonly baseDir: string;
   readonly create: boolean;
   readonly lockTimeoutMs: number;
@@ -55,11 +58,16 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
   const path = absolute(location, baseDir);
   const isNew = path !== ":memory:" && !existsSync(path);
   if (!mayCreate(location, create) && !existsSync(path)) throw sqliteErrors.NOT_FOUND({ path });
+  if (isNew && options.readOnly) throw sqliteErrors.NOT_FOUND({ path });
+  if (path !== ":memory:" && mode !== "ro" && !options.readOnly) options.assertWritable?.(path);
   const { DatabaseSync, keepsStatements } = await loadProvider();
   let connection: InstanceType<typeof DatabaseSync> | undefined;
   try {
+    // SQLite gives its log files the mode of the database.
+    if (isNew && options.isPrivate) writeFileSync(path, "", { flag: "a", mode: PRIVATE_MODES.file });
     connection = new DatabaseSync(path, { readOnly: mode === "ro", timeout: BLOCKING_MS });
     connection.exec(`PRAGMA busy_timeout = ${BLOCKING_MS}`);
+    if (options.readOnly) connection.exec("PRAGMA query_only = ON");
     const session = new Session(
       connection,
       target(url),

@@ -17,7 +17,7 @@ export default definePlugin({
       target,
       isMissing: (url, baseDir) => sqliteDriver.wouldCreate!({ url, create: true }, baseDir),
       connect: (url, context) =>
-        connect(url, { ...context, create: true, confidential: true, lockTimeoutMs: 30_000, writeAhead: true }),
+        connect(url, { ...context, create: true, isPrivate: true, lockTimeoutMs: 30_000, writeAhead: true }),
     }),
   },
   schemes: { sqlite: sqlScheme("sqlite") },

@@ -2,20 +2,6 @@ import type { Problem, ResolvedEndpoint } from "@mqb/core";
 import { annotationOf, type EndpointComponent, type LintContext, settingOf } from "./context.ts";
 import { problem } from "./lint.ts";
 
-/** Warns about concurrency in a route with a component that requires ordering (`x-mqb-sequential`). */
-export function requiresOrdering({ components, plan }: LintContext): Problem[] {
-  const { concurrency } = plan.options;
-  if (concurrency === 1) return [];
-  return components.flatMap((component) => {
-    const reason = annotationOf<string>(component, "sequential");
-    if (reason === undefined) return [];
-    const message = `"${component.name}" in a route with concurrency ${concurrency}: ${reason}`;
-    return [
-      problem("warning", "MQB_LINT_CONCURRENCY", component.path, message, "set concurrency: 1 where order matters"),
-    ];
-  });
-}
-
 /** Warns if two branches of an `x-mqb-splits` endpoint write to one `x-mqb-target` and their order matters. */
 export function splitWrites({ endpoints, plan }: LintContext): Problem[] {
   if (plan.options.batchSize === 1 && plan.options.concurrency === 1) return [];

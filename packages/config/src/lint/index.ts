@@ -1,7 +1,7 @@
 import type { Problem, RoutePlan } from "@mqb/core";
 import { createSchemas, type Schemas } from "../fields/schemas.ts";
 import { compressedName } from "./compressed-name.ts";
-import { requiresOrdering, splitWrites } from "./concurrency.ts";
+import { splitWrites } from "./concurrency.ts";
 import { createLintContext, type LintContext } from "./context.ts";
 import type { ConfigurationLint, RouteLint, RouteProblem, Services, ValueOrigins } from "./lint.ts";
 import { listening } from "./listening.ts";
@@ -12,7 +12,7 @@ import { ineffectiveSetting, nullWithOptions, otherSide } from "./settings.ts";
 import { sharedSource } from "./shared-source.ts";
 import { deadLetters, loop, unsupportedReply } from "./targets.ts";
 import { template } from "./template.ts";
-import { certificates, plainTransport, tls } from "./tls.ts";
+import { tls } from "./tls.ts";
 import { unstableIds } from "./unstable-ids.ts";
 
 export { createLintContext, type LintContext } from "./context.ts";
@@ -27,15 +27,12 @@ const ROUTE_LINTS: readonly RouteLint[] = [
   shortTimeout,
   wrapsComposite,
   metadataOrder,
-  requiresOrdering,
   splitWrites,
   otherSide,
   ineffectiveSetting,
   template,
   plaintextSecret,
   urlPassword,
-  plainTransport,
-  certificates,
   tls,
   deadLetters,
   unsupportedReply,

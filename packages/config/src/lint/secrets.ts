@@ -7,7 +7,7 @@ import type { Component, Leaf, LintContext } from "./context.ts";
 import { problem, type ValueOrigins } from "./lint.ts";
 
 /** The configured values of a component that are or contain secrets. */
-export function credentialsOf(component: Component): Leaf[] {
+function credentialsOf(component: Component): Leaf[] {
   return component.leaves.filter(({ path, value, field }) => {
     if (typeof value !== "string" || value === "") return false;
     const name = path.findLast((step) => typeof step === "string") ?? "";

@@ -112,8 +112,15 @@ function formsOf(secret: string): string[] {
     const escaped = JSON.stringify(text).slice(1, -1);
     return [escaped, escaped.replaceAll('\\"', '"'), escaped.replaceAll('\\"', '"').replaceAll("'", "\\'")];
   });
-  const encoded = tryConvert(encodeURIComponent, secret);
-  return [...plain, ...quoted, encoded, encoded.replace(/%../g, (code) => code.toLowerCase())];
+  const asParameter = new URLSearchParams({ "": secret }).toString().slice(1);
+  const asPath = new URL(`x://host/${secret.replace(/[?#]/g, encodeURIComponent)}`).pathname.slice(1);
+  const encoded = [tryConvert(encodeURIComponent, secret), tryConvert(encodeURI, secret), asParameter, asPath];
+  return [
+    ...plain,
+    ...quoted,
+    ...encoded,
+    ...encoded.map((text) => text.replace(/%../g, (code) => code.toLowerCase())),
+  ];
 }
 
 /** Returns the input unchanged if it cannot be encoded or decoded, such as a lone surrogate. */

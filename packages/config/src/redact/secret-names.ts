@@ -1,21 +1,17 @@
 import { nearest } from "@mqb/core";
+import { isSecretName } from "@mqb/core/plugin";
 
-/** Matches secret words anywhere in a name, specific kinds of keys, and free-form maps. */
-const SECRET_NAME = new RegExp(
-  [
-    "password|passwd|passphrase|token|secret|credential|authorization|cookie|signature|apikey",
-    "(?:^|_)(?:sig|pwd|auth|seed|(?:access|api|secret|private|shared|account|encryption|decrypt)_?keys?)$",
-    "(?:^|_)(?:headers|basic_auth|first_message)$",
-  ].join("|"),
-);
+export { isSecretName };
 
-/** Whether a field or parameter name denotes a secret. Names such as `partition_key` do not. */
-export function isSecretName(name: string): boolean {
-  const words = name
-    .replace(/([a-z0-9])([A-Z])/g, "$1_$2")
-    .replaceAll("-", "_")
-    .toLowerCase();
-  return SECRET_NAME.test(words);
+/** Words that mark a secret only in the name of a variable, such as `STRIPE_KEY` or `SLACK_WEBHOOK`. */
+const SECRET_VARIABLE = /(?:^|_)(?:key|pass|pw|pat|webhook|hook)(?:_|$)/i;
+/** Variables that name or describe something, such as `PARTITION_KEY`, `TOKEN_FILE` or `WEBHOOK_PORT`. */
+const PUBLIC_VARIABLE =
+  /(?:partition|routing|primary|sort|dedup|message|cursor|id)_key$|_(?:file|dir|port|host|addr|topic|table|queue|column|field|name|prefix|ttl|ms|seconds)$|^(?:old)?pwd$/i;
+
+/** Whether the value of an environment variable is secret wherever it is used. */
+export function isSecretVariable(name: string): boolean {
+  return (isSecretName(name) || SECRET_VARIABLE.test(name)) && !PUBLIC_VARIABLE.test(name);
 }
 
 const COMMON_SECRET_NAMES = [

@@ -1,3 +1,4 @@
+import { maskTokens } from "@mqb/core/plugin";
 import { paramsIn, replaceParams } from "./params.ts";
 import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { userInfos } from "./user-info.ts";
@@ -8,7 +9,7 @@ const MASK = "***";
 const PAIR = /(^|[\s"])([\w.:-]{1,64})=([^;"\s&|?]*)|;([^;=\n"]{1,64})=([^;"\n]*)/g;
 
 /**
- * Replaces passwords and secret parameters with `***` in all URIs in a string, including nested URIs. Errs toward
+ * Replaces passwords, secret parameters and well-known tokens with `***` in all URIs in a string, including nested URIs. Errs toward
  * masking too much, because a password may contain an unencoded `/`, `?`, `#` or `@`.
  */
 export function redactUri(text: string): string {
@@ -19,7 +20,7 @@ export function redactUri(text: string): string {
     at = end;
   }
   parts.push(text.slice(at));
-  return redactParams(parts.join(""));
+  return maskTokens(redactParams(parts.join("")));
 }
 
 /** The passwords and bare tokens in the user info of all URLs in a string. */

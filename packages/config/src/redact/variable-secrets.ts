@@ -1,11 +1,11 @@
 import { isMap } from "@mqb/core/plugin";
 import type { SourceNode } from "../document/source-map.ts";
 import type { Environment } from "../environment.ts";
-import { isSecretName, isSecretPair } from "./secret-names.ts";
+import { isSecretName, isSecretPair, isSecretVariable } from "./secret-names.ts";
 import { passwordsIn } from "./uri.ts";
 
 /**
- * The values of variables used in secret fields and URL passwords. A server error may quote such a value without the
+ * The values of variables that have a secret name, or are used in secret fields and URL passwords. A server error may quote such a value without the
  * rest of the field.
  */
 export function variableSecrets(document: unknown, root: SourceNode, environment: Environment): string[] {
@@ -18,7 +18,9 @@ export function variableSecrets(document: unknown, root: SourceNode, environment
       const passwords = isSecret ? [value] : passwordsIn(value);
       for (const name of sourceNode.substitution.variables) {
         const text = environment[name] ?? own[name];
-        if (text !== undefined && text !== "" && passwords.some((entry) => entry.includes(text))) secrets.add(text);
+        if (text === undefined || text === "") continue;
+        if (passwords.some((entry) => entry.includes(text))) secrets.add(text);
+        else if (isSecretVariable(name)) for (const part of secretParts(text)) secrets.add(part);
       }
     } else if (Array.isArray(value)) {
       for (const [index, item] of value.entries())
@@ -30,6 +32,24 @@ export function variableSecrets(document: unknown, root: SourceNode, environment
   };
   walk(document, root, false);
   return [...secrets];
+}
+
+/** Shorter values, such as `true` or `/hook`, occur in a URI by chance. */
+const MIN_UNREFERENCED_LENGTH = 8;
+
+/** The values of variables with a secret name that a URI refers to, or that a shell has already inserted into it. */
+export function uriSecrets(uri: string, environment: Environment): string[] {
+  const referenced = new Set(Array.from(uri.matchAll(/\$\{?(\w+)/g), ([, name]) => name));
+  return Object.entries(environment).flatMap(([name, value = ""]) => {
+    const isUsed = referenced.has(name) || (value.length >= MIN_UNREFERENCED_LENGTH && uri.includes(value));
+    return isUsed && isSecretVariable(name) ? secretParts(value) : [];
+  });
+}
+
+/** Errors print a URL without its query, and servers quote only its path. */
+function secretParts(value: string): string[] {
+  const path = /^(?:http|ws)s?:\/\/[^/?#]*\/([^?#]*)/i.exec(value)?.[1] ?? "";
+  return [value, ...(path.length >= MIN_UNREFERENCED_LENGTH ? [path] : [])].filter((part) => part.length >= 4);
 }
 
 function ownVariables(document: unknown): Readonly<Record<string, string>> {

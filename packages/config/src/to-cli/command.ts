@@ -29,7 +29,7 @@ export function toCommand(
   checked: CheckedConfiguration,
   environment: Environment,
 ): Command {
-  const secrets = new SecretVariables(environment);
+  const secrets = new SecretVariables(environment, configuration.secrets);
   const schemas = createSchemas();
   const hide = (name: string, route: object): Record<string, unknown> => {
     const marked = secretPaths(route, checked.registry, schemas);
@@ -69,11 +69,13 @@ const FLAGS = ["input", "output", "description", "concurrency", "batch_size", "e
 
 /**
  * Converts a single-route configuration to `mqb copy SOURCE TARGET …`, or returns the reason why that is not possible.
+ * @param knownSecrets The `secrets` of the configuration.
  */
 export function toCopyCommand(
   checked: CheckedConfiguration,
   registry: Registry,
   environment: Environment,
+  knownSecrets: readonly string[] = [],
 ): Command | { readonly unsupported: string } {
   const [route, second] = checked.routes;
   if (!route?.plan || second) {
@@ -85,7 +87,7 @@ export function toCopyCommand(
   const other = Object.keys(config).find((key) => !FLAGS.includes(key) && config[key] !== FIXED_OPTIONS[key]);
   if (other !== undefined) return { unsupported: `a copy has no flag for "${other}"` };
 
-  const secrets = new SecretVariables(environment);
+  const secrets = new SecretVariables(environment, knownSecrets);
   const marked = secretPaths(route.config, registry, createSchemas());
   const token = (variable: string): string => `MQBVARIABLE${variable}ENDVARIABLE`;
   const hidden = secrets.hide(route.config, marked, route.name, token) as Record<string, unknown>;

@@ -1,3 +1,4 @@
+import { findTokens } from "@mqb/core/plugin";
 import type { Path, Registry, RoutePlan } from "@mqb/core";
 import { substitute } from "../document/substitute.ts";
 import type { Environment } from "../environment.ts";
@@ -14,9 +15,12 @@ import { nonStandardPasswords, type Range } from "../redact/user-passwords.ts";
 export class SecretVariables {
   readonly values = new Map<string, string>();
   private readonly environment: Environment;
+  private readonly known: readonly string[];
 
-  constructor(environment: Environment) {
+  /** @param known Values that are secret in any field. */
+  constructor(environment: Environment, known: readonly string[] = []) {
     this.environment = environment;
+    this.known = known;
   }
 
   /**
@@ -54,7 +58,7 @@ export class SecretVariables {
     if (isSecret || changed) return replace(this.variable(path, text));
     const parts: string[] = [];
     let at = 0;
-    for (const { name, from, to } of secretsInUrl(text)) {
+    for (const { name, from, to } of secretsIn(text, this.known)) {
       if (from < at) continue;
       parts.push(text.slice(at, from), replace(this.variable([...path, name], text.slice(from, to))));
       at = to;
@@ -75,14 +79,26 @@ export class SecretVariables {
 }
 
 /** The ranges of passwords, tokens and secret parameters, in order. */
-function secretsInUrl(text: string): (Range & { readonly name: string })[] {
+function secretsIn(text: string, known: readonly string[]): (Range & { readonly name: string })[] {
   const standard = userInfos(text).map(({ start, user, end }) => ({
     from: user === undefined ? start : start + user.length + 1,
     to: end,
   }));
   const passwords = [...standard, ...nonStandardPasswords(text)].map((entry) => ({ ...entry, name: "password" }));
   const params = text.includes("://") ? secretParams(text) : [];
-  return [...passwords, ...params].filter(({ from, to }) => to > from).sort((a, b) => a.from - b.from || b.to - a.to);
+  const tokens = [...findTokens(text), ...known.flatMap((secret) => occurrences(text, secret))];
+  return [...passwords, ...params, ...tokens.map((range) => ({ ...range, name: "token" }))]
+    .filter(({ from, to }) => to > from)
+    .sort((a, b) => a.from - b.from || b.to - a.to);
+}
+
+/** Short secrets are omitted, because they would match ordinary words. */
+function occurrences(text: string, secret: string): Range[] {
+  const ranges: Range[] = [];
+  if (secret.length < 4) return ranges;
+  for (let from = text.indexOf(secret); from >= 0; from = text.indexOf(secret, from + secret.length))
+    ranges.push({ from, to: from + secret.length });
+  return ranges;
 }
 
 /**

@@ -45,7 +45,7 @@ describe("a secret on the network", () => {
     ["Postgres", '{sqlx: {url: "postgres://u:${PW}@db/d?sslmode=prefer", table: t}}'],
   ])("causes a warning: %s", (_, endpoint) => {
     const lines = plain(endpoint);
-    expect(codes(lines)).toEqual(["warning MQB_LINT_PLAIN_TRANSPORT"]);
+    expect(codes(lines)).toEqual(["warning MQB_CONFIG_PLAIN_TRANSPORT"]);
     expect(lines.join()).not.toContain("hunter2");
   });
 
@@ -68,7 +68,7 @@ describe("a secret on the network", () => {
 
   it("causes a warning if certificates are not verified", () => {
     expect(output('{kafka: {url: "h:1", topic: t, tls: {required: true, accept_invalid_certs: true}}}')).toEqual([
-      expect.stringMatching(/^warning MQB_LINT_CERTIFICATES .*tls\.accept_invalid_certs.*tls\.ca_file/),
+      expect.stringMatching(/^warning MQB_CONFIG_CERTIFICATES .*tls\.accept_invalid_certs.*tls\.ca_file/),
     ]);
   });
 

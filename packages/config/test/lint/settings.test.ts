@@ -58,7 +58,7 @@ describe("a component that requires ordering", () => {
   it("causes a warning in a concurrent route", () => {
     expect(routeLines(`${buffer}, concurrency: 4`)).toEqual([
       expect.stringMatching(
-        /^warning MQB_LINT_CONCURRENCY .*"buffer" in a route with concurrency 4: .*set concurrency: 1 where order matters$/,
+        /^warning MQB_CONFIG_CONCURRENCY .*"buffer" in a route with concurrency 4: .*set concurrency: 1 where order matters$/,
       ),
     ]);
   });

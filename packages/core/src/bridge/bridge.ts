@@ -71,9 +71,9 @@ export interface Bridge {
   endpoint(name: string, config: unknown): void;
   /**
    * Opens a sink or a source directly, without a route. The caller closes it.
-   * @param options With `confidential`, local files are created readable only by their owner.
+   * @param options With `storesDeadLetters`, local files are created readable only by their owner.
    */
-  openPublisher(config: unknown, options?: { readonly confidential?: boolean }): Promise<Publisher>;
+  openPublisher(config: unknown, options?: { readonly storesDeadLetters?: boolean }): Promise<Publisher>;
   /** @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. */
   openConsumer(config: unknown, options?: { readonly draining?: boolean }): Promise<Consumer>;
   /** Like `openPublisher`, for an output from the plan of a route. */
@@ -163,9 +163,9 @@ export function createBridge(options: BridgeOptions): Bridge {
         throw coreErrors.DUPLICATE_NAME({ what: "endpoint name", name, first: "an earlier call", second: "this one" });
       endpoints.set(name, config);
     },
-    openPublisher: (config, { confidential } = {}) =>
+    openPublisher: (config, { storesDeadLetters } = {}) =>
       openDirectPublisher(scope, (own) =>
-        openPublisher(resolveDirect(config, "output", own), { ...own, confidential }),
+        openPublisher(resolveDirect(config, "output", own), { ...own, storesDeadLetters }),
       ),
     openPlanned: (route, output) => openDirectPublisher(scope, (own) => openPublisher(output, { ...own, route })),
     async openConsumer(config, { draining = false } = {}) {

@@ -31,7 +31,6 @@ export interface OpenScope
     | "reachedEnd"
     | "standby"
     | "routeInput"
-    | "confidential"
     | "requiredDelivery"
     | "failsToRoute"
     | "storesDeadLetters"

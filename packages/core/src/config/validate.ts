@@ -7,6 +7,9 @@ import { isRouteField } from "./route-options.ts";
 import { pathOf, valueAt, withoutUnions } from "./union.ts";
 import { typeName } from "./value-type.ts";
 
+/** The number of unknown fields that are reported for one map. */
+const MAX_UNKNOWN_FIELDS = 100;
+
 type ValidationResult = { readonly value: unknown } | undefined;
 
 /** Validates a configuration against its schema. Reports every issue and returns `undefined` on failure. */
@@ -28,9 +31,10 @@ function report(issue: SchemaIssue, input: unknown, schema: ConfigSchema, name: 
   const fieldProblems = problems.at(...path);
   const field = formatPath(path);
   if (issue.keys) {
-    for (const key of issue.keys) {
+    const known = knownFields(schema, path);
+    for (const key of issue.keys.slice(0, MAX_UNKNOWN_FIELDS)) {
       const message = `"${name}" has no field "${[...path, key].join(".")}"`;
-      fieldProblems.at(key).error("MQB_CONFIG_UNKNOWN_FIELD", message, fieldHint(key, schema, path));
+      fieldProblems.at(key).error("MQB_CONFIG_UNKNOWN_FIELD", message, fieldHint(key, known));
     }
     return;
   }
@@ -43,10 +47,10 @@ function report(issue: SchemaIssue, input: unknown, schema: ConfigSchema, name: 
   }
 }
 
-function fieldHint(key: string, schema: ConfigSchema, path: Path): string {
+function fieldHint(key: string, known: readonly string[]): string {
   if (nearest(key, ["middlewares"])) return `"middlewares" belongs next to the endpoint type, not inside it`;
   if (isRouteField(key)) return `"${key}" is a field of the route, not of an endpoint`;
-  return suggest(key, knownFields(schema, path));
+  return suggest(key, known);
 }
 
 function knownFields(schema: ConfigSchema, path: Path): string[] {

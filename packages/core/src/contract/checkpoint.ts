@@ -1,12 +1,15 @@
 import type { OpenContext } from "./context.ts";
 
-export type CheckpointContext = Pick<OpenContext, "route" | "log" | "clock" | "baseDir" | "openStore" | "service">;
+export type CheckpointContext = Pick<
+  OpenContext,
+  "route" | "log" | "clock" | "baseDir" | "openStore" | "service" | "assertWritable"
+>;
 
 export interface LeaseContext extends Pick<OpenContext, "route" | "clock" | "signal" | "draining" | "standby"> {
   /** Called once if another process takes the lease. The source must fail with this `connection` error. */
   onLost(error: Error): void;
-  /** Used to detect a dry run, which takes no lease and stores no position. */
-  readonly local?: OpenContext["local"];
+  /** A dry run takes no lease and stores no position. */
+  readonly readOnly?: OpenContext["readOnly"];
 }
 
 /** A stored source position. */

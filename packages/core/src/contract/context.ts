@@ -28,7 +28,7 @@ export interface OpenContext {
    * it, and fail the rest of the batch with `errors.NOT_ATTEMPTED`, so that the next run neither repeats nor reorders them.
    */
   readonly stopsAtFailure?: boolean | undefined;
-  /** For a sink: it stores the dead letters of another sink. */
+  /** For a sink: it stores the dead letters of another sink. Create local files with `fileModes` of the SDK. */
   readonly storesDeadLetters?: boolean | undefined;
   /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
   readonly signal: AbortSignal;
@@ -38,8 +38,6 @@ export interface OpenContext {
   readonly baseDir: string;
   /** The component must have no side effect in any system, as in a dry run. See `EndpointSide.readOnly`. */
   readonly readOnly?: boolean | undefined;
-  /** For a sink: it stores dead letters, so create local files with mode 600 and directories with mode 700. */
-  readonly confidential?: boolean | undefined;
   /**
    * Call it with the absolute path before creating, changing or deleting a local file or directory.
    * @throws A `config` error if the host loads code or configuration from that path.

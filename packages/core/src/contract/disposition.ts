@@ -68,3 +68,26 @@ export function scatter<T>(size: number, indices: Uint32Array, part: readonly T[
   for (let i = 0; i < indices.length; i++) all[indices[i]!] = part ? part[i]! : same;
   return all;
 }
+
+/** A disposition, or the name of one that needs no further data. */
+export type DispositionLike = Disposition | "ack" | "nack" | "reject";
+
+/**
+ * Validates the argument of a `commit` from application code, where a malformed entry would otherwise count as an ack.
+ * @throws A `TypeError` unless it is `undefined` or has one valid entry for each of the `count` messages.
+ */
+export function toDispositions(
+  given: readonly DispositionLike[] | undefined,
+  count: number,
+): readonly Disposition[] | undefined {
+  if (given === undefined) return undefined;
+  if (!Array.isArray(given)) throw new TypeError("commit expects an array with one disposition per message");
+  if (given.length !== count) throw new TypeError(`${given.length} dispositions for ${count} messages`);
+  return Array.from(given as readonly (DispositionLike | null | undefined)[], (entry, index) => {
+    const disposition = typeof entry === "string" ? { type: entry } : entry;
+    const isKnown = disposition?.type === "ack" || disposition?.type === "nack" || disposition?.type === "reject";
+    if (isKnown || (disposition?.type === "reply" && disposition.message?.payload instanceof Uint8Array))
+      return disposition;
+    throw new TypeError(`the disposition at index ${index} is not "ack", "nack", "reject" or reply(message)`);
+  });
+}

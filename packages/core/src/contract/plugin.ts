@@ -9,13 +9,18 @@ import type { SchemeDefinition } from "./uri.ts";
 export const API_VERSION = 1;
 
 /** Passed to a state store when it is opened. */
-export type StoreContext = Pick<OpenContext, "log" | "clock" | "baseDir" | "local">;
+export type StoreContext = Pick<OpenContext, "log" | "clock" | "baseDir" | "local" | "readOnly" | "assertWritable">;
 
 /** A state store type, selected by URL scheme. */
 export interface StoreDefinition {
   readonly description: string;
   /** Whether the state survives a process restart. */
   readonly durable: boolean;
+  /**
+   * Declares that, with `context.readOnly`, `open` and `getMany` create and change nothing. The bridge then keeps writes
+   * in memory. A store that does not declare it is rejected in a dry run.
+   */
+  readonly readOnly?: true;
   open(url: string, context: StoreContext, options?: StoreOptions): MaybePromise<StateStore>;
   /** See `EndpointDefinition.probe`. Called for config fields annotated with `"x-mqb-store": true`. */
   probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;

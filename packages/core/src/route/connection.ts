@@ -120,7 +120,11 @@ export class Connection {
       if (policy) {
         waitingFor = "the dead-letter endpoint";
         const endpoint = resolveToOpen(policy.deadLetter, "output", ["onHandlerError", "deadLetter"], this.scope);
-        this.deadLetter = await openPublisher(endpoint, { ...this.scope, failsToRoute: false });
+        this.deadLetter = await openPublisher(endpoint, {
+          ...this.scope,
+          failsToRoute: false,
+          storesDeadLetters: true,
+        });
       }
       waitingFor = "the input";
       this.consumer = await openConsumer(plan.input, this.scope, this.injector);

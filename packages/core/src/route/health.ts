@@ -1,5 +1,4 @@
 import type { Clock } from "../contract/clock.ts";
-import { describeError } from "../errors/mqb-error.ts";
 import type { Accounting } from "./accounting.ts";
 
 /** How long a reopened connection must last to count as recovered; multiplied by the number of consecutive failures. */
@@ -34,12 +33,12 @@ export class HealthMonitor {
   }
 
   /** Why the route is unhealthy, or `undefined` if it is healthy. */
-  get problem(): string | undefined {
+  get problem(): unknown {
     const now = this.clock.monotonic();
     const { deliveryFailure: delivery, connectionFailure: connection } = this;
-    if (delivery && now - delivery.since < EXPIRY_MS) return describeError(delivery.error);
+    if (delivery && now - delivery.since < EXPIRY_MS) return delivery.error;
     if (connection && now - connection.since < Math.min(MAX_PROBATION_MS, PROBATION_MS * connection.count))
-      return describeError(connection.error);
+      return connection.error;
     if (this.consecutiveDrops >= MAX_CONSECUTIVE_DROPS && now - this.lastDropAt < EXPIRY_MS)
       return `the last ${this.consecutiveDrops} messages were dropped: ${this.accounting.drops?.lastCause ?? "see the log"}`;
     return undefined;

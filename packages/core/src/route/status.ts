@@ -30,6 +30,8 @@ export interface RouteStatus {
   readonly healthy: boolean;
   /** Why the route is unhealthy; otherwise the cause of the latest nack or drop. */
   readonly error?: string;
+  /** The code of that error, if it has one. Unlike the text, it never contains data or secrets. */
+  readonly errorCode?: string;
   readonly guarantee: string;
   readonly guaranteeReason: string;
   readonly accounting: AccountingSnapshot;

@@ -1,3 +1,4 @@
+import { registerReferences } from "./references.ts";
 import {
   type CheckedConfiguration,
   type Configuration,
@@ -55,6 +56,7 @@ async function readAndCheck(
     options.document === undefined ? await readConfiguration(context) : parseSubmitted(options.document, context.cwd);
   const configuration = options.drain ? withExitOnEmpty(document.configuration) : document.configuration;
   learnSecrets(context.redactor, configuration);
+  if (options.document === undefined) registerReferences(configuration, context);
   const missing: DocumentProblem[] = [];
   const available = configuration.settings.plugins.filter((plugin, index) => {
     try {
@@ -70,6 +72,7 @@ async function readAndCheck(
     }
   });
   const found = discoverPlugins(context, document.folder, available);
+  for (const { location } of found) context.protectedPaths.addModules(location);
   const registry = await loadRegistry(found, namesUsedBy(configuration));
   const check = () => checkConfiguration(configuration, registry, ROUTE_DEFAULTS, { isolated });
   const checked = isolated ? withoutEnvironment(check) : check();
@@ -90,6 +93,11 @@ export async function loadRunnable(context: HostContext, options: LoadOptions = 
     if (options.document !== undefined) rejectCode(plan);
   }
   return loaded;
+}
+
+/** Protects the files of the host's configuration without running it. Operations report its errors when they read it. */
+export async function protectConfiguration(context: HostContext): Promise<void> {
+  await load(context).catch(() => {});
 }
 
 /** The plugins that are available to the host's configuration. None is imported. */

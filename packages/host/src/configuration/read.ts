@@ -16,6 +16,8 @@ const DEFAULT_FILES = [
 
 const ESCAPE = /(?:%|\\x)[\da-fA-F]{2}|\\u[\da-fA-F]{4}|\\U[\da-fA-F]{8}/g;
 const MAX_ESCAPE_DEPTH = 16;
+const MAX_SUBMITTED_LENGTH = 1024 * 1024;
+const MAX_SUBMITTED_ENTRIES = 5000;
 
 /** A parsed configuration and its origin. */
 export interface ConfigurationDocument {
@@ -46,7 +48,7 @@ export async function readConfiguration({
   const exists = (path: string): boolean => existsSync(resolve(cwd, path));
 
   const named = source.file ?? variable("CONFIG_FILE");
-  const main = named ?? DEFAULT_FILES.find(exists) ?? DEFAULT_FILE;
+  const main = named ?? source.defaultFile ?? findDefaultFile(cwd);
   const overlay = inline(source.text, "--config-str", "CONFIG_STRING");
   const initialText = inline(source.initialText, "--init-config-str", "INIT_CONFIG_STRING");
   const initialFile = source.initialFile ?? variable("INIT_CONFIG_FILE");
@@ -61,6 +63,21 @@ export async function readConfiguration({
   };
 }
 
+/** The first default file that exists in a directory, or the name of the first one. */
+export function findDefaultFile(cwd: string): string {
+  return DEFAULT_FILES.find((file) => existsSync(resolve(cwd, file))) ?? DEFAULT_FILE;
+}
+
+/** The absolute paths from which the configuration is or could be read. */
+export function configurationFiles({
+  source,
+  cwd,
+  environment,
+}: Pick<HostContext, "source" | "cwd" | "environment">): string[] {
+  const named = [source.file, source.initialFile, environment["CONFIG_FILE"], environment["INIT_CONFIG_FILE"]];
+  return [...named, source.defaultFile, ".env"].flatMap((file) => (file ? resolve(cwd, file) : []));
+}
+
 /**
  * Parses a configuration that a caller submitted. It sees no environment variables.
  * @throws A `config` error if it lists plugins, which would let the caller load code, or reads the server's
@@ -68,7 +85,14 @@ export async function readConfiguration({
  */
 export function parseSubmitted(text: string, cwd: string): ConfigurationDocument {
   const name = "the submitted configuration";
+  const tooLarge = (limit: string): Error =>
+    hostErrors.INVALID_INPUT({ message: `${name} is too large: it has more than ${limit}; use mqb check on a file` });
+  // Parsing and checking block the routes of this process.
+  if (text.length > MAX_SUBMITTED_LENGTH) throw tooLarge(`${MAX_SUBMITTED_LENGTH} characters`);
+  if (text.replace(/"[^"\n]*"/g, "").split(/[,\n]/).length > MAX_SUBMITTED_ENTRIES)
+    throw tooLarge(`${MAX_SUBMITTED_ENTRIES} lines and list entries`);
   const configuration = loadConfiguration([{ name, text, format: "yaml" }], {});
+  if (countValues(configuration.document) > MAX_SUBMITTED_ENTRIES) throw tooLarge(`${MAX_SUBMITTED_ENTRIES} values`);
   if (configuration.settings.plugins.length > 0)
     throw hostErrors.INVALID_INPUT({ message: `${name} must not contain "plugins"` });
   if (readsServer(configuration.document)) {
@@ -76,6 +100,12 @@ export function parseSubmitted(text: string, cwd: string): ConfigurationDocument
     throw hostErrors.INVALID_INPUT({ message });
   }
   return { configuration, folder: cwd, name };
+}
+
+/** Counts an aliased value each time that it is used. */
+function countValues(value: unknown): number {
+  if (typeof value !== "object" || value === null) return 1;
+  return Object.values(value).reduce<number>((sum, member) => sum + countValues(member), 1);
 }
 
 /** Plugins resolve these references when they validate their options. */

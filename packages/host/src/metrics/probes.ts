@@ -17,8 +17,8 @@ export function probe(
   return lines.length === 0 ? { status: 200, body: "OK\n" } : { status: 503, body: lines.join("") };
 }
 
-function reasonOf({ state, error }: RouteStatus): string {
-  if (error === undefined) return state;
-  const cause = error.replace(/\s+/g, " ");
-  return state === "running" ? cause : `${state}: ${cause}`;
+/** Probes need no token, so they never include the text of an error. */
+function reasonOf({ state, errorCode }: RouteStatus): string {
+  const condition = state === "running" ? "unhealthy" : state;
+  return errorCode === undefined ? condition : `${condition} ${errorCode}`;
 }

@@ -67,10 +67,18 @@ async function withCheckpoint(
   action: (checkpoint: Checkpoint) => Promise<CheckpointValue | undefined>,
 ): Promise<z.input<typeof output>> {
   const { plan, registry, owner } = await resolveSelection(selection, context);
-  const { clock, cwd: baseDir } = context;
+  const { clock, baseDir, assertWritable } = context.bridgeOptions;
   const { openStore } = createBridge({ ...context.bridgeOptions, registry });
   const { definition, config, type } = plan.input;
-  const scope = { route: plan.name, log: silentLogger, clock, baseDir, openStore, service: registry.service };
+  const scope = {
+    route: plan.name,
+    log: silentLogger,
+    clock,
+    baseDir,
+    openStore,
+    assertWritable,
+    service: registry.service,
+  };
   const checkpoint = definition.checkpoint?.(config, scope);
   if (!checkpoint) throw hostErrors.NO_CHECKPOINT({ source: type, owner });
   try {

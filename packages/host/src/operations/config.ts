@@ -75,7 +75,7 @@ export const toCli = defineOperation({
     const environment = document === undefined ? context.environment : {};
     let result: Command;
     if (copy) {
-      const converted = toCopyCommand(loaded, loaded.registry, environment);
+      const converted = toCopyCommand(loaded, loaded.registry, environment, loaded.configuration.secrets);
       if ("unsupported" in converted) throw hostErrors.NO_COPY({ reason: converted.unsupported });
       result = converted;
     } else {

@@ -1,4 +1,4 @@
-import { endpointFromUri, namesInUri, parseUri } from "@mqb/config";
+import { endpointFromUri, namesInUri, parseUri, uriSecrets } from "@mqb/config";
 import * as z from "zod";
 import { defineOperation } from "../operation.ts";
 import { discoverPlugins } from "../plugins/discover.ts";
@@ -39,6 +39,7 @@ export const verify = defineOperation({
   async run(input, context) {
     const { environment, redactor, cwd: baseDir, signal } = context;
     redactor.learn([input.source, input.target]);
+    redactor.addLater(() => uriSecrets(`${input.source} ${input.target}`, environment));
     // Only CDC endpoints have this option, but any database URI may use it here.
     const patterns = Array.from(input.source.matchAll(TABLES_PARAMETER), ([, list]) => decodeURIComponent(list!));
     const uris = [input.source.replace(TABLES_PARAMETER, "").replace(/[?&]$/, ""), input.target];

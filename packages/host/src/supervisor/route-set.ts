@@ -72,7 +72,14 @@ export class RouteSet {
       ...this.list().map((entry) => entry.registry),
       ...this.borrowed,
     ]);
-    this.bridge = createBridge({ ...context.bridgeOptions, registry, endpoints: initial.endpoints, log });
+    const { assertWritable } = context.protectedPaths;
+    this.bridge = createBridge({
+      ...context.bridgeOptions,
+      assertWritable,
+      registry,
+      endpoints: initial.endpoints,
+      log,
+    });
   }
 
   list(): SupervisedRoute[] {
@@ -218,6 +225,10 @@ export class RouteSet {
       entry = { configured, registry, failure: errors.map((problem) => renderProblem(problem)).join("; ") };
     } else {
       this.registry = registry;
+      // The bridge logs the warnings of core and the plugins.
+      for (const problem of configured.problems)
+        if (problem.level === "warning" && problem.code.startsWith("MQB_LINT_"))
+          this.log.warn(`route ${name}: ${renderProblem(problem)}`, { code: problem.code });
       // A continuous route waits for an unreachable server, but a drain fails promptly.
       const route = this.bridge.route(name, config, {
         unreachable: plan.options.exitOnEmpty ? "fail" : "keep",

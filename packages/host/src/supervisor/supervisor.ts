@@ -4,7 +4,13 @@ import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import { describeError, type Logger } from "@mqb/core/plugin";
 import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { fingerprint } from "../configuration/fingerprint.ts";
-import { errorsOf, invalidConfiguration, type LoadedConfiguration, loadRunnable } from "../configuration/load.ts";
+import {
+  errorsOf,
+  invalidConfiguration,
+  type LoadedConfiguration,
+  loadRunnable,
+  protectConfiguration,
+} from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { announceRoutes } from "../instances/announce.ts";
@@ -64,13 +70,15 @@ export class Supervisor {
    */
   async run(options: RunOptions): Promise<void> {
     const { context } = this;
+    // The configuration is not run, but tools read it later, so its files must be protected from the start.
+    if (options.empty) await protectConfiguration(context);
     const loaded = await loadRunnable(context, {
       drain: options.drain,
       document: options.empty ? "routes: {}" : undefined,
     });
     const { settings, problems } = loaded.configuration;
     const log = context.createLogger({ filter: parseFilter(settings.logLevel)!, format: settings.logger });
-    // The bridge logs the warnings about individual routes.
+    // The warnings about a route are logged when it starts.
     for (const problem of problems) if (problem.level === "warning") log.warn(renderProblem(problem));
     const routes = new RouteSet(loaded, context, log, () => this.onChange());
     const file = loaded.file !== undefined && existsSync(loaded.file) ? loaded.file : undefined;
@@ -226,14 +234,13 @@ export class Supervisor {
     });
   }
 
-  /** The current counters, with redacted errors. */
+  /** The current counters. */
   measure(): Measurements {
-    const { installation, clock, redactor } = this.context;
+    const { installation, clock } = this.context;
     const registry = this.current.routes.bridge.local(METRICS, () => new MetricsRegistry());
-    const statuses = this.activeRoutes().map((route) => route.status());
     return {
       version: installation.version,
-      routes: statuses.map((status) => (status.error ? { ...status, error: redactor.text(status.error) } : status)),
+      routes: this.activeRoutes().map((route) => route.status()),
       sides: registry.list(),
       retries: (route) => registry.retries(route),
       now: clock.monotonic(),

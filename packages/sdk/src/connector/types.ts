@@ -11,6 +11,7 @@ import type {
   OutputCapabilities,
   ProbeContext,
   Publisher,
+  ReadOnlySupport,
 } from "@mqb/core/plugin";
 
 /** What the SDK adds to the context of a source, sink or probe. */
@@ -28,7 +29,7 @@ export interface ClientContext<Config, Client> {
 export type ConnectorContext<Config, Client> = OpenContext & ClientContext<Config, Client>;
 
 /** Passed to `ClientOptions.connect`. */
-export interface ConnectContext extends ProbeContext {
+export interface ConnectContext extends ProbeContext, Pick<OpenContext, "assertWritable" | "storesDeadLetters"> {
   readonly target: string;
   /** Reports that the client is permanently unusable. Its sources and sinks fail, and the next one gets a new client. */
   readonly fail: (error: unknown) => void;
@@ -71,10 +72,13 @@ export type Connect<Config, Client> = () => Promise<Connection<Config, Client>>;
 export interface RoleOptions<Config, Capabilities> {
   capabilities(config: Config): Partial<Capabilities>;
   hints?(config: Config, context: CheckContext): EndpointHints;
+  /** Whether it has no side effects with `context.readOnly`. Without it, a dry run is rejected. */
+  readonly readOnly?: ReadOnlySupport<Config> | undefined;
 }
 
 /** A source or sink of a connector. The adapters create it; implement it directly only if none of them fits. */
-export interface Role<Config, Client, Capabilities, End> extends Pick<RoleOptions<Config, Capabilities>, "hints"> {
+export interface Role<Config, Client, Capabilities, End>
+  extends Pick<RoleOptions<Config, Capabilities>, "hints" | "readOnly"> {
   capabilities(config: Config, context: CheckContext): Partial<Capabilities>;
   /** The returned endpoint must release the connection when it closes. */
   open(config: Config, context: OpenContext, connect: Connect<Config, Client>): Promise<End>;

@@ -6,6 +6,7 @@ import { parseTableName } from "../table-name.ts";
 
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
+const MIN_PREVIEW_ROWS = 16;
 const SESSION_KEY = "sqlx unreleased";
 
 /** A claimed row. */
@@ -27,6 +28,7 @@ export const queueSource = pollSource<SqlxConfig, SqlDatabase, Row>({
 async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Promise<Poller<Row>> {
   const { config, client, session } = context;
   const queue = await client.queue(parseTableName(config.table, "table"), config.select_query ?? undefined);
+  if (context.readOnly) return previewOf(queue);
   const deletes = config.delete_after_read ?? false;
   const repeats = queue.repeats && new RepeatFilter(deletes);
   const details = { driver: driverFor(config.url, context.service).dialect, mode: "queue" };
@@ -75,6 +77,22 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
     async close(unsettled) {
       for (const { claim } of byLease(unsettled)) unreleased.add(claim);
       await releasePending(queue, unreleased);
+    },
+  };
+}
+
+/** Delivers each free row once, without leasing it. Nothing is removed, so each query must reach further than the last. */
+function previewOf(queue: SqlQueue): Poller<Row> {
+  const seen = new Set<string>();
+  let buffered: Row[] = [];
+  return {
+    async poll(max, signal) {
+      if (buffered.length === 0) {
+        const { ids, payloads } = await queue.peek(2 * seen.size + Math.max(max, MIN_PREVIEW_ROWS), signal);
+        buffered = ids.map((id, i) => ({ id, payload: payloads[i]!, token: "" })).filter(({ id }) => !seen.has(id));
+        for (const id of ids) seen.add(id);
+      }
+      return buffered.splice(0, max);
     },
   };
 }

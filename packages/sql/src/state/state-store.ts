@@ -25,10 +25,22 @@ export interface SqlStoreSetup {
   readonly bytesType: string;
   /** Returns the URL without the table and credentials, for messages. */
   readonly target: (url: string) => string;
-  readonly connect: (url: string, context: Pick<StoreContext, "baseDir">) => Promise<SqlDatabase>;
+  readonly connect: (
+    url: string,
+    context: Pick<StoreContext, "baseDir" | "readOnly" | "assertWritable">,
+  ) => Promise<SqlDatabase>;
+  /** Whether `connect` would create a database file. */
+  readonly isMissing?: (url: string, baseDir: string) => boolean;
 }
 
 const DEFAULT_TABLE = "mqb_state";
+/** Stands in for a missing table in a read-only bridge, which keeps all writes in memory. */
+const EMPTY_STORE: StateStore = {
+  getMany: async (keys) => keys.map(() => undefined),
+  putMany: () => Promise.reject(new TypeError("the store is read-only")),
+  deleteMany: () => Promise.reject(new TypeError("the store is read-only")),
+  close: async () => {},
+};
 
 const IDENTIFYING_COLUMNS: Readonly<Record<string, TablePurpose>> = {
   last_value: "positions",
@@ -46,14 +58,17 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
   return {
     description: setup.description,
     durable: true,
+    readOnly: true,
     async open(url, context, options): Promise<StateStore> {
       const { url: plain, table } = splitTable(url);
       const layout = options?.purpose === "checkpoint" ? "positions" : options?.purpose;
       const target = setup.target(plain);
       const name = storeTable(table ?? defaultTable(plain, options), target);
+      if (context.readOnly && setup.isMissing?.(plain, context.baseDir)) return EMPTY_STORE;
       const database = await setup.connect(plain, context);
       try {
         const info = await database.describe(name);
+        if (context.readOnly && !info) return { ...EMPTY_STORE, close: () => database.close() };
         const purpose = info
           ? purposeOf(info)
           : (layout ?? (name.table.startsWith("mqb_cursors_") ? "positions" : "entries"));
@@ -75,7 +90,9 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
     async probe(url, context): Promise<readonly ProbeResult[]> {
       const { url: plain, table } = splitTable(url);
       try {
-        const database = await setup.connect(plain, context);
+        if (setup.isMissing?.(plain, context.baseDir))
+          return [{ check: "reachable", ok: true, detail: `${setup.target(plain)} will be created` }];
+        const database = await setup.connect(plain, { ...context, readOnly: true });
         const name = storeTable(table ?? DEFAULT_TABLE, setup.target(plain));
         const info = await database.describe(name);
         await database.close();

@@ -71,7 +71,7 @@ async function connect(endpoint: VerifyOptions["source"], path: string, options:
     table: config.table == null ? undefined : parseTableName(config.table, "table"),
     dialect: driver.dialect,
     name: driver.target(url),
-    database: await driver.connect(settingsOf(config, "input"), { ...options, path }),
+    database: await driver.connect(settingsOf(config, "input"), { ...options, path, readOnly: true }),
   };
 }
 

@@ -34,7 +34,7 @@ export async function removeTemporaryFiles(path: string): Promise<void> {
 }
 
 async function modeOf(path: string): Promise<number> {
-  const { mode } = await stat(path).catch(() => ({ mode: 0o666 }));
+  const { mode } = await stat(path).catch(() => ({ mode: 0o600 }));
   return mode & 0o777;
 }
 

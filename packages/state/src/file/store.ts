@@ -14,7 +14,12 @@ import { removeTemporaryFiles, replaceFile } from "./replace.ts";
 export const fileStore: StoreDefinition = {
   description: "Stores entries in one JSON file, which every write replaces atomically; suitable for a few entries",
   durable: true,
-  open: (url, { clock, baseDir }) => openFile(locateStateFile(url, baseDir), clock),
+  readOnly: true,
+  async open(url, { clock, baseDir, assertWritable }) {
+    const path = locateStateFile(url, baseDir);
+    assertWritable?.(path);
+    return openFile(path, clock);
+  },
   probe: (url, { baseDir }) => probeStore(locateStateFile(url, baseDir)),
 };
 
@@ -128,7 +133,7 @@ class FileStore implements StateStore {
 
   private async withLock(write: () => Promise<void>): Promise<void> {
     try {
-      await mkdir(dirname(this.path), { recursive: true });
+      await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
       const lock = await acquireFileLock(this.path, this.lockWaitMs);
       if ("holder" in lock) throw stateErrors.LOCKED({ path: this.path, holder: lock.holder });
       try {

@@ -46,7 +46,7 @@ export async function removeTemporaryFiles(folder: string): Promise<void> {
 
 export async function createFolder(folder: string): Promise<void> {
   try {
-    await mkdir(folder, { recursive: true });
+    await mkdir(folder, { recursive: true, mode: 0o700 });
   } catch (cause) {
     const isFile = await stat(folder).then(
       (found) => !found.isDirectory(),

@@ -16,6 +16,8 @@ import {
   once,
   type Publisher,
   type TableDescription,
+  DEFAULT_MODES,
+  fileModes,
 } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
@@ -100,6 +102,8 @@ class JournaledParquet {
   private readonly log: OpenContext["log"];
   private readonly writer: ParquetWriter;
   private readonly lock: { release(): Promise<void> };
+  /** The mode of a new file. */
+  private mode = DEFAULT_MODES.file;
   private readonly mutex = new PathLock();
   private journal: { readonly fd: number; size: number } | undefined;
   private readonly declared = new Map<string, ColumnDescription>();
@@ -139,7 +143,7 @@ class JournaledParquet {
         ({ type }) => !/^(?:integer|float|boolean|array)$/.test(type.kind),
       );
     }
-    const lock = await mkdir(dirname(path), { recursive: true })
+    const lock = await mkdir(dirname(path), { recursive: true, mode: fileModes(context).directory })
       .then(() => acquireFileLock(path, 0))
       .catch((cause: unknown) => {
         throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
@@ -150,6 +154,7 @@ class JournaledParquet {
         `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,
       );
     const file = new JournaledParquet(path, config, context.log, writer, lock);
+    file.mode = fileModes(context).file;
     file.declare(columns);
     return file;
   }
@@ -243,7 +248,7 @@ class JournaledParquet {
   private async openJournal(): Promise<NonNullable<JournaledParquet["journal"]>> {
     const name = journalOf(this.config.path);
     const stats = await statIfExists(this.path);
-    const fd = await open(journalOf(this.path), "a+", stats ? Number(stats.mode) & 0o777 : 0o666);
+    const fd = await open(journalOf(this.path), "a+", stats ? Number(stats.mode) & 0o777 : this.mode);
     try {
       const journalSize = Number((await fstat(fd)).size);
       this.hasUnseenRows = stats !== undefined && stats.size > 0n;
@@ -291,7 +296,7 @@ class JournaledParquet {
 
   private async replaceFile(schema: RowSchema, batches: AsyncIterable<MessageBatch> | readonly never[]): Promise<void> {
     const temporary = `${journalOf(this.path)}.tmp`;
-    const fd = await open(temporary, "w");
+    const fd = await open(temporary, "w", this.mode);
     try {
       const stats = await statIfExists(this.path);
       if (stats) await copyOwnership(fd, stats);

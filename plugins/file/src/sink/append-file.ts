@@ -2,7 +2,7 @@ import { type BigIntStats, constants, fstatSync, statSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { OpenContext, Shared } from "@mqb/core/plugin";
-import { errors } from "@mqb/sdk";
+import { errors, type FileModes, fileModes } from "@mqb/sdk";
 import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../path-lock.ts";
@@ -37,8 +37,10 @@ export class AppendFile {
   private columns: readonly string[] | undefined;
   /** Whether the file was replaced, so that the next append must reopen it. */
   private moved = false;
+  private readonly modes: FileModes;
 
-  private constructor(path: string, lock: PathLock, signature: string) {
+  private constructor(path: string, lock: PathLock, signature: string, modes: FileModes) {
+    this.modes = modes;
     this.path = path;
     this.lock = lock;
     this.signature = signature;
@@ -51,7 +53,7 @@ export class AppendFile {
    * Rejects with a `config` error, or a `connection` error if the failure may be transient.
    */
   static async share(path: string, format: WriteFormat, context: OpenContext): Promise<Shared<AppendFile>> {
-    const fd = await openToAppend(path);
+    const fd = await openToAppend(path, fileModes(context));
     let unused = true;
     try {
       // The real path exists only now.
@@ -63,7 +65,7 @@ export class AppendFile {
           const truncated = await truncateTornTail(real, fd, format.terminator);
           if (truncated > 0)
             context.log.warn(`${path}: truncated ${truncated} bytes of a partial record after an unclean shutdown`);
-          const file = new AppendFile(real, lock, format.signature);
+          const file = new AppendFile(real, lock, format.signature, fileModes(context));
           await file.adopt(fd);
           unused = false;
           return file;
@@ -153,7 +155,7 @@ export class AppendFile {
     if (this.fd === undefined) throw errors.CLOSED({ target: this.path });
     if (!this.moved && this.version === this.lock.version) return;
     try {
-      await this.adopt(await openToAppend(this.path));
+      await this.adopt(await openToAppend(this.path, this.modes));
     } catch (cause) {
       // Retryable, because another process may be in the middle of rotating the file.
       throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause), partial: false }, { cause });
@@ -223,13 +225,13 @@ function statOf(path: string): BigIntStats | undefined {
   }
 }
 
-async function openToAppend(path: string): Promise<number> {
+async function openToAppend(path: string, modes: FileModes): Promise<number> {
   const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND;
   try {
-    return await open(path, flags).catch(async (error: unknown) => {
+    return await open(path, flags, modes.file).catch(async (error: unknown) => {
       if (systemCodeOf(error) !== "ENOENT") throw error;
-      await mkdir(dirname(path), { recursive: true });
-      return open(path, flags);
+      await mkdir(dirname(path), { recursive: true, mode: modes.directory });
+      return open(path, flags, modes.file);
     });
   } catch (cause) {
     const code = systemCodeOf(cause);

@@ -3,7 +3,15 @@ import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
-import { encodeUntilFailure, errors, type OpenContext, once, type Publisher } from "@mqb/sdk";
+import {
+  encodeUntilFailure,
+  errors,
+  type OpenContext,
+  once,
+  type Publisher,
+  type FileModes,
+  fileModes,
+} from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
@@ -89,7 +97,7 @@ async function openFile(
   context: OpenContext,
 ): Promise<ArrayTarget> {
   const path = await realpath(configured).catch(() => configured);
-  const create = () => ArrayFile.open(config, path, compressor);
+  const create = () => ArrayFile.open(config, path, compressor, fileModes(context));
   const { value: file, release } = await context.share(`file:json:${path}`, create, (opened) => opened.close());
   if (file.compression !== config.compression) {
     await release();
@@ -108,10 +116,18 @@ class ArrayFile {
   private readonly path: string;
   private readonly compressor: Compressor | undefined;
   private readonly lock: { release(): Promise<void> };
+  private readonly mode: number;
   private readonly mutex = new PathLock();
   private isDirectorySynced = false;
 
-  private constructor(config: FileConfig, path: string, compressor: Compressor | undefined, lock: ArrayFile["lock"]) {
+  private constructor(
+    config: FileConfig,
+    path: string,
+    compressor: Compressor | undefined,
+    lock: ArrayFile["lock"],
+    mode: number,
+  ) {
+    this.mode = mode;
     this.compression = config.compression;
     this.name = config.path;
     this.path = path;
@@ -119,14 +135,19 @@ class ArrayFile {
     this.lock = lock;
   }
 
-  static async open(config: FileConfig, path: string, compressor: Compressor | undefined): Promise<ArrayFile> {
-    const lock = await mkdir(dirname(path), { recursive: true })
+  static async open(
+    config: FileConfig,
+    path: string,
+    compressor: Compressor | undefined,
+    modes: FileModes,
+  ): Promise<ArrayFile> {
+    const lock = await mkdir(dirname(path), { recursive: true, mode: modes.directory })
       .then(() => acquireFileLock(path, 0))
       .catch((cause: unknown) => {
         throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
       });
     if ("holder" in lock) throw fileErrors.LOCKED({ path: config.path, holder: lock.holder });
-    return new ArrayFile(config, path, compressor, lock);
+    return new ArrayFile(config, path, compressor, lock, modes.file);
   }
 
   /** Opens the file for each batch, which also handles a file that was moved or emptied in the meantime. */
@@ -135,7 +156,7 @@ class ArrayFile {
       const failure = (cause: unknown): never => {
         throw fileErrors.WRITE_FAILED({ path: this.name, reason: reasonOf(cause), partial: false }, { cause });
       };
-      const fd = await open(this.path, constants.O_RDWR | constants.O_CREAT).catch(failure);
+      const fd = await open(this.path, constants.O_RDWR | constants.O_CREAT, this.mode).catch(failure);
       try {
         const [head, tail] = [await this.pack(JSON_ARRAY.head), await this.pack(JSON_ARRAY.tail)];
         const size = Number((await fstat(fd)).size);

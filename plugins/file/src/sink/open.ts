@@ -1,4 +1,4 @@
-import { isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
+import { isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher, describeError } from "@mqb/sdk";
 import { type FileConfig, pathOf, writesParts } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
@@ -9,11 +9,14 @@ import { openJsonArrayPublisher } from "./json-array.ts";
 import { openPartPublisher } from "./part-publisher.ts";
 import { isStdout, openStreamPublisher } from "./stream-publisher.ts";
 
+const MAX_CACHED_PATHS = 10_000;
+
 export async function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
   const { path: template } = config;
   if (isTemplate(template)) {
     const open = (path: string, pathContext: OpenContext) => openPublisher({ ...config, path }, pathContext);
-    const validate = (path: string) => pathProblem(path, template);
+    const protectionProblem = protectionCheck(config, context);
+    const validate = (path: string) => pathProblem(path, template) ?? protectionProblem(path);
     return new TemplatedPublisher({ template, target: template, validate, open }, context);
   }
   outputPaths(context).add(pathOf(config, context));
@@ -21,12 +24,29 @@ export async function openSink(config: FileConfig, context: OpenContext): Promis
 }
 
 async function openPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {
-  if (config.format === "parquet") return openParquetPublisher(config, context);
   const path = pathOf(config, context);
+  if (!isStdout(path)) context.assertWritable?.(path);
+  if (config.format === "parquet") return openParquetPublisher(config, context);
   if (writesParts(config)) return openPartPublisher(config, path, context);
   const stats = isStdout(path) ? undefined : await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
   const isStream = isStdout(path) || (stats !== undefined && !stats.isFile());
   if (config.format === "json_array") return openJsonArrayPublisher(config, path, isStream, context);
   return (isStream ? openStreamPublisher : openAppendPublisher)(config, path, context);
+}
+
+/** A protected path fails only the message that names it. Accepted paths are cached, and checked again when they open. */
+function protectionCheck(config: FileConfig, context: OpenContext): (path: string) => string | undefined {
+  const accepted = new Set<string>();
+  return (path) => {
+    if (!context.assertWritable || accepted.has(path)) return undefined;
+    try {
+      context.assertWritable(pathOf({ ...config, path }, context));
+    } catch (error) {
+      return describeError(error);
+    }
+    if (accepted.size === MAX_CACHED_PATHS) accepted.clear();
+    accepted.add(path);
+    return undefined;
+  };
 }

@@ -1,3 +1,4 @@
+import { PRIVATE_MODES } from "@mqb/sdk";
 import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
@@ -7,7 +8,10 @@ import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
 const DIGITS = 20;
 
 /** The position of a group, stored in `<path>.<group>.offset`. Other modes have no checkpoint. */
-export function groupCheckpoint(config: FileConfig, { baseDir }: CheckpointContext): Checkpoint | undefined {
+export function groupCheckpoint(
+  config: FileConfig,
+  { baseDir, assertWritable }: CheckpointContext,
+): Checkpoint | undefined {
   if (modeOf(config) !== "group_subscribe") return undefined;
   const path = resolve(baseDir, config.path);
   const position = `${path}.${config.group_id}.offset`;
@@ -29,9 +33,10 @@ export function groupCheckpoint(config: FileConfig, { baseDir }: CheckpointConte
       if (size !== undefined && BigInt(digits) > BigInt(size)) {
         throw fileErrors.POSITION_VALUE({ value, reason: `the file has ${size} bytes` });
       }
+      assertWritable?.(position);
       // Without the identity file, the offset applies to the current file.
       await rm(`${position}.id`, { force: true });
-      await writeFile(position, BigInt(digits).toString().padStart(DIGITS, "0"));
+      await writeFile(position, BigInt(digits).toString().padStart(DIGITS, "0"), { mode: PRIVATE_MODES.file });
     },
     async clear() {
       await rm(position, { force: true });

@@ -1,3 +1,4 @@
+import { PRIVATE_MODES } from "@mqb/sdk";
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { access, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
@@ -119,7 +120,7 @@ export class OffsetFile {
       // A random name prevents symbolic link attacks and collisions.
       const temporary = `${this.idPath}.${randomUUID()}.tmp`;
       try {
-        await writeFile(temporary, identity, { flag: "wx" });
+        await writeFile(temporary, identity, { flag: "wx", mode: PRIVATE_MODES.file });
         await rename(temporary, this.idPath);
       } catch (error) {
         await unlink(temporary).catch(() => {});
@@ -133,7 +134,7 @@ export class OffsetFile {
 
   private async writeOffset(offset: number): Promise<void> {
     if (this.fd === undefined) {
-      this.fd = await open(this.path, constants.O_RDWR | constants.O_CREAT);
+      this.fd = await open(this.path, constants.O_RDWR | constants.O_CREAT, PRIVATE_MODES.file);
       await truncate(this.fd, 20);
     }
     const digits = Buffer.from(offset.toString().padStart(20, "0"));

@@ -45,7 +45,14 @@ export async function openConsumer(config: FileConfig, context: OpenContext): Pr
   if (isStdin(path)) return openStream(config, path, context);
   const stats = await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
-  if (stats && !stats.isFile()) return openStream(config, path, context);
+  if (stats && !stats.isFile()) {
+    if (context.readOnly)
+      throw fileErrors.NOT_READABLE({ path: config.path, reason: "a dry run would consume the pipe" });
+    return openStream(config, path, context);
+  }
+  if (context.readOnly) return new FileSource({ ...config, delete: false }, path, context).open();
+  if (deletes(config)) context.assertWritable?.(path);
+  if (modeOf(config) === "group_subscribe") context.assertWritable?.(`${path}.${config.group_id}.offset`);
   return new FileSource(config, path, context).open();
 }
 
@@ -192,7 +199,7 @@ class FileSource {
   private async storeStart(regular: RegularInput, offset: number): Promise<void> {
     const { generation } = regular;
     this.session.acked ??= { generation, offset, records: 0 };
-    if (this.offsets && offset > 0) await this.offsets.store(offset, generation);
+    if (this.offsets && offset > 0 && !this.context.readOnly) await this.offsets.store(offset, generation);
   }
 
   private async headerAt(fd: number, offset: number): Promise<CsvStreamHeader | undefined> {

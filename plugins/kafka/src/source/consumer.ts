@@ -143,7 +143,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
   /** Checks the topics and starts to join. A subscriber waits for its assignment, so that it misses no later record. */
   async open(signal: AbortSignal): Promise<void> {
     await this.subscription.open();
-    this.generations.run().catch((error: unknown) => this.failed(error));
+    const running = this.settings.isReadOnly ? this.generations.observe() : this.generations.run();
+    running.catch((error: unknown) => this.failed(error));
     const staleAfterMs = 2 * this.options.maxWaitMs;
     void pollHighWatermarks(this.client, this.assigned.partitions, staleAfterMs, this.stopping.signal);
     if (!this.settings.isSubscriber) return;
@@ -284,7 +285,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.joined();
     this.generations.wake();
     this.membership.end("rebalance");
-    if (!this.settings.isSubscriber && this.generations.hasJoined) await this.commits.flush(FLUSH_TIMEOUT_MS);
+    const storesOffsets = !this.settings.isSubscriber && !this.settings.isReadOnly;
+    if (storesOffsets && this.generations.hasJoined) await this.commits.flush(FLUSH_TIMEOUT_MS);
     this.commits.hold();
     if (this.link?.source === this.source) this.link.source = undefined;
     this.assigned.revokeAll();

@@ -64,6 +64,18 @@ export class Generations {
     }
   }
 
+  /** Reads all partitions from the group's offsets, without joining the group or committing. */
+  async observe(): Promise<void> {
+    const { client, subscription, isStopped, onAssigned } = this.host;
+    const topics = [...(await client.topics(subscription.topics))].filter(([name]) =>
+      subscription.topics.includes(name),
+    );
+    await this.add(topics.flatMap(([topic, { leaders }]) => leaders.map((_, partition) => ({ topic, partition }))));
+    if (isStopped()) return;
+    this.hasJoined = true;
+    onAssigned();
+  }
+
   /** Stops commits for a generation that has ended. */
   onGenerationEnd(reason: GenerationEnd): void {
     if (reason === "lost") this.host.assigned.revokeAll();
@@ -116,7 +128,7 @@ export class Generations {
       partition.end = end;
       assigned.add(partition);
       if (subscriberPositions) subscriberPositions.store(partition);
-      else if (isNew && settings.start === "latest") {
+      else if (isNew && settings.start === "latest" && !settings.isReadOnly) {
         // Commit the start offset, or a restart would skip the records that arrive before the first commit.
         partition.committed = -1;
         commits.add(partition);

@@ -16,6 +16,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
     topics: topicsOf(config, context.route),
     groupId: config.group_id ?? subscriberGroup(context),
     isSubscriber,
+    isReadOnly: context.readOnly === true,
     addsSourceMetadata: config.source_metadata === true || context.positions,
     exposesPositions: config.source_metadata === true,
     start: config.start_from ?? options.reset ?? (isSubscriber && !context.draining ? "latest" : "earliest"),

@@ -6,6 +6,8 @@ export interface ConsumerSettings {
   readonly groupId: string;
   /** The group id is generated, and positions are kept in the session. */
   readonly isSubscriber: boolean;
+  /** The group is not joined, and nothing is committed. */
+  readonly isReadOnly: boolean;
   readonly addsSourceMetadata: boolean;
   readonly exposesPositions: boolean;
   readonly start: Start;

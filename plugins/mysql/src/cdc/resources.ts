@@ -122,7 +122,8 @@ export class Resources {
       end: end.position,
       isDraining: context.draining,
       // Manually assigned ids are small.
-      serverId: config.server_id ?? randomInt(0x8000_0000, 0xffff_ffff),
+      // The server disconnects an earlier replica with the same id, which a dry run must not cause.
+      serverId: (this.context.readOnly ? undefined : config.server_id) ?? randomInt(0x8000_0000, 0xffff_ffff),
       heartbeatMs: heartbeatOf(config),
       idHash: config.id_hash ?? "fnv1a",
       sourceMetadata: this.sourceMetadata,

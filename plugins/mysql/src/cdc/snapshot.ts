@@ -54,6 +54,8 @@ async function beginExactSnapshot(
 ): Promise<LogEnd> {
   const { signal } = resources.context;
   const start = await beginSnapshot(session, signal);
+  // A dry run must not block writers.
+  if (resources.context.readOnly) return start;
   if (session.isMariaDb || keyless.length === 0 || (await endOfLog(session)).position === start.position) return start;
   await session.query("ROLLBACK");
   return resources.withSession(async (locker) => {

@@ -42,6 +42,8 @@ export function openQueue(pool: MysqlPool, { sql, columns }: MysqlTable): SqlQue
       }
       return claim;
     }),
+    peek: async (max) =>
+      claimOf((await run(`SELECT id, payload FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max}`)).rows),
     async remove({ token }, ids) {
       if (ids.length > 0) await run(`DELETE FROM ${sql} WHERE ${isLeased(ids, token)}`);
     },

@@ -32,7 +32,7 @@ const TYPE_NAMES: Readonly<Record<number, string>> = {
 };
 
 /** Streams the result of one statement, so that all rows come from one snapshot. */
-export async function prepareScan(pool: MysqlPool, { from }: ScanSource): Promise<PreparedScan> {
+export async function prepareScan(pool: MysqlPool, { from, readOnly }: ScanSource): Promise<PreparedScan> {
   const table =
     typeof from === "string" ? await pool.use((session) => describeQuery(session, from)) : (from as MysqlTable);
   // Wrapping a query can lose its order, but the server prints a FLOAT with only six digits, and ZEROFILL is not JSON.
@@ -44,6 +44,8 @@ export async function prepareScan(pool: MysqlPool, { from }: ScanSource): Promis
     table,
     run: (onPage, signal) =>
       pool.use(async (session) => {
+        // A scan has its own connection, which is closed afterwards.
+        if (readOnly) await session.query("SET SESSION TRANSACTION READ ONLY");
         let rows = new RowBytes(names, forms);
         let pushing: Promise<void> | undefined;
         await session.query(`SET SESSION net_write_timeout = ${WRITE_TIMEOUT_S}`);

@@ -104,15 +104,15 @@ export class EphemeralPosition {
   }
 }
 
-export function hasMultipleSubjects(config: ConsumerConfig): boolean {
+export function hasMultipleSubjects(config: Partial<ConsumerConfig>): boolean {
   const filters = filtersOf(config) ?? [">"];
   return filters.length > 1 || filters.some(hasWildcard);
 }
 
-function filtersOf({
+export function filtersOf({
   filter_subject: single,
   filter_subjects: multiple,
-}: ConsumerConfig): readonly string[] | undefined {
+}: Partial<ConsumerConfig>): readonly string[] | undefined {
   return single ? [single] : multiple;
 }
 

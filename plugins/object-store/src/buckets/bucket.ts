@@ -1,3 +1,4 @@
+import { type OpenContext } from "@mqb/sdk";
 import type { Readable } from "node:stream";
 
 /** The limit for a silent connection. */
@@ -14,6 +15,8 @@ export interface BucketOptions {
   readonly endpoint?: string | null | undefined;
   readonly region?: string | null | undefined;
   readonly fsync?: string;
+  /** For the local file system. */
+  readonly local?: Pick<OpenContext, "assertWritable" | "storesDeadLetters">;
 }
 
 /** The operations that every provider has. They throw the errors of its client. */

@@ -1,3 +1,4 @@
+import { type FileModes, fileModes } from "@mqb/sdk";
 import { randomInt } from "node:crypto";
 import type { BigIntStats } from "node:fs";
 import { link, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
@@ -11,7 +12,7 @@ const STAGING = /\.[^.]*#\d+$|^\.stage-/;
 const NO_HARD_LINKS: readonly unknown[] = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
 
 /** The local file system. A key is an absolute path without its leading slash. Writes are always create-only. */
-export function openLocal({ fsync }: BucketOptions): Bucket {
+export function openLocal({ fsync, local }: BucketOptions): Bucket {
   return {
     list,
     async stat(key) {
@@ -28,7 +29,10 @@ export function openLocal({ fsync }: BucketOptions): Bucket {
         throw error;
       }
     },
-    write: (key, bytes) => create(pathOf(key), bytes, fsync !== "off"),
+    async write(key, bytes) {
+      local?.assertWritable?.(pathOf(key));
+      return await create(pathOf(key), bytes, fsync !== "off", fileModes(local ?? {}));
+    },
     delete: (key) => rm(pathOf(key), { force: true }),
   };
 }
@@ -57,12 +61,12 @@ async function* list(directory: string, after = ""): AsyncGenerator<ObjectInfo> 
   }
 }
 
-async function create(path: string, bytes: Buffer, durable: boolean): Promise<string | undefined> {
-  const firstCreated = await mkdir(dirname(path), { recursive: true });
+async function create(path: string, bytes: Buffer, durable: boolean, modes: FileModes): Promise<string | undefined> {
+  const firstCreated = await mkdir(dirname(path), { recursive: true, mode: modes.directory });
   const staging = `${path}#${randomInt(2 ** 47)}`;
   let created: boolean;
   try {
-    const file = await open(staging, "wx");
+    const file = await open(staging, "wx", modes.file);
     try {
       await file.writeFile(bytes);
       if (durable) await file.datasync();

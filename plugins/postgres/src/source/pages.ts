@@ -79,7 +79,7 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
 }
 
 /** Reads a table or query with one COPY, so that all rows come from one snapshot. */
-export async function prepareScan(pool: PostgresPool, { from, rfc3339 }: ScanSource): Promise<PreparedScan> {
+export async function prepareScan(pool: PostgresPool, { from, rfc3339, readOnly }: ScanSource): Promise<PreparedScan> {
   const { target } = pool;
   const { table, types } = await pool.use(async (client) =>
     typeof from === "string" ? describeQuery(client, from) : { table: from, types: await columnTypes(client, from) },
@@ -93,7 +93,10 @@ export async function prepareScan(pool: PostgresPool, { from, rfc3339 }: ScanSou
         rows.write(chunk);
         if (rows.size >= SCAN_PAGE_BYTES) await onPage(rows.take(Math.ceil(1.5 * SCAN_PAGE_BYTES)));
       };
-      await pool.use((client) => copyOut(client, copyOf(columns, `${table.sql} AS mqb_row`), target, onChunk), signal);
+      await pool[readOnly ? "transaction" : "use"](async (client) => {
+        if (readOnly) await client.query("SET TRANSACTION READ ONLY");
+        await copyOut(client, copyOf(columns, `${table.sql} AS mqb_row`), target, onChunk);
+      }, signal);
       await onPage(rows.take());
     },
   };

@@ -32,6 +32,10 @@ export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQ
     retryOnDeadlock(() => pool.use((client) => raw(client, statement, values)));
   return {
     ...claimMethods(pool, async (client, max, leaseMs) => claimOf(await lastRows(client, claimSql(max, leaseMs)))),
+    async peek(max) {
+      const select = `SELECT t.id, encode(${bytes}, 'base64') FROM ${sql} AS t WHERE ${free} ORDER BY id LIMIT ${max}`;
+      return claimOf((await run(select, [])).rows);
+    },
     async remove({ token }, ids) {
       await run(`DELETE FROM ${sql} WHERE ${isLeased}`, [arrayOf(ids), token]);
     },

@@ -31,6 +31,13 @@ export async function openSelectedQueue(
       const [leaseRow] = hasLeases && rows.ids.length > 0 ? await rawRows(client, leases, [arrayOf(rows.ids)]) : [];
       return { ...rows, token: leaseRow?.[0] ?? "" };
     }),
+    peek: (max, signal) =>
+      pool.transaction(async (client) => {
+        await client.query("SAVEPOINT mqb_peek");
+        const rows = rowsOf(await raw(client, select, [max]));
+        await client.query("ROLLBACK TO SAVEPOINT mqb_peek");
+        return rows;
+      }, signal),
     remove: (_, ids) => run(`DELETE FROM ${sql} WHERE ${matchesIds}`, [arrayOf(ids)]),
     async release({ token }, ids) {
       if (token === "") return;

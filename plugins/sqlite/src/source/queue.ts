@@ -57,6 +57,11 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
         };
       });
     },
+    async peek(max) {
+      const select = `SELECT id, ${textAsBytes("payload")} FROM ${sql} WHERE ${free} ORDER BY id LIMIT ?`;
+      const rows = (await session.use(() => session.prepare(select).all(BigInt(max)))) as [bigint, unknown][];
+      return { ids: rows.map(([item]) => String(item)), payloads: rows.map(([, payload]) => bytesOf(payload)) };
+    },
     takeUncertain: () => [],
     remove: ({ token }, ids) =>
       updateLeased(

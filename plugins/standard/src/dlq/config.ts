@@ -13,6 +13,11 @@ const fields = z.strictObject({
       examples: [{ file: { path: "dead-letters.jsonl" } }],
       "x-mqb-endpoint": "output",
     }),
+  keep_credentials: z.boolean().nullish().meta({
+    description:
+      "Store metadata such as `authorization` and `?access_token=` in the dead letter. Set it if a replay needs them.",
+    default: false,
+  }),
   stop_window: integer(1)
     .nullish()
     .meta({ description: "The number of recent messages that `stop_threshold` applies to.", examples: [100] }),
@@ -62,6 +67,7 @@ export const dlqSchema = fields
 
 export interface DlqConfig {
   readonly endpoint: EndpointConfig<"output"> | null;
+  readonly keep_credentials?: boolean | null;
   readonly stop_window?: number | null;
   readonly stop_threshold?: number | string | null;
   readonly stop_after?: number | null;

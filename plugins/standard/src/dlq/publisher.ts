@@ -17,7 +17,7 @@ import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
 import { ThrottledLog } from "../throttled-log.ts";
 import type { Budget, BudgetLimits } from "./budget.ts";
-import { deadLetterMetadata } from "./metadata.ts";
+import { deadLetterMetadata, type Failure } from "./metadata.ts";
 import { type RecentLetters, redeliveryKey } from "./recent-letters.ts";
 
 /** The state of one dlq middleware that survives reconnects. */
@@ -28,7 +28,7 @@ export interface DlqState {
   stopped?: MqbError;
 }
 
-export interface DlqSetup {
+export interface DlqSetup extends Pick<Failure, "keepsCredentials" | "redact"> {
   readonly inner: Publisher;
   readonly letters: Publisher;
   readonly state: DlqState;
@@ -172,8 +172,8 @@ export class DlqPublisher implements Publisher {
     signal: AbortSignal,
   ): Promise<readonly (Failed | undefined)[]> {
     if (letters.length === 0) return [];
-    const { clock, route, path } = this.setup;
-    const origin = { route, path, output: this.setup.output() };
+    const { clock, route, path, keepsCredentials, redact } = this.setup;
+    const origin = { route, path, keepsCredentials, redact, output: this.setup.output() };
     const annotated = letters.map(({ index, error, attempts }) =>
       batch.at(index).with({
         metadata: deadLetterMetadata(batch.metadata(index), { error, attempts, ...origin, time: clock.now() }),

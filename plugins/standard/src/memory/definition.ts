@@ -23,6 +23,7 @@ export const memory = defineEndpoint({
   description: "An in-memory topic that connects routes, or a local socket that connects processes",
   schema: memorySchema,
   input: {
+    readOnly: "a received message is never delivered again",
     capabilities: (config): Partial<InputCapabilities> => ({
       // A subscriber's unsettled messages survive a reconnect but not a route restart. IPC has no acks, so messages
       // that a process has read are lost if it exits.

@@ -102,12 +102,13 @@ async function runCopy(
 async function runToEnd(
   route: Route,
   overwrites: string | undefined,
-  { signal, clock }: OperationContext,
+  { signal, clock, bridgeOptions }: OperationContext,
 ): Promise<RouteResult> {
   const stop = (): void => void route.stop();
   signal.addEventListener("abort", stop);
   if (signal.aborted) stop();
   try {
+    if (overwrites !== undefined) bridgeOptions.assertWritable?.(overwrites);
     await (overwrites === undefined ? route.start() : overwriting(overwrites, route, clock));
   } catch (error) {
     // A failure to start is part of the route's result.

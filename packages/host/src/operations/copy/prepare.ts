@@ -7,6 +7,7 @@ import {
   namesInUri,
   parseUri,
   secretsOfPlan,
+  uriSecrets,
 } from "@mqb/config";
 import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
 import { rejectCode } from "../../configuration/isolation.ts";
@@ -58,6 +59,7 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
   const { environment, redactor } = context;
   const { filter } = options;
   redactor.learn([options.source, options.target]);
+  redactor.addLater(() => uriSecrets(`${options.source} ${options.target}`, environment));
   if (options.resume && (options.limit !== undefined || options.if_exists === "overwrite"))
     throw hostErrors.INVALID_INPUT({ message: "--resume cannot be used with --limit or --overwrite" });
   const source = parseUri(options.source, "input", environment);

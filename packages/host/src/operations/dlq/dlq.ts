@@ -1,6 +1,6 @@
 import type { Redactor } from "@mqb/config";
 import { createBridge } from "@mqb/core";
-import { DEAD_LETTER } from "@mqb/core/plugin";
+import { DEAD_LETTER, silentLogger } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errorsOf, invalidConfiguration, loadRunnable, selectRoutes } from "../../configuration/load.ts";
 import { hostErrors } from "../../errors.ts";
@@ -12,7 +12,7 @@ import { Replay, type ReplayTarget } from "./replay.ts";
 /** Bounds the payloads of a listing, and the payload of a letter that is requested by its id. */
 const MAX_LIST_BYTES = 16 * 1024 * 1024;
 const MAX_REASONS = 1000;
-const FAILURE_KEYS: readonly string[] = Object.values(DEAD_LETTER);
+const FAILURE_KEYS: readonly string[] = Object.values(DEAD_LETTER).filter((key) => key !== DEAD_LETTER.redacted);
 
 const selection = z.strictObject({
   route: z.string().describe("The route's name"),
@@ -103,8 +103,10 @@ async function resolveRoute(
 ): Promise<{ readonly queues: readonly DeadLetterQueue[]; readonly target: ReplayTarget }> {
   const { supervisor, bridgeOptions, cwd: baseDir } = context;
   if (supervisor.bridge) {
-    const { bridge } = supervisor;
-    const { route } = supervisor.get(name);
+    const { route, registry } = supervisor.get(name);
+    const bridge = bridgeOptions.readOnly
+      ? createBridge({ ...bridgeOptions, registry, log: silentLogger })
+      : supervisor.bridge;
     if (!route) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
     return { queues: queuesOf(route.plan, bridge), target: { name, bridge, baseDir, route } };
   }

@@ -86,7 +86,10 @@ export class DeadLetterQueue {
   }
 
   async openJournal(): Promise<Journal> {
-    const publisher = await this.bridge.openPublisher({ [this.type]: this.journal.output });
+    const publisher = await this.bridge.openPublisher(
+      { [this.type]: this.journal.output },
+      { storesDeadLetters: true },
+    );
     return {
       async record(ids) {
         // Not abortable: these letters have been delivered.

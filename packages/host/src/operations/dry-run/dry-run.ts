@@ -4,7 +4,7 @@ import { describeError, silentLogger } from "@mqb/core/plugin";
 import * as z from "zod";
 import { type LoadedConfiguration, loadRunnable } from "../../configuration/load.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
-import { dryRunRegistry, isRereadable } from "./registry.ts";
+import { dryRunRegistry } from "./registry.ts";
 import { Tracer, traceSchema } from "./tracer.ts";
 
 const IDLE_MS = 1000;
@@ -35,11 +35,6 @@ async function traceRoute(
   { signal, bridgeOptions, redactor }: OperationContext,
 ): Promise<Omit<z.input<typeof reportSchema>, "route">> {
   if (!plan) return { messages: [], error: problems.map((problem) => problem.message).join("; ") };
-  if (!isRereadable(plan.input.input!))
-    return {
-      messages: [],
-      error: `a dry run would lose messages, because \`${plan.input.type}\` does not redeliver them`,
-    };
   const tracer = new Tracer(
     limit,
     () => route.status().accounting,
@@ -53,9 +48,8 @@ async function traceRoute(
     endpoints,
     log: { ...silentLogger, error: onLog, warn: onLog },
     drainIdleMs: IDLE_MS,
+    readOnly: true,
   });
-  // Checkpoints, and middlewares that persist state without a state store, check this flag.
-  bridge.local("mqb:dry-run", () => true);
   // With one message in flight, every event can be attributed to it.
   const serial = { batch_size: 1, concurrency: 1, commit_concurrency_limit: 1, exit_on_empty: true };
   const route: ReturnType<typeof bridge.route> = bridge.route<unknown>(name, { ...(config as object), ...serial });

@@ -28,6 +28,8 @@ const reportSchema = z.object({
   details: z.array(z.string()).readonly(),
 });
 
+const OTHER_CONFIGURATION = "a tool cannot load another configuration; omit paths to use that of the server";
+
 type Location = Pick<z.output<typeof reportSchema>, "path" | "kind">;
 
 export const stateCheck = defineOperation({
@@ -53,9 +55,10 @@ export const stateRepair = defineOperation({
   input,
   output: z.array(reportSchema),
   run: ({ paths }, context) =>
-    forEachLocation(paths, context, async ({ path, kind }) =>
-      kind === "keys" ? (await loadKeyDirectories(context)).repair(path) : repairCheckpointFile(path),
-    ),
+    forEachLocation(paths, context, async ({ path, kind }) => {
+      context.bridgeOptions.assertWritable?.(path);
+      return kind === "keys" ? (await loadKeyDirectories(context)).repair(path) : repairCheckpointFile(path);
+    }),
 });
 
 async function forEachLocation(
@@ -67,6 +70,7 @@ async function forEachLocation(
   for (const path of paths.map((one) => resolve(context.cwd, one))) {
     if (!statSync(path, { throwIfNoEntry: false })?.isFile()) locations.push({ path, kind: "keys" });
     else if (!isConfiguration(path)) locations.push({ path, kind: "checkpoints" });
+    else if (context.remoteCallers) throw hostErrors.INVALID_INPUT({ message: OTHER_CONFIGURATION });
     else locations.push(...(await configuredLocations({ ...context, source: { file: path } })));
   }
   const reports = [];

@@ -17,7 +17,8 @@ import { type TestDouble, testRegistry } from "./registry.ts";
 export const routeTest = defineOperation({
   name: "route_test",
   description: "Run messages through routes without their sources, sinks and state stores, and compare the results",
-  mutates: false,
+  // Middlewares run unrestricted, including handlers, whose code can have any effect.
+  mutates: true,
   // The caller chooses the input of middlewares that hold keys or run application code.
   privileged: true,
   input: z.strictObject({

@@ -6,7 +6,7 @@ import { publicationsOf } from "../config.ts";
 import { primaryKeyOf, type SlotState, versionOf } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { currentPosition, endOfLog, identifyServer, senderTimeout } from "../server/server.ts";
-import { existingSlot } from "../server/slot.ts";
+import { existingSlot, copySlot } from "../server/slot.ts";
 import { heartbeatOf } from "../stream/keep-alive.ts";
 import { StreamConsumer } from "../stream/stream-consumer.ts";
 import { createMainSlot, terminateOwnSender } from "./open-slot.ts";
@@ -32,12 +32,14 @@ export async function openStream(
   const client = await resources.connect(true);
   const server = await identifyServer(client, target);
   const position = await positionOf(resources, admin, found, server);
+  // Streaming would occupy and advance the route's slot, so a dry run reads a copy that ends with its connection.
+  const streamed = context.readOnly ? await copySlot(client, slot, target) : slot;
   const [version, timeoutMs] = [await versionOf(admin), await senderTimeout(admin)];
   const end = context.draining ? await endOfLog(admin) : undefined;
   const isMirror = consumeOf(config) === "mirror";
   const consumer = await StreamConsumer.open({
     client,
-    command: commandOf(resources, position, version),
+    command: commandOf(config, streamed, position, version),
     slot,
     publication: publicationsOf(config)[0],
     skips,
@@ -58,7 +60,7 @@ export async function openStream(
         context.log,
         `the position of slot ${slot}`,
       ),
-    isTemporary: config.temporary_slot === true,
+    isTemporary: config.temporary_slot === true && !context.readOnly,
     log: context.log,
     serverEnd: () => resources.withConnection(currentPosition),
     types: resources.types,
@@ -77,7 +79,7 @@ export async function openStream(
   return consumer;
 }
 
-function commandOf({ config, slot }: Resources, position: bigint, version: number): string {
+function commandOf(config: Resources["config"], slot: string, position: bigint, version: number): string {
   // Streaming of in-progress transactions spares the server from buffering them until they commit.
   const protocol = version >= 140_000 ? "proto_version '2', streaming 'on'" : "proto_version '1'";
   const publication = publicationsOf(config)

@@ -1,3 +1,4 @@
+import { openPreview } from "./open-preview.ts";
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { consumeOf } from "@mqb/sql";
 import type pg from "pg";
@@ -68,6 +69,7 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   const consume = consumeOf(config);
   if (consume !== "snapshot") await checkServer(admin, target);
   await resources.openCheckpoint();
+  if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {
     await resources.checkpoint?.acquire(resources.context, [ACKED, PARTIAL_TRANSACTION, PROGRESS]);
     await waitForSlot(admin, config, resources.context);

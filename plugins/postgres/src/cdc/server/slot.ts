@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { type OpenContext, sleep } from "@mqb/core/plugin";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
@@ -62,6 +63,18 @@ export async function createSlot(
     throw errors.SLOT_LIMIT({ slot, target, reason }, { cause });
   } finally {
     cancel();
+  }
+}
+
+/** Copies a slot to a temporary one, which the server drops when the connection ends. Returns its name. */
+export async function copySlot(client: pg.Client, slot: string, target: string): Promise<string> {
+  const copy = `mqb_preview_${randomBytes(8).toString("hex")}`;
+  try {
+    // A replication connection takes no parameters. Slot names contain only letters, digits and underscores.
+    await client.query(`SELECT pg_copy_logical_replication_slot('${slot}', '${copy}', true)`);
+    return copy;
+  } catch (error) {
+    throw classifyCdcError(error, target);
   }
 }
 

@@ -1,0 +1,17 @@
+import { expect, it } from "vitest";
+import { displayUrl, maskTokens } from "../../src/contract/secrets.ts";
+
+it.each([
+  ["https://user:pw@api.example:8443/v1/orders-2024-01?token=x", "https://api.example:8443/v1/orders-2024-01"],
+  ["http://proxy/bot1234:abc/sendMessage", "http://proxy/***/sendMessage"],
+  ["https://chat.example/hooks/x7Kq9mZp2Lw8", "https://chat.example/hooks/***"],
+  ["https://ping.example/0198c0de-aaaa-7bbb-8ccc-0123456789ab/fail", "https://ping.example/***/fail"],
+  ["https://hooks.slack.com/services/T0/B0/short", "https://hooks.slack.com/services/***"],
+])("shows %s without anything that could be a token", (url, shown) => {
+  expect(displayUrl(new URL(url))).toBe(shown);
+});
+
+it("keeps the text around a webhook URL, and a variable in it", () => {
+  expect(maskTokens("https://hooks.slack.com/services/T/B/x: 503")).toBe("https://hooks.slack.com/services/***: 503");
+  expect(maskTokens("https://api.telegram.org/bot${TOKEN}/send")).toBe("https://api.telegram.org/bot${TOKEN}/send");
+});
