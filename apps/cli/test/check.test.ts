@@ -174,9 +174,7 @@ describe("mqb check", () => {
   });
 });
 
-it("suggests sqlx for the name of a database", async () => {
-  folder.write("config.yml", ROUTE.replace("file: { path: out.jsonl }", "postgres: { url: x }"));
-  expect((await folder.mqb(["check"])).stdout).toContain(
-    'unknown endpoint "postgres"; SQL databases use the endpoint "sqlx"',
-  );
+it("names the package of a database that is written as an endpoint", async () => {
+  folder.write("config.yml", ROUTE.replace("file: { path: out.jsonl }", 'postgres: { url: "postgres://h/d" }'));
+  expect((await folder.mqb(["check"])).stdout).toMatch(/"postgres" is not installed.*@mqb\/postgres/s);
 });

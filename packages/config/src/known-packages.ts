@@ -6,6 +6,7 @@ interface ProvidedNames {
   readonly schemes?: readonly string[];
 }
 
+const SQLX = ["sqlx", "sqlite", "postgres", "postgresql", "mysql", "mariadb"];
 const SEARCH_ENGINES = ["meilisearch", "elasticsearch", "typesense", "qdrant"];
 const withTls = (scheme: string) => [scheme, `${scheme}s`, `${scheme}+https`];
 
@@ -68,16 +69,16 @@ const PACKAGES: Readonly<Record<string, ProvidedNames>> = {
     schemes: ["mongodb", "mongodb+srv"],
   },
   "@mqb/postgres": {
-    endpoints: ["sqlx", "postgres_cdc", "postgres-cdc"],
+    endpoints: [...SQLX, "postgres_cdc", "postgres-cdc"],
     stores: ["postgres", "postgresql"],
     schemes: ["postgres", "postgresql", "postgres-cdc", "pgcdc"],
   },
   "@mqb/mysql": {
-    endpoints: ["sqlx", "mysql_cdc", "mysql-cdc"],
+    endpoints: [...SQLX, "mysql_cdc", "mysql-cdc"],
     stores: ["mysql", "mariadb"],
     schemes: ["mysql", "mariadb", "mysql-cdc", "mariadb-cdc"],
   },
-  "@mqb/sqlite": { endpoints: ["sqlx"], stores: ["sqlite"], schemes: ["sqlite"] },
+  "@mqb/sqlite": { endpoints: SQLX, stores: ["sqlite"], schemes: ["sqlite"] },
   "@mqb/clickhouse": { endpoints: ["clickhouse", "click_house"], schemes: ["clickhouse", "clickhouses"] },
   "@mqb/object-store": {
     endpoints: ["object_store", "objectstore", "s3"],

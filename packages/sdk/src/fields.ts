@@ -25,6 +25,16 @@ export function field<S extends z.ZodType, F extends z.output<S>>(schema: S, fal
     .transform((value): z.output<S> => value ?? fallback);
 }
 
+/** The `format` option of an endpoint whose formats include `raw`. It also accepts mq-bridge's newer name, `payload`. */
+export function formatField<const F extends string>(formats: readonly F[], fallback: NoInfer<F>, meta: FieldMeta) {
+  const description = `${meta.description} \`payload\` is an alias of \`raw\`.`;
+  return z
+    .enum([...formats, "payload"])
+    .nullish()
+    .meta({ default: fallback, ...meta, description })
+    .transform((format) => (format === "payload" ? "raw" : (format ?? fallback)) as F);
+}
+
 /** An integer from `min` to `max`, inclusive. */
 export function integer(min: number, max = Number.MAX_SAFE_INTEGER) {
   const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;

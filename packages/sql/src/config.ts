@@ -216,6 +216,11 @@ export type SqlxConfig = z.output<typeof sqlxSchema>;
 declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly sqlx: SqlxOptions;
+    readonly sqlite: SqlxOptions;
+    readonly postgres: SqlxOptions;
+    readonly postgresql: SqlxOptions;
+    readonly mysql: SqlxOptions;
+    readonly mariadb: SqlxOptions;
   }
 }
 

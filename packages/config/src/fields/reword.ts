@@ -35,8 +35,6 @@ export function rewordProblem(problem: Problem, context: DocumentContext): Rewor
       return { hint: `keep one, or write a route for each${isOutput(path) ? ", or list both under fanout" : ""}` };
     case "MQB_CONFIG_UNKNOWN_ENDPOINT":
     case "MQB_CONFIG_UNKNOWN_MIDDLEWARE":
-      if (code === "MQB_CONFIG_UNKNOWN_ENDPOINT" && /^(?:postgres(?:ql)?|mysql|mariadb|sqlite)$/.test(name))
-        return { hint: `SQL databases use the endpoint "sqlx": sqlx: { url: "${name}://…", table: … }` };
       return hint?.startsWith("known:") ? suggestKnownName(code, message) : undefined;
     case "MQB_CONFIG_WRONG_SIDE":
       return name === "fanout" ? { hint: "for several inputs write one route each" } : undefined;
