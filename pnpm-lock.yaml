@@ -1924,6 +1924,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/sql':
         specifier: workspace:*
         version: link:../../packages/sql
@@ -2149,6 +2152,9 @@ importers:
       '@mqb/aws':
         specifier: workspace:*
         version: link:../../plugins/aws
+      '@mqb/compression':
+        specifier: workspace:*
+        version: link:../../plugins/compression
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core

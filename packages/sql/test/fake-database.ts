@@ -5,7 +5,7 @@ import { openInput } from "../src/open-input.ts";
 
 /** Opens a source on a database that has only the given methods. */
 export async function openFake(methods: Partial<SqlDatabase>, config: Partial<SqlxConfig>, draining: boolean) {
-  const queue = { columns: [{ name: "payload" }, { name: "locked_until" }] };
+  const queue = { columns: [{ name: "id" }, { name: "payload" }, { name: "locked_until" }] };
   const database = { close: async () => {}, describe: async () => queue, ...methods };
   const driver = { dialect: "postgres", target: () => "postgres://h/d", connect: async () => database };
   const context = fakeContext({ service: () => driver as never, draining });

@@ -43,7 +43,6 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     ...(server === "mariadb" && {
       system: [{ db_row_id: 1 }, "db_row_id"],
       folded: [{ é: 1, É: 2 }, "É"],
-      width: [manyFields(900, "text"), "f0"],
     }),
   };
   const hostile = Object.values(unusable).map(([fields]) => JSON.stringify({ id: 2, junk: 1, ...fields }));
@@ -70,8 +69,9 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
   it("collects a field with an unusable name in extra_column", async () => {
     const db = await createDatabase(server);
     const sink = await openSink(db, { ...CREATES, extra_column: "extra" });
-    expect(await sink.send('{"id":1,"a\\u0000b":2}')).toEqual(["ok"]);
-    expect(await db.query(ALL)).toEqual(['1|{"a\\u0000b":2}']);
+    const fields = server === "sqlite" ? '"ID":2' : `"${long}aa":2`;
+    expect(await sink.send(`{"id":1,${fields}}`)).toEqual(["ok"]);
+    expect((await db.query(ALL))[0]!.replace(" ", "")).toBe(`1|{${fields}}`);
   });
 
   it.each([{ columns: "auto", key: "id" }, { columns: "detect" }, { columns: "auto" }, { table: null }])(
@@ -87,7 +87,7 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
 
   it("does not let a forwarded change event address one of mqb's own tables", async () => {
     const sink = await openSink(await createDatabase(server), { table: null, apply_changes: true });
-    const tables = ["public.mqb_state", `public.${"x".repeat(70)}`, "public.a\0b"];
+    const tables = ["public.mqb_state", "public.pg_class", "public.a\0b"];
     const events = tables.map((table) => change("insert", { id: 1 }, { table }));
     expect(await sink.send(...events)).toEqual(events.map(() => rejected("name")));
   });
@@ -161,7 +161,17 @@ describe.each(["postgres", "mariadb"] as const)("a mirror of %s", (server) => {
     const source = await createSource("(1, 'a'), (2, 'bad'), (3, 'c')");
     const target = await createDatabase("postgres", TABLE);
     const route = {
-      input: cdcInput(source, dir, "c", { consume: mode, ...(mode === "mirror" && { tables: ["t"] }) }),
+      input:
+        mode === "mirror" && server === "postgres"
+          ? {
+              postgres_cdc: {
+                url: source.url,
+                tables: ["t"],
+                slot_name: source.name,
+                checkpoint_store: `file://${dir.file("c.json")}`,
+              },
+            }
+          : cdcInput(source, dir, "c", { consume: mode }),
       output: { sqlx: { url: target.url, table: "t", columns: "auto" } },
       batch_size: 2,
     };
@@ -194,6 +204,12 @@ describe.each(["postgres", "mariadb"] as const)("a mirror of %s", (server) => {
     expect(await run(route)).toMatchObject({ outcome: "completed" });
     expect(await target.query("SELECT * FROM letters")).toEqual(["1|bad", "2|bad"]);
   });
+});
+
+it("rejects a message whose columns exceed the row size of a new MariaDB table", async () => {
+  const sink = await openSink(await createDatabase("mariadb"), CREATES);
+  expect(await sink.send(JSON.stringify(manyFields(900, "text")))).toEqual([rejected('"f899".*Row size')]);
+  expect(await sink.send('{"id":1}')).toEqual(["ok"]);
 });
 
 it("counts the events that the journal lists as deduplicated", async () => {

@@ -102,7 +102,7 @@ describe.each(["postgres", "mariadb"] as const)("a mirror from %s", TIMEOUT, (fr
     const bridge = createBridge({ registry });
     const [consumer, publisher] = [
       await bridge.openConsumer(mirror.route.input),
-      await bridge.openPublisher(mirror.route.output),
+      await bridge.openPublisher({ sqlx: { ...mirror.route.output.sqlx, apply_changes: true } }),
     ];
     const signal = new AbortController().signal;
     const delivery = await consumer.receive(1, signal);

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { framingError } from "@mqb/json";
 import {
   CHANGE_METADATA,
@@ -62,8 +63,8 @@ export class TableSchema {
   private readonly setup: SchemaSetup;
   private readonly state: SchemaState;
   private source: TableDescription | undefined;
-  /** Why a field got no column. */
-  private readonly problems = new Map<string, string>();
+  /** Why the new fields of a message got no columns, by `digestOf` those fields. */
+  private readonly problems = new Map<string, FieldProblem>();
   private isPrepared = false;
   private hasChanges = false;
   private last: Promise<unknown> = Promise.resolve();
@@ -141,16 +142,13 @@ export class TableSchema {
   }
 
   private rejectionOf(fields: readonly string[]): unknown {
-    for (const field of fields) {
-      const reason = this.problems.get(field.slice(0, MAX_NAME_LENGTH));
-      if (reason) return errors.FIELD_NAME({ field, reason });
-    }
-    return errors.UNKNOWN_FIELDS({ fields: fields.slice(0, 20) });
+    const problem = this.problems.get(digestOf(fields));
+    return problem ? errors.FIELD_NAME(problem) : errors.UNKNOWN_FIELDS({ fields: fields.slice(0, 20) });
   }
 
-  private recordProblem({ field, reason }: FieldProblem): void {
+  private recordProblem(fields: readonly string[], { field, reason }: FieldProblem): void {
     if (this.problems.size >= MAX_PROBLEMS) this.problems.clear();
-    this.problems.set(field.slice(0, MAX_NAME_LENGTH), reason);
+    this.problems.set(digestOf(fields), { field: field.slice(0, MAX_NAME_LENGTH), reason });
   }
 
   private serialized<T>(work: () => Promise<T>): Promise<T> {
@@ -259,13 +257,13 @@ export class TableSchema {
 
   private admits(names: ColumnNames, fields: readonly string[]): boolean {
     const problem = names.problem(fields);
-    if (problem) this.recordProblem(problem);
+    if (problem) this.recordProblem(fields, problem);
     return problem === undefined;
   }
 
   /** The server does not report which of the columns exceeded its limit, so the last one is named. */
   private recordRefusal(fields: readonly string[], error: unknown): void {
-    this.recordProblem({ field: fields.at(-1)!, reason: describeError((error as Error).cause) });
+    this.recordProblem(fields, { field: fields.at(-1)!, reason: describeError((error as Error).cause) });
   }
 
   private primaryKey(batch: MessageBatch | undefined): readonly string[] {
@@ -418,6 +416,10 @@ function canWiden(from: ColumnType, to: ColumnType, dialect: Dialect): boolean {
   // MySQL has padded the stored fractions and SQLite has trimmed them, so the version 1.10 is no longer the same string.
   if (from.kind === "decimal" && from.scale !== 0 && to.kind === "string" && dialect !== "postgres") return false;
   return ["integer", "decimal", "date"].includes(from.kind) && (to.kind === "decimal" || to.kind === "string");
+}
+
+function digestOf(fields: readonly string[]): string {
+  return hash("sha256", JSON.stringify(fields.map((name) => name.slice(0, MAX_NAME_LENGTH))));
 }
 
 /** Returns `undefined` for a malformed event, which fails when it is written. */
