@@ -49,7 +49,7 @@ it("a failed route appears in health, metrics and status, and the others continu
     expect(await health()).toBe("OK\n");
     folder.write("rotated", "");
     await run.stderr(/ERROR.*sick.*the password is not accepted any more/);
-    await expect.poll(health).toBe("sick: failed: the password is not accepted any more\n");
+    await expect.poll(health).toMatch(/^sick: failed [A-Z_]+\n$/);
     const text = await metrics();
     expect(text).toContain('mqb_route_up{route="sick"} 0\n');
     expect(text).toContain('mqb_route_up{route="well"} 1\n');
@@ -66,7 +66,7 @@ it("a route with an unreachable sink is unhealthy, does not block others, and re
   await running(async (run, health, metrics) => {
     expect(run.text()).toMatch(/Started 1 of 2 enabled routes connecting=early/);
     await wellGoesOn("one");
-    expect(await health()).toMatch(/^early: connecting: .+\n$/);
+    expect(await health()).toMatch(/^early: connecting(?: [A-Z_]+)?\n$/);
     expect(await metrics()).toContain('mqb_route_up{route="early"} 0\n');
     await run.stderr(/early.*ECONNREFUSED/);
     folder.write("ready", "");
@@ -99,7 +99,7 @@ it("a reloaded route keeps trying an unreachable sink, and can be replaced again
     run.child.kill("SIGHUP");
     await run.stderr(/route orders is not connected yet and keeps trying/);
     await run.stderr(/configuration reloaded added=0 changed=1/);
-    expect(await health()).toMatch(/^orders: connecting: .+\n$/);
+    expect(await health()).toMatch(/^orders: connecting(?: [A-Z_]+)?\n$/);
     await wellGoesOn("one");
     folder.write("config.yml", configuration(route("file: { path: b.txt, format: raw }")));
     run.child.kill("SIGHUP");

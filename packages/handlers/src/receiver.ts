@@ -6,6 +6,7 @@ import {
   type Consumer,
   type Delivery,
   type Disposition,
+  type DispositionLike,
   type EndpointConfig,
   type EndpointStatus,
   kindOf,
@@ -13,9 +14,8 @@ import {
   NACK,
   nack,
   systemClock,
-  type UriConfig,
-  type DispositionLike,
   toDispositions,
+  type UriConfig,
 } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
 

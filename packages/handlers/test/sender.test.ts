@@ -1,4 +1,16 @@
-import { failed, Message, type MessageBatch, MqbError, type Outcome, type Publisher, reply } from "@mqb/core/plugin";
+import { createRegistry } from "@mqb/core";
+import {
+  API_VERSION,
+  definePlugin,
+  failed,
+  Message,
+  type MessageBatch,
+  MqbError,
+  type Outcome,
+  type Publisher,
+  reply,
+} from "@mqb/core/plugin";
+import { ANY_CONFIG } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { openReceiver, openSender } from "../src/index.ts";
 import { bridgeOf, contents } from "./setup.ts";
@@ -102,3 +114,14 @@ it("rejects after close, which is idempotent", async () => {
   await Promise.all([sender.close(), sender.close()]);
   await expect(sender.send("x")).rejects.toMatchObject({ code: "MQB_HANDLERS_CLOSED" });
 });
+
+it.each([[["failed"]], [[{ type: "error" }]], [[]], [false]])(
+  "does not read the outcomes %j as a success",
+  async (outcomes) => {
+    const open = () => ({ send: async () => outcomes as never, close: async () => {} });
+    const broken = { description: "", schema: ANY_CONFIG, output: { capabilities: () => ({}), open } };
+    const plugin = definePlugin({ name: "broken", apiVersion: API_VERSION, endpoints: { broken } });
+    await using sender = await openSender(bridgeOf(createRegistry([plugin])), { broken: {} } as never);
+    await expect(sender.send("a")).rejects.toThrow(/valid outcome/);
+  },
+);

@@ -1,7 +1,7 @@
-import { type BridgeOptions } from "@mqb/core";
-import { type ProtectedPaths } from "./configuration/protected-paths.ts";
 import type { LogFilter, Redactor } from "@mqb/config";
+import type { BridgeOptions } from "@mqb/core";
 import type { Clock, Logger } from "@mqb/core/plugin";
+import type { ProtectedPaths } from "./configuration/protected-paths.ts";
 
 /** The application that embeds the host. */
 export interface Installation {

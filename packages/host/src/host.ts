@@ -1,8 +1,8 @@
 import { delimiter, resolve } from "node:path";
-import { configurationFiles, findDefaultFile } from "./configuration/read.ts";
-import { ProtectedPaths } from "./configuration/protected-paths.ts";
 import { createRedactor } from "@mqb/config";
 import { silentLogger, systemClock } from "@mqb/core/plugin";
+import { ProtectedPaths } from "./configuration/protected-paths.ts";
+import { configurationFiles, findDefaultFile } from "./configuration/read.ts";
 import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
 import { type InputOf, type Operation, type OperationContext, type OutputOf, redact } from "./operation.ts";

@@ -279,9 +279,13 @@ describe("stored dead letters", () => {
     setRules({ bad: "permanent" });
     await drain();
     expect(read("dead.jsonl")).not.toContain("hidden");
-    expect(JSON.parse(read("dead.jsonl")).metadata).toMatchObject({ kind: "order", http_query: "page=2" });
+    expect(JSON.parse(read("dead.jsonl").split("\n", 1)[0]!).metadata).toMatchObject({
+      kind: "order",
+      http_query: "page=2",
+    });
     setRules({});
-    expect(await replay()).toMatchObject({ replayed: 1 });
+    expect(await replay()).toMatchObject({ failed: 0 });
+    expect(read("out.txt")).toContain("bad");
   });
 
   it("keep credentials on request", async () => {
@@ -289,7 +293,7 @@ describe("stored dead letters", () => {
     const { setRules, drain, read } = setUp([], { picky: { path: "out.txt" }, middlewares }, input);
     setRules({ bad: "permanent" });
     await drain();
-    expect(JSON.parse(read("dead.jsonl")).metadata).toMatchObject(metadata);
+    expect(JSON.parse(read("dead.jsonl").split("\n", 1)[0]!).metadata).toMatchObject(metadata);
   });
 
   it.runIf(process.platform !== "win32")("are readable only by their owner, like positions", async () => {

@@ -80,7 +80,9 @@ describe("a remote caller", () => {
     expect(await publish(raw("./${metadata:name}"), { name: "mqb.config.mjs" })).toMatch(PROTECTED);
     expect(await publish({ ...raw("out"), middlewares: [{ dlq: { endpoint: raw("a.mjs") } }] })).toMatch(PROTECTED);
     const start = (input: object) => host.execute(operations.routeCreate, { route: { input } });
-    await expect(start({ file: { path: "config.yml", format: "raw", delete: true } })).rejects.toThrow(PROTECTED);
+    await expect(start({ file: { path: "config.yml", format: "raw", mode: "consume", delete: true } })).rejects.toThrow(
+      PROTECTED,
+    );
     const sequence = { endpoints: [raw("in.txt"), raw("in.txt")], cursor_id: "c", checkpoint_store: "mqb.yaml" };
     await expect(start({ sequence })).rejects.toThrow(PROTECTED);
     const uris = { source: "file:in.txt?format=raw", target: "file:config.yml?format=raw", drain: true };

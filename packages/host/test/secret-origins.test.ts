@@ -92,8 +92,8 @@ describe("a submitted draft", () => {
     expect(await answerTo("correct-guess")).toBe(await answerTo("mistake-guess"));
   });
 
-  it("is rejected before it is checked if it has thousands of values", async () => {
-    const keys = Array.from({ length: 20_000 }, (_, n) => `k${n}: 1`).join(", ");
+  it.each([5000, 20_000])("is rejected before it is checked if it has %i values", async (length) => {
+    const keys = Array.from({ length }, (_, n) => `k${n}: 1`).join(", ");
     const checking = hostWith("x").host.execute(operations.check, { document: `r: { input: { file: { ${keys} } } }` });
     await expect(checking).rejects.toThrow(/too large/);
   });

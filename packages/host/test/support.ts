@@ -1,10 +1,10 @@
-import { ProtectedPaths } from "../src/configuration/protected-paths.ts";
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createRedactor } from "@mqb/config";
 import { silentLogger, systemClock } from "@mqb/core/plugin";
+import { ProtectedPaths } from "../src/configuration/protected-paths.ts";
 import type { HostContext, Installation } from "../src/context.ts";
 
 /** The plugins among this package's development dependencies are the built-in ones. */

@@ -1,13 +1,13 @@
-import { replayCapabilities } from "./sink/idempotence.ts";
-import { JSON_NULLS } from "./json-nulls.ts";
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { changeCapabilities, changesOf, slotFor } from "./changes/capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { errors } from "./errors.ts";
+import { JSON_NULLS } from "./json-nulls.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
+import { replayCapabilities } from "./sink/idempotence.ts";
 import { changeModeOf, isMirror } from "./sink/mode.ts";
 import { isQueue } from "./statement/select.ts";
 

@@ -1,6 +1,6 @@
 export {
-  changeCapabilities,
   CONSUME_MODES,
+  changeCapabilities,
   consumeOf,
   describeChangedTable,
   selectsChangedTables,
@@ -9,6 +9,7 @@ export {
 export { ChangeIds, Fnv128, type IdHash } from "./changes/change-id.ts";
 export { ChangeCheckpoint } from "./changes/checkpoint.ts";
 export { type ChangeChunk, type ChangedTable, changedTable, DELETE, INSERT, UPDATE } from "./changes/chunk.ts";
+export { commitAtOnce } from "./changes/commit-at-once.ts";
 export { DecodeError } from "./changes/decode-error.ts";
 export { type ChangeFilter, type CommitResult, DeliveryQueue, EMPTY_DELIVERY } from "./changes/delivery-queue.ts";
 export { ChangeFields, type ChangeNames, changeNames } from "./changes/fields.ts";

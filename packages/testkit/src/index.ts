@@ -39,8 +39,8 @@ export { type InterruptOptions, runInterrupted } from "./process/run-interrupted
 export { type ProcessEnd, type ProcessOptions, RunningProcess, runProcess } from "./process/run-process.ts";
 export { TempDir } from "./process/temp-dir.ts";
 export { integer, pick, type Random, randomFrom } from "./random.ts";
+export { drainReadOnly } from "./read-only.ts";
 export { testStateStore } from "./store/index.ts";
 export type { StateStoreUnderTest, StoreTarget } from "./store/types.ts";
 export type { Runner } from "./suite.ts";
 export { eventually, isPending, turns, within } from "./wait.ts";
-export { drainReadOnly } from "./read-only.ts";

@@ -6,14 +6,14 @@ import {
   cursorSource,
   errors,
   Message,
-  parseTypedPosition,
   type OpenPass,
   type PassStart,
+  parseTypedPosition,
   type Source,
   splitPosition,
-  TiedCursor,
   stateStorage,
   storedCheckpoint,
+  TiedCursor,
 } from "@mqb/sdk";
 import { type Client, quoteName, quoteTable, type Settings } from "./client.ts";
 import { type DescribedColumn, describeColumn } from "./column-types.ts";

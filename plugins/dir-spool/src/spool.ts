@@ -1,6 +1,6 @@
 import { lstat, mkdir, open, opendir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type ProvisionContext, provision, DEFAULT_MODES, PRIVATE_MODES, type OpenContext } from "@mqb/sdk";
+import { DEFAULT_MODES, type OpenContext, PRIVATE_MODES, type ProvisionContext, provision } from "@mqb/sdk";
 import { type Config, suffixOf } from "./config.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";
 import { GUARD_SUFFIX, isShardName } from "./names.ts";

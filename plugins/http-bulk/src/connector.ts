@@ -4,12 +4,12 @@ import {
   type Connector,
   type ConnectorOptions,
   defineConnector,
+  displayUrl,
   type EndpointDefinition,
   errors,
   type ProbeResult,
   probeClient,
   type Role,
-  displayUrl,
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import { check, toDiagnostics } from "./check.ts";

@@ -1,9 +1,9 @@
 import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
 import { checkHttp } from "./check.ts";
+import { type HttpConfig, httpSchema } from "./config.ts";
+import { probeHttp } from "./probe.ts";
 import { openSink } from "./sink/open.ts";
 import { GUARDED_KEYS } from "./sink/overrides.ts";
-import { probeHttp } from "./probe.ts";
-import { type HttpConfig, httpSchema } from "./config.ts";
 import { openSource, reserveSource } from "./source/open.ts";
 
 export const http = defineEndpoint<HttpConfig>({

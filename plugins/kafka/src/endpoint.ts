@@ -2,12 +2,12 @@ import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCa
 import type {} from "@mqb/core/unstable";
 import { checkKafka, readsConsumerGroup } from "./check.ts";
 import { asEnvironmentFault } from "./classify.ts";
-import { openConsumer } from "./source/open.ts";
+import { type KafkaConfig, kafkaSchema } from "./config.ts";
 import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
-import { openPublisher } from "./sink/open.ts";
-import { type KafkaConfig, kafkaSchema } from "./config.ts";
 import { retainedLog } from "./retained-log.ts";
+import { openPublisher } from "./sink/open.ts";
+import { openConsumer } from "./source/open.ts";
 
 const OPENED = "kafka opened";
 

@@ -1,5 +1,5 @@
-import { formatPath } from "@mqb/json";
 import { defineMiddleware, isMap, type MiddlewareContext } from "@mqb/core/plugin";
+import { formatPath } from "@mqb/json";
 import { type CheckContext, type MessageEffects, payloadPart, ReconnectingPublisher } from "@mqb/sdk";
 import { ResultCache } from "./cache.ts";
 import { check } from "./check.ts";

@@ -1,4 +1,4 @@
-import { type Checkpoint, cursorSource, errors, pollSource, type Source, SOURCE_SNAPSHOT } from "@mqb/sdk";
+import { type Checkpoint, cursorSource, errors, pollSource, SOURCE_SNAPSHOT, type Source } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { type Config, capturesChanges, modeOf, usesChangeStream } from "./config.ts";
 import { checkpointOf } from "./position.ts";

@@ -1,14 +1,14 @@
-import { browser } from "./source/browser.ts";
 import { API_VERSION, defineConnector, definePlugin, errors } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { client, type NatsClient } from "./client.ts";
 import { type NatsConfig, type NatsOptions, natsSchema } from "./config.ts";
 import { controlMetadata } from "./control.ts";
-import { coreSource } from "./source/core.ts";
 import { classify } from "./errors.ts";
 import { probe } from "./probe.ts";
 import { parseServers } from "./servers.ts";
 import { sink } from "./sink.ts";
+import { browser } from "./source/browser.ts";
+import { coreSource } from "./source/core.ts";
 import { streamSource } from "./source/jetstream.ts";
 
 export type { NatsConfig, NatsOptions } from "./config.ts";

@@ -1,7 +1,7 @@
 import { drainReadOnly } from "@mqb/testkit";
+import { AckPolicy, connect, headers, RetentionPolicy } from "nats";
 import { expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
-import { AckPolicy, connect, headers, RetentionPolicy } from "nats";
 import { freshName, NATS_URL, withServer } from "./servers.ts";
 
 await withServer("nats", NATS_URL, () => {

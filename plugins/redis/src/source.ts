@@ -1,7 +1,7 @@
-import { groupInfo } from "./client.ts";
 import { type ConnectorContext, errors, type Poller, pollSource, provision, type Source } from "@mqb/sdk";
 import type { Redis } from "ioredis";
-import { type Config, streamOf, groupOf } from "./config.ts";
+import { groupInfo } from "./client.ts";
+import { type Config, groupOf, streamOf } from "./config.ts";
 import { type Entry, toMessage } from "./convert.ts";
 import { ignore } from "./errors.ts";
 import { DRAIN_POLL_MS, openGroup } from "./group.ts";

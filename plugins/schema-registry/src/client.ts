@@ -1,5 +1,5 @@
 import { HttpClient, type HttpResponse } from "@mqb/net/http-client";
-import { asBuffer, errors, type OpenContext, displayUrl } from "@mqb/sdk";
+import { asBuffer, displayUrl, errors, type OpenContext } from "@mqb/sdk";
 import * as z from "zod";
 import { type Config, parseUrl } from "./config.ts";
 

@@ -1,6 +1,6 @@
-import { PRIVATE_MODES } from "@mqb/sdk";
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
-import { type SqlDatabase, type SqlDriver, sqlErrors, type ConnectContext } from "@mqb/sql";
+import { PRIVATE_MODES } from "@mqb/sdk";
+import { type ConnectContext, type SqlDatabase, type SqlDriver, sqlErrors } from "@mqb/sql";
 import { classify, isTransient } from "./client/classify.ts";
 import { collectStatements, loadProvider } from "./client/provider.ts";
 import { BLOCKING_MS, Session } from "./client/session.ts";

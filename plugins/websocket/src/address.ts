@@ -1,5 +1,5 @@
 import { type Address, formatAddress, maskLogin } from "@mqb/net";
-import { errors, displayUrl } from "@mqb/sdk";
+import { displayUrl, errors } from "@mqb/sdk";
 
 /** Matches a `ws://` or `wss://` URL that names a remote server: it has a host name, credentials, a query or no port. */
 export const REMOTE_URL = /^wss?:\/\/(?!(?:localhost|[\d.]*|\*|\[[^\]]*\]):\d+(?:\/[^?#]*)?$)/i;

@@ -1,4 +1,4 @@
-import { type Problem, isPlainScheme } from "@mqb/core";
+import { isPlainScheme, type Problem } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import { type EndpointComponent, type LintContext, settingOf } from "./context.ts";
 import { problem } from "./lint.ts";

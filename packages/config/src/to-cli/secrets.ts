@@ -1,5 +1,5 @@
-import { findTokens } from "@mqb/core/plugin";
 import type { Path, Registry, RoutePlan } from "@mqb/core";
+import { findTokens } from "@mqb/core/plugin";
 import { substitute } from "../document/substitute.ts";
 import type { Environment } from "../environment.ts";
 import { keyOfPath } from "../fields/coerce.ts";

@@ -1,15 +1,15 @@
-import { type Side } from "../contract/context.ts";
-import { maskTokens } from "../contract/secrets.ts";
-import { type Problem } from "../config/problem.ts";
-import { endpointWarnings } from "../config/warnings.ts";
-import { toDispositions } from "../contract/disposition.ts";
 import { type CheckedRoute, checkRoute } from "../config/check-route.ts";
+import type { Problem } from "../config/problem.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
+import { endpointWarnings } from "../config/warnings.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
+import type { Side } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
+import { assertOutcomes, toDispositions } from "../contract/disposition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { type Logger, stderrLogger } from "../contract/log.ts";
+import { maskTokens } from "../contract/secrets.ts";
 import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
@@ -208,7 +208,11 @@ async function openDirectPublisher(
 ): Promise<Publisher> {
   const { end, close } = await openDirect(bridge, opening);
   return {
-    send: (batch, signal) => end.send(batch, signal),
+    async send(batch, signal) {
+      const outcomes = await end.send(batch, signal);
+      assertOutcomes(outcomes, batch.length);
+      return outcomes;
+    },
     close,
     ...(end.flush && { flush: () => end.flush!() }),
     ...(end.status && { status: () => end.status!() }),

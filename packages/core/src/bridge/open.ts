@@ -1,4 +1,3 @@
-import { assertReadOnly, withoutCommits, withWritesInMemory } from "./read-only.ts";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
@@ -16,6 +15,7 @@ import { untilIdle } from "../route/until-idle.ts";
 import { orAborted } from "../route/within.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
+import { assertReadOnly, withoutCommits, withWritesInMemory } from "./read-only.ts";
 import { shareForReplay } from "./reentry.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 

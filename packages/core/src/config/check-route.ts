@@ -1,4 +1,3 @@
-import { endpointWarnings } from "./warnings.ts";
 import type { OnError } from "../contract/config-types.ts";
 import type { References } from "../contract/definition.ts";
 import { handlerEffects } from "../contract/effects.ts";
@@ -11,6 +10,7 @@ import { type Problem, Problems } from "./problem.ts";
 import { type ResolvedEndpoint, type ResolveScope, resolveEndpoint } from "./resolve.ts";
 import { type RouteOptions, readRouteOptions } from "./route-options.ts";
 import { isMap, typeName } from "./value-type.ts";
+import { endpointWarnings } from "./warnings.ts";
 
 /** A validated route with all defaults applied. */
 export interface RoutePlan {

@@ -91,3 +91,23 @@ export function toDispositions(
     throw new TypeError(`the disposition at index ${index} is not "ack", "nack", "reject" or reply(message)`);
   });
 }
+
+const OUTCOME_TYPES: readonly unknown[] = [
+  "accepted",
+  "replied",
+  "filtered",
+  "deduplicated",
+  "dead_lettered",
+  "failed",
+];
+
+/**
+ * Validates the result of a `send` for a caller outside a route, which would read a malformed entry as a success.
+ * @throws A `TypeError` unless it is `undefined` or has one outcome for each of the `count` messages.
+ */
+export function assertOutcomes(outcomes: readonly Outcome[] | undefined, count: number): void {
+  if (outcomes === undefined) return;
+  const entries = Array.isArray(outcomes) ? Array.from(outcomes as readonly (Outcome | null | undefined)[]) : [];
+  if (entries.length !== count || !entries.every((entry) => OUTCOME_TYPES.includes(entry?.type)))
+    throw new TypeError(`the sink did not return one valid outcome for each of ${count} messages`);
+}

@@ -1,4 +1,3 @@
-import { registerReferences } from "./references.ts";
 import {
   type CheckedConfiguration,
   type Configuration,
@@ -20,6 +19,7 @@ import { discoverPlugins, type FoundPlugin } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
 import { rejectCode, withoutEnvironment } from "./isolation.ts";
 import { type ConfigurationDocument, parseSubmitted, readConfiguration } from "./read.ts";
+import { registerReferences } from "./references.ts";
 import { checkStdio } from "./stdio.ts";
 
 /** Concurrency above 1 can reorder messages, so a route has to opt in. */

@@ -16,8 +16,8 @@ const DEFAULT_FILES = [
 
 const ESCAPE = /(?:%|\\x)[\da-fA-F]{2}|\\u[\da-fA-F]{4}|\\U[\da-fA-F]{8}/g;
 const MAX_ESCAPE_DEPTH = 16;
-const MAX_SUBMITTED_LENGTH = 1024 * 1024;
-const MAX_SUBMITTED_ENTRIES = 5000;
+const MAX_SUBMITTED_LENGTH = 128 * 1024;
+const MAX_SUBMITTED_VALUES = 3000;
 
 /** A parsed configuration and its origin. */
 export interface ConfigurationDocument {
@@ -89,10 +89,8 @@ export function parseSubmitted(text: string, cwd: string): ConfigurationDocument
     hostErrors.INVALID_INPUT({ message: `${name} is too large: it has more than ${limit}; use mqb check on a file` });
   // Parsing and checking block the routes of this process.
   if (text.length > MAX_SUBMITTED_LENGTH) throw tooLarge(`${MAX_SUBMITTED_LENGTH} characters`);
-  if (text.replace(/"[^"\n]*"/g, "").split(/[,\n]/).length > MAX_SUBMITTED_ENTRIES)
-    throw tooLarge(`${MAX_SUBMITTED_ENTRIES} lines and list entries`);
   const configuration = loadConfiguration([{ name, text, format: "yaml" }], {});
-  if (countValues(configuration.document) > MAX_SUBMITTED_ENTRIES) throw tooLarge(`${MAX_SUBMITTED_ENTRIES} values`);
+  if (countValues(configuration.document) > MAX_SUBMITTED_VALUES) throw tooLarge(`${MAX_SUBMITTED_VALUES} values`);
   if (configuration.settings.plugins.length > 0)
     throw hostErrors.INVALID_INPUT({ message: `${name} must not contain "plugins"` });
   if (readsServer(configuration.document)) {

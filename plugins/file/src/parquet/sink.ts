@@ -5,10 +5,12 @@ import { createDecoder, csvSettings } from "@mqb/formats";
 import { type JsonObject, writeJson } from "@mqb/json";
 import { CREATED_BY, ParquetWriter, parquetErrors, parseRow, RowSchema, rowNormalizer } from "@mqb/parquet";
 import {
-  errors,
   ACCEPTED,
   type ColumnDescription,
+  DEFAULT_MODES,
+  errors,
   failed,
+  fileModes,
   isMqbError,
   type MessageBatch,
   type OpenContext,
@@ -16,8 +18,6 @@ import {
   once,
   type Publisher,
   type TableDescription,
-  DEFAULT_MODES,
-  fileModes,
 } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";

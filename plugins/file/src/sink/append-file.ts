@@ -3,7 +3,7 @@ import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { OpenContext, Shared } from "@mqb/core/plugin";
 import { errors, type FileModes, fileModes } from "@mqb/sdk";
-import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../path-lock.ts";
 import { TailMark, truncateTornTail } from "./torn-tail.ts";

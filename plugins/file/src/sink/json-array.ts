@@ -6,11 +6,11 @@ import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
 import {
   encodeUntilFailure,
   errors,
+  type FileModes,
+  fileModes,
   type OpenContext,
   once,
   type Publisher,
-  type FileModes,
-  fileModes,
 } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, recordSettings } from "../config.ts";

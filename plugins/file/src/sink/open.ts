@@ -1,4 +1,4 @@
-import { isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher, describeError } from "@mqb/sdk";
+import { describeError, isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
 import { type FileConfig, pathOf, writesParts } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";

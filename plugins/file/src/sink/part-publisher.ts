@@ -26,7 +26,7 @@ import {
 } from "@mqb/formats";
 import { errors, fileModes } from "@mqb/sdk";
 import { type FileConfig, recordSettings } from "../config.ts";
-import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { compressChunks } from "./encode.ts";

@@ -1,9 +1,9 @@
-import { PRIVATE_MODES } from "@mqb/sdk";
 import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
+import { PRIVATE_MODES } from "@mqb/sdk";
 import { type FileConfig, modeOf } from "../config.ts";
-import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 
 const DIGITS = 20;
 

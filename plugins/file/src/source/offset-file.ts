@@ -1,10 +1,10 @@
-import { PRIVATE_MODES } from "@mqb/sdk";
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { access, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isMqbError, type Logger } from "@mqb/core/plugin";
-import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
+import { PRIVATE_MODES } from "@mqb/sdk";
+import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, truncate, write } from "../fs-calls.ts";
 import type { FileIdentity } from "./identity.ts";
 

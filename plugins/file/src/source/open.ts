@@ -11,7 +11,7 @@ import {
   recordSettings,
   type SourceMode,
 } from "../config.ts";
-import { systemCodeOf, fileErrors } from "../errors.ts";
+import { fileErrors, systemCodeOf } from "../errors.ts";
 import { readAt, statIfExists } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { pathLock } from "../path-lock.ts";
@@ -25,7 +25,7 @@ import type { ByteInput } from "./input.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { headerOf, openRegular, type Resume, type Start } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
-import { type Generation, MAX_KERNEL_BUFFERS, type KernelBuffers, RegularInput } from "./regular-input.ts";
+import { type Generation, type KernelBuffers, MAX_KERNEL_BUFFERS, RegularInput } from "./regular-input.ts";
 import { createStamp, epochOf } from "./stamp.ts";
 import { isStdin } from "./stream-input.ts";
 

@@ -1,6 +1,6 @@
 import type { Metadata } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
-import { errors, displayUrl } from "@mqb/sdk";
+import { displayUrl, errors } from "@mqb/sdk";
 import { METHOD, PATH, QUERY } from "../wire/headers.ts";
 
 /** The URL of a sink. A message cannot change its scheme, host or port. */

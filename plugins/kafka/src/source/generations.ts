@@ -2,14 +2,14 @@ import { sleep } from "@mqb/core/plugin";
 import type { KafkaClient } from "../client/client.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { AssignedPartitions } from "./assigned.ts";
-import { findStartOffsets } from "./start-offsets.ts";
 import type { Commits } from "./commits.ts";
-import type { Joined, GenerationEnd } from "./group.ts";
+import type { GenerationEnd, Joined } from "./group.ts";
 import type { Membership } from "./membership.ts";
 import type { TopicPartition } from "./offsets.ts";
 import { Partition } from "./partition.ts";
-import type { SubscriberPositions } from "./subscriber-positions.ts";
 import type { ConsumerSettings } from "./settings.ts";
+import { findStartOffsets } from "./start-offsets.ts";
+import type { SubscriberPositions } from "./subscriber-positions.ts";
 import type { Subscription } from "./subscription.ts";
 
 export interface GenerationsHost {

@@ -1,7 +1,7 @@
 import { type Consumer, freshId, type OpenContext } from "@mqb/core/plugin";
 import { createClient } from "../client/open.ts";
-import { consumerOptions } from "../options/consumer.ts";
 import { type KafkaConfig, topicsOf } from "../config.ts";
+import { consumerOptions } from "../options/consumer.ts";
 import { KafkaConsumer } from "./consumer.ts";
 import type { ConsumerSettings } from "./settings.ts";
 

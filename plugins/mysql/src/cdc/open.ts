@@ -1,6 +1,6 @@
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { errors as commonErrors } from "@mqb/sdk";
-import { consumeOf, LatestWriter, PhasedConsumer, sourceTableName, type TablePatterns } from "@mqb/sql";
+import { commitAtOnce, consumeOf, LatestWriter, PhasedConsumer, sourceTableName, type TablePatterns } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { formatPosition, parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";
@@ -27,6 +27,7 @@ export async function openCdc(config: CdcConfig, context: OpenContext): Promise<
     const patterns = await resources.withSession((session) => tablePatterns(session, config));
     const consumer = await open(resources, patterns);
     resources.checkpoint?.guard(consumer);
+    if (context.readOnly) commitAtOnce(consumer);
     consumer.describe = (name) => resources.withSession((session) => describeTables(session, patterns, name));
     return consumer;
   } catch (error) {

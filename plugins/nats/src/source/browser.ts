@@ -1,10 +1,10 @@
-import { durableName } from "../subjects.ts";
 import { asBuffer, errors, type Message, pollSource } from "@mqb/sdk";
 import type { NatsClient } from "../client.ts";
 import { type NatsConfig, required } from "../config.ts";
 import { HeaderCodec, toMessage } from "../convert.ts";
 import { storedMsg } from "../raw-headers.ts";
 import { Streams } from "../streams.ts";
+import { durableName } from "../subjects.ts";
 import { filtersOf, hasMultipleSubjects } from "./consumers.ts";
 
 const NO_MESSAGE_FOUND = 10_037;

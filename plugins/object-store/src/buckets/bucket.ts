@@ -1,5 +1,5 @@
-import { type OpenContext } from "@mqb/sdk";
 import type { Readable } from "node:stream";
+import type { OpenContext } from "@mqb/sdk";
 
 /** The limit for a silent connection. */
 export const IDLE_TIMEOUT_MS = 30_000;

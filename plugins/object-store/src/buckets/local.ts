@@ -1,8 +1,8 @@
-import { type FileModes, fileModes } from "@mqb/sdk";
 import { randomInt } from "node:crypto";
 import type { BigIntStats } from "node:fs";
 import { link, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { type FileModes, fileModes } from "@mqb/sdk";
 import { ignoring, statusOf } from "../errors.ts";
 import { compareKeys } from "../location.ts";
 import type { Bucket, BucketOptions, ObjectInfo } from "./bucket.ts";

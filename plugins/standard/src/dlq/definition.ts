@@ -2,9 +2,9 @@ import {
   type CheckContext,
   type Diagnostic,
   defineMiddleware,
+  maskTokens,
   type OpenContext,
   outputDigest,
-  maskTokens,
 } from "@mqb/core/plugin";
 import { Budget, type BudgetLimits } from "./budget.ts";
 import { type DlqSettings, dlqSchema, thresholdOf } from "./config.ts";

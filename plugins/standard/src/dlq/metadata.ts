@@ -1,5 +1,5 @@
-import { withoutCredentials } from "./credentials.ts";
 import { configuredValue, DEAD_LETTER, describeError, isMqbError, kindOf, type Metadata } from "@mqb/core/plugin";
+import { withoutCredentials } from "./credentials.ts";
 
 const SOURCE_PREFIX = "mqb.src.";
 /** Source metadata that is not a position: request credentials, sender marks and the subject. */

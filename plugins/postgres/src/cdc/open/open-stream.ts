@@ -6,7 +6,7 @@ import { publicationsOf } from "../config.ts";
 import { primaryKeyOf, type SlotState, versionOf } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { currentPosition, endOfLog, identifyServer, senderTimeout } from "../server/server.ts";
-import { existingSlot, copySlot } from "../server/slot.ts";
+import { copySlot, existingSlot } from "../server/slot.ts";
 import { heartbeatOf } from "../stream/keep-alive.ts";
 import { StreamConsumer } from "../stream/stream-consumer.ts";
 import { createMainSlot, terminateOwnSender } from "./open-slot.ts";

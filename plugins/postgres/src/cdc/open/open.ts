@@ -1,6 +1,5 @@
-import { openPreview } from "./open-preview.ts";
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
-import { consumeOf } from "@mqb/sql";
+import { commitAtOnce, consumeOf } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";
@@ -11,6 +10,7 @@ import { findSelectedTables } from "../server/selected-tables.ts";
 import { checkServer } from "../server/server.ts";
 import { existingSlot, waitForSlot } from "../server/slot.ts";
 import { openMirror, publishSelectedTables } from "./open-mirror.ts";
+import { openPreview } from "./open-preview.ts";
 import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import { readSnapshot, readThenStream } from "./open-tables.ts";
@@ -22,6 +22,7 @@ export function openCdc(config: CdcConfig, context: OpenContext, table?: string)
   return withResources(config, context, async (resources, admin) => {
     const consumer = await open(resources, admin, table);
     resources.checkpoint?.guard(consumer);
+    if (context.readOnly) commitAtOnce(consumer);
     consumer.describe = (name) => resources.withConnection((client) => describeTables(client, config, name));
     return consumer;
   });

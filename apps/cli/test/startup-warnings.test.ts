@@ -1,0 +1,15 @@
+import { expect, it } from "vitest";
+import { inProcessFolder } from "./support/in-process.ts";
+
+const folder = inProcessFolder();
+
+it("run logs each warning of check once", async () => {
+  folder.write("in.txt", "");
+  const output = { file: { path: "out.jsonl.gz" }, middlewares: [{ buffer: { max_messages: 2, max_delay_ms: 1 } }] };
+  const route = { input: { file: { path: "in.txt", format: "raw" } }, output, concurrency: 4 };
+  folder.write("config.yml", JSON.stringify({ routes: { orders: route } }));
+  const { problems } = JSON.parse((await folder.mqb(["check", "--json"])).stdout) as { problems: { code: string }[] };
+  expect(problems.map(({ code }) => code).sort()).toEqual(["MQB_CONFIG_CONCURRENCY", "MQB_LINT_COMPRESSED_NAME"]);
+  const { stderr } = await folder.mqb(["run", "--drain", "--no-metrics"]);
+  for (const { code } of problems) expect(stderr.split("\n").filter((line) => line.includes(code))).toHaveLength(1);
+});
