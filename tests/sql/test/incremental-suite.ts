@@ -154,6 +154,17 @@ export function testIncremental(server: Server): void {
     expect(blocked).toMatchObject({ outcome: "failed", rows: [], error: expect.stringContaining("open transaction") });
   });
 
+  it("delivers a late update that leaves the cursor value unchanged", async () => {
+    const db = await createDatabase(server, serial, insert(NOON, "a"));
+    const drain = await cursorOn(db.url, { cursor_column: "at" });
+    await drain();
+    const early = await openTransaction(db, "UPDATE t SET v = 'updated' WHERE id = 1");
+    await db.query(insert(LATER, "b"));
+    await drain(SHORT_WAIT);
+    await early("COMMIT");
+    expect((await drain()).rows).toEqual(["updated", "b"]);
+  });
+
   it("does not wait for a transaction on another table, nor for a writer if there is no new row", async () => {
     const db = await createDatabase(server, serial, "CREATE TABLE other (v int)");
     const other = await openTransaction(db, "INSERT INTO other VALUES (1)");

@@ -8,13 +8,13 @@ const CHUNK_ROWS = 50_000;
 export interface CursorRanges {
   /** Returns the cursor value that follows `rows` rows after `after`, unless it is greater than `upTo`. */
   skip(after: string | undefined, upTo: string, rows: number, signal: AbortSignal): Promise<string | undefined>;
-  /** A query for one row that changes with the keys of the rows in this inclusive range. */
+  /** A query for one row that changes with the rows in this inclusive range. */
   checksumQuery(first: string | undefined, last: string): string;
 }
 
 /**
  * MySQL lists open transactions only with the PROCESS privilege, and not their tables. But READ UNCOMMITTED shows their
- * rows: a range is complete if a later committed read finds the same keys. This takes no locks and needs only SELECT.
+ * rows: a range is complete if a later committed read finds the same rows. This takes no locks and needs only SELECT.
  */
 export async function prepareFences(
   pool: Pick<MysqlPool, "target" | "use" | "transaction">,

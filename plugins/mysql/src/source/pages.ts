@@ -62,7 +62,9 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
           return readPosition(`${range} ORDER BY ${orderBy(cursors)} LIMIT 1 OFFSET ${rows}`, signal);
         },
         checksumQuery(first, last) {
-          const row = order.map(({ name }) => `CAST(${quoteName(name)} AS BINARY)`).join(", ");
+          // An update can leave a value that is not unique unchanged, as a second one within the same second does.
+          const compared = isUnique(table, keyNames) ? key : table.columns;
+          const row = compared.map(({ name }) => `IFNULL(CRC32(CAST(${quoteName(name)} AS BINARY)), '')`).join(", ");
           const range = bound(cursors, ">=", first) + bound(cursors, "<=", last);
           return `SELECT ${mode}COUNT(*), SUM(CRC32(CONCAT_WS(',', ${row}))) FROM ${table.sql} WHERE ${hasKey}${range}`;
         },
