@@ -16,6 +16,7 @@ import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.
 import { openTable, type TableState } from "./sink/open-table.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
+import { sequentialIfStopping } from "./sink/sequential.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
 
 const STATE = "sqlx.sink";
@@ -57,11 +58,12 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
         ? bySourceTable(context, mode, dialect, target, validate)
         : byTemplate(config.table!, context, target, validate);
       const isRepeatable = mode === "apply" || config.key != null;
-      return new RoutingPublisher({ target, open, release, stopsAtFailure, isRepeatable, ...routing });
+      const router = new RoutingPublisher({ target, open, release, stopsAtFailure, isRepeatable, ...routing });
+      return sequentialIfStopping(router, context, target);
     }
     const publisher = open(config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table"));
     await publisher.validate(context.signal, writesColumns(config) && config.auto_create_table === true);
-    return publisher;
+    return sequentialIfStopping(publisher, context, target);
   } catch (error) {
     await release();
     throw error;

@@ -91,7 +91,7 @@ it("extends the visibility of messages in flight, and survives an expired receip
   const delivery = await consumer.receive(10, context.signal);
   await clock.advance(20_000);
   await delivery.commit();
-  expect(requests.slice(2)).toMatchObject([
+  expect(requests.slice(3)).toMatchObject([
     { action: "ChangeMessageVisibilityBatch", body: { Entries: [{ ReceiptHandle: "handle", VisibilityTimeout: 60 }] } },
     { action: "DeleteMessageBatch" },
   ]);

@@ -176,10 +176,10 @@ describe("output", () => {
   });
 
   it("with emit_done: end, defers the done file of a reconnecting route until that route ends", async () => {
-    const session = new Map<string, AsyncDisposable>();
+    const session = new Map<string, Partial<AsyncDisposable>>();
     await (await producer({ emit_done: "end" }, { session, willReconnect: () => true })).close();
     await expect.poll(list).toEqual([]);
-    for (const value of session.values()) await value[Symbol.asyncDispose]();
+    for (const value of session.values()) await value[Symbol.asyncDispose]?.();
     expect(list()).toEqual(["DONE"]);
   });
 });

@@ -47,7 +47,7 @@ const replacedByView: EnvironmentFault<Target> = {
   async inject({ collection }) {
     await db.dropCollection(collection);
     await db.createCollection(collection, { viewOn: "missing", pipeline: [] });
-    return () => db.dropCollection(collection);
+    return () => db.dropCollection(collection).then(() => db.createCollection(collection));
   },
 };
 

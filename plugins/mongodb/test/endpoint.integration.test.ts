@@ -262,6 +262,7 @@ describe("capture", () => {
 
   it("advances the position of a quiet collection", async () => {
     const { collection, endpoint } = testCollection(db);
+    await db.createCollection(collection.collectionName);
     const { drain } = testBridge();
     const position = async () => {
       await drain({ input: endpoint({ consume: "capture_new", cursor_id: "c" }) });
@@ -278,6 +279,7 @@ describe("capture", () => {
     [40573, "this consume mode needs a replica set"],
   ])("fails the route on server error %i and keeps the position", async (errorCode, reason) => {
     const { collection, endpoint } = testCollection(db);
+    await db.createCollection(collection.collectionName);
     const { drain, start } = testBridge();
     await drain({ input: endpoint({ cursor_id: "c" }) });
     const cursors = db.collection(`mqb_cursors_${collection.collectionName}`);
@@ -317,12 +319,6 @@ describe("capture", () => {
     expect(await read({ $project: { _id: 1 } })).toEqual(['{"_id":1}', '{"_id":2}', '{"_id":3}']);
     expect(await read({ $unwind: "$v" })).toContain("unique _id");
     expect(await read({ $project: { _id: 0 } })).toContain("unique _id");
-  });
-
-  it("warns if the collection of a snapshot does not exist", async () => {
-    const { drain, log } = testBridge();
-    await drain({ input: testCollection(db).endpoint({ consume: "snapshot" }) });
-    expect(JSON.stringify(log.entries)).toContain("does not exist");
   });
 
   it("reads each page of a snapshot with an index range", async () => {

@@ -47,6 +47,7 @@ describe("the documents of mq-bridge", () => {
 
   it("are written for a checkpoint store URL", async () => {
     const { collection, endpoint } = testCollection(db);
+    await db.createCollection(collection.collectionName);
     await testBridge().drain({ input: endpoint({ cursor_id: "C 1/ü", checkpoint_store: urlOf("/cursors") }) });
     const stored = await db.collection<Doc>("cursors").findOne({ _id: `${collection.collectionName}:C 1/ü` });
     expect(stored).toMatchObject({ last_value: expect.stringContaining('"mqb_checkpoint":1') });

@@ -5,6 +5,7 @@ import { Message } from "@mqb/core/plugin";
 import { type ConnectorUnderTest, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
+import { durableName } from "../src/subjects.ts";
 import { addressOf, freshName, NATS_URL, SPARE_URL, serverUrl, urlOf, withServer } from "./servers.ts";
 import { addConsumer, changeSubjects, createConsumer, removeConsumer, removeStream, request } from "./system.ts";
 
@@ -35,12 +36,14 @@ function streamed(url: string): ConnectorUnderTest {
             const { stream, subject } = input as { stream: string; subject: string };
             const repair = await changeSubjects(url, stream);
             await removeConsumer(url, stream, subject);
-            return repair;
+            return async () => {
+              await repair();
+              await addConsumer(url, stream, subject, ACK_WAIT_MS, durableName(stream, subject));
+            };
           },
         },
       ],
       server: addressOf(url),
-      preserves: { nonAsciiMetadata: false, metadataSpaces: false },
       sharesConnection: ["input", "output"],
       reportsBacklog: true,
       detectsDeadPeer: true,
@@ -94,7 +97,6 @@ const core: ConnectorUnderTest = {
     environmentFaults: { none: "permissions need a private server: see permissions.integration.test.ts" },
     ephemeral: true,
     server: addressOf(NATS_URL),
-    preserves: { nonAsciiMetadata: false, metadataSpaces: false },
     rejectedMessage: tooLarge,
     detectsDeadPeer: true,
     fresh: async () => {

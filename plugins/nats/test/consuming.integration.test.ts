@@ -122,7 +122,7 @@ await withServer("nats", url, () => {
       expect(texts.sort()).toEqual(range(5));
     });
 
-    it("reports a deleted consumer and recreates it", async () => {
+    it("reports a deleted consumer, and creates it again only after a restart", async () => {
       await using fixture = await TestStream.with(2);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
@@ -132,7 +132,8 @@ await withServer("nats", url, () => {
       await fixture.client.api(`CONSUMER.DELETE.${fixture.stream}.${durableName(fixture.stream, fixture.subject)}`);
       await expect(waiting).rejects.toMatchObject({ code: "MQB_NOT_FOUND", kind: "connection" });
       expect(consumer.status?.()).toMatchObject({ healthy: false });
-      const again = await endpoints.input(fixture.config);
+      await expect(endpoints.input(fixture.config)).rejects.toMatchObject({ code: "MQB_NOT_FOUND" });
+      const again = await endpoints.input(fixture.config, { session: new Map() });
       await fixture.publish(["2"]);
       expect((await receive(again, 3, ack)).texts).toContain("2");
     });

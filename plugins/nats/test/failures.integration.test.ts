@@ -32,6 +32,16 @@ await withServer("nats", NATS_URL, () => {
   });
 
   describe("a missing stream or consumer", () => {
+    it("is created when a continuous input starts, with its wildcard subject", async () => {
+      await using fixture = await TestStream.with(0);
+      const { stream, client } = fixture;
+      await client.api(`STREAM.DELETE.${stream}`);
+      const route = await start({ input: { nats: { url: NATS_URL, stream, subject: `other${stream}.*` } } });
+      const config = { subjects: [`other${stream}.*`], max_msgs: 1_000_000, max_bytes: 2 ** 30 };
+      expect(await client.api(`STREAM.INFO.${stream}`)).toMatchObject({ config });
+      await route.stop();
+    });
+
     it("is not created by a drain", async () => {
       const stream = freshName();
       const input = { nats: { url: NATS_URL, stream, subject: `${stream}.a` } };

@@ -88,7 +88,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("reports a deleted stream as a connection error and recreates it", async () => {
+    it("reports a deleted stream as a connection error, and creates it again only after a restart", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -96,6 +96,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
       const outcomes = await publisher.send(batchOf([new Message("1")]), forever);
       expect(failure(outcomes![0])).toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
+      endpoints.context.session.clear();
       const again = await endpoints.output({ url, stream, subject: `${stream}.a` });
       expect(await again.send(batchOf([new Message("1")]), forever)).toBeUndefined();
       expect(await stored(client, stream)).toBe(1);
@@ -156,7 +157,11 @@ await withServer("nats", url, () => {
       const publisher = await endpoints.output({ url, stream, subject: `${stream}.a`, deduplicate: true });
       const messages = ["a", "b"].map((text) => new Message(text));
       expect(await publisher.send(batchOf(messages), forever)).toBeUndefined();
-      expect(await publisher.send(batchOf([...messages, new Message("c")]), forever)).toBeUndefined();
+      expect(await publisher.send(batchOf([...messages, new Message("c")]), forever)).toEqual([
+        { type: "deduplicated" },
+        { type: "deduplicated" },
+        { type: "accepted" },
+      ]);
       expect(await payloads(client, stream, 3)).toEqual(["a", "b", "c"]);
       expect(await stored(client, stream)).toBe(3);
       await client.api(`STREAM.DELETE.${stream}`);
@@ -198,7 +203,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("omits unsafe metadata and warns once per name", async () => {
+    it("packs unsafe metadata", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const subject = freshName();
@@ -214,9 +219,8 @@ await withServer("nats", url, () => {
       for (let n = 0; n < 2; n++) await publisher.send(batchOf([new Message("m", bad)]), forever);
       await eventually(() => received.length === 2, "the messages");
       const { pairs } = formatHeaders(received[0]!.headers) as { pairs: [string, string][] };
-      expect(pairs.map(([name]) => name)).toEqual(["__proto__", "mq_bridge.message_id", "ok"]);
-      expect(endpoints.context.log.at("warn")).toHaveLength(3);
-      expect(publisher.status?.().details).toMatchObject({ unconvertedHeaders: 6 });
+      expect(pairs.map(([name]) => name)).toEqual(["__proto__", "mq_bridge.message_id", "mqb.packed_metadata", "ok"]);
+      expect(endpoints.context.log.at("warn")).toEqual([]);
     });
   });
 

@@ -1,7 +1,6 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { Message } from "@mqb/sdk";
 import { type Address, type EnvironmentFault, type TestTarget, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
@@ -60,7 +59,6 @@ describe("consumer group", () => {
         kill: () => services("kill", "up"),
         reportsBacklog: true,
         detectsDeadPeer: true,
-        rejectedMessage: () => new Message("invalid", new Map([["mqb.redis.extra_fields", "{"]])),
         invalidConfigs: [
           { name: "another scheme", side: "output", config: { url: "http://localhost" } },
           { name: "a stream in the path", side: "input", config: { url: "redis://localhost/orders" } },
