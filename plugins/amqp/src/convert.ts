@@ -71,7 +71,7 @@ export function toMessage({ content, fields, properties }: Delivery, sourceMetad
     metadata.set(key, fieldToText(field));
     if (field[0] !== "string") types.push([key, field[0]]);
   }
-  unpackMetadata(metadata, (key) => key === EXPIRATION);
+  unpackMetadata(metadata, isOwnKey);
   if (types.length > 0) metadata.set(HEADER_TYPES, JSON.stringify(Object.fromEntries(types)));
   for (const [key, { name }] of PROPERTIES) {
     if (properties[name] !== undefined) metadata.set(key, String(properties[name]));

@@ -86,7 +86,9 @@ describe("a copy between queues", () => {
     const [first, from, to] = [await createQueue(), await createQueue(), await createQueue()];
     await withChannel((channel) => channel.basicPublish("", first, "x", { headers: { CC: [from] } }));
     await drain({ input: amqp({ queue: from }), output: amqp({ queue: to }) });
-    expect((await takeAll(to)).map(({ properties }) => properties.headers)).toEqual([{ "x-original-CC": [from] }]);
+    expect((await takeAll(to)).map(({ properties }) => properties.headers)).toEqual([
+      { "mqb.packed_metadata": expect.stringContaining(from) },
+    ]);
   });
 });
 
@@ -115,16 +117,17 @@ describe("the output", () => {
     };
     const { send } = await openOutput({ queue });
     await send(withMetadata("x", { ...headers, BCC: "q", amqp_header_types: '{"count":"int8"}' }));
-    expect((await takeAll(queue))[0]?.properties.headers).toEqual({ ...headers, "x-original-BCC": "q" });
+    expect((await takeAll(queue))[0]?.properties.headers).toEqual({
+      ...headers,
+      "mqb.packed_metadata": '[["BCC","q"]]',
+    });
   });
 
-  it("omits a metadata key above 255 bytes with one warning", async () => {
+  it("packs a metadata key above 255 bytes, which an input restores", async () => {
     const queue = await createQueue();
-    const { send, log } = await openOutput({ queue });
-    const message = withMetadata("x", { ["k".repeat(256)]: "v" });
-    await send(message, message);
-    expect(await takeBodies(queue)).toEqual(["x", "x"]);
-    expect(log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
+    const key = "k".repeat(256);
+    await (await openOutput({ queue })).send(withMetadata("x", { [key]: "v" }));
+    expect((await drain({ input: amqp({ queue }) }))[0]!.metadata.get(key)).toBe("v");
   });
 
   it("fails only oversized messages, and publishes those of all concurrent batches once", async () => {

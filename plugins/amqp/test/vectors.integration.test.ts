@@ -55,9 +55,18 @@ interface Difference {
   readonly omit?: readonly string[];
   readonly results?: Record<string, unknown>;
   lines?(lines: Line[]): void;
+  messages?(messages: { properties: { message_id?: string; headers: Record<string, unknown> } }[]): void;
 }
 
 const DIFFERENCES: Record<string, Difference> = {
+  // `amqp_message_id` is restored as the property.
+  451: {
+    messages(messages) {
+      const { properties } = messages.at(-1)!;
+      delete properties.headers["amqp_message_id"];
+      properties.message_id = "orig";
+    },
+  },
   // An output does not create an unbound queue in addition to an existing exchange.
   453: { omit: ["topology", "own_queue"] },
   // A missing exchange is created.
@@ -217,6 +226,7 @@ it.each(readdirSync(VECTORS))("%s", async (name) => {
     ...unmask(JSON.parse(read("expected.json") || "{}")),
     ...difference.results,
   };
+  difference.messages?.(expected["messages"] as never);
   onTestFinished(() =>
     withChannel(async (channel) => {
       for (const one of names) await channel.queueDelete(one).then(() => channel.exchangeDelete(one));

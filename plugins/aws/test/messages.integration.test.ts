@@ -35,6 +35,20 @@ interface Vector {
 describe("output recorded from mq-bridge", () => {
   const vectors = JSON.parse(readFileSync(new URL("vectors.json", import.meta.url), "utf8")) as Vector[];
 
+  // mq-bridge rejects a message with eleven attributes and omits invalid ones; mqb packs them.
+  const many = vectors.find(({ name }) => name.startsWith("707"))!;
+  const attribute = (StringValue: string) => ({ DataType: "String", StringValue });
+  const firstNine = Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`k${i}`, attribute(`v${i}`)]));
+  const packed = (json: string) => ({ "mqb.packed_metadata": attribute(json) });
+  Object.assign(many, {
+    rejected: [],
+    sent: [
+      { Body: "a", MessageAttributes: { ...firstNine, ...packed('[["k9","v9"],["k10","v10"],["k11","v11"]]') } },
+      { Body: "b", MessageAttributes: { "dot.name": attribute("y"), ...packed('[["empty",""],["bad name!","x"]]') } },
+      { Body: "c", MessageAttributes: {} },
+    ],
+  });
+
   it.each(vectors)("$name", async ({ name, binary, input, sent, rejected }) => {
     const topic = name.includes("sns") ? await subscribedTopic() : undefined;
     const queue = await elasticmq.queue();
@@ -112,18 +126,18 @@ describe("SQS output", () => {
     const batch = Array.from({ length: 25 }, (_, i) => new Message(`${i}`.padEnd(40 * 1024, "x")));
     batch[3] = new Message('"\u0001"');
     batch[4] = new Message(Buffer.from([0xff]));
-    batch[5] = new Message("dGV4dA==", new Map([["aws_binary_encoded", "true"]]));
     batch[6] = new Message("x".repeat(1024 * 1024 + 1));
     const { errors } = await send(queue, batch);
-    expect([...errors.keys()]).toEqual([3, 4, 5, 6]);
+    expect([...errors.keys()]).toEqual([3, 4, 6]);
     expect(errors.get(4)).toMatchObject({ kind: "permanent", hint: "set binary_payload_mode: true" });
-    expect(await elasticmq.takeAll(queue.queue_url)).toHaveLength(21);
+    expect(await elasticmq.takeAll(queue.queue_url)).toHaveLength(22);
   });
 
-  it("warns once about metadata that cannot be an attribute", async () => {
-    const message = new Message("a", new Map([["AWS.reserved", "x"]]));
-    const { log } = await send(await elasticmq.queue(), [message, message]);
-    expect(log.text().match(/AWS\.reserved/g)).toHaveLength(1);
+  it("does not let metadata make an input decode the payload", async () => {
+    const queue = await elasticmq.queue();
+    await send(queue, [new Message("dGV4dA==", new Map([["aws_binary_encoded", "true"]]))]);
+    const [message] = await testBridge().drain(queue);
+    expect([message!.text(), message!.metadata.get("aws_binary_encoded")]).toEqual(["dGV4dA==", "true"]);
   });
 
   it("selects the queue by a template that cannot leave the account", async () => {

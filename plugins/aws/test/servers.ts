@@ -99,8 +99,8 @@ export function queueFixture(server: Server, attributes: Record<string, string> 
       { name: "queue deleted", inject: remove },
       { name: "queue deleted", side: "input", inject: remove },
     ],
-    // SQS assigns the ids, and attributes cannot have empty values or arbitrary names.
-    preserves: { ids: false, nonAsciiMetadata: false },
+    // SQS assigns the ids.
+    preserves: { ids: false },
     reportsBacklog: true,
     waitTimeoutMs: 120_000,
   };

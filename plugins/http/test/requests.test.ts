@@ -110,9 +110,13 @@ describe("the headers of a request", () => {
       ];
       for (const name of omitted) expect(headers).not.toHaveProperty(name);
       expect(JSON.stringify(headers)).not.toContain("Bearer");
+      expect(JSON.parse(headers["mqb.packed_metadata"] as string)).toEqual([
+        ["X-Upper"],
+        ...(["bad name", "split", "nul", "größe", "half"] as const).map((name) => [name, metadata[name]]),
+      ]);
     }
-    expect(log.match(/cannot be a header/g)).toHaveLength(1);
-    expect(status.details).toEqual({ dropped_headers: 10 });
+    expect(log).not.toContain("omit");
+    expect(status.details).toEqual({});
   });
 
   it("prefer configured values", async () => {

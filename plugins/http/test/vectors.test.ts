@@ -27,6 +27,7 @@ const names = (await readdir(vectors)).sort();
 const DIFFERENT_WORDING = new Set(["306-http-in-file/resp-badgzip.bin"]);
 const OMITS_REQUEST_HEADERS = new Set(["322-http-in-lookup-input/resp-ok.bin"]);
 const NEEDS_OVERRIDE = new Set(["325-http-out-method-metadata"]);
+const PACKS_METADATA = new Set(["325-http-out-method-metadata/requests/00.bin"]);
 const LENGTH_OF_EMPTY_BODY = new Set(["325-http-out-method-metadata/requests/01.bin"]);
 
 describe("recorded mq-bridge runs", () => {
@@ -195,6 +196,7 @@ function compareRequests(label: string, received: Buffer, recorded: Buffer): voi
   if (expected.body.startsWith("{")) expected.headers["content-type"] ??= "application/json";
   if (LENGTH_OF_EMPTY_BODY.has(label)) expected.headers["content-length"] = "0";
   expect(actual.first, label).toBe(expected.first);
+  if (PACKS_METADATA.has(label)) expected.headers["mqb.packed_metadata"] = expect.stringContaining("bad key");
   expect(actual.headers, label).toEqual(expected.headers);
   expect(actual.body, label).toBe(expected.body);
 }

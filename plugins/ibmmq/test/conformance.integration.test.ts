@@ -10,6 +10,7 @@ const sample = { ...SERVER, queue: "A" };
 const subject = { endpoint: "ibmmq", config: { input: sample, output: sample } };
 const common = {
   preserves: { metadata: false, ids: false },
+  reportsOmittedMetadata: true,
   reportsBacklog: true,
   invalidConfigs: [
     { name: "TLS without a CipherSpec", side: "input", config: { ...sample, tls: { required: true } } },

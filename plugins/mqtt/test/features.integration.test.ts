@@ -70,7 +70,7 @@ it("carries metadata with characters that MQTT forbids", async () => {
   const topic = unique();
   const { sink, start } = testBridge();
   await start(unique(), { input: { mqtt: { ...main, topic } } });
-  const metadata = { trace: "Error\n\tat é\u0000\u0085\uffff", "a\nb": "c", "mqb.escaped_metadata": "{}", plain: "x" };
+  const metadata = { trace: "Error\n\tat é\u0000\u0085\uffff", "a\nb": "c", "mqb.packed_metadata": "[]", plain: "x" };
   const { outcomes } = await send({ ...main, topic }, new Message("a", new Map(Object.entries(metadata))));
   expect(outcomes).toBeUndefined();
   await sink.collected(1);

@@ -83,10 +83,16 @@ it.each(vectors)("$name", async (vector) => {
   expect(received).toHaveLength(count);
   if (vector.received) expect(received.map(describePacket)).toEqual(vector.received.map(normalize));
   // Mosquitto may deliver a message ahead of an earlier one that has a higher QoS.
-  const actual = written().map((line) => JSON.parse(line) as unknown);
+  const actual = written().map((line) => JSON.parse(line, withoutRestoration) as unknown);
   expect(actual).toHaveLength(lines.length);
   expect(actual).toEqual(expect.arrayContaining(lines.map(unmask)));
 });
+
+/** mq-bridge does not read the properties that `mqb.mqtt.*` holds. */
+function withoutRestoration(key: string, value: unknown): unknown {
+  if (key.startsWith("mqb.mqtt.")) return undefined;
+  return key === "metadata" && Object.keys(value as object).length === 0 ? undefined : value;
+}
 
 function toBuffer(bytes: Bytes): Buffer {
   if (typeof bytes === "string") return Buffer.from(bytes);

@@ -5,7 +5,7 @@ import plugin, { type NatsOptions } from "../src/index.ts";
 import { Endpoints, forever, receive } from "./endpoints.ts";
 import { hasBinary, PrivateServer } from "./private-server.ts";
 import { RawClient } from "./raw-client.ts";
-import { NATS_URL, withServer } from "./servers.ts";
+import { freshName, NATS_URL, withServer } from "./servers.ts";
 import { TestStream } from "./test-stream.ts";
 
 async function copy(input: NatsOptions, output: NatsOptions): Promise<void> {
@@ -39,8 +39,10 @@ await withServer("nats", NATS_URL, () => {
       from.client.write(`HPUB ${stream}.b.c ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
       await expect.poll(() => contentOf(from.client, stream)).toHaveLength(2);
       const subject = `${stream}.>`;
-      await copy({ url: NATS_URL, stream, subject }, { url: server.url, stream, subject });
-      expect(await contentOf(to, stream)).toEqual(await contentOf(from.client, stream));
+      await copy({ url: NATS_URL, stream, subject }, { url: server.url, stream, subject, deduplicate: true });
+      const [first, second] = await contentOf(from.client, stream);
+      const withId = { ...first, headers: expect.arrayContaining([expect.stringMatching(/^Nats-Msg-Id: /)]) };
+      expect(await contentOf(to, stream)).toEqual([withId, second]);
     });
 
     it("preserves the other headers of a message with an invalid header name", async () => {
@@ -55,7 +57,24 @@ await withServer("nats", NATS_URL, () => {
         ],
       });
       await copy(from.config, to.config);
-      expect(await contentOf(to.client, to.stream)).toMatchObject([{ headers: ["a: 2"] }]);
+      expect(await contentOf(to.client, to.stream)).toMatchObject([
+        { headers: ["a: 2", 'mqb.packed_metadata: [["bad name","1"]]'] },
+      ]);
+    });
+
+    it("copies the deletions of a key-value bucket only for a wildcard below $KV", async () => {
+      await using client = await RawClient.to(NATS_URL);
+      await using endpoints = new Endpoints();
+      const subject = `$KV.${freshName()}.key`;
+      const received = await client.collect(subject);
+      const metadata = new Map(Object.entries({ "mqb.nats.subject": subject, "KV-Operation": "DEL" }));
+      for (const to of [subject.replace(/key$/, ">"), subject]) {
+        const publisher = await endpoints.output({ url: NATS_URL, subject: to, no_jetstream: true });
+        await publisher.send(batchOf([new Message("", metadata)]), forever);
+      }
+      await expect
+        .poll(() => received.map(({ headers }) => headers!.includes("\nKV-Operation: DEL")))
+        .toEqual([true, false]);
     });
 
     it("keeps messages of two streams that have the same sequence, and deduplicates a second reading", async () => {

@@ -17,7 +17,10 @@ function setup() {
 
 describe("encoding headers", () => {
   it("omits source metadata and a second id", () => {
-    expect(setup().encode({ "mqb.src.x": "s", "mq_bridge.message_id": "x", sp: " a " })).toEqual({ sp: [" a "] });
+    expect(setup().encode({ "mqb.src.x": "s", "mq_bridge.message_id": "x", sp: " a " })).toEqual({
+      sp: [" a "],
+      "mqb.packed_metadata": ['[["sp"," a "]]'],
+    });
   });
 
   it.each([
@@ -27,10 +30,13 @@ describe("encoding headers", () => {
     ["größe", "1"],
     ["v", "a\r\nX-Admin: 1"],
     ["Nats-Rollup", "all"],
-  ])("omits %j: %j with a warning", (name, value) => {
-    const { encode, warnings } = setup();
-    expect(encode({ [name]: value, "Nats-Msg-Id": "1" })).toEqual({ "Nats-Msg-Id": ["1"] });
-    expect(warnings()).toHaveLength(1);
+    ["Nats-Msg-Id", "1"],
+    ["KV-Operation", "DEL"],
+  ])("packs %j: %j", (name, value) => {
+    const { encode, decode } = setup();
+    const headers = encode({ [name]: value });
+    expect(Object.keys(headers)).toEqual(["mqb.packed_metadata"]);
+    expect(decode(`mqb.packed_metadata: ${headers["mqb.packed_metadata"]![0]}`)).toEqual({ [name]: value });
   });
 
   it("restores exact headers unless their metadata was changed or removed", () => {
@@ -40,8 +46,9 @@ describe("encoding headers", () => {
 
   it("validates exact headers", () => {
     const { encode } = setup();
-    expect(encode({ "mqb.nats.headers": '[["Nats-Rollup",[""]],["b\\r\\nc",[""]]]' })).toEqual({});
-    expect(encode({ a: "\r\n", "mqb.nats.headers": '[["a",["\u010d\u010a"]]]' })).toEqual({});
+    const onlyPacked = { "mqb.packed_metadata": [expect.stringMatching(/^[ -~]+$/)] };
+    expect(encode({ "mqb.nats.headers": '[["Nats-Rollup",[""]],["b\\r\\nc",[""]]]' })).toEqual(onlyPacked);
+    expect(encode({ a: "\r\n", "mqb.nats.headers": '[["a",["\u010d\u010a"]]]' })).toEqual(onlyPacked);
     expect(encode({ a: "1", "mqb.nats.headers": '{"a":2}' })).toEqual({ a: ["1"] });
   });
 

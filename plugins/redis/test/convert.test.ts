@@ -21,7 +21,7 @@ const bytes = (value: Recorded | Buffer) =>
 const payloadOf = (envelope: Envelope) => bytes(envelope.payload ?? { b64: envelope.payload_base64! });
 const read = (fields: readonly (Recorded | Buffer)[], id = "1-1", origin = "s") =>
   toMessage({ id, fields: fields.map(bytes) }, origin, false);
-const write = (message: Message) => toFields(batchOf([message]), 0, "s").map(bytes);
+const write = (message: Message) => toFields(batchOf([message]), 0).map(bytes);
 const pairs = (fields: readonly Buffer[]) =>
   fields.flatMap((name, i) => (i % 2 ? [] : `${name.toString("latin1")}=${fields[i + 1]!.toString("latin1")}`));
 const BINARY = Buffer.from([0, 0xff]);

@@ -28,6 +28,7 @@ function conformance(input: object, output: object, format: string, subset?: "sm
     ephemeral: true,
     environmentFaults: { none: "ZeroMQ has no server that could reject a message; without a peer a send waits" },
     preserves: { metadata: format !== "raw" },
+    reportsOmittedMetadata: format === "raw",
     invalidConfigs: [
       { name: "an output's socket type", side: "input", config: { ...sample.input, socket_type: "push" } },
       { name: "no transport", side: "output", config: { url: "localhost:5555" } },
