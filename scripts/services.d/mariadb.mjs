@@ -52,6 +52,8 @@ async function start(runtime, serverId) {
       "mariadb-install-db",
       "--no-defaults",
       `--datadir=${data}.new`,
+      // A starting server deletes the temporary tables in its `tmpdir`, including those of other servers.
+      `--tmpdir=${runtime.data}`,
       "--auth-root-authentication-method=normal",
       "--skip-test-db",
       "--skip-name-resolve",
@@ -71,6 +73,7 @@ async function start(runtime, serverId) {
   const { ca, certificate, key } = await runtime.certificates();
   const settings = {
     datadir: data,
+    tmpdir: runtime.data,
     port: runtime.ports["main"],
     "bind-address": "127.0.0.1",
     socket: join(runtime.data, "m.sock"),

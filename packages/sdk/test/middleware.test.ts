@@ -26,7 +26,7 @@ describe("flatMapBatch on an input", () => {
     expect(texts(delivery.batch)).toEqual(["a", "b", "c"]);
     expect(accounting.snapshot()).toMatchObject({ received: 5, filtered: 1, rejected: 1, inFlight: 3 });
     await delivery.commit([NACK, ACK, ACK]);
-    expect(commit).toHaveBeenCalledWith([NACK, ACK, ACK, ACK]);
+    expect(commit).toHaveBeenCalledWith([NACK, ACK, expect.objectContaining({ type: "reject" }), ACK]);
   });
 
   it("does not drop a message for an unclassified error", async () => {

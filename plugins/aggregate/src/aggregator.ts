@@ -22,6 +22,8 @@ export interface Entry {
 
 export interface AggregatorOptions {
   readonly onError: "drop" | "fail" | "skip";
+  /** An invalid message stops the route, so those after it must not be counted before they are redelivered. */
+  readonly stopsAtInvalid?: boolean;
   /** The slot of the time field, or -1 to use the clock. */
   readonly timeSlot: number;
   readonly readOnly: boolean;
@@ -102,7 +104,13 @@ export class Aggregator {
       kinds: new Uint8Array(size),
     };
     this.begin(batch);
-    for (let index = 0; index < batch.length; index++) this.aggregateMessage(index, batchResults, states, keys);
+    for (let index = 0; index < batch.length; index++) {
+      this.aggregateMessage(index, batchResults, states, keys);
+      if (this.options.stopsAtInvalid && batchResults.reasons[index] !== undefined) {
+        batchResults.reasons.fill(batchResults.reasons[index], index);
+        break;
+      }
+    }
     return batchResults;
   }
 

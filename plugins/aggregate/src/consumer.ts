@@ -10,10 +10,11 @@ import {
   kindOf,
   type MiddlewareContext,
   nack,
+  type OnError,
   scatter,
   sleep,
 } from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+import { errors as commonErrors, DeliveryMapper } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import { Reporter } from "./reporter.ts";
@@ -28,11 +29,20 @@ const MAX_BACKOFF_MS = 1000;
 const MAX_DRAIN_ATTEMPTS = 10;
 const EMPTY_BATCH = batchOf([]);
 
+/**
+ * Whether invalid messages are nacked while the route continues, as REFERENCE specifies for `on_error: fail` with a broker.
+ * A bounded source would never get past them, so there the route stops.
+ */
+export function requeuesInvalid(onError: OnError | undefined, { below }: Pick<AggregateContext, "below">): boolean {
+  return onError === "fail" && below.redelivery !== "none" && !below.bounded && !below.listener;
+}
+
 /** Aggregates the messages of a consumer, and backs off after a nack. */
 export class AggregateConsumer implements Consumer {
   private readonly inner: Consumer;
   private readonly mode: Mode;
-  private readonly onError: "drop" | "fail" | "skip";
+  private readonly onError: OnError | undefined;
+  private readonly mapper: DeliveryMapper;
   private readonly context: AggregateContext;
   private readonly reporter: Reporter;
   private readonly closing = new AbortController();
@@ -45,16 +55,18 @@ export class AggregateConsumer implements Consumer {
   /** The cause of the last nack. */
   private lastError = "";
 
-  constructor(inner: Consumer, mode: Mode, onError: "drop" | "fail" | "skip", context: AggregateContext) {
+  constructor(inner: Consumer, mode: Mode, onError: OnError | undefined, context: AggregateContext) {
     this.inner = inner;
     this.mode = mode;
     this.onError = onError;
+    this.mapper = new DeliveryMapper(context.accounting);
     this.context = context;
     this.reporter = new Reporter(context.log, context.route);
     if (inner.status) this.status = () => inner.status!();
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    this.mapper.throwIfStopped();
     if (this.attemptsWithoutProgress > 0 && !(await this.backOff(signal)))
       return { batch: EMPTY_BATCH, commit: async () => {} };
     const sequence = this.receiveCount++;
@@ -80,57 +92,40 @@ export class AggregateConsumer implements Consumer {
   }
 
   private wrapDelivery(delivery: Delivery, sequence: number, aggregated: AggregatedBatch): Delivery {
-    const { batch, kept, rejected, stored } = aggregated;
+    const { rejected, stored } = aggregated;
     const { length } = delivery.batch;
-    const rejectedDisposition = rejected.length > 0 ? this.settleRejected(delivery, aggregated) : undefined;
-    const expand = (keptDispositions: readonly Disposition[] | undefined): readonly Disposition[] | undefined => {
-      if (!kept || (!keptDispositions && !rejectedDisposition)) return keptDispositions;
-      const dispositions = scatter<Disposition>(length, kept, keptDispositions, ACK, ACK);
-      if (rejectedDisposition) for (const { index } of rejected) dispositions[index] = rejectedDisposition;
-      return dispositions;
-    };
-    const commit = async (keptDispositions?: readonly Disposition[]): Promise<void> => {
-      const dispositions = expand(keptDispositions);
+    const requeues = rejected.length > 0 && requeuesInvalid(this.onError, this.context);
+    const commit = async (dispositions?: readonly Disposition[]): Promise<void> => {
       try {
         if (stored) await stored;
       } catch (error) {
         this.reporter.failed(asError(error), length, this.recordNoProgress(sequence, asError(error).message));
         return delivery.commit(new Array<Disposition>(length).fill(nack(error)));
       }
-      if (rejectedDisposition) this.onNacked(dispositions!, sequence, rejected[0]!.reason);
+      if (requeues) this.onNacked(dispositions!, sequence, rejected[0]!.reason);
       else if (sequence >= this.requestedAtNack) this.attemptsWithoutProgress = 0;
       return delivery.commit(dispositions);
     };
-    return { batch, commit };
+    const received = { batch: delivery.batch, commit };
+    if (requeues) return this.requeueInvalid(received, aggregated);
+    const { onError } = this;
+    const invalid = rejected.map(({ index, reason }) => ({
+      index,
+      error: errors.INVALID_MESSAGE({ reason }),
+      onError,
+    }));
+    return this.mapper.map(received, { batch: aggregated.batch, origins: aggregated.kept, invalid });
   }
 
-  /** Counts the rejected messages and returns their disposition, or undefined to ack them. */
-  private settleRejected(delivery: Delivery, aggregated: AggregatedBatch): Disposition | undefined {
-    const { accounting, below } = this.context;
-    const { length } = aggregated.rejected;
-    const redelivers = below.redelivery !== "none";
-    if (this.onError !== "fail") {
-      const { index, reason } = aggregated.rejected[0]!;
-      accounting.reject(length, delivery.batch.id(index), errors.INVALID_MESSAGE({ reason }), { log: false });
-      this.reporter.rejected(aggregated, "they are acked and dropped");
-      return undefined;
-    }
-    if (redelivers && below.bounded) {
-      // The source would redeliver the same records forever.
-      this.drop(delivery, aggregated);
-      this.reporter.rejected(aggregated, "a drain cannot nack them, so they are dropped");
-      return undefined;
-    }
-    if (redelivers) accounting.settle("nacked", length);
-    else this.drop(delivery, aggregated);
-    this.reporter.rejected(aggregated, "they are nacked");
-    return nack(errors.INVALID_MESSAGE({ reason: aggregated.rejected[0]!.reason }));
-  }
-
-  /** Counts them as dropped, which fails a drain. */
-  private drop({ batch }: Delivery, { rejected }: AggregatedBatch): void {
-    const [{ index, reason }] = rejected as readonly [AggregatedBatch["rejected"][number]];
-    this.context.accounting.drop(rejected.length, batch.id(index), errors.INVALID_MESSAGE({ reason }));
+  private requeueInvalid(delivery: Delivery, aggregated: AggregatedBatch): Delivery {
+    const { batch, kept, rejected } = aggregated;
+    this.context.accounting.settle("nacked", rejected.length);
+    this.reporter.requeued(aggregated);
+    const invalid = nack(errors.INVALID_MESSAGE({ reason: rejected[0]!.reason }));
+    return {
+      batch,
+      commit: (dispositions) => delivery.commit(scatter(delivery.batch.length, kept!, dispositions, ACK, invalid)),
+    };
   }
 
   /** Backs off if messages were nacked and will be redelivered. */

@@ -17,7 +17,7 @@ import { readTime } from "./time.ts";
 
 /** The depth limit of the field search. */
 const MAX_DEPTH = 1024;
-const OVERWRITE = "mqb.aggregate.overwrite";
+export const OVERWRITE = "mqb.aggregate.overwrite";
 const MINUS = 45;
 const POINT = 46;
 const ZERO = 48;

@@ -1,5 +1,6 @@
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
 import { aggregate } from "./definition.ts";
+import { OVERWRITE } from "./field-reader.ts";
 
 export type { AggregateConfig } from "./config.ts";
 export { errors } from "./errors.ts";
@@ -9,5 +10,6 @@ const plugin: Plugin = definePlugin({
   name: "@mqb/aggregate",
   apiVersion: API_VERSION,
   middlewares: { aggregate },
+  controlMetadata: [{ key: OVERWRITE, effect: "aggregates a late message as the newest", hostileValue: "true" }],
 });
 export default plugin;

@@ -1,5 +1,4 @@
 import {
-  ACCEPTED,
   asError,
   failed,
   kindOf,
@@ -7,8 +6,8 @@ import {
   type OpenContext,
   type Outcome,
   type Publisher,
-  scatter,
 } from "@mqb/core/plugin";
+import { sendMapped } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import { Reporter } from "./reporter.ts";
@@ -17,8 +16,8 @@ import { Reporter } from "./reporter.ts";
  * Aggregates the messages sent to a publisher. Those that cannot be aggregated fail permanently, so that a `dlq`
  * receives them.
  */
-export function aggregatePublisher(inner: Publisher, mode: Mode, { log, route }: OpenContext): Publisher {
-  const reporter = new Reporter(log, route);
+export function aggregatePublisher(inner: Publisher, mode: Mode, context: OpenContext): Publisher {
+  const reporter = new Reporter(context.log, context.route);
 
   const send = async (input: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> => {
     let aggregated: AggregatedBatch;
@@ -31,9 +30,10 @@ export function aggregatePublisher(inner: Publisher, mode: Mode, { log, route }:
     }
     reporter.report(aggregated);
     const { batch, kept, rejected, stored } = aggregated;
+    const invalid = rejected.map(({ index, reason }) => ({ index, error: errors.INVALID_MESSAGE({ reason }) }));
     // Wait for both the sink and the store.
     const [sent, saved] = await Promise.allSettled([
-      batch.length > 0 ? inner.send(batch, signal) : undefined,
+      sendMapped(inner, input.length, { batch, origins: kept, invalid }, context, signal),
       stored && abortable(stored, signal),
     ]);
     if (sent.status === "rejected") throw sent.reason;
@@ -42,10 +42,7 @@ export function aggregatePublisher(inner: Publisher, mode: Mode, { log, route }:
       reporter.failed(asError(saved.reason), input.length);
       return allFailed(input.length, saved.reason);
     }
-    if (!kept) return sent.value;
-    const outcomes = scatter<Outcome>(input.length, kept, sent.value, ACCEPTED, ACCEPTED);
-    for (const { index, reason } of rejected) outcomes[index] = failed(errors.INVALID_MESSAGE({ reason }));
-    return outcomes;
+    return sent.value;
   };
 
   return {

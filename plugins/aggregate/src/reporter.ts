@@ -32,11 +32,10 @@ export class Reporter {
     for (const reason of reasons) log.debug(`aggregate skipped entries of a message: ${reason}`, { route });
   }
 
-  rejected({ rejected }: Result, consequence: string): void {
-    if (rejected.length === 0) return;
+  requeued({ rejected }: Result): void {
     const [first] = rejected;
     this.log.warn(
-      `aggregate cannot process ${rejected.length} message(s); ${consequence}. The first one: ${first!.reason}`,
+      `aggregate cannot process ${rejected.length} message(s); they are nacked. The first one: ${first!.reason}`,
       {
         route: this.route,
       },

@@ -101,18 +101,17 @@ describe("on_error: skip", () => {
 });
 
 describe("on an input", () => {
-  it("drop acks and counts it as rejected", async () => {
+  it("drop rejects and counts it as rejected", async () => {
     const { source, receive, context } = await input({ ...byK, ...sum });
     source.push(batchFrom([good(1), '{"k":1}', good(2)])).push(batchFrom(["plain"]));
     const delivery = await receive();
     expect(texts(delivery.batch)).toEqual(['{"k":1,"v":1,"a":{"s":1.0}}', '{"k":1,"v":2,"a":{"s":3.0}}']);
     await delivery.commit();
-    expect(source.commits[0]!.dispositions).toBeUndefined();
+    expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "reject", "ack"]);
     const emptied = await receive();
     expect(emptied).toMatchObject({ batch: { length: 0 } });
     await emptied.commit();
     expect(context.accounting.snapshot()).toMatchObject({ received: 4, rejected: 2, inFlight: 2 });
-    expect(context.log.entries.map(({ level }) => level)).toEqual(["warn", "warn"]);
   });
 
   it("fail nacks it and keeps the route's dispositions for the others", async () => {
@@ -128,21 +127,16 @@ describe("on an input", () => {
     expect(context.accounting.snapshot()).toMatchObject({ received: 3, nacked: 1, inFlight: 2 });
   });
 
-  it("fail counts it as dropped if the source cannot redeliver, and still nacks it", async () => {
-    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "none" });
-    source.push(batchFrom(['{"k":1}']));
-    await (await receive()).commit();
-    expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack"]);
-    expect(context.accounting.snapshot()).toMatchObject({ received: 1, dropped: 1, inFlight: 0 });
-  });
-
-  it("fail skips it if the source would reread the same record forever", async () => {
+  it("fail stops before it if the source would reread it forever, and counts nothing after it", async () => {
     const below = { redelivery: "durable", bounded: true, orderedCommit: true } as const;
-    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, below);
-    source.push(batchFrom(['{"k":1}', good(1)]));
+    const config = { ...byK, ...sum, on_error: "fail" as const };
+    const { source, receive, context } = await input(config, below);
+    source.push(batchFrom([good(1), '{"k":1}', good(2)]));
     await (await receive()).commit();
-    expect(source.commits[0]!.dispositions).toBeUndefined();
-    expect(context.accounting.snapshot()).toMatchObject({ dropped: 1, inFlight: 1 });
+    expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
+    await expect(receive()).rejects.toMatchObject({ cause: { code: "MQB_AGGREGATE_INVALID_MESSAGE" } });
+    const reopened = await definition.input!(new ScriptedConsumer().push(batchFrom([good(2)])), config, context);
+    expect(texts((await reopened.receive(10, never)).batch)).toEqual(['{"k":1,"v":2,"a":{"s":3.0}}']);
   });
 
   it("fail backs off while only nacked messages arrive", async () => {

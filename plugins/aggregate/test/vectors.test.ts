@@ -32,11 +32,14 @@ const STORED: Readonly<Record<string, { readonly runs: number; readonly states: 
   },
 };
 
-async function run(dir: TempDir): Promise<void> {
+/** mq-bridge skips the invalid record of a file. Here `on_error: fail` stops at it. */
+const STOPS = "142-aggregate-onerror-fail";
+
+async function run(dir: TempDir, outcome = "completed"): Promise<void> {
   const { routes } = parse(await dir.read("config.yaml")) as { routes: Record<string, unknown> };
   const route = createBridge({ registry, baseDir: dir.path }).route("r", routes["r"]);
   await route.start();
-  expect(await route.done).toMatchObject({ outcome: "completed" });
+  expect(await route.done).toMatchObject({ outcome });
 }
 
 describe("recorded runs of mq-bridge", async () => {
@@ -44,8 +47,9 @@ describe("recorded runs of mq-bridge", async () => {
     await using dir = await TempDir.create();
     await cp(new URL(`${name}/`, vectors), dir.path, { recursive: true });
     const { runs, states } = STORED[name] ?? { runs: 1 };
-    for (let n = 0; n < runs; n++) await run(dir);
+    for (let n = 0; n < runs; n++) await run(dir, name === STOPS ? "failed" : "completed");
     const [got, want] = await Promise.all([dir.read("out.jsonl"), dir.read("expected.out.jsonl")]);
+    if (name === STOPS) return expect(got).toBe(want.slice(0, want.indexOf("\n") + 1));
     // mq-bridge rounds this sum to a 64-bit float.
     expect(got).toBe(want.replace('"total":9007199254740996.0', '"total":9007199254740996.8'));
     if (!states) return;

@@ -9,15 +9,11 @@ export class DecompressingConsumer implements Consumer {
   readonly status?: () => EndpointStatus;
   private readonly inner: Consumer;
   private readonly settings: DecompressSettings;
-  private readonly context: Pick<OpenContext, "accounting" | "log" | "route">;
+  private readonly context: Pick<OpenContext, "accounting">;
   /** A partly delivered batch. */
   private pending: Portions | undefined;
 
-  constructor(
-    inner: Consumer,
-    settings: DecompressSettings,
-    context: Pick<OpenContext, "accounting" | "log" | "route">,
-  ) {
+  constructor(inner: Consumer, settings: DecompressSettings, context: Pick<OpenContext, "accounting">) {
     this.inner = inner;
     this.settings = settings;
     this.context = context;

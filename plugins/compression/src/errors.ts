@@ -2,10 +2,9 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 /** The cause, an error of @mqb/codecs, describes the invalid data. */
 export const errors = defineErrors("MQB_COMPRESSION", {
-  UNREADABLE: errorRow<{ id: string; algorithm: string }>({
+  UNREADABLE: errorRow<{ algorithm: string }>({
     kind: "permanent",
-    message: (p) =>
-      `the payload of the message ${p.id} cannot be decompressed with compression.algorithm: ${p.algorithm}`,
-    hint: "check that the input's middlewares match the sender's; `on_error: drop` drops such messages",
+    message: (p) => `the payload cannot be decompressed with compression.algorithm: ${p.algorithm}`,
+    hint: "check that the input's middlewares match the sender's",
   }),
 });

@@ -1,5 +1,5 @@
 import { type DecompressionLimits, GrowingBuffer, type PayloadCodec, type Payloads } from "@mqb/codecs";
-import { ACK, type Delivery, type Disposition, describeError, NACK, type OpenContext, scatter } from "@mqb/core/plugin";
+import { ACK, type Delivery, type Disposition, NACK, type OnError, type OpenContext } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { payloadsOf } from "@mqb/formats";
 import { errors } from "./errors.ts";
@@ -8,8 +8,7 @@ export interface DecompressSettings {
   readonly algorithm: string;
   readonly codec: PayloadCodec;
   readonly limits: DecompressionLimits;
-  /** Whether an invalid payload is dropped instead of failing the route. */
-  readonly dropsInvalid: boolean;
+  readonly onError: OnError;
 }
 
 /** A portion ends with the payload that exceeds this size, or before one that fails the route. */
@@ -21,19 +20,17 @@ export class Portions {
   remaining: number;
   private readonly delivery: Delivery;
   private readonly settings: DecompressSettings;
-  private readonly context: Pick<OpenContext, "accounting" | "log" | "route">;
+  private readonly context: Pick<OpenContext, "accounting">;
   private readonly payloads: Payloads;
-  /** With several portions, the disposition of each message. Unsettled messages are nacked. */
+  /** Unless one portion holds every message, the disposition of each message. Unsettled messages are nacked. */
   private results: Disposition[] | undefined;
+  /** The dispositions of the payloads that cannot be decompressed, by index. */
+  private readonly invalid = new Map<number, Disposition>();
   /** Number of unsettled messages. */
   private unsettled: number;
   private committed = false;
 
-  constructor(
-    delivery: Delivery,
-    settings: DecompressSettings,
-    context: Pick<OpenContext, "accounting" | "log" | "route">,
-  ) {
+  constructor(delivery: Delivery, settings: DecompressSettings, context: Pick<OpenContext, "accounting">) {
     this.delivery = delivery;
     this.settings = settings;
     this.context = context;
@@ -57,7 +54,7 @@ export class Portions {
       fieldsFrom(batch, isComplete ? undefined : kept),
       batch.shared,
     );
-    if (from === 0 && this.remaining === 0) return this.singleDelivery(decompressed, isComplete ? undefined : kept);
+    if (isComplete) return this.singleDelivery(decompressed);
     this.results ??= new Array<Disposition>(batch.length).fill(NACK);
     return {
       batch: decompressed,
@@ -70,17 +67,13 @@ export class Portions {
     if (this.results && !this.committed && this.unsettled < this.delivery.batch.length) await this.commit(this.results);
   }
 
-  private singleDelivery(batch: Delivery["batch"], kept: Uint32Array | undefined): Delivery {
+  private singleDelivery(batch: Delivery["batch"]): Delivery {
     const { delivery } = this;
-    const { length } = delivery.batch;
     return {
       batch,
       // Ids and metadata are read from the received batch until this one is recycled.
       ...(delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {}),
-      commit: (dispositions) =>
-        delivery.commit(
-          dispositions && kept ? scatter<Disposition>(length, kept, dispositions, ACK, ACK) : dispositions,
-        ),
+      commit: (dispositions) => delivery.commit(dispositions),
     };
   }
 
@@ -91,7 +84,7 @@ export class Portions {
     dispositions: readonly Disposition[] | undefined,
   ): Promise<void> {
     const results = this.results!;
-    results.fill(ACK, from, to);
+    for (let index = from; index < to; index++) results[index] = this.invalid.get(index) ?? ACK;
     if (dispositions) for (let i = 0; i < kept.length; i++) results[kept[i]!] = dispositions[i]!;
     this.unsettled -= to - from;
     if (this.unsettled === 0) await this.commit(results.every((entry) => entry === ACK) ? undefined : results);
@@ -105,7 +98,9 @@ export class Portions {
 
   /** Decompresses the messages in `[from, limit)` until the portion is full. */
   private decompress(from: number, limit: number) {
-    const { codec, limits, dropsInvalid, algorithm } = this.settings;
+    const { codec, limits, onError, algorithm } = this.settings;
+    const { accounting } = this.context;
+    const { batch } = this.delivery;
     const { payloads } = this;
     const compressed = this.delivery.batch.byteLength;
     const out = new GrowingBuffer(Math.min(PORTION_BYTES, 4 * compressed));
@@ -113,28 +108,24 @@ export class Portions {
     const starts = new Uint32Array(limit - from);
     const ends = new Uint32Array(limit - from);
     let count = 0;
-    let firstError: unknown;
-    let firstId = "";
     let index = from;
     for (; index < limit && out.length < PORTION_BYTES; index++) {
       const mark = out.length;
       try {
         codec.decompress(payloads.bytes, payloads.starts[index]!, payloads.ends[index]!, limits, out);
       } catch (cause) {
-        const error = errors.UNREADABLE({ id: this.delivery.batch.id(index), algorithm }, { cause });
-        // Deliver the preceding messages first; the next call fails the route.
-        if (!dropsInvalid && index > from) break;
-        if (!dropsInvalid) throw error;
-        firstError ??= error;
-        firstId ||= this.delivery.batch.id(index);
         out.length = mark;
+        // Deliver the preceding messages first; the next call fails the route.
+        if (index > from && accounting.policy.action(onError) === "stop") break;
+        const error = errors.UNREADABLE({ algorithm }, { cause });
+        const location = batch.locate?.(index);
+        this.invalid.set(index, accounting.reject(1, batch.id(index), error, { onError, location }));
         continue;
       }
       indices[count] = index;
       starts[count] = mark;
       ends[count++] = out.length;
     }
-    if (firstError !== undefined) this.reportDropped(index - from - count, firstId, firstError);
     const isPartial = count < limit - from;
     return {
       bytes: out.written(),
@@ -143,11 +134,5 @@ export class Portions {
       kept: isPartial ? indices.slice(0, count) : indices,
       to: index,
     };
-  }
-
-  private reportDropped(count: number, firstId: string, firstError: unknown): void {
-    const { accounting, log, route } = this.context;
-    accounting.reject(count, firstId, firstError, { log: false, onError: "drop" });
-    log.warn(`${count} message(s) were dropped; the first one: ${describeError(firstError)}`, { route });
   }
 }

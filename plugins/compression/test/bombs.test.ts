@@ -15,11 +15,13 @@ it.each(["gzip", "zstd"] as const)(
     expect(bomb!.payload.length).toBeLessThan(18_000);
     const { source, context, consumer } = await decompressedSource({ algorithm, on_error: "drop" });
     source.push([bomb!, good!, bomb!]);
-    const { batch } = await consumer.receive(10, NEVER);
+    const { batch, commit } = await consumer.receive(10, NEVER);
     expect(Array.from(batch, (message) => message.text())).toEqual(["good"]);
-    expect(context.log.at("warn")).toEqual([
-      expect.stringMatching(/^2 message\(s\) were dropped.*1000 times their size/),
-    ]);
+    expect(context.accounting.get("rejected")).toBe(2);
+    await commit();
+    expect(describeError((source.commits[0]!.dispositions![0] as { error: unknown }).error)).toContain(
+      "1000 times their size",
+    );
   },
   TIMEOUT_MS,
 );

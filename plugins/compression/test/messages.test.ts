@@ -35,7 +35,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
     const before = await consumer.receive(10, NEVER);
     expect(texts(before.batch)).toEqual(["message 0"]);
     const error = await consumer.receive(10, NEVER).catch((thrown: unknown) => thrown);
-    expect(codeOf(error)).toBe("MQB_COMPRESSION_UNREADABLE");
+    expect(codeOf((error as Error).cause)).toBe("MQB_COMPRESSION_UNREADABLE");
     expect(kindOf(error, "connection")).toBe("permanent");
     expect(describeError(error)).toContain(bad.id);
     expect(describeError(error)).toContain(`not ${algorithm} data`);
@@ -45,7 +45,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
     expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
   });
 
-  it("drops and acks it with on_error: drop, preserving the other indices", async () => {
+  it("rejects it with on_error: drop, preserving the other indices", async () => {
     const { source, context, consumer } = await decompressedSource({ algorithm, on_error: "drop" });
     const [a, b] = await compressedMessages(algorithm, messages(2, { metadata: true }));
     context.accounting.receive(5);
@@ -57,9 +57,14 @@ describe.each(CODECS)("with %s", (algorithm) => {
     ]);
     expect(texts(batch)).toEqual(["message 0", "message 1"]);
     await commit([NACK, NACK]);
-    expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "ack", "nack", "ack"]);
+    expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual([
+      "reject",
+      "nack",
+      "reject",
+      "nack",
+      "reject",
+    ]);
     expect(context.accounting.snapshot()).toMatchObject({ received: 5, rejected: 3, inFlight: 2 });
-    expect(context.log.at("warn")).toEqual([expect.stringMatching(/^3 message\(s\) were dropped; the first one: /)]);
   });
 });
 

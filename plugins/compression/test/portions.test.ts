@@ -88,7 +88,7 @@ it(
     const { source, consumer } = await inPortions();
     source.push([...compressed.slice(0, 2), new Message("no frame")]);
     const [a] = await receiveAll(consumer, 1);
-    await expect(consumer.receive(10, NEVER)).rejects.toMatchObject({ code: "MQB_COMPRESSION_UNREADABLE" });
+    await expect(consumer.receive(10, NEVER)).rejects.toMatchObject({ cause: { code: "MQB_COMPRESSION_UNREADABLE" } });
     await a!.commit();
     await consumer.close();
     expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "ack", "nack"]);
@@ -97,7 +97,7 @@ it(
 );
 
 it(
-  "acks dropped messages with their portion and continues after an empty portion",
+  "rejects dropped messages with their portion and continues after an empty portion",
   async () => {
     const { source, context, consumer } = await inPortions({ on_error: "drop" });
     context.accounting.receive(3);
@@ -106,7 +106,7 @@ it(
     expect(b).toMatchObject({ batch: { length: 0 } });
     await b!.commit();
     await a!.commit();
-    expect(source.commits[0]!.dispositions).toBeUndefined();
+    expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "ack", "reject"]);
     expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, inFlight: 2 });
   },
   TIMEOUT_MS,

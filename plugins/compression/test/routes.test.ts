@@ -49,8 +49,8 @@ describe.each([1, 8])("with a concurrency of %i", (concurrency) => {
 
 it("a list that is copied instead of mirrored fails at the first message", async () => {
   const { run } = setUp();
-  const memory = { topic: "copied", capacity: 100 };
+  const memory = { topic: "copied", capacity: 100, enable_nack: true };
   await run("write", { source: {} }, { memory, middlewares: ["compression", "pack"] }, 1);
   const result = await run("read", { memory, middlewares: ["compression", "unpack"] }, { sink: {} }, 1);
-  expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_STANDARD_UNPACK_FAILED" } });
+  expect(result).toMatchObject({ outcome: "failed", error: { cause: { code: "MQB_STANDARD_UNPACK_FAILED" } } });
 });

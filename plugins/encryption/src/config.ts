@@ -22,7 +22,7 @@ export const encryptionSchema = z
     on_error: z.enum(["drop", "fail"]).nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Input: what happens to a payload that cannot be decrypted. `drop` logs, counts and acknowledges it; `fail` stops the route without acknowledging it. If unset, damaged payloads are dropped, but those that a wrong or missing key may explain stay at the source while the route retries.",
+        "Input: what happens to a payload that cannot be decrypted. `drop` logs, counts and acknowledges it; `fail` stops the route without acknowledging it. If unset, damaged payloads follow the route's `on_error`, but those that a wrong or missing key may explain stay at the source while the route retries.",
     }),
   })
   .meta({

@@ -1,62 +1,37 @@
-import { ACK, type Consumer, type MiddlewareContext, NACK } from "@mqb/core/plugin";
+import type { Consumer, MiddlewareContext, OnError } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { wrapConsumer } from "@mqb/sdk";
+import { DeliveryMapper, wrapConsumer } from "@mqb/sdk";
 import { errors } from "./errors.ts";
-import type { Opened, Opener } from "./opener.ts";
-
-/** `undefined` drops invalid messages, but not those that a wrong or missing key may have failed. */
-type OnError = "drop" | "fail" | undefined;
+import type { Opener } from "./opener.ts";
 
 /**
- * Decrypts received messages. A message that stops the route is nacked together with the rest of its batch; the
- * messages before it are delivered first.
+ * Decrypts received messages.
+ * @param onError If unset, damaged messages follow the route's policy, and those that a wrong or missing key may have
+ *   failed stay at the source.
  */
 export function decryptReceived(
   inner: Consumer,
   opener: Opener,
-  onError: OnError,
+  onError: OnError | undefined,
   { accounting }: Pick<MiddlewareContext<unknown>, "accounting">,
 ): Consumer {
-  let pendingError: Error | undefined;
+  const mapper = new DeliveryMapper(accounting);
   return wrapConsumer(inner, {
     async receive(max, signal) {
-      if (pendingError) throw pendingError;
+      mapper.throwIfStopped();
       const delivery = await inner.receive(max, signal);
-      const { length } = delivery.batch;
-      if (length === 0) return delivery;
-      const opened = opener.open(delivery.batch);
-      // Ids and metadata are still read from the received batch.
-      const recycle = delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {};
-      if (!opened.kept) return { ...recycle, batch: opened.batch, commit: (results) => delivery.commit(results) };
-
-      const gap = opened.kept.findIndex((index, position) => index !== position);
-      const firstFailed = gap < 0 ? opened.kept.length : gap;
-      const stop = findBlockingFailure(opened, firstFailed, onError);
-      if (stop?.index === 0) throw stop.error;
-      pendingError = stop?.error;
-      const end = stop?.index ?? length;
-      const kept = opened.kept.filter((index) => index < end);
-      if (kept.length < end)
-        accounting.reject(end - kept.length, delivery.batch.id(firstFailed), opened.failure, {
-          onError: onError === "drop" ? "drop" : undefined,
-        });
+      if (delivery.batch.length === 0) return delivery;
+      const { batch, kept, failures, mismatch } = opener.open(delivery.batch);
+      const invalid = failures.map(({ index, error }) => ({ index, error, onError }));
+      const blocked =
+        mismatch && !onError
+          ? { index: mismatch.index, error: errors.KEY_MISMATCH({}, { cause: mismatch.error }) }
+          : undefined;
       return {
-        ...(stop ? {} : recycle),
-        batch: stop ? opened.batch.select(kept.map((_, position) => position)) : opened.batch,
-        commit(results) {
-          if (!results && !stop) return delivery.commit();
-          const dispositions = Array.from({ length }, (_, index) => (index < end ? ACK : NACK));
-          if (results) for (const [position, index] of kept.entries()) dispositions[index] = results[position]!;
-          return delivery.commit(dispositions);
-        },
+        ...mapper.map(delivery, { batch, origins: kept, invalid, blocked }),
+        // Ids and metadata are still read from the received batch.
+        ...(delivery.unsafeRecycle && { unsafeRecycle: () => delivery.unsafeRecycle!() }),
       };
     },
   });
-}
-
-/** Returns the first message that must stay at the source, if any. */
-function findBlockingFailure({ failure, mismatch }: Opened, firstFailed: number, onError: OnError): Opened["mismatch"] {
-  if (onError === "fail") return { index: firstFailed, error: failure! };
-  if (onError === "drop" || !mismatch) return undefined;
-  return { index: mismatch.index, error: errors.KEY_MISMATCH({}, { cause: mismatch.error }) };
 }

@@ -11,16 +11,15 @@ export interface Opened {
   readonly batch: MessageBatch;
   /** Their indices in the received batch, or `undefined` if all were decrypted. */
   readonly kept: Uint32Array | undefined;
-  /** The cause of the first failure. */
-  readonly failure: Error | undefined;
+  /** The other messages, in ascending order. */
+  readonly failures: readonly { readonly index: number; readonly error: Error }[];
   /** The first failure that the configuration may have caused, so that the message itself may be valid. */
   readonly mismatch: { readonly index: number; readonly error: Error } | undefined;
 }
 
 interface Failure {
   readonly index: number;
-  /** Lazy, because a wrong key fails every message. */
-  error(): Error;
+  readonly error: Error;
   /** Evaluated after the whole batch, because a later message may verify the key. */
   isInvalidMessage(): boolean;
 }
@@ -67,8 +66,8 @@ export class Opener {
     return {
       batch: slabBatch(slab, fieldsFrom(batch, kept), batch.shared),
       kept,
-      failure: failures[0]?.error(),
-      mismatch: mismatch && { index: mismatch.index, error: mismatch.error() },
+      failures: failures.map(({ index, error }) => ({ index, error })),
+      mismatch,
     };
   }
 
@@ -77,16 +76,11 @@ export class Opener {
     const { bound, verified } = this;
     const envelope = batch.payload(index);
     const header = parseHeader(envelope, 0, envelope.length);
-    if (!header)
-      return failure(
-        index,
-        () => errors.NOT_SEALED({ subject: SUBJECT }),
-        () => verified.size > 0,
-      );
+    if (!header) return failure(index, errors.NOT_SEALED({ subject: SUBJECT }), () => verified.size > 0);
     const key = findKey(this.keys, header);
-    if (!key) return failure(index, () => unknownKey(SUBJECT, header));
-    if (header.version === 2 && !bound) return failure(index, () => errors.METADATA_BOUND({ subject: SUBJECT }));
-    if (header.version === 1 && bound) return failure(index, () => errors.METADATA_NOT_BOUND({ subject: SUBJECT }));
+    if (!key) return failure(index, unknownKey(SUBJECT, header));
+    if (header.version === 2 && !bound) return failure(index, errors.METADATA_BOUND({ subject: SUBJECT }));
+    if (header.version === 1 && bound) return failure(index, errors.METADATA_NOT_BOUND({ subject: SUBJECT }));
     const body = header.size + nonceBytes(header.cipher);
     const additional = bound?.additionalData(envelope.subarray(0, body), batch.metadata(index)) ?? NO_ADDITIONAL_DATA;
     const payload = out.subarray(at, at + envelope.length - header.minSize);
@@ -95,7 +89,7 @@ export class Opener {
         .cipher(header.cipher)
         .open(envelope.subarray(header.size, body), additional, envelope.subarray(body), payload)
     ) {
-      const error = (): Error => errors.NOT_AUTHENTIC({ subject: SUBJECT, metadata: bound !== undefined });
+      const error = errors.NOT_AUTHENTIC({ subject: SUBJECT, metadata: bound !== undefined });
       return failure(index, error, () => verified.has(key.id));
     }
     verified.add(key.id);
@@ -103,7 +97,7 @@ export class Opener {
   }
 }
 
-function failure(index: number, error: () => Error, isInvalidMessage = (): boolean => false): Failure {
+function failure(index: number, error: Error, isInvalidMessage = (): boolean => false): Failure {
   return { index, error, isInvalidMessage };
 }
 

@@ -23,8 +23,8 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     ["a list", listOf],
   ])("round-trips %s", (_, batchOf) => {
     const batch = sealer({ cipher }).seal(batchOf(contents));
-    const { batch: back, kept, failure } = opener({ cipher }).open(batch);
-    expect(failure).toBeUndefined();
+    const { batch: back, kept, failures } = opener({ cipher }).open(batch);
+    expect(failures).toEqual([]);
     expect(kept).toBeUndefined();
     expect(payloads(back).map((payload, index) => payload.equals(contents[index]!))).toEqual(SIZES.map(() => true));
   });

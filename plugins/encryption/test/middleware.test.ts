@@ -20,20 +20,22 @@ async function received(messages: readonly Message[], more: Partial<EncryptionCo
   return { source, consumer, context, drop, delivery: consumer.receive(100, never) };
 }
 
+const REJECT: unknown = expect.objectContaining({ type: "reject" });
+
 describe("on an input", () => {
   const messages = () => [sealOne("a"), "plain", sealOne("b")].map((payload) => new Message(payload));
 
-  it("drops, acks and reports invalid messages by default", async () => {
+  it("rejects and reports invalid messages by default", async () => {
     const all = messages();
     const { source, context, drop, delivery } = await received(all);
     const { batch, commit } = await delivery;
     expect(texts(batch)).toEqual(["a", "b"]);
     expect(drop.mock.calls).toEqual([
-      [1, all[1]!.id, expect.objectContaining({ code: "MQB_ENCRYPTION_NOT_SEALED" }), { tolerated: false }],
+      [1, all[1]!.id, expect.objectContaining({ code: "MQB_ENCRYPTION_NOT_SEALED" }), {}],
     ]);
     expect(context.accounting.get("rejected")).toBe(1);
     await commit([ACK, NACK]);
-    expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, ACK, NACK]]);
+    expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, REJECT, NACK]]);
   });
 
   it.each([
@@ -56,7 +58,7 @@ describe("on an input", () => {
     const { batch, commit } = await delivery;
     expect(texts(batch)).toEqual(["a", "b"]);
     await commit();
-    expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, ACK, ACK, NACK, NACK]]);
+    expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, REJECT, ACK, NACK, NACK]]);
     await expect(consumer.receive(100, never)).rejects.toMatchObject({ kind: "connection" });
   });
 
@@ -70,12 +72,12 @@ describe("on an input", () => {
     expect(context.accounting.get("rejected")).toBe(1);
   });
 
-  it("with on_error: drop, a wrong key drops and acks the whole batch", async () => {
+  it("with on_error: drop, a wrong key rejects the whole batch", async () => {
     const { source, delivery } = await received(messages(), { key: OTHER_KEY, on_error: "drop" });
     const { batch, commit } = await delivery;
     expect(batch.length).toBe(0);
     await commit();
-    expect(source.commits.map((one) => one.dispositions)).toEqual([undefined]);
+    expect(source.commits.map((one) => one.dispositions)).toEqual([[REJECT, REJECT, REJECT]]);
   });
 
   it("with on_error: fail, delivers earlier messages, then ends the route without acking the rest", async () => {
@@ -85,13 +87,13 @@ describe("on an input", () => {
     await commit();
     expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, NACK, NACK]]);
     const error = await consumer.receive(100, never).catch((cause: unknown) => cause);
-    expect(codeOf(error)).toBe("MQB_ENCRYPTION_NOT_SEALED");
+    expect(codeOf((error as Error).cause)).toBe("MQB_ENCRYPTION_NOT_SEALED");
     expect(error).toMatchObject({ kind: "permanent" });
   });
 
   it("with on_error: fail the route ends at once where the first message cannot be decrypted", async () => {
     const { source, delivery } = await received(messages(), { on_error: "fail", key: OTHER_KEY });
-    expect(codeOf(await delivery.catch((cause: unknown) => cause))).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
+    expect(codeOf(await delivery.catch(({ cause }: Error) => cause))).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
     expect(source.commits).toEqual([]);
   });
 });

@@ -12,7 +12,8 @@ const BOUND = { authenticate_metadata: ["tenant", "missing", "empty"] };
 
 /** Asserts that decryption fails without revealing the key or the payload. */
 function expectRejected(envelope: Uint8Array, options: Options = {}, metadata?: ReadonlyMap<string, string>): string {
-  const { batch, kept, failure } = opener(options).open(listOf([envelope], metadata));
+  const { batch, kept, failures } = opener(options).open(listOf([envelope], metadata));
+  const failure = failures[0]?.error;
   const shown = inspectable(failure);
   expect([SECRET, KEY, OTHER_KEY, KEY_HEX].filter((secret) => shown.includes(secret))).toEqual([]);
   expect([batch.length, kept?.length]).toEqual([0, 0]);
@@ -137,10 +138,10 @@ it("is the only message removed from its batch", () => {
   bad[bad.length - 1]! ^= 1;
   const envelopes = [sealOne("a"), bad, sealOne("b"), Buffer.from("no envelope"), sealOne("c"), Buffer.alloc(0)];
   for (const batch of [listOf(envelopes), linesOf(envelopes)]) {
-    const { batch: opened, kept, failure } = opener().open(batch);
+    const { batch: opened, kept, failures } = opener().open(batch);
     expect(texts(opened)).toEqual(["a", "b", "c"]);
     expect([...kept!]).toEqual([0, 2, 4]);
     expect([0, 1, 2].map((index) => opened.id(index))).toEqual([0, 2, 4].map((index) => batch.id(index)));
-    expect(codeOf(failure)).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
+    expect(codeOf(failures[0]!.error)).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
   }
 });

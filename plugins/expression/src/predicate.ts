@@ -77,7 +77,8 @@ class CompiledPredicate implements Predicate {
       try {
         if (this.matches(index)) matched[count++] = index;
       } catch (error) {
-        failed.push({ index, error });
+        // An empty payload is a tombstone or clears a retained message. It has no fields, so it does not match.
+        if (batch.payload(index).length > 0) failed.push({ index, error });
       }
     }
     const positions = matched.subarray(0, count);

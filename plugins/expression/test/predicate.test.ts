@@ -72,18 +72,23 @@ describe("a predicate", () => {
     expect([...predicate("number(meta.code) < 100").test(batch).matched]).toEqual([1]);
   });
 
-  test.each(["not json", "[1]", '"text"', "", '{"amount":1', '{"amount":1}x'])(
-    "fails for the payload %j",
-    (payload) => {
-      for (const batch of bothForms([payload, '{"amount":30}'])) {
-        const { matched, failed } = predicate("amount > 20").test(batch);
-        expect([...matched]).toEqual([1]);
-        expect(failed).toEqual([
-          { index: 0, error: expect.objectContaining({ code: "MQB_EXPRESSION_NOT_AN_OBJECT" }) },
-        ]);
+  test.each(["amount > 20", "amount != 30", "not (amount > 50)"])(
+    "%s neither matches nor fails an empty payload",
+    (source) => {
+      for (const batch of bothForms([""])) {
+        const { matched, failed } = predicate(source).test(batch);
+        expect([[...matched], failed]).toEqual([[], undefined]);
       }
     },
   );
+
+  test.each(["not json", "[1]", '"text"', '{"amount":1', '{"amount":1}x'])("fails for the payload %j", (payload) => {
+    for (const batch of bothForms([payload, '{"amount":30}'])) {
+      const { matched, failed } = predicate("amount > 20").test(batch);
+      expect([...matched]).toEqual([1]);
+      expect(failed).toEqual([{ index: 0, error: expect.objectContaining({ code: "MQB_EXPRESSION_NOT_AN_OBJECT" }) }]);
+    }
+  });
 
   test("names the schema registry framing of a payload", () => {
     for (const batch of bothForms(['\0\0\0\0\x07{"amount":1}'])) {

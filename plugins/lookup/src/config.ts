@@ -91,9 +91,9 @@ export const lookupSchema = z
       description:
         "When nothing was found: write null, omit the field, drop the message, or fail it permanently (a dlq receives it)",
     }),
-    on_error: field(z.enum(["fail", "write_null", "leave_out", "drop"]), "fail", {
+    on_error: z.enum(["reject", "fail", "drop", "write_null", "leave_out"]).nullish().meta({
       description:
-        "When a lookup failed: fail the message, continue with null or without the field and the reason in the metadata key `lookup.error`, or drop it (only if the failure is permanent). Payloads that cannot hold a result always fail",
+        "When a lookup failed. `reject` fails the message, so that a dlq or the route's `on_error` applies; `fail` stops the route and `drop` drops the message, if the failure is permanent; `write_null` and `leave_out` continue, with the reason in the metadata key `lookup.error`. Default: `write_null` for a write that the database rejected, otherwise `reject`",
     }),
   })
   .meta({

@@ -1,14 +1,5 @@
-import {
-  ACK,
-  batchOf,
-  type Clock,
-  type Consumer,
-  type Delivery,
-  type Disposition,
-  kindOf,
-  type MiddlewareContext,
-  scatter,
-} from "@mqb/core/plugin";
+import { batchOf, type Clock, type Consumer, type Delivery, kindOf, type MiddlewareContext } from "@mqb/core/plugin";
+import { DeliveryMapper } from "@mqb/sdk";
 import { AbortScope } from "./abort-scope.ts";
 import { closeAll, statusOf } from "./endpoints.ts";
 import type { Enriched } from "./enriched.ts";
@@ -29,7 +20,7 @@ const ABORT_GRACE_MS = 500;
 const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
- * Enriches the messages of a consumer. Permanent failures are acked and dropped. After a transient failure the route
+ * Enriches the messages of a consumer. Permanent failures follow `on_error`. After a transient failure the route
  * reconnects, and the source redelivers the whole batch.
  */
 export function lookupConsumer(
@@ -39,10 +30,12 @@ export function lookupConsumer(
   context: LookupContext,
 ): Consumer {
   const abortScope = new AbortScope();
+  const mapper = new DeliveryMapper(context.accounting);
   /** A batch that was received and not yet returned. */
   let pending: Promise<EnrichedDelivery> | undefined;
   return {
     async receive(max, signal) {
+      mapper.throwIfStopped();
       if (!pending) {
         const delivery = await inner.receive(max, signal);
         if (delivery.batch.length === 0) return delivery;
@@ -52,7 +45,7 @@ export function lookupConsumer(
       // An empty delivery keeps a drain from ending; the next call returns the batch.
       if (!ready) return EMPTY_DELIVERY;
       pending = undefined;
-      return toDelivery(ready, context);
+      return toDelivery(ready, mapper);
     },
     close() {
       abortScope.end();
@@ -69,8 +62,8 @@ async function enrich(delivery: Delivery, enricher: Enricher, abortScope: AbortS
   return { delivery, enriched };
 }
 
-function toDelivery({ delivery, enriched }: EnrichedDelivery, { accounting }: LookupContext): Delivery {
-  const { batch, kept, failed, rejected, dropped } = enriched;
+function toDelivery({ delivery, enriched }: EnrichedDelivery, mapper: DeliveryMapper): Delivery {
+  const { batch, kept, failed } = enriched;
   const { length } = delivery.batch;
   const transient = failed.filter(({ error }) => kindOf(error, "retryable") !== "permanent");
   if (transient.length > 0) {
@@ -78,15 +71,7 @@ function toDelivery({ delivery, enriched }: EnrichedDelivery, { accounting }: Lo
     if (config) throw errors.MISCONFIGURED({}, { cause: config.error });
     throw errors.UNAVAILABLE({ failed: transient.length, length }, { cause: transient[0]!.error });
   }
-  if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions) };
-  for (const { index, error } of failed) accounting.drop(1, delivery.batch.id(index), error);
-  for (const { index, error } of rejected) accounting.reject(1, delivery.batch.id(index), error, { onError: "drop" });
-  accounting.settle("filtered", dropped);
-  return {
-    batch,
-    commit: (dispositions) =>
-      delivery.commit(dispositions && scatter<Disposition>(length, kept, dispositions, ACK, ACK)),
-  };
+  return mapper.map(delivery, { batch, origins: kept, invalid: failed });
 }
 
 /** Resolves with undefined if the work is still pending shortly after the signal aborts. */

@@ -1,5 +1,6 @@
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import type { MessageBatch, Metadata, OnError } from "@mqb/core/plugin";
 import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
+import type { InvalidMessage } from "@mqb/sdk";
 import { Output } from "./output.ts";
 
 /** The result of enriching a batch. */
@@ -8,12 +9,8 @@ export interface Enriched {
   readonly batch: MessageBatch;
   /** Their original indexes, or undefined if all continue. */
   readonly kept: Uint32Array | undefined;
-  /** In ascending order. */
-  readonly failed: readonly { readonly index: number; readonly error: unknown }[];
-  /** Removed by `on_error: drop`. */
-  readonly rejected: Enriched["failed"];
-  /** The number of messages removed by `on_missing: drop`. */
-  readonly dropped: number;
+  /** In ascending order. Other removed messages were filtered by `on_missing: drop`. */
+  readonly failed: readonly InvalidMessage[];
 }
 
 const FOUND = "lookup.found";
@@ -36,10 +33,8 @@ export class EnrichedBatch {
   private count = 0;
   /** The end of the last kept payload in `out`. */
   private end = 0;
-  private readonly failed: { readonly index: number; readonly error: unknown }[] = [];
-  private readonly rejected: { readonly index: number; readonly error: unknown }[] = [];
+  private readonly failed: InvalidMessage[] = [];
   private reasons: Map<number, string> | undefined;
-  private dropped = 0;
 
   /** `names` are the target fields; empty if the result replaces the payload. `growth` is the expected size ratio. */
   constructor(input: MessageBatch, names: readonly string[], growth: number) {
@@ -72,20 +67,12 @@ export class EnrichedBatch {
     if (reason !== undefined) (this.reasons ??= new Map()).set(count, reason);
   }
 
-  fail(index: number, error: unknown): void {
-    this.failed.push({ index, error });
-  }
-
-  reject(index: number, error: unknown): void {
-    this.rejected.push({ index, error });
-  }
-
-  drop(): void {
-    this.dropped++;
+  fail(index: number, error: unknown, onError?: OnError): void {
+    this.failed.push({ index, error, onError });
   }
 
   finish(): Enriched {
-    const { input, failed, rejected, dropped, count, terminator } = this;
+    const { input, failed, count, terminator } = this;
     const kept = count < input.length ? this.keptIndices.slice(0, count) : undefined;
     failed.sort((a, b) => a.index - b.index);
     const slab: Slab = {
@@ -94,7 +81,7 @@ export class EnrichedBatch {
       ends: kept ? this.ends.slice(0, count) : this.ends,
       ...(terminator ? { terminator } : {}),
     };
-    return { batch: slabBatch(slab, this.fields(), input.shared), kept, failed, rejected, dropped };
+    return { batch: slabBatch(slab, this.fields(), input.shared), kept, failed };
   }
 
   private fields(): SlabFields {

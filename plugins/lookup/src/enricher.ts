@@ -1,11 +1,12 @@
-import { describeError, kindOf, type MessageBatch } from "@mqb/core/plugin";
+import { codeOf, describeError, kindOf, type MessageBatch } from "@mqb/core/plugin";
 import { formatPath, type JsonPath } from "@mqb/json";
+import { errors as commonErrors } from "@mqb/sdk";
 import type { LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
 import { type Enriched, EnrichedBatch } from "./enriched.ts";
 import { errors } from "./errors.ts";
 import { Fields } from "./fields.ts";
-import { isFailure, NULL, type ResultOrFailure } from "./result.ts";
+import { type Failure, isFailure, NULL, type ResultOrFailure } from "./result.ts";
 import { type LocatedTargets, TargetFields } from "./target-fields.ts";
 
 export interface Lookup {
@@ -54,7 +55,7 @@ export class Enricher {
     const enriched = new EnrichedBatch(batch, this.names, this.growth);
     const found = this.fields.locate(batch);
     const targets = this.targets?.of(found);
-    const positions = writableIndexes(batch, targets, enriched);
+    const positions = writableIndexes(batch, targets, (index, error) => this.fail(enriched, index, error));
     const lookupBatch = { batch, positions, found };
     const results = await Promise.all(
       this.lookups.map(({ client }, at) => client.query({ ...lookupBatch, keyOffset: this.keyOffset[at]! }, signal)),
@@ -75,46 +76,62 @@ export class Enricher {
     targets: LocatedTargets | undefined,
     enriched: EnrichedBatch,
   ): void {
-    const { on_missing, on_error } = this.policies;
+    const { on_missing } = this.policies;
     const failed = results.some(isFailure);
-    const missing = results.findIndex((result) => !isFailure(result) && !result.found);
     const error = failed ? mostSevere(results) : undefined;
-    const kind = failed ? kindOf(error, "retryable") : undefined;
-    // An outage would fail any message, so `drop` does not apply to it.
-    const fails = on_error === "fail" || kind === "config" || (on_error === "drop" && kind !== "permanent");
-    if (failed && fails) enriched.fail(index, error);
-    else if (missing >= 0 && on_missing === "fail") {
-      enriched.fail(index, errors.MISSING({ into: formatPath(this.lookups[missing]!.into) }));
-    } else if (failed && on_error === "drop") enriched.reject(index, error);
-    else if (missing >= 0 && on_missing === "drop") enriched.drop();
-    else {
-      const values = results.map((result) => this.valueOf(result));
-      if (targets) targets.write(index, values, enriched.out);
-      else enriched.out.put(values[0] ?? batch.payload(index));
-      const found = results.map((result) => !isFailure(result) && result.found);
-      enriched.keep(index, found, failed ? describeError(error) : undefined);
-    }
+    const action = failed ? this.actionFor(results, error) : undefined;
+    const missing = results.findIndex((result) => !isFailure(result) && !result.found);
+    if (action === "reject") return enriched.fail(index, error);
+    if (action === "fail") return this.fail(enriched, index, error);
+    if (missing >= 0 && on_missing === "fail")
+      return enriched.fail(index, errors.MISSING({ into: formatPath(this.lookups[missing]!.into) }));
+    if (action === "drop") return this.fail(enriched, index, error);
+    if (missing >= 0 && on_missing === "drop") return;
+    const values = results.map((result) => {
+      if (isFailure(result)) return action === "write_null" ? NULL : undefined;
+      return result.found || on_missing === "write_null" ? result.json : undefined;
+    });
+    if (targets) targets.write(index, values, enriched.out);
+    else enriched.out.put(values[0] ?? batch.payload(index));
+    const found = results.map((result) => !isFailure(result) && result.found);
+    enriched.keep(index, found, failed ? describeError(error) : undefined);
   }
 
-  /** Returns the JSON to write, or undefined to omit the field. */
-  private valueOf(result: ResultOrFailure): Uint8Array | undefined {
-    const { on_missing, on_error } = this.policies;
-    if (isFailure(result)) return on_error === "write_null" ? NULL : undefined;
-    return result.found || on_missing === "write_null" ? result.json : undefined;
+  /** Fails an invalid message according to `on_error`. */
+  private fail(enriched: EnrichedBatch, index: number, cause: unknown): void {
+    const onError = this.policies.on_error;
+    if (onError === "fail") enriched.fail(index, errors.FAILED({}, { cause, onError }), onError);
+    else enriched.fail(index, cause, onError === "drop" ? onError : undefined);
   }
+
+  /** Returns the value of `on_error` that applies to a message. `error` is the most severe of its failures. */
+  private actionFor(results: readonly ResultOrFailure[], error: unknown): NonNullable<Policies["on_error"]> {
+    const { on_error } = this.policies;
+    const kind = kindOf(error, "retryable");
+    if (kind === "config") return "reject";
+    if (on_error === "write_null" || on_error === "leave_out") return on_error;
+    // An outage would fail any message, so `drop` and `fail` do not apply to it.
+    if (kind !== "permanent") return "reject";
+    // REFERENCE, "Writing lookups": a message whose write is rejected gets `null`.
+    return on_error ?? (results.filter(isFailure).every(isRejectedWrite) ? "write_null" : "reject");
+  }
+}
+
+function isRejectedWrite({ error }: Failure): boolean {
+  return codeOf(error) === commonErrors.LOOKUP_WRITE_REJECTED.code;
 }
 
 /** Returns the indexes of the messages that can hold the results. No request is sent for the others. */
 function writableIndexes(
   batch: MessageBatch,
   targets: LocatedTargets | undefined,
-  enriched: EnrichedBatch,
+  fail: (index: number, error: unknown) => void,
 ): Uint32Array {
   const positions = new Uint32Array(batch.length);
   let count = 0;
   for (let index = 0; index < batch.length; index++) {
     const error = targets?.validate(index);
-    if (error) enriched.fail(index, error);
+    if (error) fail(index, error);
     else positions[count++] = index;
   }
   return positions.subarray(0, count);

@@ -78,6 +78,7 @@ export const errors = defineErrors("MQB_LOOKUP", {
     kind: "permanent",
     message: (p) => `${p.path} responded with the HTTP status ${p.status}`,
   }),
+  FAILED: errorRow<Record<string, never>>({ kind: "permanent", message: () => "the lookup failed" }),
   MISSING: errorRow<{ into: string }>({
     kind: "permanent",
     message: (p) => `nothing was found for "${p.into}"`,

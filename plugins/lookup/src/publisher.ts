@@ -1,22 +1,23 @@
-import { ACCEPTED, FILTERED, failed, type Outcome, type Publisher, scatter } from "@mqb/core/plugin";
+import type { OpenContext, Publisher } from "@mqb/core/plugin";
+import { sendMapped } from "@mqb/sdk";
 import { AbortScope } from "./abort-scope.ts";
 import { closeAll, flushAll, statusOf } from "./endpoints.ts";
 import type { Enricher, Lookup } from "./enricher.ts";
 
 /** Enriches the messages sent to a publisher. A failed lookup fails only its message. */
-export function lookupPublisher(inner: Publisher, enricher: Enricher, lookups: readonly Lookup[]): Publisher {
+export function lookupPublisher(
+  inner: Publisher,
+  enricher: Enricher,
+  lookups: readonly Lookup[],
+  context: OpenContext,
+): Publisher {
   const abortScope = new AbortScope();
   return {
     async send(batch, signal) {
       const scope = abortScope.begin(signal);
-      const { batch: enriched, kept, failed: failures, rejected } = await enricher.run(batch, scope.signal);
+      const { batch: enriched, kept, failed: failures } = await enricher.run(batch, scope.signal);
       scope.end();
-      if (!kept) return inner.send(enriched, signal);
-      const sent = kept.length > 0 ? await inner.send(enriched, signal) : undefined;
-      const outcomes = scatter<Outcome>(batch.length, kept, sent, ACCEPTED, FILTERED);
-      for (const { index, error } of failures) outcomes[index] = failed(error);
-      for (const { index, error } of rejected) outcomes[index] = { type: "filtered", error };
-      return outcomes;
+      return sendMapped(inner, batch.length, { batch: enriched, origins: kept, invalid: failures }, context, signal);
     },
     flush: () => flushAll(inner, lookups),
     close() {

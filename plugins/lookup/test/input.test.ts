@@ -39,14 +39,14 @@ describe("a lookup on an input", () => {
     expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack", "ack"]);
   });
 
-  it("drops and acks permanent failures and continues with the rest", async () => {
+  it("rejects permanent failures and continues with the rest", async () => {
     const { context, source, consumer } = await opened(bad("permanent"));
     source.push(batch('{"n":0}', '{"bad":1}', "plain", '{"n":3}'));
     const delivery = await consumer.receive(10, never);
     expect(texts(delivery.batch)).toEqual(['{"n":0,"user":"x"}', '{"n":3,"user":"x"}']);
     await delivery.commit([NACK, NACK]);
-    expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack", "ack", "ack", "nack"]);
-    expect(context.accounting.snapshot()).toMatchObject({ received: 4, dropped: 2, inFlight: 2 });
+    expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack", "reject", "reject", "nack"]);
+    expect(context.accounting.snapshot()).toMatchObject({ received: 4, rejected: 2, inFlight: 2 });
   });
 
   it("does not treat a fully dropped batch as the end of input", async () => {

@@ -61,7 +61,7 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
     expect(await dir.read("dlq.jsonl")).toBe(missing.map(({ row }) => `${row},"in":null}\n`).join(""));
     expect(route.status().accounting).toMatchObject({
       received: ROWS,
-      dropped: ROWS - known.length,
+      rejected: ROWS - known.length,
       delivered: good.length,
       deadLettered: missing.length,
       inFlight: 0,

@@ -156,10 +156,10 @@ export const errors = defineErrors("MQB_STANDARD", {
     message: (p) =>
       `the message cannot be packed: its metadata ${JSON.stringify(p.key)} contains a lone surrogate, which cannot be encoded as UTF-8`,
   }),
-  UNPACK_FAILED: errorRow<{ id: string }>({
+  UNPACK_FAILED: errorRow<None>({
     kind: "permanent",
-    message: (p) => `the message ${p.id} cannot be unpacked`,
-    hint: "check that `unpack.format` and the input's middlewares match the sender's; `on_error: drop` drops such messages",
+    message: () => "the payload cannot be unpacked",
+    hint: "check that `unpack.format` and the input's middlewares match the sender's",
   }),
   UNPACK_MALFORMED: errorRow<{ format: string; reason: string; offset: number }>({
     kind: "permanent",
@@ -175,11 +175,9 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "permanent",
     message: (p) => `it holds ${p.count} messages; \`unpack.max_messages\` allows ${p.limit}`,
   }),
-  FILTER_FAILED: errorRow<{ expression: string; failed: number; length: number; reason: string }>({
-    kind: "config",
-    message: (p) =>
-      `the filter "${p.expression}" could not be evaluated for ${p.failed} of ${p.length} messages: ${p.reason}`,
-    hint: "`on_error: drop` drops such messages instead of stopping the route",
+  FILTER_FAILED: errorRow<{ expression: string }>({
+    kind: "permanent",
+    message: (p) => `the filter "${p.expression}" could not be evaluated`,
   }),
   JOIN_INCOMPLETE: errorRow<None>({
     kind: "permanent",

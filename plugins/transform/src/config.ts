@@ -74,7 +74,7 @@ export const transformSchema = z
     on_error: z.enum(["reject", "pass_through"]).nullish().meta({
       default: "reject",
       description:
-        "Action for a message that cannot be transformed: `reject` fails it on an output (so that a dlq receives it) and drops it on an input; `pass_through` forwards it unchanged, with the reason in the metadata key `mqb.transform_error`",
+        "Action for a message that cannot be transformed: `reject` fails it, so that a dlq on the output receives it or the route's `on_error` applies; `pass_through` forwards it unchanged, with the reason in the metadata key `mqb.transform_error`",
     }),
   })
   .meta({

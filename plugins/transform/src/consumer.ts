@@ -1,41 +1,28 @@
-import { ACK, type Consumer, type Disposition, type MiddlewareContext, scatter } from "@mqb/core/plugin";
+import type { Consumer, MiddlewareContext } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import { DeliveryMapper, wrapConsumer } from "@mqb/sdk";
 import { errors } from "./errors.ts";
-import { failureText, type Transformer } from "./transformer.ts";
+import type { Transformer } from "./transformer.ts";
 
-export type TransformContext = Pick<MiddlewareContext<unknown>, "accounting" | "log" | "route">;
+export type TransformContext = Pick<MiddlewareContext<unknown>, "accounting">;
 
-/** Transforms received messages. Rejected messages are removed from the batch and acked. */
+/** Transforms received messages. Those that fail follow the route's `on_error`. */
 export function transformReceived(inner: Consumer, transformer: Transformer, context: TransformContext): Consumer {
-  return {
-    close: () => inner.close(),
-    ...(inner.status ? { status: () => inner.status!() } : {}),
+  const mapper = new DeliveryMapper(context.accounting);
+  return wrapConsumer(inner, {
     async receive(max, signal) {
+      mapper.throwIfStopped();
       const delivery = await inner.receive(max, signal);
-      const { length } = delivery.batch;
-      if (length === 0) return delivery;
-      const { batch, kept, rejected, release: free } = transformer.run(delivery.batch);
-      const unsafeRecycle = (): void => {
-        free();
-        delivery.unsafeRecycle?.();
-      };
-      if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions), unsafeRecycle };
-      const { index, failure } = rejected[0]!;
-      const location = delivery.batch.locate?.(index);
-      context.accounting.reject(rejected.length, delivery.batch.id(index), errors.FAILED(failure), {
-        log: false,
-        location,
-      });
-      const first = failureText(failure) + (location === undefined ? "" : ` (${location})`);
-      context.log.warn(`${rejected.length} message(s) were rejected and dropped; the first one: ${first}`, {
-        route: context.route,
-      });
+      if (delivery.batch.length === 0) return delivery;
+      const { batch, kept, rejected, release } = transformer.run(delivery.batch);
+      const invalid = rejected.map(({ index, failure }) => ({ index, error: errors.FAILED(failure) }));
       return {
-        batch,
-        unsafeRecycle,
-        commit: (dispositions) =>
-          delivery.commit(dispositions && scatter<Disposition>(length, kept, dispositions, ACK, ACK)),
+        ...mapper.map(delivery, { batch, origins: kept, invalid }),
+        unsafeRecycle() {
+          release();
+          delivery.unsafeRecycle?.();
+        },
       };
     },
-  };
+  });
 }

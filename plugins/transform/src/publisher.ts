@@ -1,13 +1,6 @@
-import {
-  ACCEPTED,
-  failed,
-  type MessageBatch,
-  type Outcome,
-  type OutputCapabilities,
-  type Publisher,
-  scatter,
-} from "@mqb/core/plugin";
+import type { MessageBatch, MiddlewareContext, OutputCapabilities, Publisher } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import { sendMapped } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { Transformed, Transformer } from "./transformer.ts";
 
@@ -18,7 +11,11 @@ interface Prepared {
 }
 
 /** Transforms messages before sending. Rejected messages fail permanently, so that a `dlq` receives them. */
-export function transformSent(inner: Publisher, transformer: Transformer, below: OutputCapabilities): Publisher {
+export function transformSent(
+  inner: Publisher,
+  transformer: Transformer,
+  context: MiddlewareContext<OutputCapabilities>,
+): Publisher {
   /** Results for prepared batches that are not sent yet. */
   const pending = new WeakMap<MessageBatch, Prepared>();
   return {
@@ -37,11 +34,9 @@ export function transformSent(inner: Publisher, transformer: Transformer, below:
       pending.delete(original);
       if (!transformed) throw error;
       const { batch, kept, rejected, release } = transformed;
-      const sent = batch.length > 0 ? await inner.send(batch, signal) : undefined;
-      if (below.unsafeBufferReuse) release();
-      if (!kept) return sent;
-      const outcomes = scatter<Outcome>(original.length, kept, sent, ACCEPTED, ACCEPTED);
-      for (const { index, failure } of rejected) outcomes[index] = failed(errors.FAILED(failure));
+      const invalid = rejected.map(({ index, failure }) => ({ index, error: errors.FAILED(failure) }));
+      const outcomes = await sendMapped(inner, original.length, { batch, origins: kept, invalid }, context, signal);
+      if (context.below.unsafeBufferReuse) release();
       return outcomes;
     },
   };

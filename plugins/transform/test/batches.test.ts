@@ -27,7 +27,7 @@ async function sendThrough(config: TransformConfig, batch: MessageBatch) {
 const marked = (text: string, mark: string) => new Message(text, new Map([["mark", mark]]));
 
 describe("transform on an input", () => {
-  it("drops, acks and counts rejected messages, with one warning", async () => {
+  it("rejects and counts invalid messages", async () => {
     const { source, context, delivery } = await receiveThrough({ schema }, [
       new Message(BAD),
       new Message(GOOD),
@@ -37,10 +37,9 @@ describe("transform on an input", () => {
     expect(texts(delivery.batch)).toEqual(['{"n":1}', '{"n":1}']);
     expect(context.accounting.snapshot()).toMatchObject({ rejected: 2, inFlight: 2 });
     await delivery.commit([NACK, ACK]);
-    expect(source.commits[0]?.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "ack", "ack"]);
-    expect(context.log.entries.map(({ level, message }) => `${level} ${message}`)).toEqual([
-      `warn 2 message(s) were rejected and dropped; the first one: ${REASON}`,
-    ]);
+    const dispositions = source.commits[0]!.dispositions!;
+    expect(dispositions.map(({ type }) => type)).toEqual(["reject", "nack", "reject", "ack"]);
+    expect(dispositions[0]).toMatchObject({ error: { message: REASON } });
   });
 
   it("does not treat an emptied batch as the end of input", async () => {

@@ -1,7 +1,7 @@
 /**
  * Determines how the route reacts to an error.
  * - `retryable`: a transient failure. `retry` resends the message; otherwise it is nacked.
- * - `permanent`: the message is invalid. It is dead-lettered, or else logged, counted and dropped. From `receive`, it
+ * - `permanent`: the message is invalid. It is dead-lettered, or else follows the route's `on_error`. From `receive`, it
  *   fails the route.
  * - `connection`: an environment fault that would fail any message, such as a lost connection or a revoked permission.
  *   The message is nacked and the route reconnects with backoff. `dlq` takes it only if the error is `exhausted`.
@@ -18,6 +18,8 @@ export interface MqbErrorOptions {
   readonly hint?: string;
   /** Retries are exhausted or futile: `dlq` takes the message. Without a `dlq` it is nacked, never dropped. */
   readonly exhausted?: boolean;
+  /** For a permanent error of an output middleware with `on_error: fail`: it overrides the route's policy. */
+  readonly onError?: "fail";
   /** The retry delay requested by the server, in milliseconds. */
   readonly retryAfterMs?: number;
 }
@@ -28,6 +30,7 @@ export class MqbError extends Error {
   readonly kind: ErrorKind;
   declare readonly hint?: string;
   declare readonly exhausted?: boolean;
+  declare readonly onError?: "fail";
   declare readonly retryAfterMs?: number;
 
   constructor(code: string, kind: ErrorKind, message: string, options: MqbErrorOptions = {}) {

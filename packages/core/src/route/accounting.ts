@@ -1,8 +1,7 @@
 import type { OnError } from "../contract/config-types.ts";
 import { type Disposition, nack, reject } from "../contract/disposition.ts";
-import { coreErrors } from "../errors/errors.ts";
 import type { DropOptions, Drops } from "./drops.ts";
-import { FailurePolicy } from "./failure-policy.ts";
+import { FailurePolicy, stopError } from "./failure-policy.ts";
 
 const SETTLEMENTS = [
   "delivered",
@@ -98,10 +97,7 @@ export class Accounting {
    */
   reject(count: number, id: string, error: unknown, { onError, ...options }: RejectOptions = {}): Disposition {
     const action = this.policy.action(onError);
-    if (action === "stop") {
-      const record = options.location ?? `message ${id}`;
-      throw coreErrors.MESSAGE_FAILED({ record, side: onError ? "component" : "input" }, { cause: error });
-    }
+    if (action === "stop") throw stopError(options.location ?? `message ${id}`, onError ? "component" : "input", error);
     const records = !this.closed && count > 0;
     if (action === "return") {
       if (records) this.drops?.logNack(count, id, error);

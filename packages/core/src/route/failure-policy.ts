@@ -1,5 +1,11 @@
 import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { OnError } from "../contract/config-types.ts";
+import { codeOf } from "../errors/mqb-error.ts";
+
+/** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
+const CHANGE_NOT_ENABLED = "MQB_CHANGE_NOT_ENABLED";
+import { coreErrors } from "../errors/errors.ts";
+import { findMqbError, type MqbError } from "../errors/mqb-error.ts";
 
 /**
  * What is done with a message that failed permanently and was not dead-lettered.
@@ -31,4 +37,18 @@ export class FailurePolicy {
     if (this.input.redelivery === "none") return "drop";
     return this.input.listener ? "return" : "stop";
   }
+
+  /** Returns the policy for an error of the output that is not dropped by default. */
+  defaultFor(error: unknown): OnError | undefined {
+    return codeOf(error) === CHANGE_NOT_ENABLED && !this.dropsExplicitly ? "fail" : undefined;
+  }
+}
+
+/**
+ * Returns the error with which the action `stop` fails a route. Its hint starts with that of the cause.
+ * @param record The message's location in its source, or its id.
+ */
+export function stopError(record: string, side: "input" | "output" | "component", cause: unknown): MqbError {
+  const remedy = findMqbError(cause, ({ hint }) => hint !== undefined)?.hint;
+  return coreErrors.MESSAGE_FAILED({ record, side, remedy }, { cause });
 }

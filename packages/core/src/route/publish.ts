@@ -9,10 +9,10 @@ import {
   reject,
   reply,
 } from "../contract/disposition.ts";
-import { coreErrors } from "../errors/errors.ts";
-import { isExhausted, kindOf } from "../errors/mqb-error.ts";
+import { findMqbError, isExhausted, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Accounting } from "./accounting.ts";
+import { stopError } from "./failure-policy.ts";
 
 /** The effect of a batch's outcomes on the source and the route. */
 export interface BatchResult {
@@ -61,15 +61,16 @@ export function classifyOutcomes(
   }
 
   function settleInvalid(index: number, error: unknown): Disposition {
-    const action = accounting.policy.action();
+    const onError = findMqbError(error, (link) => link.onError !== undefined)?.onError;
+    const action = accounting.policy.action(onError ?? accounting.policy.defaultFor(error));
     if (action === "drop" || action === "tolerate") {
       drop(index, error, action === "tolerate");
       return reject(error);
     }
-    if (action === "return") return accounting.reject(1, batch.id(index), error);
+    if (action === "return") return accounting.reject(1, batch.id(index), error, { onError: "fail" });
     if (!stop) {
       const record = batch.locate?.(index) ?? `message ${batch.id(index)}`;
-      stop = { kind: "config", error: coreErrors.MESSAGE_FAILED({ record, side: "output" }, { cause: error }) };
+      stop = { kind: "config", error: stopError(record, onError ? "component" : "output", error) };
     }
     counts.nacked += 1;
     first ??= { index, error };

@@ -52,6 +52,7 @@ describe("a problem from a definition's check", () => {
       middlewares: ["m", "delay"],
       expressions: expect.any(Function) as unknown,
       service: expect.any(Function) as unknown,
+      routeInput: expect.objectContaining({ redelivery: "durable" }) as unknown,
       upstream: expect.objectContaining({ type: "memory", concurrency: 1 }) as unknown,
     };
     expect(seen).toEqual([

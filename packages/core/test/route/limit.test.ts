@@ -126,7 +126,7 @@ describe("a limit", () => {
     expect(publisher.texts).toEqual(["0a", "0b", "0c", "1a", "1b", "1c", "2a", "2b"]);
     expect(accounting).toMatchObject({ delivered: 5, dropped: 3, inFlight: 0 });
     const [commit] = h.consumer.commits;
-    const types = Array.from({ length: 15 }, (_, i) => (i < 8 ? "ack" : "nack"));
+    const types = [...publisher.texts.map((text) => (text.endsWith("a") ? "reject" : "ack")), ...Array(7).fill("nack")];
     expect(commit!.dispositions?.map(({ type }) => type)).toEqual(types);
   });
 

@@ -1,5 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { ACCEPTED, DEAD_LETTERED, FILTERED, failed, type Outcome, replied } from "../../src/contract/disposition.ts";
+import {
+  ACCEPTED,
+  DEAD_LETTERED,
+  DEDUPLICATED,
+  FILTERED,
+  failed,
+  type Outcome,
+  replied,
+} from "../../src/contract/disposition.ts";
 import { type ErrorKind, MqbError } from "../../src/errors/mqb-error.ts";
 import { Message } from "../../src/message/message.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
@@ -33,7 +41,7 @@ describe("outcomes", () => {
       ],
       ["a", "b", "c", "d", "e", "f"],
     );
-    expect(dispositions).toEqual(["ack", "reply", "ack", "ack", "nack", "ack"]);
+    expect(dispositions).toEqual(["ack", "reply", "ack", "ack", "nack", "reject"]);
     expect(consumer.commits[0]!.dispositions![1]).toEqual({ type: "reply", message: replyMessage });
     expect(status.accounting).toEqual({
       received: 6,
@@ -50,9 +58,9 @@ describe("outcomes", () => {
   });
 
   it("that are all successes become one ack of everything", async () => {
-    const { dispositions, status } = await sending(() => [ACCEPTED, FILTERED, failed(error("permanent"))]);
+    const { dispositions, status } = await sending(() => [ACCEPTED, FILTERED, DEDUPLICATED]);
     expect(dispositions).toBeUndefined();
-    expect(status.accounting).toMatchObject({ delivered: 1, filtered: 1, dropped: 1 });
+    expect(status.accounting).toMatchObject({ delivered: 1, filtered: 1, deduplicated: 1 });
   });
 });
 
@@ -82,7 +90,7 @@ describe.each(forms)("an error of the sink, %s,", (_, form) => {
 
   it("that is permanent drops, counted by cause and logged", async () => {
     const { dispositions, status, log } = await sending(form(error("permanent")));
-    expect(dispositions).toBeUndefined();
+    expect(dispositions).toEqual(["reject", "reject", "reject"]);
     expect(status.drops).toMatchObject([{ code: "MQB_FAKE_PERMANENT", count: 3 }]);
     expect(status.error).toContain("permanent one");
     expect(log.at("error")).toHaveLength(3);

@@ -9,6 +9,7 @@ export type Loss =
   | "missing_values"
   | "rounded_values"
   | "replaced_rows"
+  | "rejected_writes"
   | "coerced_values"
   | "ambiguous_values"
   | "invalid_utf8";

@@ -19,12 +19,17 @@ export function checkLookup(statement: Statement): Diagnostic[] {
     if (/\blimit\b/i.test(outline))
       reject("a token inside IN (…) looks up many messages at once, so LIMIT would drop results");
   }
-  const writes = WRITES.exec(outline)?.[1];
+  const writes = writingVerb(statement);
   if (writes !== undefined) {
     const message = `lookup_query writes (${writes.toUpperCase()}): each message that is looked up changes the database`;
     diagnostics.push({ level: "note", path: ["lookup_query"], code: "MQB_SQL_LOOKUP_WRITES", message });
   }
   return diagnostics;
+}
+
+/** Returns the keyword with which a statement writes, or `undefined` if it only reads. */
+export function writingVerb({ outline }: Statement): string | undefined {
+  return WRITES.exec(outline)?.[1];
 }
 
 /** Whether a token is inside `IN (…)`. */

@@ -13,7 +13,7 @@ const filterObject = z
       }),
     on_error: field(z.enum(["fail", "drop"]), "fail", {
       description:
-        "Action when the expression cannot be evaluated: `fail` stops the route, `drop` drops the message with a warning.",
+        "Action when the expression cannot be evaluated: `fail` leaves the message at the source and stops the route, `drop` logs and drops it. An empty payload does not match.",
     }),
   })
   .meta({

@@ -1,16 +1,6 @@
-import {
-  ACK,
-  batchOf,
-  type Consumer,
-  type Delivery,
-  type Disposition,
-  type InputCapabilities,
-  type MessageBatch,
-  type MiddlewareContext,
-  scatter,
-} from "@mqb/core/plugin";
+import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { wrapConsumer } from "@mqb/sdk";
+import { DeliveryMapper, wrapConsumer } from "@mqb/sdk";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
 import { ReadAhead } from "../batch/read-ahead.ts";
 import type { MessageFilter } from "./message-filter.ts";
@@ -31,26 +21,25 @@ const REFILL_WAIT_MS = 10;
 export function filterConsumer(inner: Consumer, matcher: MessageFilter, context: FilterContext): Consumer {
   const { accounting, clock, below } = context;
   const readAhead = new ReadAhead(inner, clock, below);
+  const mapper = new DeliveryMapper(accounting);
 
-  const applyFilter = (delivery: Delivery): Part => {
-    const { batch } = delivery;
-    const { kept, rejected = [] } = batch.length > 0 ? matcher.apply(batch) : {};
-    if (!kept) return { delivery, batch, kept };
-    const [first] = rejected;
-    if (first) accounting.reject(rejected.length, batch.id(first.index), first.error, { log: false, onError: "drop" });
-    accounting.settle("filtered", batch.length - kept.length - rejected.length);
-    return { delivery, batch: batch.select(kept), kept };
+  const applyFilter = (delivery: Delivery): Delivery => {
+    const { kept, invalid } = delivery.batch.length > 0 ? matcher.apply(delivery.batch) : {};
+    if (!kept) return delivery;
+    const mapped = mapper.map(delivery, { batch: delivery.batch.select(kept), origins: kept, invalid });
+    return { ...mapped, unsafeRecycle: () => delivery.unsafeRecycle?.() };
   };
 
-  const refill = async (first: Part, max: number, signal: AbortSignal): Promise<readonly Part[]> => {
+  const refill = async (first: Delivery, bytesRead: number, max: number, signal: AbortSignal): Promise<Delivery> => {
     const parts = [first];
     let remaining = max - first.batch.length;
-    let bytes = first.delivery.batch.byteLength;
+    let bytes = bytesRead;
     while (remaining > max * (1 - MIN_FILL_RATIO) && bytes < REFILL_BYTES) {
       const requested = remaining;
       let next: Delivery | undefined;
-      let part: Part;
+      let part: Delivery;
       try {
+        mapper.throwIfStopped();
         next = await readAhead.receiveWithin(REFILL_WAIT_MS, requested, signal);
         if (!next) break;
         part = applyFilter(next);
@@ -64,17 +53,18 @@ export function filterConsumer(inner: Consumer, matcher: MessageFilter, context:
       bytes += next.batch.byteLength;
       if (next.batch.length < requested) break;
     }
-    return parts;
+    return joinDeliveries(parts);
   };
 
   return wrapConsumer(inner, {
     async receive(max, signal) {
-      const part = applyFilter(await readAhead.receive(max, signal));
-      if (!part.kept) return part.delivery;
-      if (part.batch.length === 0) return emptyDelivery(part.delivery);
+      mapper.throwIfStopped();
+      const delivery = await readAhead.receive(max, signal);
+      const part = applyFilter(delivery);
+      if (part === delivery || part.batch.length === 0) return part;
       // Reading ahead is safe only if the source redelivers after a stop.
-      const refills = below.redelivery === "durable" && part.delivery.batch.length === max;
-      return joinParts(refills ? await refill(part, max, signal) : [part]);
+      const refills = below.redelivery === "durable" && delivery.batch.length === max;
+      return refills ? await refill(part, delivery.batch.byteLength, max, signal) : part;
     },
     close() {
       readAhead.close();
@@ -82,33 +72,4 @@ export function filterConsumer(inner: Consumer, matcher: MessageFilter, context:
       return inner.close();
     },
   });
-}
-
-/** A delivery and the indices of its matching messages. */
-interface Part {
-  readonly delivery: Delivery;
-  readonly batch: MessageBatch;
-  /** Undefined keeps all messages. */
-  readonly kept: Uint32Array | undefined;
-}
-
-const EMPTY_BATCH = batchOf([]);
-
-function emptyDelivery(delivery: Delivery): Delivery {
-  return { batch: EMPTY_BATCH, commit: () => delivery.commit(), unsafeRecycle: () => delivery.unsafeRecycle?.() };
-}
-
-function joinParts(parts: readonly Part[]): Delivery {
-  return joinDeliveries(
-    parts.map((part) => ({
-      batch: part.batch,
-      commit: (dispositions) => commitPart(part, dispositions),
-      unsafeRecycle: () => part.delivery.unsafeRecycle?.(),
-    })),
-  );
-}
-
-function commitPart({ delivery, kept }: Part, dispositions: readonly Disposition[] | undefined): Promise<void> {
-  if (!dispositions || dispositions.length === 0) return delivery.commit();
-  return delivery.commit(kept ? scatter(delivery.batch.length, kept, dispositions, ACK, ACK) : dispositions);
 }

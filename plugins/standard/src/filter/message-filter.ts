@@ -1,10 +1,5 @@
-import {
-  describeError,
-  type ExpressionCompiler,
-  type Logger,
-  type MessageBatch,
-  type Predicate,
-} from "@mqb/core/plugin";
+import type { ExpressionCompiler, Logger, MessageBatch, Predicate } from "@mqb/core/plugin";
+import type { InvalidMessage } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { MissingFields } from "../expressions/missing-fields.ts";
 import type { FilterSettings } from "./config.ts";
@@ -12,8 +7,8 @@ import type { FilterSettings } from "./config.ts";
 export interface FilterResult {
   /** The indices to keep; `undefined` keeps all. */
   readonly kept: Uint32Array | undefined;
-  /** The messages that `on_error: drop` removed. */
-  readonly rejected: readonly { readonly index: number; readonly error: unknown }[];
+  /** The messages that the expression could not be evaluated for. */
+  readonly invalid: readonly InvalidMessage[];
 }
 
 /** A compiled filter expression and its error policy. */
@@ -36,25 +31,16 @@ export class MessageFilter {
     this.route = route;
   }
 
-  /** @throws FILTER_FAILED, which fails the route, with `on_error: fail`. */
   apply(batch: MessageBatch): FilterResult {
-    const { matched, failed } = this.predicate.test(batch);
+    const { matched, failed = [] } = this.predicate.test(batch);
     this.missing.record(batch, matched.length);
     if (!this.draining && this.missing.hasFullSample) this.end();
-    if (failed && failed.length > 0) {
-      const [first] = failed;
-      const reason = describeError(first!.error);
-      const { expression, on_error } = this.settings;
-      if (on_error === "fail") {
-        const params = { expression, failed: failed.length, length: batch.length, reason };
-        throw errors.FILTER_FAILED(params, { cause: first!.error });
-      }
-      this.log.warn(`the filter dropped ${failed.length} message(s) that it could not be evaluated for: ${reason}`, {
-        route: this.route,
-        expression,
-      });
-    }
-    return { kept: matched.length === batch.length ? undefined : matched, rejected: failed ?? [] };
+    const { expression, on_error: onError } = this.settings;
+    const invalid = failed.map(({ index, error: cause }) => {
+      const error = errors.FILTER_FAILED({ expression }, { cause, ...(onError === "fail" && { onError }) });
+      return { index, error, onError };
+    });
+    return { kept: matched.length === batch.length ? undefined : matched, invalid };
   }
 
   /** Warns once about fields that no sampled message has: at the end of a drain, or else when the sample is full. */

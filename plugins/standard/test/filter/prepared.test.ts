@@ -1,7 +1,7 @@
 import { ACCEPTED, batchOf, FILTERED, Message } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { texts } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { NEVER } from "../setup.ts";
 import { filteredSink } from "./setup.ts";
 
@@ -18,18 +18,12 @@ it("sends the matches of each prepared batch, in any order", async () => {
   expect(sink.sends.map(texts)).toEqual([["a"], ["b", "c"]]);
 });
 
-it("reports an evaluation error at the send and sends nothing", async () => {
-  const { sink, publisher } = await filteredSink();
+it("reports an evaluation error at the send, and evaluates a prepared batch only once", async () => {
+  const { publisher } = await filteredSink();
   const batch = batchFrom("a", "broken");
   publisher.unsafePrepareSend!(batch);
-  await expect(publisher.send(batch, NEVER)).rejects.toMatchObject({ code: "MQB_STANDARD_FILTER_FAILED" });
-  expect(sink.sends).toEqual([]);
-});
-
-it("evaluates a prepared batch only once", async () => {
-  const { context, publisher } = await filteredSink({ expression: "drop", on_error: "drop" });
-  const batch = batchFrom("a", "broken");
-  publisher.unsafePrepareSend!(batch);
-  await publisher.send(batch, NEVER);
-  expect(context.log.at("warn")).toHaveLength(1);
+  const read = vi.spyOn(batch, "payload");
+  const outcomes = await publisher.send(batch, NEVER);
+  expect(outcomes).toMatchObject([ACCEPTED, { error: { code: "MQB_STANDARD_FILTER_FAILED" } }]);
+  expect(read).not.toHaveBeenCalledWith(1);
 });

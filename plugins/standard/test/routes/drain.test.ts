@@ -28,17 +28,16 @@ it("ends after the last message when everything is filtered out", async () => {
 it("ends a route as failed at a message that the filter cannot read", async () => {
   for (const side of ["input", "output"] as const) {
     const { source, sink, bridge } = setUp();
-    source.push(batchOf([new Message("a"), new Message("broken")])).pushEnd();
+    source.push(batchOf([new Message("a"), new Message("broken"), new Message("b")])).pushEnd();
     const filter = [{ filter: "drop" }];
     const config =
       side === "input"
         ? { input: { source: {}, middlewares: filter }, output: { sink: {} } }
         : { input: { source: {} }, output: { sink: {}, middlewares: filter } };
     const result = await run(bridge, "r", { ...config, exit_on_empty: true });
-    expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_STANDARD_FILTER_FAILED" } });
-    expect(source.commits.flatMap(({ dispositions }) => dispositions?.map(({ type }) => type) ?? [])).not.toContain(
-      "ack",
-    );
-    expect(sink.messages).toEqual([]);
+    const error = { cause: { code: "MQB_STANDARD_FILTER_FAILED" }, hint: expect.stringContaining("on_error: drop") };
+    expect(result).toMatchObject({ outcome: "failed", error });
+    expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
+    expect(sink.messages.map((message) => message.text())).toEqual(["a"]);
   }
 });

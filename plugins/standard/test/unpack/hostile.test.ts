@@ -21,8 +21,9 @@ async function causeCode(payload: Uint8Array, format: (typeof FORMATS)[number]):
   try {
     await unpacked(payload, { format });
     return undefined;
-  } catch (error) {
-    if (!isMqbError(error) || error.code !== "MQB_STANDARD_UNPACK_FAILED") throw error;
+  } catch (thrown) {
+    const error = (thrown as Error).cause;
+    if (!isMqbError(error) || error.code !== "MQB_STANDARD_UNPACK_FAILED") throw thrown;
     return codeOf(error.cause);
   }
 }

@@ -12,7 +12,7 @@ it("fails the route on an invalid frame, with its id and the reason", async () =
   const bad = new Message("plain text");
   source.push([bad]);
   const error = await consumer.receive(10, NEVER).catch((thrown: unknown) => thrown);
-  expect(codeOf(error)).toBe("MQB_STANDARD_UNPACK_FAILED");
+  expect(codeOf((error as Error).cause)).toBe("MQB_STANDARD_UNPACK_FAILED");
   expect(kindOf(error, "connection")).toBe("permanent");
   expect(describeError(error)).toContain(bad.id);
   expect(describeError(error)).toContain("does not begin with MQB1");
@@ -20,7 +20,7 @@ it("fails the route on an invalid frame, with its id and the reason", async () =
   expect(source.commits).toHaveLength(0);
 });
 
-it("drops it with on_error: drop, acks it, and continues with the others", async () => {
+it("rejects it with on_error: drop and continues with the others", async () => {
   const { source, context, consumer } = unpackedSource({ on_error: "drop" });
   context.accounting.receive(4);
   source.push([await good(1)]).push([new Message("bad"), await good(), new Message("")]);
@@ -28,11 +28,8 @@ it("drops it with on_error: drop, acks it, and continues with the others", async
   const { batch, commit } = await consumer.receive(10, NEVER);
   expect(texts(batch)).toEqual(["message 0", "message 1"]);
   await commit();
-  expect(source.commits[1]!.dispositions).toBeUndefined();
+  expect(source.commits[1]!.dispositions?.map(({ type }) => type)).toEqual(["reject", "ack", "reject"]);
   expect(context.accounting.snapshot()).toMatchObject({ received: 5, rejected: 2, inFlight: 3 });
-  expect(context.log.at("warn")).toEqual([
-    expect.stringMatching(/^2 message\(s\) were dropped; the first one: .*MQB1/),
-  ]);
 });
 
 it("marks a batch of which everything was dropped, so that it is committed and is not the end", async () => {

@@ -1,0 +1,81 @@
+import { describe, expect, it } from "vitest";
+import type { OpenContext } from "../../src/contract/context.ts";
+import { ACCEPTED, failed } from "../../src/contract/disposition.ts";
+import { MqbError } from "../../src/errors/mqb-error.ts";
+import { FakeConsumer } from "../fakes/consumer.ts";
+import { type HarnessOptions, harness, runToEnd } from "../fakes/harness.ts";
+import { FakePublisher } from "../fakes/publisher.ts";
+import { until } from "../fakes/until.ts";
+
+const INVALID = new MqbError("MQB_FAKE_INVALID", "permanent", "too negative", { hint: "widen the column" });
+const FAIL = { route: { on_error: "fail" } };
+
+/** A route with two batches, whose sink rejects the message `bad`. */
+function setUp(options: HarnessOptions<FakeConsumer, FakePublisher>) {
+  const consumer = new FakeConsumer([["a", "bad", "b"], ["c"]]);
+  const publisher = new FakePublisher((batch) =>
+    Array.from(batch, (message) => (message.text() === "bad" ? failed(INVALID) : ACCEPTED)),
+  );
+  const dispositions = () => consumer.commits[0]!.dispositions?.map(({ type }) => type);
+  return { ...harness({ consumer, publisher, ...options }), dispositions };
+}
+
+async function continuing(options: HarnessOptions<FakeConsumer, FakePublisher>) {
+  const h = setUp(options);
+  await h.route.start();
+  await until(() => h.consumer.commits.length === 2);
+  return { ...h, status: h.route.status() };
+}
+
+describe("drop", () => {
+  it("is the default, settles the message as reject and fails a drain's exit code", async () => {
+    const { dispositions, status } = await continuing({});
+    expect(dispositions()).toEqual(["ack", "reject", "ack"]);
+    expect(status.drops).toEqual([{ code: INVALID.code, count: 1, cause: INVALID.message }]);
+  });
+
+  it("is tolerated if the route asks for it, also where changes are applied", async () => {
+    const { status } = await continuing({ route: { on_error: "drop" }, output: { appliesChanges: true } });
+    expect(status.drops).toMatchObject([{ count: 1, tolerated: true }]);
+  });
+});
+
+describe("fail", () => {
+  it.each([
+    ["is configured", FAIL],
+    ["is the default of an output that applies changes", { output: { appliesChanges: true } }],
+  ])("nacks the message and sends no later batch if it %s", async (_, options) => {
+    const h = setUp(options);
+    const result = await runToEnd(h);
+    expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_CORE_MESSAGE_FAILED", cause: INVALID } });
+    expect((result.error as MqbError).hint).toMatch(/widen the column.*correct the record.*dlq.*on_error: drop/);
+    expect(h.dispositions()).toEqual(["ack", "nack", "ack"]);
+    expect(h.publisher.texts).not.toContain("c");
+    expect(result.accounting).toMatchObject({ dropped: 0, inFlight: 0 });
+  });
+
+  it("returns the error to the caller of a listener, which stays healthy and does not back off", async () => {
+    const { consumer, status } = await continuing({ ...FAIL, input: { listener: true } });
+    expect(consumer.commits[0]!.dispositions![1]).toEqual({ type: "nack", error: INVALID });
+    expect(status).toMatchObject({ healthy: true, drops: [], accounting: { delivered: 3, nacked: 1 } });
+  });
+
+  it("drops the message of an input that cannot redeliver, and does not tolerate it", async () => {
+    const { status } = await continuing({ ...FAIL, input: { redelivery: "none" } });
+    expect(status.drops).toEqual([{ code: INVALID.code, count: 1, cause: INVALID.message }]);
+  });
+
+  it.each([
+    [true, FAIL],
+    [false, {}],
+    [false, { ...FAIL, input: { listener: true } }],
+  ])("tells the sink whether to stop at a failure: %s", async (expected, options) => {
+    let seen: OpenContext | undefined;
+    const publisher = (context: OpenContext) => {
+      seen = context;
+      return new FakePublisher();
+    };
+    await harness({ ...options, publisher }).route.start();
+    expect(seen!.stopsAtFailure).toBe(expected);
+  });
+});
