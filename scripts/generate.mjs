@@ -7,6 +7,7 @@ import { parseArgs } from "node:util";
 import { bootstrap, buildPackages, run } from "./bootstrap.mjs";
 import { configurationPage } from "./generate/configuration-page.mjs";
 import { withConnectors } from "./generate/connector-table.mjs";
+import { controlKeysModule, controlMetadataPage } from "./generate/control-metadata.mjs";
 import { errorPage } from "./generate/error-page.mjs";
 import { errorTables, problemCodes } from "./generate/error-tables.mjs";
 import { expressionSections } from "./generate/expression-page.mjs";
@@ -59,6 +60,7 @@ async function documents() {
     outputs.file(`${folder}/schema.json`, `${JSON.stringify(schema, undefined, 2)}\n`);
     outputs.file(`${folder}/README.md`, pluginReadme({ folder, name, manifest, schema }));
   }
+  outputs.file("packages/testkit/src/connector/control-keys.ts", controlKeysModule(plugins.filter(isPublic)));
   const configuration = await configurationSchemaOf(plugins);
   await reference(outputs, plugins.filter(isPublic), configuration);
   outputs.file("docs/reference/mqb.schema.json", `${JSON.stringify(configuration, undefined, 2)}\n`);
@@ -70,7 +72,7 @@ async function documents() {
 
 /**
  * @param {Outputs} outputs
- * @param {import("./generate/reference-pages.mjs").PluginPackage[]} plugins
+ * @param {(import("./generate/reference-pages.mjs").PluginPackage & { plugin: any })[]} plugins
  * @param {any} configuration the JSON Schema of a configuration
  */
 async function reference(outputs, plugins, configuration) {
@@ -81,6 +83,7 @@ async function reference(outputs, plugins, configuration) {
   const pages = new Map([
     ["README.md", referenceIndex(plugins)],
     ["errors.md", errorPage(errors, await problemCodes(packages.filter(isPublic)))],
+    ["control-metadata.md", controlMetadataPage(plugins)],
     ["cli.md", await commandPage()],
     ["configuration.md", configurationPage(configuration)],
     ...plugins.map((plugin) => {

@@ -14,6 +14,7 @@ import { duplicates } from "./scenarios/duplicates.ts";
 import { earlyCommit } from "./scenarios/early-commit.ts";
 import { environmentFaults } from "./scenarios/environment-fault.ts";
 import { handlers } from "./scenarios/handlers.ts";
+import { hostileSender } from "./scenarios/hostile-sender.ts";
 import { idleClients } from "./scenarios/idle-clients.ts";
 import { ids } from "./scenarios/ids.ts";
 import { configValidation, failFast } from "./scenarios/invalid-config.ts";
@@ -44,6 +45,7 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   manyMessages,
   ...metadata,
   ...unusualMetadata,
+  ...hostileSender,
   ...roundTrip,
   ...ids,
   ...batches,

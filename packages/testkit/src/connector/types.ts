@@ -62,6 +62,13 @@ export interface ConnectorFixture<T extends TestTarget = TestTarget> {
   readonly writesPastRejection?: boolean;
   /** The system cannot acknowledge part of a batch or transaction, so a nack repeats earlier messages. Default: false. */
   readonly redeliversWholeBatches?: boolean;
+  /**
+   * Writes messages for the target's input with a client other than mqb, and each metadata entry as a header of that exact
+   * name. An entry that the client or the server refuses may be omitted. Set it if senders can provide metadata.
+   */
+  sendAsClient?(target: T, messages: readonly Message[]): Promise<void>;
+  /** The control keys that the fixture's configuration enables. The hostile sender does not send them. */
+  readonly enabledControlKeys?: readonly string[];
   /** Creates a target that stores at most `capacity` messages, so that further sends must wait for a consumer. */
   readonly limitedCapacity?: { readonly capacity: number; readonly fresh: () => Promise<TestTarget> };
   /** Configurations that must be rejected by the schema, by `check`, or with a `config` error from `open`. */
