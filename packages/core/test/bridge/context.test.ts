@@ -157,7 +157,7 @@ describe("a state store", () => {
     const { bridge, seen } = await contexts({ sink: {} }, { stores });
     expect(await bridge.openStore(url)).toBe(store);
     expect(await seen.get("output")!.openStore(url)).toBe(store);
-    expect(opened.slice(0, 2)).toEqual([url, ["log", "clock", "baseDir", "local"]]);
+    expect(opened.slice(0, 2)).toEqual([url, ["log", "clock", "baseDir", "local", "readOnly", "assertWritable"]]);
   });
 
   it("with an unknown scheme is rejected with the known schemes or the package to install", async () => {

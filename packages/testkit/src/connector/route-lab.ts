@@ -30,6 +30,8 @@ export interface RouteFromInput extends Options {
   readonly limit?: number;
   /** Simulates a process restart: the route does not share the session of the test. Default: false. */
   readonly newSession?: boolean;
+  /** Runs the route in a read-only bridge, as a dry run does. Default: false. */
+  readonly readOnly?: boolean;
 }
 
 /** Runs the tested endpoint in a route whose other end is a fake. */
@@ -59,14 +61,14 @@ export class RouteLab {
 
   /** A route from the tested source into a fake sink. */
   from(sink: Publisher, options: RouteFromInput = {}, extra: Partial<PluginDefinition> = {}): Route {
-    const { middlewares, config = this.target.input, handler, limit, newSession, ...rest } = options;
+    const { middlewares, config = this.target.input, handler, limit, newSession, readOnly, ...rest } = options;
     const route = {
       startup_timeout_ms: STARTUP_TIMEOUT_MS,
       ...rest,
       input: { [this.tested.endpoint]: config, ...(middlewares && { middlewares }) },
       output: { testkit_sink: {} },
     };
-    const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra), newSession);
+    const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra), newSession, readOnly);
     return bridge.route<unknown>("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
   }
 
@@ -86,11 +88,11 @@ export class RouteLab {
     for (const bridge of this.bridges) await bridge.stop({ graceMs: 0 });
   }
 
-  private bridge(fakes: Plugin, newSession = false): Bridge {
+  private bridge(fakes: Plugin, newSession = false, readOnly = false): Bridge {
     const { plugin, plugins = [] } = this.tested;
     const registry = createRegistry([...[plugin, ...plugins].map((one) => this.scoped(one, newSession)), fakes]);
     const idle = this.tested.fixture.server && { drainIdleMs: SERVER_DRAIN_IDLE_MS };
-    const bridge = createBridge({ registry, log: this.log, ...idle });
+    const bridge = createBridge({ registry, log: this.log, readOnly, ...idle });
     this.bridges.push(bridge);
     return bridge;
   }

@@ -81,6 +81,7 @@ function definition(fake: FakeEndpoint): EndpointDefinition {
     ...(publisher && {
       output: {
         capabilities: () => ({ ...OUTPUT, ...fake.output }),
+        readOnly: true,
         hints: () => fake.hints ?? {},
         open: (config, context) => (typeof publisher === "function" ? publisher(config, context) : publisher),
       },

@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { RouteResult } from "@mqb/core";
-import { describeError } from "@mqb/core/plugin";
+import { describeError, codeOf } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { dropping } from "../../fakes/dropping.ts";
 import type { ConnectorLab, ConnectorScenario } from "../lab.ts";
@@ -30,6 +30,18 @@ export const draining: readonly ConnectorScenario[] = [
       await lab.seed(lab.messages(300));
       await drain(lab, new CollectingPublisher());
       deepEqual(await lab.remaining(), []);
+    },
+  },
+  {
+    name: "a dry run consumes nothing, or is rejected",
+    skipReason: requires(acknowledges, stored),
+    async run(lab) {
+      await lab.seed(lab.messages(5));
+      const route = lab.routes.from(new CollectingPublisher(), { ...DRAIN, newSession: true, readOnly: true });
+      await route.start().catch(() => {});
+      const { outcome, error } = await lab.withTimeout(route.done, "the end of the dry run");
+      ok(outcome === "completed" || codeOf(error) === "MQB_CORE_NOT_READ_ONLY", describeError(error));
+      deepEqual(new Set(await lab.remaining()), new Set([0, 1, 2, 3, 4]));
     },
   },
   {
