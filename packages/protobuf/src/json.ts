@@ -7,9 +7,12 @@ import {
   toBinary,
   toJson,
 } from "@bufbuild/protobuf";
-import { hasCustomJsonRepresentation } from "@bufbuild/protobuf/wkt";
+import { type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
+import { type Any, hasCustomJsonRepresentation } from "@bufbuild/protobuf/wkt";
 import { JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
 import { type Layout, type Part, packedType, scan } from "./scan.ts";
+
+const DEFAULT_URL_PREFIX = /^type\.googleapis\.com\/[^/]*$/;
 
 export interface JsonCodecOptions {
   /** Write the field names of the schema instead of lowerCamelCase. Both are always read. Default: false. */
@@ -58,8 +61,10 @@ export class JsonCodec {
   /** Like `fromJson`, for a parsed value. A bigint stands for a 64-bit integer. */
   fromValue(value: unknown): Uint8Array {
     const { registry } = this.options;
-    const state = { registry, isReordered: false };
-    const binary = toBinary(this.type, fromJson(this.type, toPlain(value, this.type, state), { registry }));
+    const state = { registry, isReordered: false, hasCustomUrl: false };
+    const message = fromJson(this.type, toPlain(value, this.type, state), { registry });
+    if (state.hasCustomUrl) restoreTypeUrls(reflect(this.type, message), value, registry);
+    const binary = toBinary(this.type, message);
     if (state.isReordered) visitMaps(scan(this.type, binary, { registry, onUnknownField() {} }), value, sortEntries);
     return binary;
   }
@@ -84,7 +89,35 @@ function visitMaps({ parts, packed }: Layout, value: unknown, visit: (map: Membe
 }
 
 function memberOf(json: unknown, name: string): unknown {
-  return json instanceof Map ? json.get(name) : undefined;
+  if (json instanceof Map) return json.get(name);
+  return (json as Record<string, unknown> | null | undefined)?.[name];
+}
+
+/** The library replaces the prefix of every type URL with the default. */
+function restoreTypeUrls(message: ReflectMessage, json: unknown, registry: Registry): void {
+  const url = memberOf(json, "@type");
+  if (message.desc.typeName === "google.protobuf.Any" && typeof url === "string") {
+    const any = message.message as Any;
+    const type = packedType(url, registry)!;
+    const packed = fromBinary(type, any.value);
+    restoreTypeUrls(
+      reflect(type, packed),
+      hasCustomJsonRepresentation(type) ? memberOf(json, "value") : json,
+      registry,
+    );
+    any.typeUrl = url;
+    any.value = toBinary(type, packed);
+  }
+  for (const field of message.fields) {
+    if (!field.message || isDynamic(field.message) || !message.isSet(field)) continue;
+    const member = memberOf(json, field.name) ?? memberOf(json, field.jsonName);
+    if (field.fieldKind === "message") restoreTypeUrls(message.get(field), member, registry);
+    else {
+      for (const [key, item] of message.get(field).entries()) {
+        restoreTypeUrls(item as ReflectMessage, memberOf(member, String(key)), registry);
+      }
+    }
+  }
 }
 
 /** Rearranges adjacent map entries in place, into the order of their keys in JSON. */
@@ -113,6 +146,8 @@ interface PlainState {
   readonly registry: Registry;
   /** An object has an integer key, which JavaScript moves to the front. */
   isReordered: boolean;
+  /** The type URL of an `Any` does not have the default prefix. */
+  hasCustomUrl: boolean;
 }
 
 /** @param type The message type of the value or of its items. For a map, `isMap` is set, and it is that of the values. */
@@ -124,6 +159,7 @@ function toPlain(value: unknown, type: DescMessage | undefined, state: PlainStat
   const members = value instanceof Map ? (value as Members) : new Map<string, unknown>(Object.entries(value));
   const url = !isMap && type?.typeName === "google.protobuf.Any" ? members.get("@type") : undefined;
   const owner = typeof url === "string" ? packedType(url, state.registry) : type;
+  state.hasCustomUrl ||= typeof url === "string" && !DEFAULT_URL_PREFIX.test(url);
   const isUniform = isMap || (owner !== undefined && hasCustomJsonRepresentation(owner));
   const plain = Array.from(members, ([key, member]): [string, PlainJson] => {
     state.isReordered ||= isUniform && /^\d/.test(key);

@@ -82,6 +82,7 @@ describe("a value that JSON or the parser could change", async () => {
     '{"m":{"2":{"m":{"9":{},"-1":{},"3":{}}},"1":{}}}',
     '{"struct":{"b":100000000000000000000,"2":[-0,{"1":1152921504606847000,"0":null}]}}',
     '{"any":{"m":{"2":{},"1":{}},"@type":"type.googleapis.com/M"}}',
+    '{"m":{"2":{"any":{"any":{"@type":"/M"},"@type":"example.com/types/M"}},"1":{}}}',
   ])("is preserved in %s", (json) => expect(codec.toJson(codec.fromJson(Buffer.from(json))).toString()).toBe(json));
 
   it.each<[string, string, RegExp]>([

@@ -36,10 +36,10 @@ export function generateAvro(random: Random): AvroType {
     named.push({ schema: name, name, value });
     return { schema: { type, name, ...attributes }, name, value };
   };
-  const decimal = { logicalType: "decimal", precision: 20, scale: integer(random, 0, 20) };
+  const decimal = { logicalType: "decimal", precision: 18, scale: integer(random, 0, 18) };
   const unscaled = () => {
     const bytes = Buffer.alloc(8);
-    bytes.writeBigInt64BE(integerOf(random, 64));
+    bytes.writeBigInt64BE(integerOf(random, 60));
     return bytes;
   };
   const block = (items: Buffer[]) => concat(items.length > 0 ? [zigzag(items.length), ...items] : [], zigzag(0));

@@ -19,7 +19,13 @@ interface FieldType {
 
 const [VARINT, BIT64, LENGTH_DELIMITED, BIT32] = [0, 1, 2, 5];
 const MAX_NESTING = 2;
-const IMPORTS = ["any", "duration", "struct", "timestamp", "wrappers"];
+const IMPORTS = {
+  any: /\.Any/,
+  duration: /\.Duration/,
+  struct: /\.(Any|Struct|ListValue|Value)/,
+  timestamp: /\.Timestamp/,
+  wrappers: /\.Int64Value/,
+};
 
 /** Generates a proto2 or proto3 file with nested types, maps, oneofs and well-known types. */
 export function generateProtobuf(random: Random, packageName: string) {
@@ -91,11 +97,13 @@ export function generateProtobuf(random: Random, packageName: string) {
     return `message ${name} {\n${lines.join("\n")}\n}`;
   }
 
+  const body = Array.from({ length: integer(random, 1, 3) }, (_, index) => generateMessage(packageName, [index]));
+  const imports = Object.entries(IMPORTS).filter(([, types]) => types.test(body.join()));
   const source = [
     `syntax = "${isProto3 ? "proto3" : "proto2"}"; package ${packageName};`,
-    ...IMPORTS.map((name) => `import "google/protobuf/${name}.proto";`),
+    ...imports.map(([name]) => `import "google/protobuf/${name}.proto";`),
     "enum E { ZERO = 0; ONE = 1; NEGATIVE = -1; }",
-    ...Array.from({ length: integer(random, 1, 3) }, (_, index) => generateMessage(packageName, [index])),
+    ...body,
   ].join("\n");
   return { source, messages };
 }
@@ -161,7 +169,9 @@ function wellKnownTypes(random: Random, packable: () => ProtobufMessage | undefi
     isPacking ||= Boolean(useMessage);
     const bytes = useMessage ? message.value() : struct(0);
     if (useMessage) isPacking = false;
-    const url = Buffer.from(`type.googleapis.com/${useMessage ? message.name : "google.protobuf.Struct"}`);
+    const url = Buffer.from(
+      `${pick(random, ["type.googleapis.com", "example.com"])}/${useMessage ? message.name : "google.protobuf.Struct"}`,
+    );
     return concat(field(1, LENGTH_DELIMITED, url), bytes.length > 0 ? field(2, LENGTH_DELIMITED, bytes) : []);
   };
   return Object.entries({

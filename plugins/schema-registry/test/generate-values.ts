@@ -43,11 +43,11 @@ export function integerOf(random: Random, bits: number): bigint {
 }
 
 /** A little-endian float or double. The only NaN is the usual one. */
-export function floatOf(random: Random, size: 4 | 8, isFinite = false): Buffer {
+export function floatOf(random: Random, size: 4 | 8, finiteOnly = false): Buffer {
   const bytes = bytesOf(random, size);
   const arbitrary = size === 4 ? bytes.readFloatLE() : bytes.readDoubleLE();
   let value = random() < 0.5 && !Number.isNaN(arbitrary) ? arbitrary : pick(random, FLOATS);
-  if (isFinite && !Number.isFinite(value)) value = 1;
+  if (finiteOnly && !Number.isFinite(value)) value = 1;
   if (size === 4) bytes.writeFloatLE(value);
   else bytes.writeDoubleLE(value);
   return bytes;
