@@ -95,11 +95,6 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `cannot create a column for the field ${JSON.stringify(p.field.slice(0, 80))}: ${p.reason}`,
     hint: "rename or remove the field with a transform, or collect new fields with extra_column",
   }),
-  DUPLICATE: errorRow<Record<string, never>>({
-    kind: "permanent",
-    message: () => "the row is a duplicate (set key to update the stored row)",
-    hint: "set key to the columns of the unique index, as in key=id",
-  }),
   NO_COLUMN: errorRow<{ field: string; column: string; target: string; columns: readonly string[] }>({
     kind: "config",
     message: (p) => `${p.field} names "${p.column}", which is not a column of ${p.target}`,

@@ -212,6 +212,16 @@ it("rejects a message whose columns exceed the row size of a new MariaDB table",
   expect(await sink.send('{"id":1}')).toEqual(["ok"]);
 });
 
+it("rejects only the row for which a PostgreSQL trigger raises an exception", async () => {
+  const db = await createDatabase(
+    "postgres",
+    TABLE,
+    "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE EXCEPTION 'invalid'; END$$",
+    "CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW WHEN (NEW.id = 1) EXECUTE FUNCTION f()",
+  );
+  expect(await (await openSink(db)).send('{"id":1}', '{"id":2}')).toEqual([rejected("P0001"), "ok"]);
+});
+
 it("counts the events that the journal lists as deduplicated", async () => {
   const { url } = await createDatabase("sqlite", TABLE);
   const events = [change("insert", { id: 1 }), change("insert", { id: 2 })];

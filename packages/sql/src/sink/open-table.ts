@@ -1,5 +1,5 @@
 import { keyTokens } from "./idempotence.ts";
-import { changeToApply, codeOf, describeError, kindOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import { changeToApply, codeOf, describeError, kindOf, type MessageBatch, MqbError, type OpenContext } from "@mqb/sdk";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
@@ -79,7 +79,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     reclassify(cause, batch) {
       if (isEnvironmentFault(sink, cause, batch))
         return errors.ENVIRONMENT({ target, reason: describeError(cause) }, { cause });
-      return isDuplicateWithoutKey(sink, cause) ? errors.DUPLICATE({}, { cause }) : cause;
+      return isDuplicateWithoutKey(sink, cause) ? suggestKey(cause as MqbError) : cause;
     },
     release,
     screen: mode === "reject" ? (batch, index) => changeToApply(batch.metadata(index), mode) : undefined,
@@ -98,6 +98,12 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
 function isDuplicateWithoutKey({ config, mode, schemaState }: Sink, error: unknown): boolean {
   if (config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
   return codeOf(error) === errors.REJECTED.code && DUPLICATE_ROW.test(describeError(error));
+}
+
+/** The remedy is also in the message, because an error that wraps this one has its own hint. */
+function suggestKey({ code, kind, message, cause }: MqbError): MqbError {
+  const hint = "set key to the columns of the unique index, as in key=id";
+  return new MqbError(code, kind, `${message}; set key to update the stored row`, { cause, hint });
 }
 
 function isEnvironmentFault(sink: Sink, error: unknown, batch: MessageBatch): boolean {

@@ -12,8 +12,8 @@ const NO_PASSWORD = /^SASL: .*client password must be/;
 /** A duplicate or missing prepared statement, which no row causes. */
 const SESSION_MISMATCH = /^(?:42P05|26000)$/;
 const NO_OPTIONS = /^unsupported (?:options )?startup parameter/;
-/** Cardinality, data, constraint and check option violations. */
-const INVALID_ROW = /^(?:21|22|23|27|44|54001)/;
+/** Cardinality, data, constraint and check option violations, and RAISE EXCEPTION or ASSERT in a trigger. */
+const INVALID_ROW = /^(?:21|22|23|27|44|54001|P000[14])/;
 /** A valid row would fail too: privileges, missing objects, a read-only node, exhausted resources, corruption. */
 const ENVIRONMENT = /^(?:0[ALP]|2200H|25|3F|42|53|54|55(?!P03|006)|58|F0|HV|XX00[12])/;
 
