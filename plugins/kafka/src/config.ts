@@ -186,7 +186,10 @@ export const kafkaSchema = z
       examples: ["orders-to-billing-1"],
     }),
   })
-  .meta({ "x-mqb-source": { identifiedBy: ["url", "topic"], mustDiffer: ["group_id"] } })
+  .meta({
+    "x-mqb-source": { identifiedBy: ["url", "topic"], mustDiffer: ["group_id"] },
+    "x-mqb-credentials-imply-tls": true,
+  })
   .transform(({ url, brokers, ...rest }, context) => {
     const rejectOption = (at: string, message: string): never => {
       context.addIssue({ code: "custom", path: [at], message });

@@ -42,6 +42,10 @@ describe("a secret on the network", () => {
     ["amqp with a user alone", '{amqp: {url: "amqp://broker", username: u, password: "${PW}"}}'],
     ["http basic auth", '{http: {url: "http://api", basic_auth: ["${PW}", "${PW}"]}}'],
     ["an authorization header", '{http: {url: "http://api", custom_headers: {Authorization: "${PW}"}}}'],
+    [
+      "Kafka without TLS",
+      '{kafka: {url: "h:1", topic: t, username: u, password: "${PW}", producer_options: [[security.protocol, sasl_plaintext]]}}',
+    ],
     ["Postgres", '{sqlx: {url: "postgres://u:${PW}@db/d?sslmode=prefer", table: t}}'],
   ])("causes a warning: %s", (_, endpoint) => {
     const lines = plain(endpoint);

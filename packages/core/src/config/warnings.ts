@@ -77,7 +77,7 @@ function certificates({ name, path, config }: Component): Diagnostic[] {
   return warning("MQB_CONFIG_CERTIFICATES", [...path, "tls", "accept_invalid_certs"], message, hint);
 }
 
-function plainTransport({ name, path, config }: Component): Diagnostic[] {
+function plainTransport({ name, path, config, definition }: Component): Diagnostic[] {
   if (!isMap(config) || typeof config["url"] !== "string") return [];
   const { url, tls } = config;
   if ((isMap(tls) && tls["required"] === true) || ENCRYPTED.test(url)) return [];
@@ -85,20 +85,20 @@ function plainTransport({ name, path, config }: Component): Diagnostic[] {
   const scheme = written?.toLowerCase();
   // Without a scheme, only the `tls` block enables TLS.
   if (scheme === undefined ? !/^[^/]*:\d+(?:[,/]|$)/.test(rest) : !isPlainScheme(scheme)) return [];
-  if (hasTlsProperty(config)) return [];
   const authorities = rest.replace(/,\s*[a-z]+:\/\//gi, ",").split(/[/?#]/, 1)[0]!;
   const hosts = authorities.slice(authorities.lastIndexOf("@") + 1).split(",");
   const host = hosts.map((one) => /^(?:\[[^\]]*\]|[^:]*)/.exec(one.trim())![0]).find((one) => !LOOPBACK.test(one));
   if (host === undefined || !(hasLogin(url, authorities) || hasCredentials(config))) return [];
+  if (jsonSchemaOf(definition.schema)?.["x-mqb-credentials-imply-tls"] && !selectsPlaintext(config)) return [];
   const message = `"${name}" sends a password or token to ${host} unencrypted`;
   const remedy = scheme === undefined ? "tls.required" : PLAIN[scheme];
   return warning("MQB_CONFIG_PLAIN_TRANSPORT", [...path, "url"], message, `use ${remedy}`);
 }
 
-/** Kafka's client properties can enable TLS too. */
-function hasTlsProperty(config: Options): boolean {
-  const enablesTls = (pair: unknown): boolean => Array.isArray(pair) && /^security\.protocol,.*ssl$/i.test(pair.join());
-  return Object.values(config).some((value) => Array.isArray(value) && value.some(enablesTls));
+/** Whether a list of client properties, such as Kafka's, overrides the implied TLS. */
+function selectsPlaintext(config: Options): boolean {
+  const isPlaintext = (pair: unknown): boolean => /^security\.protocol,.*plaintext$/i.test(String(pair));
+  return Object.values(config).some((value) => Array.isArray(value) && value.some(isPlaintext));
 }
 
 /** NATS takes a token in place of the user. */

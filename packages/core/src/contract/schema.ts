@@ -58,6 +58,7 @@ export interface SchemaIssue {
  * - `x-mqb-sets`: the metadata keys that it sets.
  * - `x-mqb-identity`: the field that defines message identity (default: the message id).
  * - `x-mqb-disables: { field: reason }`: endpoint fields that it makes ineffective.
+ * - `x-mqb-credentials-imply-tls: true`: it connects with TLS whenever it has credentials.
  * - `x-mqb-sequential`: the reason why it needs `concurrency: 1`.
  * - `x-mqb-splits: true`: it divides each batch among nested outputs.
  * - `x-mqb-target`: the fields that identify the table that an output writes to.
