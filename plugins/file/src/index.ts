@@ -1,6 +1,6 @@
 import { defineEndpoint, definePlugin } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { formatOf, isEnvelope } from "@mqb/formats";
+import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
 import { probeFile } from "./probe.ts";
@@ -70,4 +70,5 @@ export default definePlugin({
   apiVersion: 1,
   endpoints: { file },
   schemes: { file: fileScheme },
+  controlMetadata: FORMAT_CONTROL_KEYS,
 });

@@ -78,7 +78,7 @@ describe("a sink of part files", () => {
     const [one, other] = [await workspace.sink(config), await workspace.sink(config)];
     await one.send(at(0, "first"));
     const listed = await other.send(at(0, "second"));
-    expect(listed).toBeUndefined();
+    expect(listed).toEqual([{ type: "deduplicated" }]);
     const [name] = await readdir(workspace.dir.file("parts"));
     expect(await workspace.dir.read(`parts/${name}`)).toBe("first\n");
     expect(await parts(workspace)).toHaveLength(1);
@@ -106,11 +106,13 @@ describe("a sink of part files", () => {
     expect(await parts(workspace)).toEqual(["0-1.bin"]);
   });
 
-  it("drops a second message at one position with a warning", async () => {
+  it("fails another message at the same position, and stores an exact copy once", async () => {
     await using workspace = await Workspace.create();
-    const context = workspace.context();
-    expect(await (await workspace.sink(config, context)).send(at(0, "a"), at(0, "b"))).toBeUndefined();
-    expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
+    expect(await (await workspace.sink(config)).send(at(0, "a"), at(0, "b"), at(0, "a"))).toMatchObject([
+      { type: "accepted" },
+      { type: "failed", error: { kind: "permanent" } },
+      { type: "accepted" },
+    ]);
   });
 
   it("fails the batch when its names cannot be made durable, and writes nothing twice after that", async () => {

@@ -1,5 +1,5 @@
 import { readdir, readFile } from "node:fs/promises";
-import { type Handler, Message } from "@mqb/core";
+import { type Handler, Message, type Side } from "@mqb/core";
 import { httpStub } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { plugins } from "./plugins.ts";
@@ -54,10 +54,10 @@ describe.each(["file", "object_store"] as const)("%s with name_by: source_positi
 });
 
 interface Case {
-  /** The configuration, or a function that creates it. */
+  /** The configuration, or a function that creates it for a side. */
   readonly config: unknown;
   /** The sides on which it preserves JSON payloads, so that it is tested before an upsert. Default: all of its sides. */
-  readonly upserts?: readonly ("input" | "output")[];
+  readonly upserts?: readonly Side[];
   readonly count?: number;
 }
 
@@ -68,11 +68,11 @@ async function readOnlyLookup() {
   return { from: { sqlx: { url, lookup_query: "SELECT ${payload:n} AS n" } }, into: "found" };
 }
 
-async function schemaRegistry() {
+async function schemaRegistry(side: Side) {
   const schema = { id: 1, version: 1, subject: "orders", schemaType: "JSON", schema: '{"type":"object"}' };
   const stub = await httpStub(() => ({ status: 200, body: JSON.stringify(schema) }));
-  onTestFinished(() => stub.close());
-  return { url: stub.url, subject: "orders" };
+  onTestFinished(() => stub[Symbol.asyncDispose]());
+  return { url: stub.url, ...(side === "output" && { subject: "orders" }) };
 }
 
 /** A configuration of each middleware that can be part of an effectively-once route. */
@@ -134,18 +134,19 @@ describe("a middleware that is safe to replay", () => {
   );
 
   it.each(cases)("%s on the %s leaves the target unchanged", async (name, side, { config, upserts, count }) => {
-    const settings = typeof config === "function" ? await (config as () => Promise<unknown>)() : config;
+    const settingsFor = async (on: Side) =>
+      typeof config === "function" ? await (config as (on: Side) => Promise<unknown>)(on) : config;
     let input: object = await orderFile();
     const encoder = side === "input" ? ENCODERS[name] : undefined;
     if (encoder) {
       const encoded = { file: { path: (await tempDir()).file("encoded"), format: "normal" } };
-      await drain({ input, output: { ...encoded, middlewares: [{ [encoder]: settings }] } });
+      await drain({ input, output: { ...encoded, middlewares: [{ [encoder]: await settingsFor("output") }] } });
       input = encoded;
     }
     const isUpsert = upserts?.includes(side) ?? true;
     const { output, read } = await (isUpsert ? upsertTarget(await sqliteDatabase()) : partsTarget("file", "normal"));
     const route = { input, output, allow_fault_injection: true };
-    const middlewares = [{ [name]: settings }];
+    const middlewares = [{ [name]: await settingsFor(side) }];
     await expectReplayIsAbsorbed({ ...route, [side]: { ...route[side], middlewares } }, read, { count });
   });
 });
@@ -200,9 +201,6 @@ describe("required_delivery: effectively_once", () => {
   const byId = insert("${metadata:mqb.id}");
   const aggregate = { store: "file:s.json", key: "${payload:k}", into: "s", fields: { total: "sum(v)" } };
   const writingLookup = { from: { sqlx: { url, lookup_query: "UPDATE c SET n = n + 1 RETURNING n" } }, into: "n" };
-  const mongodb = (field: string) => ({
-    mongodb: { url: "mongodb://h", database: "d", collection: "c", id_field: field },
-  });
   const stamp = { edit: { set: { at: "${gen:now}" } } };
 
   it.each<[string, object[], object, string]>([
@@ -223,7 +221,7 @@ describe("required_delivery: effectively_once", () => {
     ["a generated mqb.id", [{ id: "${gen:uuid}" }], byId, 'different metadata "mqb.id"'],
     ["mqb.id from a new message id", [{ id: "${message:id}" }], byId, "different message id"],
     ["mqb.id from a field that was generated before", [{ id: "${payload:at}" }, stamp], byId, 'different field "at"'],
-    ["a generated document id", [], mongodb("${gen:uuid}"), "generated"],
+    ["a generated table name", [], { sqlx: { ...upsert.sqlx, table: "t_${gen:counter}" } }, "uses a generated value"],
     ["a packed output", [], { ...upsert, middlewares: [{ pack: {} }] }, "may combine other messages"],
     ["a random nonce", [], { ...upsert, middlewares: [{ encryption: { key: KEY } }] }, "different payload"],
     ["an unknown handler", [], { ...upsert, middlewares: [{ handler: "h.mjs" }] }, "deterministic: true"],
@@ -264,7 +262,7 @@ describe("required_delivery: effectively_once", () => {
   });
 
   it.each([
-    { postgres_cdc: { url: "postgres://h/d", publication: "p", consume: "capture_all" } },
+    { postgres_cdc: { url: "postgres://h/d", publication: "p", consume: "snapshot" } },
     { mongodb: { url: "mongodb://h", database: "d", collection: "c", consume: "snapshot" } },
   ])("does not take the row numbers of a snapshot for positions: %j", async (input) => {
     const { plan } = check({ input, output: (await partsTarget("file")).output });

@@ -93,7 +93,8 @@ it("a second snapshot does not lose a document that took the number of another",
 
 async function publish(output: object): Promise<void> {
   const publisher = await newBridge().openPublisher(output);
-  await publisher.send(batchOf(ORDERS.map((text) => new Message(text))), signal);
+  const outcomes = await publisher.send(batchOf(ORDERS.map((text) => new Message(text))), signal);
+  expect(outcomes?.filter(({ type }) => type !== "accepted") ?? []).toEqual([]);
   await publisher.close();
 }
 

@@ -13,7 +13,7 @@ import { conflictHandling, isReadOnly } from "../statement/conflict.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
 
-const NO_KEY: ReplayHazard = { reason: "inserts a repeated message again", remedy: "set columns: auto and key" };
+const NO_KEY: ReplayHazard = { reason: "may write a repeated message twice", remedy: "set columns: auto and key" };
 const UNVERIFIED: ReplayHazard = {
   reason: "has an insert_query that is idempotent only if it fills a unique key of the table",
   remedy: "set required_delivery: effectively_once, which verifies that at startup",
