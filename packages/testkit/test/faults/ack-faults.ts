@@ -1,7 +1,33 @@
 import { batchOf, type Delivery, type Message } from "@mqb/core/plugin";
-import { type Faults, mapCommit, source } from "./helpers.ts";
+import { type Faults, mapCommit, mapMessages, source } from "./helpers.ts";
+
+/** Delivers a copy of another message instead of the one that the scenario rejects. */
+const skipsInvalid = mapMessages((message) =>
+  message.text() === "message 11" ? message.with({ payload: "message 10" }) : message,
+);
 
 export const ackFaults: Faults = {
+  "acks the message that stopped the route": {
+    scenario: "the message stays at the source until a run delivers it",
+    fault: { consumer: mapCommit((commit) => commit()) },
+  },
+  "skips a message that should stop the route": {
+    scenario: "a source that keeps nothing for the next run stops at the message",
+    fault: { input: { redelivery: "in-process" }, consumer: skipsInvalid },
+  },
+  "loses a message without counting it": {
+    scenario: "a source that cannot redeliver drops and counts the message",
+    fault: { input: { redelivery: "none" }, consumer: skipsInvalid },
+  },
+  "claims to be a listener, but confirms a message before it is settled": {
+    scenario: "a listener returns the error to that caller and continues",
+    fault: { input: { listener: true } },
+  },
+  "writes the messages after one that stops the route": {
+    scenario: "the sink fails two runs, and the third writes the repaired message",
+    error: /written twice/,
+    fault: { publisher: (inner) => inner },
+  },
   "does not ack": {
     scenario: "acked messages are not redelivered after the source is reopened",
     fault: { consumer: mapCommit(async () => {}) },
