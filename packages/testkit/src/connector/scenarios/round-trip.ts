@@ -100,7 +100,7 @@ async function carry(lab: ConnectorLab, added: readonly ReadonlyMap<string, stri
 }
 
 function omissions(lab: ConnectorLab): string[] {
-  return lab.log.at("warn").filter((text) => text.includes("metadata"));
+  return lab.log.at("warn").filter((text) => text.includes("metadata") && text.includes("omit"));
 }
 
 function assertOneWarning(lab: ConnectorLab, isRequired: boolean): void {
