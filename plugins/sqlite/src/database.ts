@@ -79,6 +79,9 @@ export function sqliteDatabase(session: Session): SqlDatabase {
 /** Reports an invalid statement at startup. */
 async function validateStatement(session: Session, whole: readonly (string | number)[], field: string): Promise<void> {
   const sql = whole.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
+  // Such a statement would write a file that the host has not checked.
+  if (/^[\s;]*(?:attach|vacuum)\b/i.test(sql.replace(/--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)/g, " ")))
+    throw sqlErrors.STATEMENT({ field, reason: "it must not open or create another database file" });
   try {
     await session.use(() => session.prepare(sql));
   } catch (cause) {

@@ -57,3 +57,11 @@ it("a probe or a dry run does not create the file of a state store", async () =>
   await store.close();
   expect(readdirSync(dir.path)).toEqual([]);
 });
+
+it("a statement cannot create another database file", async () => {
+  await using dir = await TempDir.create();
+  const sqlx = { ...TABLE, insert_query: "/* first */ ATTACH ${payload:path} AS other" };
+  await expect(createBridge({ registry, baseDir: dir.path }).openPublisher({ sqlx })).rejects.toThrow(
+    /another database/,
+  );
+});
