@@ -134,9 +134,9 @@ function isDynamic(type: DescMessage | undefined): boolean {
   return type?.file.proto.name === "google/protobuf/struct.proto";
 }
 
-/** `JSON.stringify` would write -0 as 0. */
+/** `JSON.stringify` would write -0 as 0. It needs a fraction, or Python reads it as the integer 0. */
 function fromPlain(value: PlainJson): JsonValue {
-  if (typeof value === "number") return new JsonNumber(Object.is(value, -0) ? "-0" : String(value));
+  if (typeof value === "number") return new JsonNumber(Object.is(value, -0) ? "-0.0" : String(value));
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(fromPlain);
   return new Map(Object.entries(value).map(([key, member]) => [key, fromPlain(member)]));

@@ -78,9 +78,9 @@ describe("a value that JSON or the parser could change", async () => {
   const codec = await codecOf(source, "M", onUnknownField);
 
   it.each([
-    '{"d":-0}',
+    '{"d":-0.0}',
     '{"m":{"2":{"m":{"9":{},"-1":{},"3":{}}},"1":{}}}',
-    '{"struct":{"b":100000000000000000000,"2":[-0,{"1":1152921504606847000,"0":null}]}}',
+    '{"struct":{"b":100000000000000000000,"2":[-0.0,{"1":1152921504606847000,"0":null}]}}',
     '{"any":{"m":{"2":{},"1":{}},"@type":"type.googleapis.com/M"}}',
     '{"m":{"2":{"any":{"any":{"@type":"/M"},"@type":"example.com/types/M"}},"1":{}}}',
   ])("is preserved in %s", (json) => expect(codec.toJson(codec.fromJson(Buffer.from(json))).toString()).toBe(json));
@@ -106,7 +106,7 @@ describe("a value that JSON or the parser could change", async () => {
 describe("source files", () => {
   it("place a map entry among the nested types where protoc does", () => {
     const source = `message M { option (a) = { message: "map<" }; message A { map<int32, A> x = 1; } /* message Z {} */
-      map<string, A> map = 1; optional group G = 2 { oneof o { int32 a = 1; } } map<int32, int32> b_c = 3; message B {} }`;
+      map<string, A> map = 1; optional group G = 2 { optional int32 a = 1; } map<int32, int32> b_c = 3; message B {} }`;
     const names = parseProto("a.proto", source).messageType[0]!.nestedType.map(({ name }) => name);
     expect(names).toEqual(["A", "MapEntry", "G", "BCEntry", "B"]);
   });

@@ -24,7 +24,7 @@ describe("Avro", () => {
     ["long", "9223372036854775807", "feffffffffffffffff01"],
     ["int", "-2147483648", "ffffffff0f"],
     ["float", "0.1", "cdcccc3d"],
-    ["double", "-0", "0000000000000080"],
+    ["double", "-0.0", "0000000000000080"],
     ["double", '"-Infinity"', "000000000000f0ff"],
     [["null", DECIMAL], "1.28", "02040080"],
     [["null", DECIMAL], "-0.01", "0202ff"],

@@ -80,7 +80,6 @@ it("agrees with confluent-kafka and fastavro on generated schemas and values", {
   const decode = await stage({ url, mode: "decode" });
   const encode = await stage({ url, subject: "${metadata:topic}-value" });
   const encodeToHex = async (message: Message) => Buffer.from((await encode(message)).payload).toString("hex");
-  const identical = { avro: 0, protobuf: 0 };
   const results = [];
   for (const [index, one] of cases.entries()) {
     const format = "schema" in one ? "avro" : "protobuf";
@@ -90,7 +89,6 @@ it("agrees with confluent-kafka and fastavro on generated schemas and values", {
       const label = `${format} seed ${one.seed}: ${decoded.text()} and ${value.json}`;
       expect(await encodeToHex(decoded), label).toBe(value.hex);
       const forwarded = await encodeToHex(new Message(decoded.text(), decoded.metadata));
-      if (forwarded === value.hex) identical[format] += 1;
       // fastavro pads a negative decimal at a byte boundary, such as -128, with one byte.
       if (!JSON.stringify(one).includes('"bytes","logicalType":"decimal"')) expect(forwarded, label).toBe(value.hex);
       if (value.type) expect(decoded.metadata.get("mqb.schema.type"), label).toBe(value.type);
@@ -101,7 +99,6 @@ it("agrees with confluent-kafka and fastavro on generated schemas and values", {
     results.push({ ...one, values });
   }
   expect(await generatedPeer<number>("check", results)).toEqual(written.map(({ length }) => length));
-  console.log(identical, written.slice(0, 300).flat().length, written.slice(300).flat().length);
 });
 
 it("treats an unknown schema id or subject as an environment fault", async () => {

@@ -127,6 +127,8 @@ function floating(type: "float" | "double"): Converter<number> {
   const round = type === "float" ? Math.fround : Number;
   const read = (value: number): JsonValue => {
     if (!Number.isFinite(value)) return String(value);
+    // Without the fraction, Python reads it as the integer 0.
+    if (Object.is(value, -0)) return new JsonNumber("-0.0");
     for (let digits = 6; type === "float" && value !== 0 && digits <= 9; digits++) {
       const short = Number(value.toPrecision(digits));
       if (round(short) === value) return JsonNumber.of(short);
