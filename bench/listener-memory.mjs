@@ -121,6 +121,7 @@ const grpc = {
 const SCENARIOS = {
   "double-gzip": http(6, "gzip, gzip", () => gzip(gzip(text(200)))),
   gzip: http(6, "gzip", () => gzip(text(200))),
+  "gzip-many": http(100, "gzip", () => gzip(text(200))),
   "gzip-within-limit": http(6, "gzip", () => gzip(text(60))),
   zstd: http(6, "zstd", () => new Codings().encode(padded(200), "zstd")),
   "zstd-within-limit": http(6, "zstd", () => new Codings().encode(padded(60), "zstd")),

@@ -1,3 +1,5 @@
+/// <reference lib="es2024.arraybuffer" />
+import { constants } from "node:buffer";
 import type { Transform } from "node:stream";
 import { promisify } from "node:util";
 import { createBrotliDecompress, createGunzip, createInflate, gzip } from "node:zlib";
@@ -8,9 +10,8 @@ const MAX_RATIO = 1000;
 /** A Brotli decoder fills a window of up to 16 MiB before it returns any output. */
 const MAX_DECODERS = 2;
 const CHUNK_BYTES = 64 * 1024;
-/** Output beyond `LARGE_BYTES` moves to a buffer of `LARGE_CAPACITY` at once. */
-const LARGE_BYTES = 3 * 1024 * 1024;
-const LARGE_CAPACITY = 64 * 1024 * 1024;
+/** Output beyond this size is collected in a resizable buffer. */
+const LARGE_BYTES = 1024 * 1024;
 
 export class TooLarge extends Error {
   constructor(limit: number) {
@@ -118,14 +119,27 @@ export class Codings {
 }
 
 async function decodeStream(decoder: Transform, bytes: Buffer, allowed: number, reserve: Reserve): Promise<Buffer> {
-  const out = new GrowingBuffer(Math.min(allowed, 4 * bytes.length));
+  const chunks: Buffer[] = [];
+  // Shrinking frees it at once, whereas the output of many rejected bodies would outpace the garbage collector.
+  let large: ArrayBuffer | undefined;
+  let size = 0;
   decoder.end(bytes);
-  for await (const chunk of decoder as AsyncIterable<Buffer>) {
-    if (out.length + chunk.length > allowed) throw new TooLarge(allowed);
-    if (!reserve(chunk.length)) throw new Interrupted();
-    // Unwritten pages take no memory, whereas each doubling leaves a copy for the garbage collector.
-    if (out.length > LARGE_BYTES) out.reserve(Math.min(allowed, LARGE_CAPACITY) - out.length);
-    out.append(chunk);
+  try {
+    for await (const chunk of decoder as AsyncIterable<Buffer>) {
+      size += chunk.length;
+      if (size > allowed) throw new TooLarge(allowed);
+      if (!reserve(chunk.length)) throw new Interrupted();
+      if (size <= LARGE_BYTES) {
+        chunks.push(chunk);
+        continue;
+      }
+      large ??= new ArrayBuffer(0, { maxByteLength: Math.min(allowed, constants.MAX_LENGTH) });
+      const offset = large.byteLength;
+      large.resize(offset + chunk.length);
+      new Uint8Array(large).set(chunk, offset);
+    }
+    return Buffer.concat(large ? [...chunks, new Uint8Array(large, 0, large.byteLength)] : chunks, size);
+  } finally {
+    large?.resize(0);
   }
-  return out.written();
 }
