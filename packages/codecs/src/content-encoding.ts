@@ -7,8 +7,8 @@ import { type CodecName, GrowingBuffer, openPayloadCodec, type PayloadCodec, RAT
 
 /** Maximum expansion ratio of all codings together, for output beyond 16 MiB. */
 const MAX_RATIO = 1000;
-/** A Brotli decoder fills a window of up to 16 MiB before it returns any output. */
-const MAX_DECODERS = 2;
+/** Concurrent decoders. Brotli fills a window of up to 16 MiB before it returns output that can be accounted for. */
+const MAX_DECODERS = 1;
 const CHUNK_BYTES = 64 * 1024;
 /** Output beyond this size is collected in a resizable buffer. */
 const LARGE_BYTES = 1024 * 1024;
