@@ -116,7 +116,7 @@ describe("the headers of a request", () => {
       ]);
     }
     expect(log).not.toContain("omit");
-    expect(status.details).toEqual({});
+    expect(status.details).toBeUndefined();
   });
 
   it("prefer configured values", async () => {

@@ -73,7 +73,8 @@ describe("a response", () => {
     });
     await using opened = await sink({ url: server.url, basic_auth: ["u", "p"] });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
-    expect(errorOf(outcome).message).toContain("redirects to http://***@169.254.169.254/latest");
+    expect(errorOf(outcome).message).toContain("redirects to http://169.254.169.254/latest");
+    expect(errorOf(outcome).message).not.toContain("pass");
     expect(requests).toBe(1);
   });
 
