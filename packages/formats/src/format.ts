@@ -37,5 +37,9 @@ export function isEnvelope(format: RecordFormat): boolean {
 /** Metadata keys that the formats themselves set and read. */
 export const ORIGINAL_FORMAT = "mq_bridge.original_format";
 export const PAYLOAD_BYTES = "mq_bridge.payload_bytes";
+/** The `controlMetadata` of a plugin that writes envelopes. */
+export const FORMAT_CONTROL_KEYS = [
+  { key: PAYLOAD_BYTES, effect: "none: it is not written, because it marks a binary payload", hostileValue: "1" },
+];
 /** The prefix of source position keys, which sinks never write. */
 export const SOURCE_PREFIX = "mqb.src.";

@@ -36,7 +36,14 @@ export { payloadsOf } from "./encode/payloads.ts";
 export type { NonEnvelopeReason } from "./envelope/parse.ts";
 export { formatErrors } from "./errors.ts";
 export * from "./extensions.ts";
-export { type FormatName, formatOf, isEnvelope, type RecordFormat, SOURCE_PREFIX } from "./format.ts";
+export {
+  FORMAT_CONTROL_KEYS,
+  type FormatName,
+  formatOf,
+  isEnvelope,
+  type RecordFormat,
+  SOURCE_PREFIX,
+} from "./format.ts";
 export { openPacker, openUnpacker, type Packing } from "./packing.ts";
 export { CoveredRanges } from "./parts/covered-ranges.ts";
 export { type PartRange, parsePartName, partExtension, partName } from "./parts/part-name.ts";

@@ -56,9 +56,14 @@ describe("canonical envelopes", () => {
 });
 
 describe("non-canonical envelopes", () => {
-  it("may have spaces, further members and another order", () => {
-    const line = `  {"metadata": {"k": "v"}, "extra": [1], "payload" : "x" , "message_id" : "${ID}"} `;
+  it("may have spaces and another order", () => {
+    const line = `  {"metadata": {"k": "v"}, "payload" : "x" , "message_id" : "${ID}"} `;
     expect(decodeOne(line)).toEqual({ id: ID, payload: "x", metadata: { k: "v" } });
+  });
+
+  it("have no further members, so a record that resembles one is delivered whole", () => {
+    const line = `{"message_id":"${ID}","payload":"x","created_at":"2026-01-01"}`;
+    expect(decodeOne(line)).toMatchObject({ payload: line });
   });
 
   it.each([

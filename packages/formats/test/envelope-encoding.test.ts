@@ -21,6 +21,11 @@ describe("envelopes", () => {
     expect(line("json", message("1"))).toBe(`{"message_id":"${ID}","payload":1,"metadata":{}}\n`);
   });
 
+  it("omit a sender's marker for binary payloads, which would turn an array into bytes", () => {
+    const forged = message("[104,105]", { "mq_bridge.payload_bytes": "1" });
+    expect(line("json", forged)).toBe(`{"message_id":"${ID}","payload":[104,105],"metadata":{}}\n`);
+  });
+
   it("escape text as JSON does and nothing more", () => {
     expect(line("normal", message('"\\/\b\t\u0001é\u2028', { 'k"': "v\n" }))).toBe(
       `{"message_id":"${ID}","payload":"\\"\\\\/\\b\\t\\u0001é\u2028","metadata":{"k\\"":"v\\n"}}\n`,

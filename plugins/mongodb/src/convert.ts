@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
 import { type JsonValue, parseJson } from "@mqb/json";
-import { asBuffer, freshId, idFromBytes, Message, type MessageId, outgoingMetadata } from "@mqb/sdk";
+import { acceptMetadata, asBuffer, freshId, idFromBytes, Message, type MessageId, outgoingMetadata } from "@mqb/sdk";
 import { BSON, BSONType } from "mongodb";
 import type { Format, Unwrap } from "./config.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";
@@ -86,7 +86,7 @@ function envelopeMetadata(members: Members): Map<string, string> | undefined {
     if (string === undefined) return undefined;
     metadata.set(name, string);
   }
-  return metadata;
+  return acceptMetadata(metadata, true);
 }
 
 /** An id that is the same on redelivery, and differs once the document has changed. */

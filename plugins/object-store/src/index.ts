@@ -1,4 +1,4 @@
-import { codecOfPath, EXTENSIONS, formatExtension } from "@mqb/formats";
+import { codecOfPath, EXTENSIONS, FORMAT_CONTROL_KEYS, formatExtension } from "@mqb/formats";
 import { API_VERSION, defineConnector, definePlugin, type EndpointUri, type Plugin, type Side } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { type Client, connect } from "./client.ts";
@@ -31,6 +31,7 @@ function optionsOfName(name: string, side: Side, params: EndpointUri["params"]):
 const plugin: Plugin = definePlugin({
   name: "@mqb/object-store",
   apiVersion: API_VERSION,
+  controlMetadata: FORMAT_CONTROL_KEYS,
   ...defineConnector<Config, Client>({
     name: "object_store",
     aliases: ["objectstore", "s3"],

@@ -66,6 +66,11 @@ export default definePlugin({
     cookie_jar: cookieJar,
     random_panic: randomPanic,
   },
+  controlMetadata: [
+    { key: "cookie", effect: "adds cookies to the jar", enabledBy: "a cookie_jar middleware", hostileValue: "a=1" },
+    { key: "set-cookie", effect: "adds cookies to the jar", enabledBy: "a cookie_jar middleware", hostileValue: "a=1" },
+    { key: "correlation_id", effect: "matches a reply to its request", hostileValue: "hostile" },
+  ],
   stores: { memory: memoryStore, file: fileStore },
   schemes: {
     memory: memoryScheme,

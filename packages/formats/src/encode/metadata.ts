@@ -1,6 +1,6 @@
 import type { Metadata } from "@mqb/core/plugin";
 import { formatErrors } from "../errors.ts";
-import { SOURCE_PREFIX } from "../format.ts";
+import { PAYLOAD_BYTES, SOURCE_PREFIX } from "../format.ts";
 import { hasLoneSurrogate } from "../json/compact.ts";
 
 /**
@@ -10,7 +10,8 @@ import { hasLoneSurrogate } from "../json/compact.ts";
 export function metadataJson(metadata: Metadata, extra?: readonly [string, string]): string | undefined {
   let json = "";
   for (const [key, value] of metadata) {
-    if (key.startsWith(SOURCE_PREFIX) || key === extra?.[0]) continue;
+    // A sender's marker would turn a JSON array into bytes when the record is read.
+    if (key.startsWith(SOURCE_PREFIX) || key === PAYLOAD_BYTES) continue;
     if (hasLoneSurrogate(key) || hasLoneSurrogate(value))
       throw formatErrors.LONE_SURROGATE({ what: `metadata ${JSON.stringify(key)}` });
     json += `${json ? "," : ""}${JSON.stringify(key)}:${JSON.stringify(value)}`;

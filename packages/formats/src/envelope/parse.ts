@@ -35,7 +35,7 @@ export function parseEnvelope(record: Buffer, format: EnvelopeFormat): ParsedEnv
   return { id, payload, metadata: metadata.size > 0 ? metadata : NO_METADATA };
 }
 
-/** Extracts the envelope members. Returns undefined if the record is not an object or repeats a member. */
+/** Extracts the envelope members. Returns undefined if the record is not an object, repeats one or has others. */
 function splitMembers(record: Buffer): Members | undefined {
   const end = record.length;
   let at = skipSpace(record, 0, end);
@@ -47,10 +47,10 @@ function splitMembers(record: Buffer): Members | undefined {
     const key = JSON.parse(record.toString("utf8", at, keyEnd)) as string;
     const from = skipSpace(record, skipSpace(record, keyEnd, end) + 1, end);
     const to = skipValue(record, from, end);
-    if (key === "message_id" || key === "payload" || key === "payload_base64" || key === "metadata") {
-      if (members[key] !== undefined) return undefined;
-      members[key] = record.subarray(from, to);
-    }
+    // A record with other fields is ordinary data, and unwrapping it would lose them.
+    if (key !== "message_id" && key !== "payload" && key !== "payload_base64" && key !== "metadata") return undefined;
+    if (members[key] !== undefined) return undefined;
+    members[key] = record.subarray(from, to);
     at = skipSpace(record, to, end);
     if (record[at] === 44) at = skipSpace(record, at + 1, end);
   }

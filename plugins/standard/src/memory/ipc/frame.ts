@@ -1,4 +1,5 @@
 import { idFromText, Message, type MessageBatch } from "@mqb/core/plugin";
+import { acceptMetadata } from "@mqb/sdk";
 import { Packr } from "msgpackr";
 
 /** A frame is a length in 4 bytes, big-endian, and that many bytes of MessagePack. */
@@ -76,7 +77,7 @@ export function decodeFrame(body: Buffer): Message[] {
     for (const [key, value] of metadata) {
       if (!isIntact(key) || !isIntact(value)) throw invalid("the metadata is not a map of UTF-8 strings");
     }
-    return new Message(bytes, metadata as Map<string, string>, idFromText(id));
+    return new Message(bytes, acceptMetadata(metadata as Map<string, string>, true), idFromText(id));
   });
 }
 
