@@ -24,6 +24,14 @@ export function fixture(url: string, queueArguments = {}): ConnectorFixture<Targ
   return {
     server: addressOf(url),
     reportsBacklog: true,
+    sendAsClient: ({ queue }, messages) =>
+      withChannel(async (channel) => {
+        for (const { payload, metadata } of messages) {
+          // The broker itself interprets these two, and accepts only arrays.
+          const headers = [...metadata].map(([name, value]) => [name, /^B?CC$/.test(name) ? [value] : value]);
+          await channel.basicPublish("", queue, payload, { headers: Object.fromEntries(headers) });
+        }
+      }, url),
     rejectedMessage: () => new Message(Buffer.alloc(MAX_MESSAGE_BYTES + 1)),
     environmentFaults: [
       breaking("queue deleted", "queueDelete"),

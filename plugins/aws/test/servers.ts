@@ -94,6 +94,15 @@ export function queueFixture(server: Server, attributes: Record<string, string> 
         cleanup: async () => void (await server.sqs.deleteQueue({ QueueUrl: output.queue_url })),
       };
     },
+    async sendAsClient({ url }, messages) {
+      for (const message of messages) {
+        const valid = [...message.metadata].filter(([, value]) => !value.includes("\0"));
+        const MessageAttributes = Object.fromEntries(
+          valid.map(([name, StringValue]) => [name, { DataType: "String", StringValue }]),
+        );
+        await server.sqs.sendMessage({ QueueUrl: url, MessageBody: message.text(), MessageAttributes });
+      }
+    },
     server: { host: "127.0.0.1", port: Number(new URL(server.url).port) },
     environmentFaults: [
       { name: "queue deleted", inject: remove },

@@ -1,4 +1,4 @@
-import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { type EnvironmentFault, TempDir, type TestTarget, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
@@ -48,6 +48,14 @@ describe("flat", () => {
         // The suite writes thousands of chunks. The sharded variant uses the default, which syncs each one.
         fresh: () => target({}, {}, { fsync: "off" }),
         reportsBacklog: true,
+        async sendAsClient({ folder }, messages) {
+          mkdirSync(folder, { recursive: true });
+          for (const [n, { id, payload, metadata }] of messages.entries()) {
+            const chunk = `${folder}/${String(n).padStart(9, "0")}`;
+            writeFileSync(`${chunk}.json`, JSON.stringify({ message_id: id, metadata: Object.fromEntries(metadata) }));
+            writeFileSync(`${chunk}.bin`, payload);
+          }
+        },
         waitTimeoutMs: 180_000,
         timeoutMs: 360_000,
         environmentFaults: [replacedByFile("output"), replacedByFile("input")],

@@ -1,4 +1,4 @@
-import { mkdir, rename, rmdir } from "node:fs/promises";
+import { mkdir, rename, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Message } from "@mqb/core/plugin";
 import { type ConnectorFixture, type EnvironmentFault, type Preserves, TempDir, testConnector } from "@mqb/testkit";
@@ -40,8 +40,17 @@ const faults: readonly EnvironmentFault[] = [
   },
 ];
 
+const sendAsClient: NonNullable<ConnectorFixture["sendAsClient"]> = ({ folder }, messages) => {
+  const envelopes = messages.map((one) => ({
+    message_id: one.id,
+    payload: one.text(),
+    metadata: Object.fromEntries(one.metadata),
+  }));
+  return writeFile(join(folder!, "records"), envelopes.map((envelope) => `${JSON.stringify(envelope)}\n`).join(""));
+};
+
 const variants: readonly Variant[] = [
-  { name: "normal", fixture: loneSurrogate },
+  { name: "normal", fixture: { ...loneSurrogate, sendAsClient } },
   { name: "normal in a group", input: { mode: "group_subscribe", group_id: "g" }, fixture: loneSurrogate },
   { name: "normal, deleting", input: { mode: "consume", delete: true } },
   { name: "json", both: { format: "json" } },

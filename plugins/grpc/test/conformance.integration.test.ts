@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { Metadata, type ServerWritableStream, status } from "@grpc/grpc-js";
+import { Client, credentials, Metadata, type ServerWritableStream, status } from "@grpc/grpc-js";
 import { Message } from "@mqb/core";
 import { type Address, type EnvironmentFault, type TestTarget, testConnector } from "@mqb/testkit";
 import { afterAll, describe, it } from "vitest";
@@ -20,6 +20,22 @@ describe("a server with a Bridge output as its client", () => {
         ephemeral: true,
         environmentFaults: { none: "the next suite injects them" },
         listenAddress: (target) => (target as TestTarget & { address: Address }).address,
+        // A client addresses one of the server's routes with it.
+        enabledControlKeys: [TOPIC_KEY],
+        async sendAsClient({ address }, messages) {
+          const client = new Client(`${address.host}:${address.port}`, credentials.createInsecure());
+          const same = (bytes: Buffer): Buffer => bytes;
+          for (const { id, payload, metadata } of messages) {
+            const entries = [...metadata].map(([key, value]) => ({ key, value }));
+            const request = Buffer.from(wire.message.encode({ id, payload, metadata: entries }));
+            await new Promise((resolve, reject) =>
+              client.makeUnaryRequest(bridgePath("Publish"), same, same, request, (error, response) =>
+                error ? reject(error) : resolve(response),
+              ),
+            );
+          }
+          client.close();
+        },
         invalidConfigs: [
           { name: "an address of another machine", side: "input", config: { url: "192.0.2.1:1", server_mode: true } },
           { name: "TLS without a certificate", side: "input", config: { url: "https://h:1", server_mode: true } },

@@ -59,6 +59,23 @@ for (const { name, input, output } of variants) {
         // Metadata that cannot be a header is omitted with a warning.
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false },
         sharesConnection: ["output"],
+        async sendAsClient(target, messages) {
+          const agent = new Agent();
+          const credentials = input?.basic_auth && { authorization: `Basic ${btoa(input.basic_auth.join(":"))}` };
+          for (const { payload, metadata } of messages) {
+            const valid = [...metadata].filter(([, value]) => !value.includes("\0"));
+            const headers = { ...Object.fromEntries(valid), ...credentials };
+            const url = `http://${(target.input as HttpOptions).url}/`;
+            const response = await send(url, {
+              method: "POST",
+              body: Buffer.from(payload),
+              headers,
+              dispatcher: agent,
+            });
+            await response.body.dump();
+          }
+          await agent.close();
+        },
         listenAddress: (target) => ({
           host: "127.0.0.1",
           port: Number(/\d+$/.exec((target.input as HttpOptions).url)![0]),

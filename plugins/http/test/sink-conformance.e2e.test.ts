@@ -23,6 +23,7 @@ const server = await stubServer((request, body, response) => {
   const store = stores.get(request.url!);
   if (!store || store.status) return void response.writeHead(store?.status ?? 404).end();
   if (request.method === "OPTIONS") return void response.writeHead(204).end();
+  if (request.method !== "POST") return void response.writeHead(400).end();
   if (body.toString() === "reject me") return void response.writeHead(422).end("no");
   const metadata = new Map<string, string>();
   for (let i = 0; i < request.rawHeaders.length; i += 2) {

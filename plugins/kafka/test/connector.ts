@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { batchOf, Message, type OpenContext } from "@mqb/core/plugin";
 import type { ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
+import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { kafkaSchema } from "../src/config.ts";
 import plugin, { type KafkaOptions } from "../src/index.ts";
 import { createTopic, deny } from "./admin.ts";
@@ -40,6 +41,14 @@ export function connectorOn(
       ],
       sharesConnection: ["output"],
       reportsBacklog: true,
+      async sendAsClient({ input }, messages) {
+        const kafka = new Kafka({ brokers: [url], logLevel: logLevel.NOTHING, retry: { retries: 20 } });
+        const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+        await producer.connect();
+        const records = messages.map((one) => ({ value: one.text(), headers: Object.fromEntries(one.metadata) }));
+        await producer.send({ topic: (input as { topic: string }).topic, messages: records });
+        await producer.disconnect();
+      },
       rejectedMessage: () => new Message(randomBytes(TOO_LARGE_BYTES), new Map([["key", "large"]])),
       writesPastRejection: true,
       ...extra,

@@ -64,6 +64,12 @@ describe("work queue", () => {
         fresh: async () => target(options),
         server,
         reportsBacklog: true,
+        async sendAsClient({ collection }, messages) {
+          const envelopes = messages.map(({ id, payload, metadata }) => {
+            return { _id: new UUID(id), payload, metadata: Object.fromEntries(metadata), insert_order: new UUID(id) };
+          });
+          await db.collection<Doc>(collection).insertMany(envelopes);
+        },
         sharesConnection: ["input", "output"],
         rejectedMessage: () => new Message("invalid", new Map([["a\0b", "c"]])),
         invalidConfigs: [

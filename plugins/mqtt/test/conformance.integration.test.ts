@@ -28,6 +28,16 @@ function conformance(settings: Record<string, unknown>, subset?: "smoke"): void 
   const fixture: ConnectorFixture<Topic> = {
     fresh: async () => withRequests(await freshTopic(main, settings), settings["protocol"] === "v3"),
     server: addressOf(main),
+    async sendAsClient({ topic }, messages) {
+      const client = await peer(main);
+      for (const message of messages) {
+        // The broker disconnects a client that sends NUL.
+        const valid = [...message.metadata].filter(([, value]) => !value.includes("\0"));
+        const userProperties = Object.fromEntries([["sender", "hostile"], ...valid]);
+        await client.publishAsync(topic, message.text(), { qos: 1, properties: { userProperties } });
+      }
+      await client.endAsync();
+    },
     environmentFaults: [{ name: "permission revoked", inject: ({ topic }) => deny(topic) }],
     rejectedMessage: () => new Message(Buffer.alloc(5 * 1024 * 1024)),
     invalidConfigs: [

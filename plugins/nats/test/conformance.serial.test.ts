@@ -7,7 +7,15 @@ import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { durableName } from "../src/subjects.ts";
 import { addressOf, freshName, NATS_URL, SPARE_URL, serverUrl, urlOf, withServer } from "./servers.ts";
-import { addConsumer, changeSubjects, createConsumer, removeConsumer, removeStream, request } from "./system.ts";
+import {
+  addConsumer,
+  changeSubjects,
+  createConsumer,
+  publishAll,
+  removeConsumer,
+  removeStream,
+  request,
+} from "./system.ts";
 
 /** Shortens the redelivery of messages that are in transit when a connection breaks. */
 const ACK_WAIT_MS = 10_000;
@@ -48,6 +56,7 @@ function streamed(url: string): ConnectorUnderTest {
       reportsBacklog: true,
       detectsDeadPeer: true,
       rejectedMessage: () => tooLarge(),
+      sendAsClient: ({ input }, messages) => publishAll(url, (input as { subject: string }).subject, messages),
       invalidConfigs: [
         { name: "an input without a stream", side: "input", config: { url, subject: "a" } },
         {

@@ -76,3 +76,14 @@ export function request(url: string, subject: string, message: Message, mode: "n
     throw new Error("the subscription has ended without a reply");
   });
 }
+
+/** Stores messages with their metadata as headers, except the `Nats-*` commands that the server would refuse. */
+export function publishAll(url: string, subject: string, messages: readonly Message[]): Promise<void> {
+  return withClient(url, async (client) => {
+    for (const { payload, metadata } of messages) {
+      const lines = headers();
+      for (const [name, value] of metadata) if (!/^Nats-(Expected|Rollup|TTL)/.test(name)) lines.set(name, value);
+      await client.jetstream().publish(subject, payload, { headers: lines });
+    }
+  });
+}

@@ -58,6 +58,9 @@ describe("consumer group", () => {
         restart: () => services("restart"),
         kill: () => services("kill", "up"),
         reportsBacklog: true,
+        async sendAsClient({ stream }, messages) {
+          for (const one of messages) await admin.xadd(stream, "*", "payload", one.text(), ...[...one.metadata].flat());
+        },
         detectsDeadPeer: true,
         invalidConfigs: [
           { name: "another scheme", side: "output", config: { url: "http://localhost" } },

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { Message } from "@mqb/core/plugin";
 import { freePort, type TestTarget, testCertificates, testConnector, within } from "@mqb/testkit";
 import { afterAll, describe, it } from "vitest";
+import { WebSocket } from "ws";
 import plugin from "../src/index.ts";
 import { Relay } from "./relay.ts";
 import { TestPeer } from "./support.ts";
@@ -46,6 +47,21 @@ for (const scheme of ["ws", "wss"]) {
               request: (message) => sendRequest(`${scheme}://localhost:${port}${path}`, message),
               cleanup: () => feeder.stop(),
             };
+          },
+          // A client can send metadata only as the headers of its handshake.
+          async sendAsClient(target, messages) {
+            const { url, path } = target.input as { url: string; path: string };
+            for (const { payload, metadata } of messages) {
+              const headers = Object.fromEntries([...metadata].filter(([, value]) => !value.includes("\0")));
+              const socket = new WebSocket(`${scheme}://localhost:${url.split(":")[1]}${path}`, {
+                headers,
+                ca: await readFile(ca),
+              });
+              await once(socket, "open");
+              socket.send(payload);
+              socket.close();
+              await once(socket, "close");
+            }
           },
           listenAddress: (target) => {
             const [host = "", port] = (target.input as { url: string }).url.split(":");

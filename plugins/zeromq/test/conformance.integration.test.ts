@@ -1,7 +1,7 @@
 import { Message } from "@mqb/sdk";
 import { type ConnectorFixture, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
-import { Request } from "zeromq";
+import { Push, Request } from "zeromq";
 import plugin from "../src/index.ts";
 import { freshUrl } from "./sockets.ts";
 
@@ -26,6 +26,12 @@ function conformance(input: object, output: object, format: string, subset?: "sm
       return { ...sides(url), request: (message) => request(url, message) };
     },
     ephemeral: true,
+    async sendAsClient({ input }, messages) {
+      const socket = new Push({ linger: 60_000 });
+      socket.connect((input as { url: string }).url);
+      for (const one of messages) await socket.send([JSON.stringify(Object.fromEntries(one.metadata)), one.text()]);
+      socket.close();
+    },
     environmentFaults: { none: "ZeroMQ has no server that could reject a message; without a peer a send waits" },
     preserves: { metadata: format !== "raw" },
     reportsOmittedMetadata: format === "raw",

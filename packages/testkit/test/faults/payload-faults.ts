@@ -1,5 +1,9 @@
 import { batchOf, Message } from "@mqb/core/plugin";
+import { Topic } from "../support/topic.ts";
 import { type Faults, mapCommit, mapMessages, rejecting, sink, source } from "./helpers.ts";
+
+/** The reference connector delivers whatever a client puts here. */
+const UNFILTERED = new Topic();
 
 export const payloadFaults: Faults = {
   "drops empty payloads": {
@@ -12,6 +16,29 @@ export const payloadFaults: Faults = {
           return undefined;
         },
       }),
+    },
+  },
+  "discards a message because of a control key": {
+    scenario: "no control key makes the sink",
+    fault: {
+      publisher: (inner) => ({
+        ...sink(inner),
+        async send(batch, signal) {
+          await inner.send(batchOf([...batch].filter(({ metadata }) => !metadata.has("Nats-Msg-Id"))), signal);
+          return undefined;
+        },
+      }),
+    },
+  },
+  "accepts a position from a sender": {
+    scenario: "accepts no position or order from its sender",
+    error: /the source accepted mqb\.src\./,
+    fault: {},
+    config: { server: UNFILTERED },
+    fixture: {
+      async sendAsClient(_target, messages) {
+        for (const message of messages) UNFILTERED.put({ message });
+      },
     },
   },
   "decodes payloads as UTF-8": {

@@ -1,5 +1,6 @@
-import { deepEqual, equal, ok } from "node:assert/strict";
-import { batchOf, type Message } from "@mqb/core/plugin";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import type { RouteResult } from "@mqb/core";
+import { batchOf, describeError, type Message } from "@mqb/core/plugin";
 import { ScriptedConsumer } from "../../fakes/scripted-consumer.ts";
 import { CONTROL_KEYS } from "../control-keys.ts";
 import { receiveDuring } from "../exchange.ts";
@@ -13,12 +14,16 @@ const FORGED_POSITION = "mqb.src.forged";
 const OPERATION = "mqb.change.operation";
 /** Ordinary messages that are written first, and that must still be there afterwards. */
 const BYSTANDERS = 3;
+/** The number of distinct change events: truncate, update and delete. */
+const EVENTS = 3;
 
 /** Metadata is data. Without a setting that enables it, no control key deletes, redirects, wraps or discards a message. */
 export const hostileSender: readonly ConnectorScenario[] = [
   {
     name: "hostile sender: no control key makes the sink delete, redirect, wrap or discard a message",
-    skipReason: requires(output, (s) => s.output!.requiresPositions && "the sink requires source positions"),
+    skipReason: requires(output, (s) =>
+      s.output!.requiresPositions ? "the sink requires source positions" : undefined,
+    ),
     async run(lab) {
       // Inputs remove `mqb.src.*`, as the next scenario verifies.
       const hostile = hostileMetadata(lab).filter((set) => ![...set.keys()].some(isPosition));
@@ -26,19 +31,16 @@ export const hostileSender: readonly ConnectorScenario[] = [
       const sets = [...new Array<Metadata>(BYSTANDERS).fill(new Map()), ...hostile, ...hostile];
       const sent = sets.map((metadata, n) => lab.message(n).with({ metadata }));
       const interpretsChanges = lab.tested.plugin.controlMetadata?.some(({ key }) => key === OPERATION) === true;
-      const expected = sent.filter(({ metadata }) => !interpretsChanges || !metadata.has(OPERATION));
-      const source = new ScriptedConsumer();
-      source.push(batchOf(sent.slice(0, BYSTANDERS))).push(batchOf(sent.slice(BYSTANDERS)));
-      source.pushEnd();
+      const isRefused = ({ metadata }: Message): boolean => interpretsChanges && metadata.has(OPERATION);
+      const expected = sent.filter((message) => !isRefused(message));
       const received = await receiveDuring(lab, expected, async () => {
-        const route = lab.routes.into(source, { exit_on_empty: true });
-        await route.start();
-        const { outcome, error, accounting, drops } = await lab.withTimeout(route.done, "the end of the route");
-        deepEqual({ outcome, error }, { outcome: "completed", error: undefined });
-        const unexpected = drops.filter(({ code }) => code !== "MQB_CHANGE_NOT_ENABLED");
-        deepEqual(unexpected, [], "a control key caused a rejection");
+        const { outcome, error, accounting, drops } = await write(lab, expected);
+        deepEqual({ outcome, error, drops }, { outcome: "completed", error: undefined, drops: [] });
         equal(accounting.deduplicated, 0, "a control key made the server discard a message");
-        equal(accounting.delivered + accounting.replied + accounting.dropped, sent.length);
+        for (const event of sent.filter(isRefused).slice(0, EVENTS)) {
+          const result = await write(lab, [event]);
+          if (result.outcome === "failed") match(describeError(result.error), /apply_changes/);
+        }
       });
       assertPayloads(lab, sent, received);
     },
@@ -50,9 +52,10 @@ export const hostileSender: readonly ConnectorScenario[] = [
       const sent = hostileMetadata(lab).map((metadata, n) => lab.message(n).with({ metadata }));
       const { fixture } = lab.tested;
       const reader = lab.reader();
-      if (fixture.ephemeral) await reader.open();
+      const listens = fixture.ephemeral || fixture.listenAddress;
+      if (listens) await reader.open();
       const sending = fixture.sendAsClient!(lab.target, sent);
-      if (!fixture.ephemeral) await lab.withTimeout(sending, "sending");
+      if (!listens) await lab.withTimeout(sending, "sending");
       const received: Message[] = [];
       const reading = async (): Promise<void> => {
         while (lab.missing(sent, received).length > 0) {
@@ -76,6 +79,13 @@ export const hostileSender: readonly ConnectorScenario[] = [
     },
   },
 ];
+
+/** Writes through a route, because that is where metadata is marked as the sender's. */
+async function write(lab: ConnectorLab, messages: readonly Message[]): Promise<RouteResult> {
+  const route = lab.routes.into(new ScriptedConsumer().push(batchOf(messages)).pushEnd(), { exit_on_empty: true });
+  await route.start();
+  return await lab.withTimeout(route.done, "the end of the route");
+}
 
 function isPosition(key: string): boolean {
   return key.startsWith(SOURCE_PREFIX);
