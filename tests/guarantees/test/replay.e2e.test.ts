@@ -262,7 +262,7 @@ describe("required_delivery: effectively_once", () => {
   });
 
   it.each([
-    { postgres_cdc: { url: "postgres://h/d", publication: "p", consume: "snapshot" } },
+    { postgres_cdc: { url: "postgres://u@h/d", publication: "p", consume: "snapshot" } },
     { mongodb: { url: "mongodb://h", database: "d", collection: "c", consume: "snapshot" } },
   ])("does not take the row numbers of a snapshot for positions: %j", async (input) => {
     const { plan } = check({ input, output: (await partsTarget("file")).output });

@@ -105,7 +105,12 @@ const INPUTS: Readonly<Record<string, () => Promise<{ input: object; send(): Pro
     return { input, send: () => publish(input) };
   },
   async mqtt() {
-    const mqtt = { url: env("MQTT_URL"), topic: uniqueName() };
+    const mqtt = {
+      url: env("MQTT_URL"),
+      username: env("MQTT_USERNAME"),
+      password: env("MQTT_PASSWORD"),
+      topic: uniqueName(),
+    };
     return { input: { mqtt: { ...mqtt, client_id: uniqueName() } }, send: () => publish({ mqtt }) };
   },
   async http() {

@@ -24,7 +24,8 @@ export function checkMetadataReferences(input: string, problems: Problems): Flow
     const [name, at] = "type" in component ? [component.type, component.configPath] : [component.name, component.path];
     const missing = new Map<string, Path>();
     const idempotence = isSink && "type" in component ? component.output?.idempotent : undefined;
-    for (const part of [...(effects?.requires ?? []), ...((idempotence && idempotence.key) || [])]) {
+    const keyParts = idempotence ? idempotence.key : undefined;
+    for (const part of [...(effects?.requires ?? []), ...(keyParts ?? [])]) {
       const key = metadataKeyOf(part);
       if (key !== undefined && !flow.mayHave(key)) missing.set(key, []);
     }

@@ -26,7 +26,10 @@ const fanout: EndpointDefinition = {
   description: "",
   schema: anything,
   output: {
-    capabilities: (_, { children }) => ({ ...OUTPUT, idempotent: children.every((one) => one.output?.idempotent) }),
+    capabilities: (_, { children }) => ({
+      ...OUTPUT,
+      idempotent: children.every((one) => one.output?.idempotent) && { key: ["id"] },
+    }),
     open: () => new FakePublisher(),
   },
   children: (legs) => (legs as unknown[]).map((endpoint, i) => ({ path: `[${i}]`, side: "output", endpoint })),

@@ -11,7 +11,7 @@ const endpoint = source(() => new FakeConsumer());
 const compiler = {
   predicate: () => ({ test: () => ({ matched: new Uint32Array() }) }),
   evaluator: () => never(),
-  reads: () => ["payload"],
+  reads: () => [],
   computation: () => never(),
 };
 
