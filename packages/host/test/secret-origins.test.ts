@@ -75,7 +75,7 @@ describe("a secret in a field whose name is not secret", () => {
 
 describe("a submitted draft", () => {
   it("does not confirm a guessed secret of the server", async () => {
-    const { host } = hostWith("${API_TOKEN}", { API_TOKEN: "correct-guess" });
+    const { host } = hostWith("amqp://user:${API_TOKEN}@host", { API_TOKEN: "correct-guess" });
     await host.execute(operations.check, {});
     const answerTo = async (guess: string): Promise<string> => {
       const document = `r: { input: { static: ${guess} }, output: { ${guess}: {} } }`;
