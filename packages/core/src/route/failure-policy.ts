@@ -1,11 +1,10 @@
 import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { OnError } from "../contract/config-types.ts";
-import { codeOf } from "../errors/mqb-error.ts";
+import { coreErrors } from "../errors/errors.ts";
+import { codeOf, findMqbError, type MqbError } from "../errors/mqb-error.ts";
 
 /** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
 const CHANGE_NOT_ENABLED = "MQB_CHANGE_NOT_ENABLED";
-import { coreErrors } from "../errors/errors.ts";
-import { findMqbError, type MqbError } from "../errors/mqb-error.ts";
 
 /**
  * What is done with a message that failed permanently and was not dead-lettered.

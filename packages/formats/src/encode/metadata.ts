@@ -11,7 +11,7 @@ export function metadataJson(metadata: Metadata, extra?: readonly [string, strin
   let json = "";
   for (const [key, value] of metadata) {
     // A sender's marker would turn a JSON array into bytes when the record is read.
-    if (key.startsWith(SOURCE_PREFIX) || key === PAYLOAD_BYTES) continue;
+    if (key.startsWith(SOURCE_PREFIX) || (key === PAYLOAD_BYTES && (extra || value === "1"))) continue;
     if (hasLoneSurrogate(key) || hasLoneSurrogate(value))
       throw formatErrors.LONE_SURROGATE({ what: `metadata ${JSON.stringify(key)}` });
     json += `${json ? "," : ""}${JSON.stringify(key)}:${JSON.stringify(value)}`;

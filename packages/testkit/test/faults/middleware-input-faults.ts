@@ -125,7 +125,7 @@ export const inputFaults: MiddlewareFaults = {
     },
   },
   "misaligns dispositions when it filters": {
-    scenario: "filtered messages are acked and the others keep their dispositions",
+    scenario: "removed messages are acked, or rejected if they failed, and the others keep their dispositions",
     removes: true,
     input: (inner, { accounting }) => ({
       ...passConsumer(inner, none),
