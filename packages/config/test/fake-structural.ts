@@ -17,7 +17,7 @@ const never = (): never => {
   throw new Error("a check must not open anything");
 };
 export const OUTPUT = {
-  capabilities: () => ({ confirms: true, replies: false, ordered: false, idempotent: false }),
+  capabilities: () => ({ confirms: true, replies: false, ordered: false }),
   open: (): Publisher => never(),
 };
 export const INPUT = {

@@ -13,6 +13,7 @@ function openQueue(claims: readonly Claim[], free: () => number, draining: boole
   const remaining = [...claims];
   const queue: SqlQueue = {
     claim: async () => remaining.shift() ?? EMPTY_CLAIM,
+    peek: async () => EMPTY_CLAIM,
     takeUncertain: () => [],
     remove: async () => {},
     release: async () => {},

@@ -42,9 +42,10 @@ export const schema = z.strictObject({
     description:
       "Encoding Protobuf: the full name of the message type. Default: the metadata `mqb.schema.type` if the schema defines that type, otherwise the first one.",
   }),
-  map_entries: z.enum(["count", "skip"]).nullish().meta({
+  map_entries: z.enum(["count", "skip", "unknown"]).nullish().meta({
+    default: "count",
     description:
-      "Protobuf source with `map<>` fields: whether message indexes count each map as a nested type (Python) or not (Java). Default: a message fails if its type depends on this.",
+      "Protobuf source with `map<>` fields: whether message indexes count each map as a nested type (Python) or not (Java). With `unknown`, a message fails if its type depends on this.",
   }),
   refresh_interval_ms: field(milliseconds(1), 300_000, {
     description: "Encoding: how long the latest version of a subject is cached.",

@@ -63,18 +63,20 @@ describe("Protobuf message indexes", () => {
     expect(await encode('{"cents":5}', { schema_id: id, message_name: "Outer.Paid" })).toBe(framed("0400020805"));
   });
 
-  it("fail a message whose type depends on how its serializer counts a map field", async () => {
+  it("count a map field of the source, unless map_entries says otherwise", async () => {
     const { id, framed } = register("PROTOBUF", SOURCE);
     const paid = { schema_id: id, message_name: "Outer.Paid" };
-    await expect(decode(framed("0400020805"))).rejects.toThrow(/^permanent.*Paid or Outer.Refunded.*map_entries/);
-    await expect(encode('{"cents":5}', paid)).rejects.toThrow(/^permanent.*map_entries/);
-    expect((await decode(framed("0400020805"), { map_entries: "count" })).text()).toBe('{"cents":5}');
+    await expect(decode(framed("0400020805"), { map_entries: "unknown" })).rejects.toThrow(
+      /^permanent.*Paid or Outer.Refunded.*map_entries/,
+    );
+    await expect(encode('{"cents":5}', { ...paid, map_entries: "unknown" })).rejects.toThrow(/^permanent.*map_entries/);
+    expect((await decode(framed("0400020805"))).text()).toBe('{"cents":5}');
     expect((await decode(framed("0400020805"), { map_entries: "skip" })).text()).toBe('{"refund":5}');
-    expect(await encode('{"cents":5}', { ...paid, map_entries: "count" })).toBe(framed("0400020805"));
+    expect(await encode('{"cents":5}', paid)).toBe(framed("0400020805"));
     expect(await encode('{"cents":5}', { ...paid, map_entries: "skip" })).toBe(framed("0400000805"));
   });
 
-  it("need no option if only one type is possible", async () => {
+  it("are decoded with map_entries: unknown if only one type is possible", async () => {
     const { id, framed } = register("PROTOBUF", SOURCE.replace("int32 refund", "string refund"));
     for (const [hex, json] of [
       ["0400000805", '{"cents":5}'],
@@ -82,7 +84,7 @@ describe("Protobuf message indexes", () => {
       ["0400020a0161", '{"refund":"a"}'],
       ["0400040a0161", '{"refund":"a"}'],
     ] as const) {
-      const decoded = await decode(framed(hex));
+      const decoded = await decode(framed(hex), { map_entries: "unknown" });
       expect(decoded.text()).toBe(json);
       expect(await encode(decoded, { schema_id: id })).toBe(framed(hex));
     }

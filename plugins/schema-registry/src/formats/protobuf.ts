@@ -54,7 +54,7 @@ export async function protobufCodec(schema: RegisteredSchema, options: Options):
   });
   const registry = linkFiles(files);
   const listsEntries = BASE64.test(schema.text) || /\boption\s+map_entry\s*=/.test(schema.text);
-  const counting: Counting = listsEntries ? "count" : (options.map_entries ?? "unknown");
+  const counting: Counting = listsEntries ? "count" : (options.map_entries ?? "count");
   const types = new Map<DescMessage, MessageType>();
   const { written, typesAt } = indexPaths(registry.getFile(MAIN_FILE)!, counting);
   for (const [type, path] of written) {
@@ -68,7 +68,7 @@ export async function protobufCodec(schema: RegisteredSchema, options: Options):
       const { path, rest } = readIndexes(body);
       const candidates = typesAt(path).map((type) => types.get(type)!);
       if (candidates.length === 0)
-        throw new Error(`the message indexes [${path.join()}] do not identify a message type`);
+        throw new Error(`the message indexes [${path.join()}] do not identify a message type; ${COUNTING_HINT}`);
       return decodeOneOf(candidates, rest);
     },
   };
