@@ -30,7 +30,7 @@ const CASES: Readonly<Record<string, Case>> = {
   unpack: { options: {}, encoder: { pack: {} }, hasOnError: true, followsRoute: false },
   encryption: { options: { key: KEY }, encoder: { encryption: { key: KEY } }, hasOnError: true, followsRoute: true },
   aggregate: {
-    options: { consistency: "single_writer", key: "all", into: "a", fields: { n: "count" } },
+    options: { consistency: "single_writer", key: "${payload:v}", into: "a", fields: { n: "count" } },
     hasOnError: true,
     followsRoute: true,
   },

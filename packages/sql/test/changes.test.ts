@@ -76,8 +76,12 @@ describe("an input with a publication", () => {
   });
 
   it("has stable ids and a durable position, and resumes with its own slot", () => {
-    const capabilities = sqlx.input!.capabilities as (one: SqlxConfig) => InputCapabilities;
-    expect(capabilities(config({}))).toMatchObject({ stableIds: true, positions: "replayable", orderedCommit: true });
+    const capabilities = sqlx.input!.capabilities as (one: SqlxConfig, context: object) => InputCapabilities;
+    expect(capabilities(config({}), {})).toMatchObject({
+      stableIds: true,
+      positions: "replayable",
+      orderedCommit: true,
+    });
     const written = { url: "postgres://u@h/d", table: "t", publication: "p" };
     expect(sqlx.resume!(written, "Copy-1")).toEqual({ ...written, slot_name: "mqb_copy_1" });
   });

@@ -41,6 +41,39 @@ export const payloadFaults: Faults = {
       },
     },
   },
+  "sets metadata that it does not declare": {
+    scenario: "only the metadata keys that the source declares",
+    error: /check would reject/,
+    fault: { input: { metadataKeys: [] } },
+  },
+  "trims restoration metadata": {
+    scenario: "generated restoration metadata and headers",
+    error: /the metadata of message/,
+    fault: {
+      consumer: mapMessages((message) =>
+        message.with({ metadata: Array.from(message.metadata, ([key, value]) => [key, value.trim()] as const) }),
+      ),
+    },
+  },
+  "rejects a message for its restoration metadata": {
+    scenario: "restoration metadata that exceeds a limit",
+    error: /was rejected/,
+    fault: rejecting("permanent", ({ metadata }) => metadata.has("mqb.kafka.key")),
+  },
+  "consumes in a dry run": {
+    scenario: "a dry run consumes nothing",
+    error: /deep-equal/,
+    fault: {
+      consumer: (inner, { readOnly }) => ({
+        ...source(inner),
+        async receive(max, signal) {
+          const delivery = await inner.receive(max, signal);
+          if (readOnly) await delivery.commit();
+          return delivery;
+        },
+      }),
+    },
+  },
   "decodes payloads as UTF-8": {
     scenario: "every byte value",
     fault: { consumer: mapMessages((message) => message.with({ payload: Buffer.from(message.text()) })) },

@@ -82,6 +82,7 @@ export function queuePlugin(fault: Fault = {}): Plugin {
         bounded: true,
         ...fault.input,
       }),
+      readOnly: true,
       open(config, context) {
         if (config.topic === "") throw new MqbError("MQB_QUEUE_NO_TOPIC", "config", "the topic has no name");
         const consumer = new QueueConsumer(topicOf(config, context), config, context);

@@ -24,5 +24,5 @@ it("an sqlx input with a publication is validated as a change source", () => {
   expect(first({ url: "postgres://h/d" })).toMatch(/^error input,sqlx,url .*has no user/);
   expect(first({ url: "postgres://u@h/d?nosuch=1" })).toMatch(/^error input,sqlx,url .*nosuch/);
   expect(first({ tls: { cert_file: "c.pem" } })).toMatch(/^error input,sqlx,tls,?.* .*key_file/);
-  expect(problems({ url: "postgres://h/d", username: "u", password: "p@w" })).toEqual([]);
+  expect(problems({ url: "postgres://localhost/d", username: "u", password: "p@w" })).toEqual([]);
 });
