@@ -81,20 +81,23 @@ export class Enricher {
     const error = failed ? mostSevere(results) : undefined;
     const action = failed ? this.actionFor(results, error) : undefined;
     const missing = results.findIndex((result) => !isFailure(result) && !result.found);
-    if (action === "reject") return enriched.fail(index, error);
-    if (action === "fail") return this.fail(enriched, index, error);
-    if (missing >= 0 && on_missing === "fail")
-      return enriched.fail(index, errors.MISSING({ into: formatPath(this.lookups[missing]!.into) }));
-    if (action === "drop") return this.fail(enriched, index, error);
-    if (missing >= 0 && on_missing === "drop") return;
-    const values = results.map((result) => {
-      if (isFailure(result)) return action === "write_null" ? NULL : undefined;
-      return result.found || on_missing === "write_null" ? result.json : undefined;
-    });
-    if (targets) targets.write(index, values, enriched.out);
-    else enriched.out.put(values[0] ?? batch.payload(index));
-    const found = results.map((result) => !isFailure(result) && result.found);
-    enriched.keep(index, found, failed ? describeError(error) : undefined);
+    if (action === "reject") enriched.fail(index, error);
+    else if (action !== "fail" && missing >= 0 && on_missing === "fail") {
+      enriched.fail(index, errors.MISSING({ into: formatPath(this.lookups[missing]!.into) }));
+    } else if (action === "fail" || action === "drop") this.fail(enriched, index, error);
+    else if (missing < 0 || on_missing !== "drop") {
+      const values = results.map((result) => this.valueOf(result, action === "write_null"));
+      if (targets) targets.write(index, values, enriched.out);
+      else enriched.out.put(values[0] ?? batch.payload(index));
+      const found = results.map((result) => !isFailure(result) && result.found);
+      enriched.keep(index, found, failed ? describeError(error) : undefined);
+    }
+  }
+
+  /** Returns the JSON to write, or undefined to omit the field. */
+  private valueOf(result: ResultOrFailure, failureIsNull: boolean): Uint8Array | undefined {
+    if (isFailure(result)) return failureIsNull ? NULL : undefined;
+    return result.found || this.policies.on_missing === "write_null" ? result.json : undefined;
   }
 
   /** Fails an invalid message according to `on_error`. */

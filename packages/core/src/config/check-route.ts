@@ -1,4 +1,4 @@
-import type { OnError } from "../contract/config-types.ts";
+import type { OnError } from "../contract/disposition.ts";
 import type { References } from "../contract/definition.ts";
 import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";

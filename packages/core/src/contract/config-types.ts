@@ -1,4 +1,5 @@
 import type { Side } from "./context.ts";
+import type { OnError } from "./disposition.ts";
 
 /**
  * The configuration types of the installed endpoints, by key. Plugins augment it for `Bridge.route` and `defineConfig`.
@@ -63,14 +64,6 @@ export interface CustomConfig {
 }
 
 export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
-
-/**
- * What happens to a message that fails permanently and is not dead-lettered.
- * - `drop`: it is logged, counted and settled as `reject`, and the route continues.
- * - `fail`: it stays at the source, and the route stops. A listener returns the error to the caller and continues. An input
- *   that cannot redeliver drops the message.
- */
-export type OnError = "drop" | "fail";
 
 /** A route configuration. */
 export interface RouteConfig {

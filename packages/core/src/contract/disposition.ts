@@ -33,6 +33,14 @@ export function reply(message: Message): Disposition {
 }
 
 /**
+ * What happens to a message that fails permanently and is not dead-lettered.
+ * - `drop`: it is logged, counted and settled as `reject`, and the route continues.
+ * - `fail`: it stays at the source, and the route stops. A listener returns the error to the caller and continues. An input
+ *   that cannot redeliver drops the message.
+ */
+export type OnError = "drop" | "fail";
+
+/**
  * The result of sending one message. `filtered` and `dead_lettered` mean that a middleware diverted it; the source is
  * acked. A `filtered` outcome with an `error` counts as rejected: the message failed, and `on_error: drop` removed it.
  * `deduplicated` means that the server reported a duplicate and stored nothing.

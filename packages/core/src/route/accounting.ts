@@ -1,5 +1,4 @@
-import type { OnError } from "../contract/config-types.ts";
-import { type Disposition, nack, reject } from "../contract/disposition.ts";
+import { type Disposition, nack, type OnError, reject } from "../contract/disposition.ts";
 import type { DropOptions, Drops } from "./drops.ts";
 import { FailurePolicy, stopError } from "./failure-policy.ts";
 

@@ -1,5 +1,5 @@
 import type { InputCapabilities } from "../contract/capabilities.ts";
-import type { OnError } from "../contract/config-types.ts";
+import type { OnError } from "../contract/disposition.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, findMqbError, type MqbError } from "../errors/mqb-error.ts";
 
