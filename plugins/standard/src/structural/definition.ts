@@ -20,7 +20,7 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
     ordered: all.some((item) => item.ordered),
     idempotent: all.every((item) => item.idempotent) && {
       key: all.flatMap(({ idempotent }) => (idempotent ? idempotent.key : [])),
-      values: all.flatMap(({ idempotent }) => (idempotent && idempotent.values) || []),
+      values: all.flatMap(({ idempotent }) => (idempotent ? (idempotent.values ?? []) : [])),
     },
     ...(all.every((item) => item.readOnly) && { readOnly: true }),
     ...(all.some((item) => item.appliesChanges) && { appliesChanges: true }),
