@@ -1,7 +1,7 @@
 import { delimiter, resolve } from "node:path";
 import { createRedactor } from "@mqb/config";
 import { silentLogger, systemClock } from "@mqb/core/plugin";
-import { ProtectedPaths } from "./configuration/protected-paths.ts";
+import { libraryPaths, ProtectedPaths } from "./configuration/protected-paths.ts";
 import { configurationFiles, findDefaultFile } from "./configuration/read.ts";
 import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
@@ -44,6 +44,8 @@ export function createHost(options: HostOptions): Host {
   const pluginFolders = environment["MQB_PLUGIN_DIR"]?.split(delimiter).filter(Boolean) ?? [];
   for (const folder of pluginFolders) protectedPaths.addModules(resolve(cwd, folder));
   for (const path of [...configurationFiles({ source, cwd, environment }), process.execPath]) protectedPaths.add(path);
+  // NODE_PATH may name the working directory, in which the user's own routes write data.
+  if (options.remoteCallers) for (const path of libraryPaths(environment)) protectedPaths.add(resolve(cwd, path));
   const context: HostContext = {
     plugins: [],
     createLogger: () => silentLogger,

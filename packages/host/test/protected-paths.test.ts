@@ -49,10 +49,26 @@ describe("a remote caller", () => {
     "lib/helper.ts",
     "node_modules/plugin/data.json",
     "out/../mqb.yml",
+    "home/.node_modules/bufferutil",
+    "home/.node_libraries/bufferutil",
+    "home/.aws/config",
+    "home/.azure/cliextensions/x/__init__.py",
+    "lib/libmqm_r.so",
+    "lib/libssl.so.3",
   ])("cannot write %s", async (path) => {
     const { cwd, publish } = await serve();
     expect(await publish(raw(path))).toMatch(PROTECTED);
     expect(existsSync(join(cwd, path))).toBe(false);
+  });
+
+  it.each([
+    ["NODE_PATH", "libraries", "libraries/bufferutil"],
+    ["AWS_CONFIG_FILE", "profiles", "profiles"],
+    ["AWS_SHARED_CREDENTIALS_FILE", "profiles", "profiles"],
+    ["GOOGLE_APPLICATION_CREDENTIALS", "account.json", "account.json"],
+  ])("cannot write what a library loads because of %s", async (name, value, path) => {
+    const { publish } = await serve({}, { environment: { [name]: value } });
+    expect(await publish(raw(path))).toMatch(PROTECTED);
   });
 
   it("can write data next to the configuration", async () => {

@@ -1,11 +1,26 @@
 import { readlinkSync, realpathSync, type Stats, statSync } from "node:fs";
-import { basename, dirname, join, resolve, sep } from "node:path";
+import { basename, delimiter, dirname, join, resolve, sep } from "node:path";
 import { hostErrors } from "../errors.ts";
 
 /** Files that mqb or Node.js finds by name, in whichever directory a process starts. */
 const LOADED_NAME = /^(?:config\.yml|mqb\.ya?ml|mqb\.config\.\w+|\.env|package\.json)$/;
-/** A module can import any of these. */
-const CODE_EXTENSION = /\.(?:[cm]?[jt]sx?|node|wasm)$/;
+/** Node.js loads a file of any name from the first three, and the settings of the cloud SDKs can name a command. */
+const LOADED_FOLDERS: ReadonlySet<string> = new Set([
+  "node_modules",
+  ".node_modules",
+  ".node_libraries",
+  ".aws",
+  ".azure",
+]);
+/** Variables that move such files and directories. */
+const LOADED_VARIABLES = [
+  "AWS_CONFIG_FILE",
+  "AWS_SHARED_CREDENTIALS_FILE",
+  "AZURE_CONFIG_DIR",
+  "GOOGLE_APPLICATION_CREDENTIALS",
+];
+/** A module can import or link any of these. */
+const CODE_EXTENSION = /\.(?:[cm]?[jt]sx?|node|wasm|so(?:\.\d+)*|dylib|dll)$/;
 /** The limit of Linux. */
 const MAX_LINKS = 40;
 
@@ -46,7 +61,7 @@ export class ProtectedPaths {
   };
 
   private includes(path: string): boolean {
-    if (LOADED_NAME.test(basename(path)) || path.split(sep).includes("node_modules")) return true;
+    if (LOADED_NAME.test(basename(path)) || path.split(sep).some((name) => LOADED_FOLDERS.has(name))) return true;
     const isCode = CODE_EXTENSION.test(path);
     if (isCode && this.protectsAllCode) return true;
     for (let current = path; ; current = dirname(current)) {
@@ -60,6 +75,15 @@ export class ProtectedPaths {
     if (!stats?.isFile() || stats.nlink === 1) return false;
     return Array.from(this.files, statOf).some((other) => other?.ino === stats.ino && other.dev === stats.dev);
   }
+}
+
+/** The paths, possibly relative, from which Node.js and the cloud SDKs load code or commands. */
+export function libraryPaths(environment: NodeJS.ProcessEnv): string[] {
+  const named = [
+    ...LOADED_VARIABLES.map((name) => environment[name]),
+    ...(environment["NODE_PATH"]?.split(delimiter) ?? []),
+  ];
+  return [...named.flatMap((path) => path || []), resolve(process.execPath, "../../lib/node")];
 }
 
 /** The path as written and without links, in lower case because some file systems ignore case. */
