@@ -64,6 +64,11 @@ describe("a displayed message", () => {
     expect(view("x".repeat(MAX_PAYLOAD_BYTES - 7), "planted-secret", "x".repeat(5000)).payload).not.toContain("plant");
   });
 
+  it("hides the mark that repeats a sender's credential", () => {
+    const metadata = new Map([["mqb.src.received.api-key", "hidden"]]);
+    expect(Object.values(toMessageView(Buffer.alloc(0), metadata, redactor).metadata)).toEqual(["***"]);
+  });
+
   it("is truncated between characters, and is base64 unless it is UTF-8", () => {
     expect(view("€".repeat(10_000))).toMatchObject({ encoding: "utf8", truncated: true, size: 30_000 });
     expect(view([0xff, 0])).toMatchObject({ payload: "/wA=", encoding: "base64", truncated: false });

@@ -65,7 +65,10 @@ describe("the method, path and query of a client", () => {
 
 describe("the metadata of any other input", () => {
   /** Sends one hostile message through a memory topic, and returns the request lines. */
-  async function run(output: (url: string) => object, options: { handler?: Handler; packed?: true; count?: number }) {
+  async function run(
+    output: (url: string) => object,
+    options: { handler?: Handler; packed?: true; count?: number; sent?: object },
+  ) {
     const { url, lines } = await api();
     const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
     const memory = { topic: "in" };
@@ -75,7 +78,7 @@ describe("the metadata of any other input", () => {
     onTestFinished(async () => void (await route.stop()));
     await route.start();
     const publisher = await bridge.openPublisher({ memory, middlewares: options.packed ? [{ pack: {} }] : [] });
-    await publisher.send(batchOf([new Message("x", HOSTILE)]), forever());
+    await publisher.send(batchOf([new Message("x", { ...HOSTILE, ...options.sent })]), forever());
     await publisher.close();
     await eventually(() => lines.length >= (options.count ?? 1), "the requests");
     return lines;
@@ -86,6 +89,18 @@ describe("the metadata of any other input", () => {
     expect(await run(events, {})).toEqual(["POST /events?tenant=7"]);
     expect(await run((url) => ({ fanout: [events(url)] }), {})).toEqual(["POST /events?tenant=7"]);
     expect(await run(events, { packed: true })).toEqual(["POST /events?tenant=7"]);
+  });
+
+  it.each(["authorization", "X-Api-Key"])("does not steer a proxy to which a handler adds %s", async (name) => {
+    const proxy = (url: string) => ({ http: { url } });
+    const handler: Handler = (message) => message.with({ metadata: { [name]: "secret" } });
+    expect(await run(proxy, { handler })).toEqual(["POST /"]);
+    expect(await run(proxy, { handler, sent: { [name]: "guess" } })).toEqual(["POST /"]);
+  });
+
+  it("steers a proxy with the sender's own credentials", async () => {
+    const lines = await run((url) => ({ http: { url } }), { sent: { Authorization: "own" } });
+    expect(lines).toEqual(["DELETE /v1/admin?tenant=8"]);
   });
 
   it("does not steer the output from a reply", async () => {

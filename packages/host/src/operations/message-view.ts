@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { isSecretName, type Redactor } from "@mqb/config";
-import type { Metadata } from "@mqb/core/plugin";
+import { type Metadata, RECEIVED_PREFIX } from "@mqb/core/plugin";
 import * as z from "zod";
 import { verbatim } from "../operation.ts";
 import { MAX_PAYLOAD_BYTES, REDACTION_MARGIN } from "../supervisor/tap.ts";
@@ -38,8 +38,13 @@ export function toMessageView(
     encoding,
     size,
     truncated,
-    metadata: Object.fromEntries(entries.map(([key, value]) => [key, isSecretName(key) ? "***" : value])),
+    metadata: Object.fromEntries(entries.map(([key, value]) => [key, isSecretKey(key) ? "***" : value])),
   };
+}
+
+/** The mark of a sender's value repeats that value. */
+function isSecretKey(key: string): boolean {
+  return isSecretName(key.replace(RECEIVED_PREFIX, ""));
 }
 
 /** Moves `offset` back over UTF-8 continuation bytes. */

@@ -1,13 +1,18 @@
 import { configuredValue, type Logger, type Metadata } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
-import { METHOD, METHOD_HEADERS, PATH, PATH_HEADERS, QUERY } from "../wire/headers.ts";
+import { METHOD, METHOD_HEADERS, PATH, PATH_HEADERS, QUERY, SENSITIVE } from "../wire/headers.ts";
 import type { Target } from "./target.ts";
 
 /** The metadata that chooses what a request does. */
-export const GUARDED_KEYS: readonly string[] = [METHOD, PATH, QUERY, ...METHOD_HEADERS, ...PATH_HEADERS];
+const ORDERS = [METHOD, PATH, QUERY, ...METHOD_HEADERS, ...PATH_HEADERS];
+/** A `cookie_jar` exists to share its session among the requests of senders. */
+const CREDENTIALS: ReadonlySet<string> = new Set([...SENSITIVE].filter((name) => !name.startsWith("cookie")));
+
+/** The metadata whose effect depends on whether its sender or the configuration set it. */
+export const GUARDED_KEYS: readonly string[] = [...ORDERS, ...CREDENTIALS];
 
 const METHOD_KEYS: ReadonlySet<string> = new Set([METHOD, ...METHOD_HEADERS].map(canonicalName));
-const ALL_KEYS: ReadonlySet<string> = new Set(GUARDED_KEYS.map(canonicalName));
+const ALL_KEYS: ReadonlySet<string> = new Set(ORDERS.map(canonicalName));
 
 /** CGI and its descendants give `x_a` and `X-A` the same name. */
 export function canonicalName(name: string): string {
@@ -55,6 +60,9 @@ export class OverridePolicy {
     if (this.allowsAll) return undefined;
     const isConfigured = (key: string): boolean => configuredValue(metadata, key) !== undefined;
     if (this.fixesAll || isConfigured(PATH) || isConfigured(QUERY)) return ALL_KEYS;
+    for (const key of metadata.keys()) {
+      if (CREDENTIALS.has(key.toLowerCase()) && isConfigured(key)) return ALL_KEYS;
+    }
     return this.fixesMethod || isConfigured(METHOD) ? METHOD_KEYS : undefined;
   }
 }

@@ -51,7 +51,7 @@ export const FRAMING: ReadonlySet<string> = new Set([
 ]);
 
 /** Credential headers. They are stored under `SOURCE_PREFIX`, so that sinks do not forward them. */
-const SENSITIVE: ReadonlySet<string> = new Set([
+export const SENSITIVE: ReadonlySet<string> = new Set([
   "authorization",
   "proxy-authorization",
   "cookie",
