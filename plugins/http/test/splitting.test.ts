@@ -41,6 +41,16 @@ describe("a fragmented body", () => {
     expect(items("sse", body)).toEqual([expected]);
   });
 
+  it.each([
+    ["id", `id:${"x".repeat(10_000)}\n\n`],
+    ["type", `event:${"x".repeat(10_000)}\n`],
+    ["empty lines", "data\n".repeat(1250)],
+  ])("counts the %s of an event as buffered", (_, text) => {
+    const splitter = createSplitter("sse", 100_000);
+    splitter.push(Buffer.from(text));
+    expect(splitter.buffered).toBeGreaterThanOrEqual(10_000);
+  });
+
   it("is buffered only up to the limit", () => {
     for (const format of ["ndjson", "sse"] as const) {
       const splitter = createSplitter(format, 10);

@@ -96,7 +96,7 @@ export class StreamExchange implements OpenRequest {
     if (!this.items.delete(entry) || this.responded) return;
     this.since = this.context.clock.monotonic();
     this.output.settle(entry.index, entry.message, disposition);
-    this.itemBytes -= entry.message.payload.length + ITEM_OVERHEAD_BYTES;
+    this.itemBytes -= entry.bytes;
     this.account();
     this.resume();
     this.complete();
@@ -150,7 +150,7 @@ export class StreamExchange implements OpenRequest {
     try {
       for (const item of split()) {
         this.backlog.push(item);
-        this.itemBytes += item.payload.length + ITEM_OVERHEAD_BYTES;
+        this.itemBytes += sizeOf(item);
       }
     } catch (error) {
       this.reject(413, (error as Error).message);
@@ -237,16 +237,24 @@ export class StreamExchange implements OpenRequest {
   }
 }
 
+function sizeOf({ payload, event = "", id = "" }: StreamItem): number {
+  return payload.length + event.length + id.length + ITEM_OVERHEAD_BYTES;
+}
+
 /** One item of a streamed body. */
 export class StreamEntry implements Entry {
   since = 0;
   readonly isStreamed = true;
   isCanceled = false;
   readonly index: number;
+  /** Its share of the memory that the request has reserved. */
+  readonly bytes: number;
   readonly message: Message;
   private readonly exchange: StreamExchange;
 
-  constructor(exchange: StreamExchange, index: number, { payload, event, id }: StreamItem) {
+  constructor(exchange: StreamExchange, index: number, item: StreamItem) {
+    const { payload, event, id } = item;
+    this.bytes = sizeOf(item);
     this.exchange = exchange;
     this.index = index;
     const metadata = new Map(exchange.metadata);

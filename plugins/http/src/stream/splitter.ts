@@ -32,7 +32,7 @@ export class ItemTooLarge extends Error {
  * Splits a body into items. Buffers at most `limit` bytes of an incomplete item, and throws `ItemTooLarge` beyond that.
  */
 export interface Splitter {
-  /** The size of the incomplete item in bytes. */
+  /** The approximate memory of the incomplete item in bytes. */
   readonly buffered: number;
   push(chunk: Buffer): StreamItem[];
   /** Returns the remaining items at the end of the body. */
@@ -46,6 +46,8 @@ export function createSplitter(format: StreamFormat, limit: number): Splitter {
 
 const LF = 10;
 const CR = 13;
+/** The approximate memory of a `data` line without its text. */
+const LINE_OVERHEAD_BYTES = 32;
 
 /** An incomplete item. It is copied into one buffer, because a body may arrive byte by byte. */
 class PartialItem {
@@ -130,7 +132,8 @@ class EventSplitter implements Splitter {
   }
 
   get buffered(): number {
-    return this.rest.length + this.size;
+    const fields = this.event.length + (this.id?.length ?? 0);
+    return this.rest.length + this.size + fields + this.data.length * LINE_OVERHEAD_BYTES;
   }
 
   push(chunk: Buffer): StreamItem[] {
