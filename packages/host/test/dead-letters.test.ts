@@ -268,6 +268,7 @@ describe("stored dead letters", () => {
     authorization: "Bearer hidden",
     "X-Gitlab-Token": "hidden",
     "private-token": "hidden",
+    "cf-access-jwt-assertion": "hidden",
     http_query: "access_token=hidden&page=2",
     referer: "https://user:hidden@host/?api_key=hidden",
     kind: "order",
