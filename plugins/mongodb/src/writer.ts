@@ -14,18 +14,20 @@ import {
   type Message,
   type MessageBatch,
   type Outcome,
+  payloadPart,
   replied,
   sleep,
+  templateParts,
   type Writer,
 } from "@mqb/sdk";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
 import { type Operation, writeOrdered, writeUnordered } from "./bulk.ts";
 import { provisionCollection } from "./collection.ts";
-import { type Config, changeModeOf, collectionOf } from "./config.ts";
+import { type Config, changeModeOf, collectionOf, formatOf } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { classify, codeOf, DUPLICATE_KEY, ignore } from "./errors.ts";
 import { type Upsert, type Write, WriteBuilder } from "./record.ts";
-import { ConversionError, copyValue } from "./to-bson.ts";
+import { ConversionError, copyValue, type Fields } from "./to-bson.ts";
 import { BsonValue } from "./to-json.ts";
 import { collectionProblem, destinationProblem } from "./url.ts";
 
@@ -55,6 +57,8 @@ export class CollectionWriter implements Writer<Entry> {
   private readonly prepared = new Set<string>();
   /** The source table of the change events for each collection, or `null` if there were several. */
   private readonly sourceTables = new Map<string, string | null>();
+  /** Whether `id_field` includes the primary key of the input's table. */
+  private isKeyedBySource: boolean | undefined;
 
   private constructor(context: Context) {
     this.context = context;
@@ -115,6 +119,7 @@ export class CollectionWriter implements Writer<Entry> {
     const failures = await (stopsAtFailure
       ? this.insertUntilFailure(collection, operations)
       : writeUnordered(collection, operations));
+    await this.updateRereadRows(collection, entries, failures);
     return entries.map(({ message }, i) => {
       const error = failures.get(i);
       if (error && !isDuplicateId(error)) return failed(error);
@@ -180,6 +185,38 @@ export class CollectionWriter implements Writer<Entry> {
     return failures;
   }
 
+  /**
+   * A cursor reads a row again after an update. If `_id` is the row's primary key, the existing document is therefore an
+   * older version, not a duplicate. Replaces each such failure with the result of the update.
+   */
+  private async updateRereadRows(
+    collection: Collection,
+    entries: readonly Entry[],
+    failures: Map<number, Error>,
+  ): Promise<void> {
+    const { config, routeInput } = this.context;
+    if (!routeInput?.rereadsRows || config.report_outcome) return;
+    const existing = [...entries.entries()].filter(([i]) => isDuplicateId(failures.get(i)));
+    if (existing.length === 0 || !(this.isKeyedBySource ??= await this.comparePrimaryKey())) return;
+    const isRaw = formatOf(config) === "raw";
+    const updates = existing.flatMap(([, { write }]) => ("document" in write ? updateOf(write.document, isRaw) : []));
+    const rejected = await writeUnordered(collection, updates);
+    for (const [position, [i]] of existing.entries()) {
+      const error = rejected.get(position);
+      if (error) failures.set(i, error);
+      else failures.delete(i);
+    }
+  }
+
+  private async comparePrimaryKey(): Promise<boolean> {
+    const field = this.context.config.id_field;
+    if (!field) return false;
+    const [table] = await this.context.describeInput();
+    const key = table?.primaryKey ?? [];
+    const id = field.includes("${") ? templateParts(field) : [payloadPart([field])];
+    return key.length > 0 && key.every((name) => id.includes(payloadPart([name])));
+  }
+
   /** May continue after an invalid event. Any other failure also fails the later events, so that none overtakes it. */
   private async applyInOrder(collection: Collection, entries: readonly Entry[], signal: AbortSignal) {
     const outcomes = entries.map((): Outcome => ACCEPTED);
@@ -215,8 +252,6 @@ export class CollectionWriter implements Writer<Entry> {
       if (error.kind !== "permanent") return outcomes.fill(failed(error), failure[0]);
       outcomes[failure[0]] = failed(error);
       if (stopsAtFailure) return outcomes.fill(failed(errors.NOT_ATTEMPTED({ target })), next);
-      if (this.context.stopsAtFailure)
-        return outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.context.target })), next);
     }
     return outcomes;
   }
@@ -309,6 +344,14 @@ function isDuplicateId(error: unknown): boolean {
   // The key's values follow the first marker. Any unique index that begins with `_id` implies an equal `_id`.
   const { message } = error as Error;
   return message.startsWith(`${KEY_MARKER}_id: `, message.indexOf(KEY_MARKER));
+}
+
+/** An envelope keeps its place in the queue, and an equal payload leaves it unchanged. */
+function updateOf(document: Fields, isRaw: boolean): Operation[] {
+  if (isRaw) return operationsOf({ type: "upsert", document, previousId: undefined, unchanged: [] });
+  const payload = { $literal: document.get("payload") };
+  const metadata = { $cond: [{ $eq: ["$payload", payload] }, "$metadata", { $literal: document.get("metadata") }] };
+  return [{ updateOne: { filter: byId(document.get("_id")), update: [{ $set: { payload, metadata } }] } }];
 }
 
 function operationsOf(write: Write): Operation[] {

@@ -91,6 +91,38 @@ it("a second snapshot does not lose a document that took the number of another",
   expect(await read()).toContain('{"_id":1}');
 });
 
+describe("MongoDB behind a cursor on an update time", () => {
+  async function copyAroundUpdate(options: object) {
+    const { url, query } = await postgres();
+    const table = uniqueName();
+    await query(`CREATE TABLE ${table} (id int PRIMARY KEY, code int, body text, updated int)`);
+    await query(`INSERT INTO ${table} VALUES (1, 1, 'old', 1), (2, 2, 'other', 2)`);
+    onTestFinished(async () => void (await query(`DROP TABLE IF EXISTS ${table}, mqb_cursors_${table}`)));
+    const { collection, config } = mongoCollection();
+    const copy = async (cursorId: string) => {
+      const input = { sqlx: { url, table, cursor_column: "updated", cursor_id: cursorId } };
+      await drain({ input, output: { mongodb: { ...config, ...options } } });
+      return collection.find().sort("_id").toArray();
+    };
+    await copy("first");
+    await query(`UPDATE ${table} SET body = 'new', updated = 3 WHERE id = 1`);
+    const documents = await copy("first");
+    expect(await copy("replay")).toEqual(documents);
+    return documents;
+  }
+
+  it.each([
+    [{ format: "raw", id_field: "id" }, { body: "new" }],
+    [{ format: "json", id_field: "${payload:id}" }, { payload: { body: "new" } }],
+  ])("replaces the document of an updated row with %j", async (options, expected) => {
+    expect(await copyAroundUpdate(options)).toMatchObject([expected, {}]);
+  });
+
+  it("keeps the first document if id_field is not the primary key", async () => {
+    expect(await copyAroundUpdate({ format: "raw", id_field: "code" })).toMatchObject([{ body: "old" }, {}]);
+  });
+});
+
 async function publish(output: object): Promise<void> {
   const publisher = await newBridge().openPublisher(output);
   const outcomes = await publisher.send(batchOf(ORDERS.map((text) => new Message(text))), signal);
