@@ -35,6 +35,7 @@ describe("an insert_query", () => {
     [INSERT.replace("INSERT", "REPLACE"), "does not name its key"],
     [`${INSERT} ON CONFLICT (serial) DO NOTHING`, 'key "serial" does not come from the message'],
     ["INSERT INTO t (id) VALUES (gen_random_uuid()) ON CONFLICT (id) DO NOTHING", "does not come from the message"],
+    ["INSERT INTO t (id) VALUES (NULLIF(${payload:id}, '')) ON CONFLICT (id) DO NOTHING", 'key "id" may be NULL'],
     ["INSERT INTO t (id) VALUES (DEFAULT) ON CONFLICT (id) DO NOTHING", "does not come from the message"],
     ["INSERT INTO t (id) VALUES ('now'::timestamp) ON CONFLICT (id) DO NOTHING", "does not come from the message"],
     ["INSERT INTO t (id) VALUES (CURRENT_TIMESTAMP) ON CONFLICT (id) DO NOTHING", "does not come from the message"],

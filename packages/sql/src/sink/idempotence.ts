@@ -52,11 +52,11 @@ export function replayCapabilities(
 export async function keyTokens(statement: Statement, database: SqlDatabase, signal: AbortSignal): Promise<number[]> {
   const handling = conflictHandling(statement);
   if ("reason" in handling) return [];
-  const { table, columns, target } = handling;
+  const { table, columns, nullable, target } = handling;
   if (target) return target.flatMap((name) => columns.get(name)!);
   const info = await database.describe(parseTableName(table, "insert_query"), signal);
   const keys = (info?.uniqueKeys ?? []).map((key) => key.map((name) => name.toLowerCase()));
-  const filled = keys.find((key) => key.every((name) => columns.has(name)));
+  const filled = keys.find((key) => key.every((name) => columns.has(name) && !nullable.has(name)));
   if (!filled) throw errors.KEY_NOT_FILLED({ table });
   return filled.flatMap((name) => columns.get(name)!);
 }

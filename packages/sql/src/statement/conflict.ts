@@ -11,6 +11,8 @@ export interface ConflictHandling {
   readonly table: string;
   /** The tokens of each inserted column whose value depends on nothing else, by lowercase name. */
   readonly columns: ReadonlyMap<string, readonly number[]>;
+  /** The columns that can be NULL although their tokens have values. NULL never conflicts, so they cannot be a key. */
+  readonly nullable: ReadonlySet<string>;
   /** The conflict target, or `undefined` if the statement relies on any unique key of the table. */
   readonly target: readonly string[] | undefined;
   /** The tokens that are written over an existing row. */
@@ -26,6 +28,7 @@ const PURE_FUNCTIONS: ReadonlySet<Word> = new Set(
 );
 /** Applying these to a stored value and the same new value again changes nothing. */
 const CONVERGENT_FUNCTIONS: ReadonlySet<Word> = new Set(["coalesce", "greatest", "ifnull", "least"]);
+const NULLING_WORDS: ReadonlySet<Word> = new Set(["json_extract", "null", "nullif"]);
 const QUERY_WORDS: ReadonlySet<Word> = new Set(
   `all and any array_agg as avg by count distinct exists from having in join json_agg json_build_object json_object
   jsonb_agg jsonb_build_object lateral max min not on or over row_to_json select sum using where`.split(/\s+/),
@@ -65,6 +68,7 @@ export function conflictHandling(statement: Statement): ConflictHandling | Repla
   const inserted = new Map(names.map((name, i) => [name, values[i]!]));
   const pure = [...inserted].filter(([, value]) => isPure(value));
   const columns = new Map(pure.map(([name, value]) => [name, tokensIn(value)]));
+  const nullable = new Set(pure.filter(([, value]) => mayBeNull(value)).map(([name]) => name));
 
   let target: string[] | undefined;
   if (words.take("on", "conflict")) {
@@ -73,6 +77,11 @@ export function conflictHandling(statement: Statement): ConflictHandling | Repla
     const generated = target.find((name) => !columns.has(name));
     if (generated !== undefined) {
       const reason = `has an insert_query whose key "${generated}" does not come from the message`;
+      return { reason, remedy: "bind the key to a token, such as ${payload:id}" };
+    }
+    const optional = target.find((name) => nullable.has(name));
+    if (optional !== undefined) {
+      const reason = `has an insert_query whose key "${optional}" may be NULL, which never conflicts`;
       return { reason, remedy: "bind the key to a token, such as ${payload:id}" };
     }
   }
@@ -94,7 +103,7 @@ export function conflictHandling(statement: Statement): ConflictHandling | Repla
   }
   const condition = words.take("where") ? words.until("returning", ";") : [];
   if (!words.isAtEnd() || !callsOnlyPureFunctions(condition)) return UNRECOGNIZED;
-  return { table, columns, target, overwrites: [...overwrites, ...tokensIn(condition)] };
+  return { table, columns, nullable, target, overwrites: [...overwrites, ...tokensIn(condition)] };
 }
 
 /** Whether a statement is a query that calls no unknown function, which could write. */
@@ -183,6 +192,10 @@ function isPure(words: Words): boolean {
     if (words[i + 1] === "(") return PURE_FUNCTIONS.has(word);
     return words[i - 1] === "::" || words[i - 1] === "as";
   });
+}
+
+function mayBeNull(words: Words): boolean {
+  return words.some((word) => NULLING_WORDS.has(word));
 }
 
 function callsOnlyPureFunctions(words: Words): boolean {
