@@ -41,6 +41,11 @@ describe("a copy that stores a position", () => {
     expect(read("dead.jsonl")).toContain("[200]");
   });
 
+  it("states the remedy for the cause once", async () => {
+    folder.write("in.jsonl", ROWS);
+    expect((await copy("out.parquet")).stderr.match(/convert it to a JSON object/g)).toHaveLength(1);
+  });
+
   it("exits with 0 if it is told to drop", async () => {
     folder.write("in.jsonl", ROWS);
     expect((await copy("out.csv")).stderr).toContain("--on-error drop");

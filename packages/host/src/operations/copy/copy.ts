@@ -53,9 +53,9 @@ export const copy = defineOperation({
   },
 });
 
-/** The hint of the failure's cause, the ways forward, and how the next run keeps the rows of this one. */
+/** The ways forward, and how the next run keeps the rows of this one. */
 function remediesFor({ error, accounting }: RouteResult, { plan, needsAppend }: PreparedCopy): string[] {
-  const remedies = [hintOf((error as Error).cause), hintOf(error)].filter((hint) => hint !== undefined);
+  const remedies = [hintOf(error)].filter((hint) => hint !== undefined);
   if (needsAppend && accounting.delivered > 0 && plan.input.input!.advances)
     remedies.push("run the next copy with --append, because the source does not repeat the rows that were written");
   return remedies;
