@@ -103,6 +103,10 @@ class QueuePoller implements Poller<SqsMessage> {
     return messages;
   }
 
+  locate({ MessageId }: SqsMessage): string {
+    return `SQS message ${MessageId}`;
+  }
+
   ack(messages: readonly SqsMessage[]): Promise<void> {
     return this.inBatches(messages, (Entries) => this.sqs.deleteMessageBatch({ QueueUrl: this.queueUrl, Entries }));
   }

@@ -100,6 +100,10 @@ class SpoolReader implements Poller<Chunk> {
     return true;
   }
 
+  locate({ name }: Chunk): string {
+    return `chunk ${name}`;
+  }
+
   async ack(chunks: readonly Chunk[]): Promise<void> {
     const names = chunks.map(({ name }) => name);
     if (this.context.config.drain_on_read) {

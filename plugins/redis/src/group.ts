@@ -120,6 +120,10 @@ class GroupConsumer implements Poller<Entry> {
     return entries;
   }
 
+  locate({ id }: Entry): string {
+    return `entry ${id} of stream ${this.stream}`;
+  }
+
   async ack(entries: readonly Entry[]): Promise<void> {
     const ids = idsOf(entries);
     await this.client.call("xack", [this.stream, this.group, ...ids]);

@@ -1,4 +1,4 @@
-import { API_VERSION, defineConnector, definePlugin, isTemplate, type Plugin } from "@mqb/sdk";
+import { API_VERSION, codeOf, defineConnector, definePlugin, errors, isTemplate, type Plugin } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { close, connect } from "./client.ts";
 import { type Config, check, type RedisStreamsConfig, schema, streamOf } from "./config.ts";
@@ -33,7 +33,8 @@ const plugin: Plugin = definePlugin({
     retainedLog({ url, stream, username, password, tls }, suffix) {
       if (!stream || isTemplate(stream)) return "it writes to more than one stream";
       const output = { url, stream: stream + suffix, username, password, tls };
-      return { input: { ...output, subscriber_mode: true, read_from_start: true }, output };
+      const input = { ...output, subscriber_mode: true, read_from_start: true };
+      return { input, output, isMissing: (error) => codeOf(error) === errors.NOT_FOUND.code };
     },
     uri: {
       schemes: ["redis", "rediss", "redis_streams", "redis+unix", "valkey", "valkeys", "valkey+unix"],

@@ -38,6 +38,8 @@ export interface AckHandlers<Item> extends StatusHandlers {
    * @returns `false` to redeliver the item from memory.
    */
   release?(item: Item, error: unknown): boolean;
+  /** Names an item in errors, such as `entry 17-0 of stream orders`. Default: the message id. */
+  locate?(item: Item): string;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
   /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */
@@ -233,10 +235,10 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     const entries = this.buffer.take(max);
     this.unsettled.add(entries);
     this.taken();
-    return {
-      batch: batchOf(entries.map(({ message }) => message)),
-      commit: (dispositions) => this.commit(entries, dispositions),
-    };
+    const { handlers } = this;
+    const batch = batchOf(entries.map(({ message }) => message));
+    if (handlers.locate) batch.locate = (index) => handlers.locate!(entries[index]!.item);
+    return { batch, commit: (dispositions) => this.commit(entries, dispositions) };
   }
 
   private async commit(entries: readonly Entry<Item>[], dispositions?: readonly Disposition[]): Promise<void> {

@@ -1,7 +1,7 @@
 import { idFromBytes, type MessageId, type Metadata } from "@mqb/core/plugin";
 import type { SlabFields } from "@mqb/core/unstable";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import { formatChangeKey, SOURCE_SNAPSHOT, writeChangeEvent } from "@mqb/sdk";
+import { formatChangeKey, SOURCE_SNAPSHOT, readChangeEvent, writeChangeEvent } from "@mqb/sdk";
 import { JSON_NULLS } from "../json-nulls.ts";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
@@ -90,6 +90,11 @@ export class ChangeFields implements SlabFields {
     }
     return true;
   }
+
+  readonly locate = (index: number): string => {
+    const { operation, table, key } = readChangeEvent(this.metadata(index))!;
+    return key === undefined ? `${operation} on ${table}` : `${operation} of ${key} in ${table}`;
+  };
 
   metadata(index: number): Metadata {
     const { chunk, options } = this;

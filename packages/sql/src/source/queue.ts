@@ -56,6 +56,7 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
     },
     // An empty claim is not enough: it skips locked rows, and MariaDB locks every row of a small table to delete one.
     isDrained: async () => !repeats?.sawRepeats && (await queue.pending()) === 0,
+    locate: ({ id }) => `the queue row with id ${id}`,
     async ack(rows) {
       if (deletes) for (const { claim } of byLease(rows)) await queue.remove(claim, claim.ids);
       repeats?.settled(rows);

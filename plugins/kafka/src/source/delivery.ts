@@ -19,6 +19,10 @@ export function toBatch(segments: readonly Segment[], options: FieldOptions): Me
       const { fields, chunk, shift } = sources[index]!;
       return fields.id(chunk, index + shift);
     },
+    locate(index) {
+      const { fields, chunk, shift } = sources[index]!;
+      return fields.locate(chunk.offsets[index + shift]!);
+    },
     metadata(index) {
       const { fields, chunk, shift } = sources[index]!;
       return fields.metadata(chunk, index + shift);

@@ -52,7 +52,7 @@ export class RecordFields {
   }
 
   metadata({ bytes, offsets, headers, nulls, keys, keyEnds, timestamps }: RecordChunk, at: number): Metadata {
-    const { topic, partition, options } = this;
+    const { options } = this;
     const cursor = new Cursor(bytes, headers[at]!);
     const count = headerCount(cursor);
     const start = cursor.at;
@@ -68,7 +68,7 @@ export class RecordFields {
       metadata.set(name, value ?? "");
     }
     if (!isLossless && !storeExactHeaders(metadata, new Cursor(bytes, start), count))
-      options.onInexactHeaders(`offset ${offsets[at]} of partition ${partition} of "${topic}"`);
+      options.onInexactHeaders(this.locate(offsets[at]!));
     if (nulls?.[at] === 1) metadata.set(TOMBSTONE, "true");
     if (keys[at]! < 0) metadata.set(RECORD.nullKey, "true");
     else setKey(metadata, bytes.subarray(keys[at], keyEnds[at]));
@@ -76,6 +76,10 @@ export class RecordFields {
     if (options.addsSourceMetadata) this.setPosition(metadata, SOURCE, offsets[at]!);
     if (options.exposesPositions) this.setPosition(metadata, RECORD, offsets[at]!);
     return metadata;
+  }
+
+  locate(offset: number): string {
+    return `offset ${offset} of partition ${this.partition} of "${this.topic}"`;
   }
 
   private setPosition(metadata: Map<string, string>, names: typeof SOURCE | typeof RECORD, offset: number): void {

@@ -114,6 +114,10 @@ class StreamPoller implements Poller<Received> {
     return this.puller.next(max, signal, expectsMore, this.context.draining ? DRAIN_POLL_MS : undefined);
   }
 
+  locate({ sequence }: Received): string {
+    return `sequence ${sequence} of stream ${this.consumer.stream_name}`;
+  }
+
   ack(items: readonly Received[]): Promise<void> {
     return this.settle(items, "");
   }
