@@ -1,4 +1,5 @@
-import type { Guarantee, RouteConfig } from "../contract/config-types.ts";
+import type { Guarantee } from "../contract/capabilities.ts";
+import type { RouteConfig } from "../contract/config-types.ts";
 import type { OnError } from "../contract/disposition.ts";
 import { suggest } from "./nearest.ts";
 import type { Problems } from "./problem.ts";

@@ -1,5 +1,8 @@
 import type { Idempotence, MessagePart, ReplayHazard } from "./effects.ts";
 
+/** What a route promises about loss and duplicates. */
+export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
+
 /**
  * What a source supports. The runtime, the delivery guarantee, the conformance suite and the docs are derived from it.
  * An endpoint declares only what differs from the defaults, which promise nothing.

@@ -1,3 +1,4 @@
+import type { Guarantee } from "./capabilities.ts";
 import type { Side } from "./context.ts";
 import type { OnError } from "./disposition.ts";
 
@@ -62,8 +63,6 @@ export interface CustomConfig {
   /** The component's configuration; `{}` if it has no options. */
   readonly config: unknown;
 }
-
-export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
 
 /** A route configuration. */
 export interface RouteConfig {

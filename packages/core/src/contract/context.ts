@@ -1,8 +1,7 @@
 import type { Path } from "../config/path.ts";
 import type { Accounting } from "../route/accounting.ts";
-import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
+import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
-import type { Guarantee } from "./config-types.ts";
 import type { WrappedEndpoint } from "./dead-letter.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";

@@ -1,6 +1,6 @@
 import type { MessageFlow } from "../config/message-flow.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
-import type { Guarantee } from "../contract/config-types.ts";
+import type { Guarantee } from "../contract/capabilities.ts";
 import type { ReplayHazard } from "../contract/effects.ts";
 
 export interface InferredGuarantee {
