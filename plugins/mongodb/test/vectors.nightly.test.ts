@@ -319,6 +319,7 @@ describe("the store holds the documents of vector", () => {
   }
 
   it("751, with a MongoDB source in place of the PostgreSQL table", async () => {
+    await db.createCollection("orders");
     const input = testCollection(db).endpoint({ collection: "orders", cursor_id: "c1", checkpoint_store: store });
     await testBridge().drain({ input });
     const cursors = "mqb_cursors_orders";

@@ -77,10 +77,10 @@ it(`rows that ${WRITERS} writers commit late are skipped by a plain cursor, but 
   timeout: (SECONDS + 300) * 1000,
 }, async () => {
   const readers = {
-    plain: new Reader({ cursor_column: "id" }),
-    "plain, by time": new Reader({ cursor_column: "at" }),
-    snapshot: new Reader({ cursor_column: "id", cursor_safety: "snapshot" }),
-    "snapshot, by time": new Reader({ cursor_column: "at", cursor_safety: "snapshot" }),
+    plain: new Reader({ cursor_column: "id", cursor_safety: "none" }),
+    "plain, by time": new Reader({ cursor_column: "at", cursor_safety: "none" }),
+    snapshot: new Reader({ cursor_column: "id" }),
+    "snapshot, by time": new Reader({ cursor_column: "at" }),
     lag: new Reader({ cursor_column: "id", cursor_safety: "lag", cursor_lag_ms: 4 * LONGEST_MS }),
   };
   const until = AbortSignal.timeout(SECONDS * 1000);
