@@ -14,6 +14,9 @@ const DIFFERENCES: Readonly<Record<string, (observed: Record<string, unknown>) =
   "533-nats-in-jetstream-reply-to": (observed) => ignoreHeaders(observed["replies"]),
 };
 
+/** These runs have metadata that NATS cannot carry exactly, which mqb also sends in one additional header. */
+const PACKS_METADATA = ["421-nats-out-all-rules", "426-nats-out-core", "543-nats-out-core-odd-headers"];
+
 /** Recorded details of mq-bridge's client library and timing. */
 const IGNORED = ["wire_nats", "notes", "seconds_until_second_message"];
 
@@ -33,7 +36,7 @@ await withServer("nats", NATS_URL, () => {
         DIFFERENCES[name]?.(side);
         for (const [member, value] of Object.entries(side)) side[member] = withoutTiming(member, value, name);
       }
-      expect(observed).toEqual(expected);
+      expect(PACKS_METADATA.includes(name) ? withoutPackedHeader(observed) : observed).toEqual(expected);
       for (const [file, { compare, expected: expectedFile, varies }] of Object.entries(vector.outputs)) {
         if (compare === "absent") expect(files[file]).toBeUndefined();
         else {
@@ -65,6 +68,14 @@ function withoutTiming(member: string, value: unknown, name: string): unknown {
       for (const field of ["delivered", "ack_floor"]) delete (consumer[field] as never)["consumer_seq"];
     return consumer;
   });
+}
+
+function withoutPackedHeader(observed: unknown): unknown {
+  const json = JSON.stringify(observed);
+  expect(json).toContain("mqb.packed_metadata");
+  return JSON.parse(json, (key, value) =>
+    key === "pairs" ? (value as string[][]).filter(([name]) => name !== "mqb.packed_metadata") : value,
+  );
 }
 
 function ignoreIdleTime(observed: Record<string, unknown>): void {
