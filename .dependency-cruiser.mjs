@@ -18,6 +18,13 @@ export default {
       to: { path: "^(plugins|templates|apps)/", pathNot: "^$1/" },
     },
     {
+      name: "plugin-imports-core",
+      comment: "Plugins import @mqb/sdk or @mqb/sdk/unstable, which include the parts of core that they may use.",
+      severity: "error",
+      from: { path: "^(plugins|templates)/" },
+      to: { path: "^packages/core/" },
+    },
+    {
       name: "app-imports-plugin",
       comment: "Apps use plugins only through the discovery of @mqb/host.",
       severity: "error",

@@ -1,6 +1,8 @@
 /** The API for authors of endpoints, middlewares and state stores. */
 
 export { isMap } from "./config/value-type.ts";
+export * from "./contract/abort.ts";
+export * from "./contract/backoff.ts";
 export * from "./contract/capabilities.ts";
 export type * from "./contract/checkpoint.ts";
 export * from "./contract/clock.ts";
@@ -19,12 +21,13 @@ export type * from "./contract/maybe-promise.ts";
 export * from "./contract/plugin.ts";
 export * from "./contract/schema.ts";
 export * from "./contract/secrets.ts";
+export * from "./contract/session.ts";
 export * from "./contract/store.ts";
 export type * from "./contract/table.ts";
 export * from "./contract/uri.ts";
 export * from "./errors/mqb-error.ts";
 export * from "./errors/table.ts";
-export { batchOf, type MessageBatch } from "./message/batch.ts";
+export { batchOf, EMPTY_BATCH, type MessageBatch } from "./message/batch.ts";
 export * from "./message/id.ts";
 export * from "./message/message.ts";
 export { inheritOrigin, matchesKey, SOURCE_PART, SOURCE_PREFIX, SOURCE_SNAPSHOT } from "./message/origin.ts";
@@ -32,4 +35,3 @@ export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.
 export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/accounting.ts";
 export { type FailureAction, FailurePolicy } from "./route/failure-policy.ts";
 export type { Handler, HandlerErrorPolicy } from "./route/handler.ts";
-export { orAborted } from "./route/within.ts";

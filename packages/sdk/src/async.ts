@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import { type Clock, onAbort } from "@mqb/core/plugin";
 
 /** Wakes tasks that wait for a condition. A notification is not stored, so check the condition before each wait. */
 export class Notifier {
@@ -16,13 +16,27 @@ export class Notifier {
       const wake = (): void => {
         cancelTimer?.();
         this.waiters.delete(wake);
-        signal?.removeEventListener("abort", wake);
+        removeListener();
         resolve();
       };
       const cancelTimer = timeoutMs === undefined ? undefined : this.clock.timer(timeoutMs, wake);
       this.waiters.add(wake);
-      signal?.addEventListener("abort", wake);
+      const removeListener = onAbort(signal, wake);
     });
+  }
+
+  /**
+   * Waits until `condition` holds, checking it now and after each `notify`. Never rejects.
+   * @returns `false` if `signal` aborted or `timeoutMs` passed while it did not hold.
+   */
+  async until(condition: () => boolean, signal?: AbortSignal, timeoutMs?: number): Promise<boolean> {
+    const deadline = timeoutMs === undefined ? undefined : this.clock.monotonic() + timeoutMs;
+    while (!condition()) {
+      const remainingMs = deadline === undefined ? undefined : deadline - this.clock.monotonic();
+      if (signal?.aborted || (remainingMs !== undefined && remainingMs <= 0)) return false;
+      await this.wait(signal, remainingMs);
+    }
+    return true;
   }
 
   notify(): void {
@@ -51,28 +65,4 @@ export function bestEffort(clock: Clock, ms: number, step: () => unknown): Promi
 export function once<T>(fn: () => Promise<T>): () => Promise<T> {
   let result: Promise<T> | undefined;
   return () => (result ??= fn());
-}
-
-/** Exponential backoff: each delay is twice the previous one, up to a maximum. */
-export class Backoff {
-  private readonly initialMs: number;
-  private readonly maxMs: number;
-  private delayMs: number;
-
-  /** Without `maxMs` the delay is constant. */
-  constructor(initialMs: number, maxMs = initialMs) {
-    this.initialMs = this.delayMs = initialMs;
-    this.maxMs = Math.max(initialMs, maxMs);
-  }
-
-  /** Returns the next delay in milliseconds. */
-  next(): number {
-    const delay = this.delayMs;
-    this.delayMs = Math.min(this.maxMs, Math.max(1, delay * 2));
-    return delay;
-  }
-
-  reset(): void {
-    this.delayMs = this.initialMs;
-  }
 }

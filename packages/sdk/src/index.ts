@@ -1,7 +1,7 @@
 /** Building blocks for mqb connectors and middlewares. Includes everything in `@mqb/core/plugin`. */
 
 export * from "@mqb/core/plugin";
-export { Backoff, bestEffort, Notifier, once, withTimeout } from "./async.ts";
+export { bestEffort, Notifier, once, withTimeout } from "./async.ts";
 export * from "./change-event.ts";
 export * from "./checkpoint.ts";
 export { acquireClient, type ClientDefinition } from "./connector/connection.ts";

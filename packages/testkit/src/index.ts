@@ -13,7 +13,7 @@ export type {
 } from "./connector/types.ts";
 export { FakeClock } from "./fakes/clock.ts";
 export { CollectingPublisher, type FailureRule } from "./fakes/collecting-publisher.ts";
-export { type FakeContext, type FakeContextOverrides, fakeContext } from "./fakes/context.ts";
+export { disposeSession, type FakeContext, type FakeContextOverrides, fakeContext } from "./fakes/context.ts";
 export { dropping } from "./fakes/dropping.ts";
 export { type LogEntry, type LogLevel, type RecordingLogger, recordingLogger } from "./fakes/logger.ts";
 export {

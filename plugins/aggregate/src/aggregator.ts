@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { Clock, MessageBatch } from "@mqb/core/plugin";
 import { FieldKind, type JsonPath } from "@mqb/json";
+import type { Clock, MessageBatch } from "@mqb/sdk";
 import type { FieldReader } from "./field-reader.ts";
 import type { Key } from "./key.ts";
 import { Output } from "./output.ts";

@@ -136,7 +136,7 @@ export type EntrySettings = z.output<typeof entrySchema>;
 /** The options before validation. */
 export type AggregateConfig = z.input<typeof aggregateSchema>;
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly aggregate: AggregateConfig;
   }

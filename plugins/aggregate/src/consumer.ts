@@ -3,7 +3,9 @@ import {
   asError,
   batchOf,
   type Consumer,
+  errors as commonErrors,
   type Delivery,
+  DeliveryMapper,
   type Disposition,
   type EndpointStatus,
   type InputCapabilities,
@@ -13,8 +15,7 @@ import {
   type OnError,
   scatter,
   sleep,
-} from "@mqb/core/plugin";
-import { errors as commonErrors, DeliveryMapper } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import { Reporter } from "./reporter.ts";

@@ -5,7 +5,7 @@ import {
   type MqbError,
   type OpenContext,
   type StateStore,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";

@@ -1,5 +1,5 @@
-import { type Clock, type ExpressionCompiler, isMqbError, type MqbError } from "@mqb/core/plugin";
 import { type JsonPath, parsePath } from "@mqb/json";
+import { type Clock, type ExpressionCompiler, isMqbError, type MqbError } from "@mqb/sdk";
 import type { Entry } from "./aggregator.ts";
 import type { Builtin } from "./builtin/builtin.ts";
 import { parseBuiltin } from "./builtin/parse.ts";

@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow } from "@mqb/sdk";
 
 type None = Record<string, never>;
 

@@ -1,6 +1,4 @@
 import { isUtf8 } from "node:buffer";
-import type { MessageBatch } from "@mqb/core/plugin";
-import type { Slab } from "@mqb/core/unstable";
 import {
   type BatchFields,
   compileBatchFields,
@@ -11,6 +9,8 @@ import {
   readString,
   writeJson,
 } from "@mqb/json";
+import type { MessageBatch } from "@mqb/sdk";
+import type { Slab } from "@mqb/sdk/unstable";
 import { type Exact, readExact } from "./number/exact.ts";
 import type { Paths } from "./paths.ts";
 import { readTime } from "./time.ts";

@@ -1,4 +1,4 @@
-import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { aggregate } from "./definition.ts";
 import { OVERWRITE } from "./field-reader.ts";
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { Clock } from "@mqb/core/plugin";
 import { parsePath } from "@mqb/json";
+import type { Clock } from "@mqb/sdk";
 import { parseTemplate, type Segment, Template } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { FieldReader } from "./field-reader.ts";

@@ -6,8 +6,8 @@ import {
   type OpenContext,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import { sendMapped } from "@mqb/sdk";
+  sendMapped,
+} from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import { Reporter } from "./reporter.ts";

@@ -1,4 +1,4 @@
-import type { Logger } from "@mqb/core/plugin";
+import type { Logger } from "@mqb/sdk";
 import type { Result } from "./result.ts";
 
 /** Logs late, skipped and rejected messages. Conditions that can affect every message are warned about once. */

@@ -1,6 +1,6 @@
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
-import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, type JsonPath, spliceFields } from "@mqb/json";
+import type { MessageBatch, Metadata } from "@mqb/sdk";
+import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 import type { BatchResults, Entry } from "./aggregator.ts";
 import { Output } from "./output.ts";
 

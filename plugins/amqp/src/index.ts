@@ -9,7 +9,7 @@ import { describeTarget, probe } from "./topology.ts";
 
 export type { AmqpOptions };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     amqp: AmqpOptions;
   }

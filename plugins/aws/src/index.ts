@@ -8,7 +8,7 @@ import { source } from "./source.ts";
 
 export type { AwsConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     aws: AwsConfig;
   }

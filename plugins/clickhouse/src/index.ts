@@ -9,7 +9,7 @@ import { loadTable } from "./table.ts";
 
 export type { ClickHouseConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     clickhouse: ClickHouseConfig;
   }

@@ -49,7 +49,7 @@ export const compressionSchema = z
 /** The options before defaults are applied. */
 export type CompressionConfig = z.input<typeof compressionSchema>;
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly compression: CompressionConfig;
   }

@@ -1,4 +1,4 @@
-import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/core/plugin";
+import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/sdk";
 import { type DecompressSettings, Portions } from "./portions.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { openPayloadCodec } from "@mqb/codecs";
-import { defineMiddleware } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import { defineMiddleware } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { compressionSchema, MAX_DECOMPRESSED_BYTES, MAX_RATIO } from "./config.ts";
 import { DecompressingConsumer } from "./consumer.ts";
 import { compressSent } from "./publisher.ts";

@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow } from "@mqb/sdk";
 
 /** The cause, an error of @mqb/codecs, describes the invalid data. */
 export const errors = defineErrors("MQB_COMPRESSION", {

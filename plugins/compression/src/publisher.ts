@@ -1,7 +1,7 @@
 import type { PayloadCodec } from "@mqb/codecs";
-import type { Publisher } from "@mqb/core/plugin";
-import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { payloadsOf } from "@mqb/formats";
+import type { Publisher } from "@mqb/sdk";
+import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
 
 /** Compresses each payload before sending. */
 export function compressSent(inner: Publisher, codec: PayloadCodec): Publisher {

@@ -57,7 +57,7 @@ export const deduplicationSchema = z
 export type DeduplicationConfig = z.input<typeof deduplicationSchema>;
 export type DeduplicationSettings = z.output<typeof deduplicationSchema>;
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly deduplication: DeduplicationConfig;
   }

@@ -11,8 +11,8 @@ import {
   type MiddlewareContext,
   nack,
   reply,
-} from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+} from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { closedError, errors } from "./errors.ts";
 import type { KeyHash } from "./key/hash.ts";
 import type { KeyReader } from "./key/reader.ts";

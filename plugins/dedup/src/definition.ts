@@ -9,8 +9,8 @@ import {
   isMqbError,
   type Message,
   type MiddlewareContext,
-} from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+} from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
 import { Deduplicator } from "./consumer.ts";
 import { errors } from "./errors.ts";

@@ -1,5 +1,4 @@
-import { defineErrors, errorRow, type MqbError } from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+import { errors as commonErrors, defineErrors, errorRow, type MqbError } from "@mqb/sdk";
 
 type None = Record<string, never>;
 

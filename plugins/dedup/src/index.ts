@@ -1,4 +1,4 @@
-import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { deduplication } from "./definition.ts";
 import { keyDirectories } from "./key-directories.ts";
 

@@ -1,4 +1,4 @@
-import type { Message } from "@mqb/core/plugin";
+import type { Message } from "@mqb/sdk";
 import { FRAME_HEADER_SIZE, FrameKind, KEY_SIZE, keysFrame, replyFrame, seal } from "./log/frame.ts";
 import type { Log, StoredReply } from "./log/log.ts";
 import { Reservation } from "./reservation.ts";

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { storeScheme } from "@mqb/core/plugin";
+import { storeScheme } from "@mqb/sdk";
 import type { DeduplicationSettings } from "./config.ts";
 import { errors } from "./errors.ts";
 

@@ -9,7 +9,7 @@ import { Spool } from "./spool.ts";
 
 export type { DirSpoolConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     dir_spool: DirSpoolConfig;
   }

@@ -1,4 +1,4 @@
-import type { Metadata } from "@mqb/core/plugin";
+import type { Metadata } from "@mqb/sdk";
 
 /** The metadata keys that are authenticated together with a payload. */
 export class BoundMetadata {

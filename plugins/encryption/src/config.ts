@@ -41,7 +41,7 @@ export const encryptionSchema = z
 /** The options before defaults are applied. */
 export type EncryptionConfig = z.input<typeof encryptionSchema>;
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly encryption: EncryptionConfig;
   }

@@ -1,6 +1,5 @@
-import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { wrapPublisher } from "@mqb/sdk";
+import { defineMiddleware, type OpenContext, wrapPublisher } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { encryptionSchema } from "./config.ts";
 import { decryptReceived } from "./consumer.ts";
 import { checkKeys, openKeyring } from "./keys/keyring.ts";

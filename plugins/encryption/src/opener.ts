@@ -1,5 +1,5 @@
-import type { MessageBatch } from "@mqb/core/plugin";
-import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
+import type { MessageBatch } from "@mqb/sdk";
+import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
 import { BoundMetadata } from "./bound-metadata.ts";
 import { type Header, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";

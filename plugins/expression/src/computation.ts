@@ -1,5 +1,5 @@
-import type { Computation, MessageBatch } from "@mqb/core/plugin";
 import { parseJson } from "@mqb/json";
+import type { Computation, MessageBatch } from "@mqb/sdk";
 import { compile } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";

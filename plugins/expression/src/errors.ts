@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow } from "@mqb/sdk";
 
 /** Number of characters of a long expression that are shown around the error. */
 const CONTEXT_LENGTH = 160;

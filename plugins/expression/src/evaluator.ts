@@ -1,4 +1,4 @@
-import { batchOf, type Evaluator, type Message } from "@mqb/core/plugin";
+import { batchOf, type Evaluator, type Message } from "@mqb/sdk";
 import { compileWriter } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";

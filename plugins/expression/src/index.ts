@@ -1,4 +1,4 @@
-import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { compileComputation } from "./computation.ts";
 import { compileEvaluator } from "./evaluator.ts";
 import { compilePredicate } from "./predicate.ts";

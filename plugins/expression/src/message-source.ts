@@ -1,6 +1,4 @@
 import { isUtf8 } from "node:buffer";
-import type { MessageBatch } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import {
   type BatchFields,
   compileBatchFields,
@@ -13,6 +11,8 @@ import {
   plainNumber,
   readString,
 } from "@mqb/json";
+import type { MessageBatch } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import type { Fields } from "./compile/fields.ts";
 import type { Source } from "./compile/frame.ts";
 import { evaluationError, expressionErrors } from "./errors.ts";

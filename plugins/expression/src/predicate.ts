@@ -1,5 +1,5 @@
-import { isMqbError, type Matches, type MessageBatch, type Predicate } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
+import { isMqbError, type Matches, type MessageBatch, type Predicate } from "@mqb/sdk";
 import { type BulkTest, TestResult } from "./compile/bulk.ts";
 import { compileTest } from "./compile/compile.ts";
 import { Fields, formatPath } from "./compile/fields.ts";

@@ -1,4 +1,4 @@
-import type { MessagePart } from "@mqb/core/plugin";
+import type { MessagePart } from "@mqb/sdk";
 import { compile } from "./compile/compile.ts";
 import { chainOf, Fields } from "./compile/fields.ts";
 import { isZoneName } from "./dates/create.ts";

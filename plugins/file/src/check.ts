@@ -1,5 +1,5 @@
-import type { CheckContext, Diagnostic, Side } from "@mqb/core/plugin";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
+import type { CheckContext, Diagnostic, Side } from "@mqb/sdk";
 import { checkDestination, isTemplate, literalsOf } from "@mqb/sdk";
 import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, modeOf, writesParts } from "./config.ts";
 import type { problemCodes } from "./problem-codes.ts";

@@ -1,6 +1,5 @@
 import { resolve } from "node:path";
 import { CODEC_SUFFIX } from "@mqb/codecs";
-import type { OpenContext } from "@mqb/core/plugin";
 import {
   type CsvSettings,
   compressionConfig,
@@ -16,6 +15,7 @@ import {
   parseDelimiter,
   type RecordFormat,
 } from "@mqb/formats";
+import type { OpenContext } from "@mqb/sdk";
 import * as z from "zod";
 
 /** Maximum size of a CSV header. */

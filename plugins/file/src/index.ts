@@ -1,6 +1,6 @@
-import { defineEndpoint, definePlugin } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
+import { defineEndpoint, definePlugin } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
 import { probeFile } from "./probe.ts";
@@ -15,7 +15,7 @@ import { fileScheme } from "./uri.ts";
 export type { FileConfig, FileOptions } from "./config.ts";
 export { fileErrors } from "./errors.ts";
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     file: FileOptions;
   }

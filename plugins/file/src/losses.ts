@@ -1,5 +1,5 @@
-import type { OpenContext } from "@mqb/core/plugin";
 import type { OnLoss } from "@mqb/formats";
+import type { OpenContext } from "@mqb/sdk";
 
 /** Counts records that a format could not represent exactly. The counts survive reconnects. */
 export class Losses {

@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/sdk";
 
 /** Mutual exclusion between appending to a file and rewriting it, within one bridge. */
 export class PathLock {

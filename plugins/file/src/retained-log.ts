@@ -1,6 +1,5 @@
-import { findMqbError, type RetainedLog } from "@mqb/core/plugin";
 import { formatOf, isEnvelope } from "@mqb/formats";
-import { isTemplate } from "@mqb/sdk";
+import { findMqbError, isTemplate, type RetainedLog } from "@mqb/sdk";
 import { type FileConfig, writesParts } from "./config.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
 

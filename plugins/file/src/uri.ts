@@ -1,5 +1,5 @@
-import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { codecOfPath, type ExtensionOptions, formatExtension, isJsonLinesPath } from "@mqb/formats";
+import type { EndpointUri, SchemeDefinition } from "@mqb/sdk";
 import { errors } from "@mqb/sdk";
 import { formatOfPath, isDevice, LOSSLESS_CSV } from "./extensions.ts";
 

@@ -21,7 +21,7 @@ import type { Request } from "./sink.ts";
 
 export type { GrpcConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     grpc: GrpcConfig;
   }

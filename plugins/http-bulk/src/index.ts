@@ -17,7 +17,7 @@ import { scheme } from "./uri.ts";
 
 export type { HttpBulkConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     http_bulk: HttpBulkConfig;
     meilisearch: z.input<typeof meilisearchSchema>;

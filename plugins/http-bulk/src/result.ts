@@ -86,7 +86,7 @@ export class ResultReader {
     if (id == null) throw this.unexpected(`no job id at ${job.id}`);
     const name = `job ${textOf(id)}`;
     const path = job.poll.replaceAll("{id}", encodeURIComponent(textOf(id)));
-    const backoff = new Backoff(10, 250);
+    const backoff = new Backoff({ initialMs: 10, maxMs: 250 });
     const start = clock.monotonic();
     for (let minutes = 1; clock.monotonic() - start < job.timeout_ms; ) {
       await sleep(clock, backoff.next(), signal);

@@ -1,9 +1,8 @@
-import { type CheckContext, type Diagnostic, isMqbError, type Side } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { parseListenAddress } from "@mqb/net/http-listener";
-import { checkTrust } from "@mqb/sdk";
-import { parseTarget } from "./sink/target.ts";
+import { type CheckContext, checkTrust, type Diagnostic, isMqbError, type Side } from "@mqb/sdk";
 import type { HttpConfig } from "./config.ts";
+import { parseTarget } from "./sink/target.ts";
 import { checkStreamable } from "./source/streamable.ts";
 import { encodeValue, FRAMING } from "./wire/headers.ts";
 

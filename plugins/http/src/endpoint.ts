@@ -1,4 +1,4 @@
-import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
+import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/sdk";
 import { checkHttp } from "./check.ts";
 import { type HttpConfig, httpSchema } from "./config.ts";
 import { probeHttp } from "./probe.ts";

@@ -1,14 +1,14 @@
-import { definePlugin } from "@mqb/core/plugin";
+import { definePlugin } from "@mqb/sdk";
+import type { HttpOptions } from "./config.ts";
 import { controlMetadata } from "./control-metadata.ts";
 import { http } from "./endpoint.ts";
-import type { HttpOptions } from "./config.ts";
 import { httpScheme, httpsScheme } from "./uri.ts";
 
-export { httpErrors } from "./errors.ts";
 export type { HttpConfig, HttpOptions } from "./config.ts";
+export { httpErrors } from "./errors.ts";
 export { http };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     http: HttpOptions;
   }

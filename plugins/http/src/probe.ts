@@ -1,12 +1,12 @@
 import { createServer } from "node:net";
-import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
 import { type Address, formatAddress, readTls } from "@mqb/net";
 import { HttpClient } from "@mqb/net/http-client";
 import { parseListenAddress } from "@mqb/net/http-listener";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk";
 import { codeOf, describeError, errors } from "@mqb/sdk";
-import { parseTarget, type Target } from "./sink/target.ts";
-import { reasonOf } from "./errors.ts";
 import type { HttpConfig } from "./config.ts";
+import { reasonOf } from "./errors.ts";
+import { parseTarget, type Target } from "./sink/target.ts";
 
 const CONNECT_TIMEOUT_MS = 5000;
 

@@ -1,4 +1,4 @@
-import type { EndpointUri, SchemeDefinition, Side } from "@mqb/core/plugin";
+import type { EndpointUri, SchemeDefinition, Side } from "@mqb/sdk";
 
 /** `http://host:port/path`: the URL of an output, or the listen address and path of an input. */
 export const httpScheme: SchemeDefinition = scheme("http");

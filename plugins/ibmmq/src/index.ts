@@ -5,7 +5,7 @@ import { createPlugin } from "./connector.ts";
 
 export type { IbmMqConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     ibmmq: IbmMqConfig;
   }

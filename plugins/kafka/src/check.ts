@@ -1,12 +1,12 @@
-import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
+import type { CheckContext, Diagnostic } from "@mqb/sdk";
 import { checkDestination, isTemplate } from "@mqb/sdk";
 import { usesOAuth } from "./client/oauth.ts";
 import { securityOf } from "./client/open.ts";
+import { isPattern, type KafkaConfig, topicsOf } from "./config.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import type { OptionProblem } from "./options/option.ts";
 import { producerOptions } from "./options/producer.ts";
-import { isPattern, type KafkaConfig, topicsOf } from "./config.ts";
 
 const OPTION = "MQB_KAFKA_OPTION";
 const ONE_TOPIC = "MQB_KAFKA_ONE_TOPIC";

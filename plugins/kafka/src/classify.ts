@@ -1,6 +1,5 @@
-import { codeOf, describeError, isMqbError, MqbError } from "@mqb/core/plugin";
 import { type TlsConfig, tlsFailure } from "@mqb/net";
-import { errors } from "@mqb/sdk";
+import { codeOf, describeError, errors, isMqbError, MqbError } from "@mqb/sdk";
 import { kafkaErrors } from "./errors.ts";
 
 /** The Kafka protocol error codes that this package handles. */

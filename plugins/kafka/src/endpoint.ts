@@ -1,5 +1,5 @@
-import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCapabilities } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCapabilities } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { checkKafka, readsConsumerGroup } from "./check.ts";
 import { asEnvironmentFault } from "./classify.ts";
 import { type KafkaConfig, kafkaSchema } from "./config.ts";

@@ -1,13 +1,13 @@
-import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin } from "@mqb/sdk";
+import type { KafkaOptions } from "./config.ts";
 import { controlMetadata } from "./control.ts";
 import { kafka } from "./endpoint.ts";
-import type { KafkaOptions } from "./config.ts";
 import { kafkaScheme } from "./uri.ts";
 
-export { kafkaErrors } from "./errors.ts";
 export type { KafkaConfig, KafkaOptions, KafkaToken, KafkaTokenProvider } from "./config.ts";
+export { kafkaErrors } from "./errors.ts";
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     readonly kafka: KafkaOptions;
   }

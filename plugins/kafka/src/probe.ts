@@ -1,14 +1,13 @@
-import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
-import { isTemplate, templateProbe } from "@mqb/sdk";
+import { describeError, isMqbError, isTemplate, type ProbeContext, type ProbeResult, templateProbe } from "@mqb/sdk";
 import type { KafkaClient } from "./client/client.ts";
 import { usesOAuth } from "./client/oauth.ts";
 import { createClient } from "./client/open.ts";
 import { findTopic } from "./client/topic.ts";
-import { matchTopics } from "./source/subscription.ts";
+import { DEFAULT_PARTITIONS, isPattern, type KafkaConfig, topicsOf } from "./config.ts";
 import { kafkaErrors } from "./errors.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import { producerOptions } from "./options/producer.ts";
-import { DEFAULT_PARTITIONS, isPattern, type KafkaConfig, topicsOf } from "./config.ts";
+import { matchTopics } from "./source/subscription.ts";
 
 /** Connects, authenticates and inspects the topics, without joining a group or creating anything. */
 export async function probeKafka(config: KafkaConfig, context: ProbeContext): Promise<ProbeResult[]> {

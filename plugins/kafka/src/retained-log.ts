@@ -1,5 +1,4 @@
-import { codeOf, type RetainedLog } from "@mqb/core/plugin";
-import { isTemplate } from "@mqb/sdk";
+import { codeOf, isTemplate, type RetainedLog } from "@mqb/sdk";
 import type { KafkaConfig } from "./config.ts";
 import { kafkaErrors } from "./errors.ts";
 

@@ -1,4 +1,4 @@
-import type { MessageBatch, OpenContext } from "@mqb/core/plugin";
+import type { MessageBatch, OpenContext } from "@mqb/sdk";
 import type { CommittedOffset } from "./source/group.ts";
 
 /** Offsets to commit in a transaction. `onCommitted` is called after the commit. */

@@ -1,4 +1,4 @@
-import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
+import type { EndpointUri, SchemeDefinition } from "@mqb/sdk";
 import { errors } from "@mqb/sdk";
 import { parseBrokers } from "./client/settings.ts";
 

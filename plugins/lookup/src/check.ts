@@ -1,5 +1,5 @@
-import { type CheckContext, type Diagnostic, isMqbError, type MqbError, systemClock } from "@mqb/core/plugin";
 import type { JsonPath } from "@mqb/json";
+import { type CheckContext, type Diagnostic, isMqbError, type MqbError, systemClock } from "@mqb/sdk";
 import { type ConfiguredLookup, configuredLookups, type LookupSettings, pathOf } from "./config.ts";
 import { errors } from "./errors.ts";
 import { overlap, parseInto } from "./into.ts";

@@ -1,14 +1,14 @@
+import type { JsonPath } from "@mqb/json";
 import {
   ACCEPTED,
   type Clock,
+  errors as commonErrors,
   type EndpointStatus,
   type MessageBatch,
   type MqbError,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import type { JsonPath } from "@mqb/json";
-import { errors as commonErrors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import type { ResultCache } from "./cache.ts";
 import { errors } from "./errors.ts";
 import type { LocatedFields } from "./fields.ts";

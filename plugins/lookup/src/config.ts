@@ -1,4 +1,4 @@
-import type { EndpointConfig } from "@mqb/core/plugin";
+import type { EndpointConfig } from "@mqb/sdk";
 import { field, integer, MAX_TIMER_MS } from "@mqb/sdk";
 import * as z from "zod";
 
@@ -131,7 +131,7 @@ export type LookupConfig = Omit<Written, "from" | "entries"> & {
   readonly entries?: readonly WrittenEntry[] | null;
 };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly lookup: LookupConfig;
   }

@@ -1,5 +1,12 @@
-import { batchOf, type Clock, type Consumer, type Delivery, kindOf, type MiddlewareContext } from "@mqb/core/plugin";
-import { DeliveryMapper } from "@mqb/sdk";
+import {
+  batchOf,
+  type Clock,
+  type Consumer,
+  type Delivery,
+  DeliveryMapper,
+  kindOf,
+  type MiddlewareContext,
+} from "@mqb/sdk";
 import { AbortScope } from "./abort-scope.ts";
 import { closeAll, statusOf } from "./endpoints.ts";
 import type { Enriched } from "./enriched.ts";

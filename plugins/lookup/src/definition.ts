@@ -1,6 +1,13 @@
-import { defineMiddleware, isMap, type MiddlewareContext } from "@mqb/core/plugin";
 import { formatPath } from "@mqb/json";
-import { type CheckContext, type MessageEffects, payloadPart, ReconnectingPublisher } from "@mqb/sdk";
+import {
+  type CheckContext,
+  defineMiddleware,
+  isMap,
+  type MessageEffects,
+  type MiddlewareContext,
+  payloadPart,
+  ReconnectingPublisher,
+} from "@mqb/sdk";
 import { ResultCache } from "./cache.ts";
 import { check } from "./check.ts";
 import { LookupClient } from "./client.ts";

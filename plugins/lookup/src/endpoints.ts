@@ -1,5 +1,5 @@
-import type { EndpointStatus, Publisher } from "@mqb/core/plugin";
 import { formatPath } from "@mqb/json";
+import type { EndpointStatus, Publisher } from "@mqb/sdk";
 import type { Lookup } from "./enricher.ts";
 
 /** Opens the endpoints concurrently. If one fails, closes the others and throws its error. */

@@ -1,6 +1,5 @@
-import type { MessageBatch, Metadata, OnError } from "@mqb/core/plugin";
-import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
-import type { InvalidMessage } from "@mqb/sdk";
+import type { InvalidMessage, MessageBatch, Metadata, OnError } from "@mqb/sdk";
+import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 import { Output } from "./output.ts";
 
 /** The result of enriching a batch. */

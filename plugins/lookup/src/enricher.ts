@@ -1,6 +1,5 @@
-import { codeOf, describeError, kindOf, type MessageBatch } from "@mqb/core/plugin";
 import { formatPath, type JsonPath } from "@mqb/json";
-import { errors as commonErrors } from "@mqb/sdk";
+import { codeOf, errors as commonErrors, describeError, kindOf, type MessageBatch } from "@mqb/sdk";
 import type { LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
 import { type Enriched, EnrichedBatch } from "./enriched.ts";

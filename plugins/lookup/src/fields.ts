@@ -1,6 +1,6 @@
-import type { MessageBatch } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, type JsonPath } from "@mqb/json";
+import type { MessageBatch } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 
 /** Locates a set of fields in one pass over each payload. */
 export class Fields {

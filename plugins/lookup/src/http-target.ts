@@ -1,5 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
-import type { Template } from "@mqb/sdk";
+import type { MessageBatch, Template } from "@mqb/sdk";
 import type { Compile } from "./templates.ts";
 
 /** Everything before the first `?` that is not inside a token. */

@@ -1,5 +1,5 @@
-import { isMqbError } from "@mqb/core/plugin";
 import { type JsonPath, parsePath } from "@mqb/json";
+import { isMqbError } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 
 /** Parses `into`; the empty path is the whole payload. Throws a `config` error. */

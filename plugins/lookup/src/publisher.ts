@@ -1,4 +1,4 @@
-import type { OpenContext, Publisher } from "@mqb/core/plugin";
+import type { OpenContext, Publisher } from "@mqb/sdk";
 import { sendMapped } from "@mqb/sdk";
 import { AbortScope } from "./abort-scope.ts";
 import { closeAll, flushAll, statusOf } from "./endpoints.ts";

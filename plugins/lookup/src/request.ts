@@ -1,6 +1,6 @@
-import { asBuffer, batchOf, Message, type MessageBatch, type Metadata, RECEIVED_PREFIX } from "@mqb/core/plugin";
-import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
+import { asBuffer, batchOf, Message, type MessageBatch, type Metadata, RECEIVED_PREFIX } from "@mqb/sdk";
+import { type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 import type { EntrySettings } from "./config.ts";
 import { compileHttpQuery, HttpPathTemplate } from "./http-target.ts";
 import { HTTP_STATUS } from "./result.ts";

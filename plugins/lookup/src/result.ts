@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, type Message, type Outcome } from "@mqb/core/plugin";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import { asBuffer, type Message, type Outcome } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 
 /** A lookup result as compact JSON; `null` if nothing was found. */

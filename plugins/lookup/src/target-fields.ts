@@ -1,5 +1,5 @@
-import type { MqbError } from "@mqb/core/plugin";
 import { FieldKind, formatPath, type JsonPath } from "@mqb/json";
+import type { MqbError } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { LocatedFields } from "./fields.ts";
 import type { Output } from "./output.ts";

@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/sdk";
 import { Template, type TemplateOptions } from "@mqb/sdk";
 
 /** Compiles a template. Throws a `config` error. */

@@ -19,7 +19,7 @@ import { parseUrl } from "./url.ts";
 
 export type { MongoDbConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     mongodb: MongoDbConfig;
   }

@@ -302,7 +302,11 @@ export class CollectionWriter implements Writer<Entry> {
     }
     const replies = this.db.collection(`${collection.collectionName}_replies`);
     const deadline = clock.monotonic() + config.request_timeout_ms;
-    const backoff = new Backoff(config.reply_polling_ms, 500);
+    const backoff = new Backoff({
+      initialMs: config.reply_polling_ms,
+      maxMs: Math.max(config.reply_polling_ms, 500),
+      minBaseMs: 1,
+    });
     while (waiting.size > 0 && clock.monotonic() < deadline) {
       await sleep(clock, Math.min(backoff.next(), deadline - clock.monotonic()), signal);
       signal.throwIfAborted();

@@ -16,7 +16,7 @@ import { pin, source } from "./source.ts";
 
 export type { MqttConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     mqtt: MqttConfig;
   }

@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/core/plugin";
+import type { ColumnType } from "@mqb/sdk";
 
 const INTEGER_BITS: ReadonlyMap<string, 8 | 16 | 32 | 64> = new Map([
   ["tinyint", 8],

@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow } from "@mqb/sdk";
 
 /** Errors of change capture, in addition to the common SQL errors. None includes credentials or row values. */
 export const errors = defineErrors("MQB_MYSQL", {

@@ -14,7 +14,7 @@ import { streamSource } from "./source/jetstream.ts";
 export type { NatsConfig, NatsOptions } from "./config.ts";
 export { natsErrors } from "./errors.ts";
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     nats: NatsOptions;
   }

@@ -11,7 +11,7 @@ import { store } from "./store.ts";
 
 export type { ObjectStoreConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     object_store: ObjectStoreConfig;
   }

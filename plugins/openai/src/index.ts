@@ -25,7 +25,7 @@ import { embeddings } from "./embeddings.ts";
 
 export type { OpenAiChatConfig, OpenAiEmbeddingsConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     openai_embeddings: OpenAiEmbeddingsConfig;
     openai_chat: OpenAiChatConfig;

@@ -12,7 +12,7 @@ export const otelSchema = z.strictObject({
 export type OtelConfig = z.input<typeof otelSchema>;
 export type SpanMode = z.output<typeof otelSchema>["spans"];
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly otel: OtelConfig;
   }

@@ -1,5 +1,5 @@
-import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { batchOf, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
 import type * as otel from "@opentelemetry/api";
 import type { SpanMode } from "./config.ts";
 import { readContext, withContext } from "./trace-context.ts";

@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/core/plugin";
+import type { ColumnType } from "@mqb/sdk";
 
 const SIMPLE_TYPES: ReadonlyMap<string, ColumnType> = new Map<string, ColumnType>([
   ["boolean", { kind: "boolean" }],

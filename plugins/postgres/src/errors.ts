@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow } from "@mqb/sdk";
 
 interface OfSlot {
   readonly slot: string;

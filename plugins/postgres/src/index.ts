@@ -1,4 +1,4 @@
-import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { cdcScheme, SQL_CONTROL_KEYS, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";
@@ -7,7 +7,7 @@ import { postgresDriver } from "./driver.ts";
 export type { SqlxOptions } from "@mqb/sql";
 export type { CdcOptions } from "./cdc/config.ts";
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     readonly postgres_cdc: CdcOptions;
   }

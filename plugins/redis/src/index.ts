@@ -12,7 +12,7 @@ import { parseUrl } from "./url.ts";
 
 export type { RedisStreamsConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     redis_streams: RedisStreamsConfig;
   }

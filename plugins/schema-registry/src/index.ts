@@ -5,7 +5,7 @@ import { TYPE_KEY } from "./origin.ts";
 
 export type { SchemaRegistryConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     schema_registry: SchemaRegistryConfig;
   }

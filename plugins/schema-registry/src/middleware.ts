@@ -74,7 +74,7 @@ export async function input(
   let pending: Promise<Delivery> | undefined;
 
   async function convert(delivery: Delivery): Promise<Delivery> {
-    for (const backoff = new Backoff(100, 10_000); ; ) {
+    for (const backoff = new Backoff({ initialMs: 100, maxMs: 10_000 }); ; ) {
       try {
         const batch = await stage.convert(delivery.batch);
         outage = undefined;

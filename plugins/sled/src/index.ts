@@ -7,7 +7,7 @@ import { source } from "./source.ts";
 
 export type { SledConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     sled: SledConfig;
   }

@@ -1,4 +1,4 @@
-import type { ColumnType } from "@mqb/core/plugin";
+import type { ColumnType } from "@mqb/sdk";
 import { affinityOf } from "./convert.ts";
 
 /** The digits of a decimal number that survive a conversion to a double. */

@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow } from "@mqb/sdk";
 
 /** Errors in addition to the common SQL errors. */
 export const sqliteErrors = defineErrors("MQB_SQLITE", {

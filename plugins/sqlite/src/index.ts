@@ -1,4 +1,4 @@
-import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { SQL_CONTROL_KEYS, sqlScheme, sqlStateStore, sqlx } from "@mqb/sql";
 import { connect, sqliteDriver, target } from "./driver.ts";
 

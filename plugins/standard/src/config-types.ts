@@ -48,7 +48,7 @@ export type {
   WeakJoinConfig,
 };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     memory: MemoryConfig;
     null: null;

@@ -1,4 +1,4 @@
-import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { fileStore, memoryStore } from "@mqb/state";
 import { buffer } from "./buffer/definition.ts";
 import { cookieJar } from "./cookie-jar/definition.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 
 /** Interruptible delays. A signal interrupts one delay; `close` interrupts all current and future ones. */
 export class Sleeper {

@@ -88,7 +88,7 @@ export type MappingRule = z.output<typeof ruleSchema>;
 /** The options before defaults are applied. */
 export type TransformConfig = z.input<typeof transformSchema>;
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly transform: TransformConfig;
   }

@@ -1,6 +1,6 @@
-import type { Consumer, MiddlewareContext } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import type { Consumer, MiddlewareContext } from "@mqb/sdk";
 import { DeliveryMapper, wrapConsumer } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { Transformer } from "./transformer.ts";
 

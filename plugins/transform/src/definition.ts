@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { type CheckContext, type Diagnostic, defineMiddleware, isMqbError, type OpenContext } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import { type JsonValue, parseJson } from "@mqb/json";
+import { type CheckContext, type Diagnostic, defineMiddleware, isMqbError, type OpenContext } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { type TransformSettings, transformSchema } from "./config.ts";
 import { transformReceived } from "./consumer.ts";
 import { errors } from "./errors.ts";

@@ -1,3 +1,4 @@
+import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
 import {
   type ByteSink,
   batchOf,
@@ -7,8 +8,7 @@ import {
   isMqbError,
   Message,
   type MessageBatch,
-} from "@mqb/core/plugin";
-import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
+} from "@mqb/sdk";
 import { type Failure, parseFailure } from "./failure.ts";
 
 const NOT_AN_OBJECT = "expression requires a structured JSON object payload";

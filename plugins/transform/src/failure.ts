@@ -1,5 +1,5 @@
-import { isMqbError } from "@mqb/core/plugin";
 import { parseJson } from "@mqb/json";
+import { isMqbError } from "@mqb/sdk";
 
 /** The failure reason, as it appears in `mqb.transform_error` and dead letters. */
 export type Reason = "coercion" | "enum" | "type_mismatch" | "missing_required" | "content" | "parse" | "expression";

@@ -1,4 +1,4 @@
-import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { transform } from "./definition.ts";
 import type { EditConfig } from "./edit/config.ts";
 import { edit } from "./edit/definition.ts";
@@ -10,7 +10,7 @@ export { errors } from "./errors.ts";
 
 export type { EditConfig, HandlerConfig, SplitConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly edit: EditConfig;
     readonly split: SplitConfig;

@@ -1,4 +1,3 @@
-import type { ByteSink, MessageBatch } from "@mqb/core/plugin";
 import {
   type BatchFields,
   compileBatchFields,
@@ -10,6 +9,7 @@ import {
   spliceFields,
   writeJson,
 } from "@mqb/json";
+import type { ByteSink, MessageBatch } from "@mqb/sdk";
 import type { MappingRule } from "./config.ts";
 import { errors } from "./errors.ts";
 import { type Failure, parseFailure } from "./failure.ts";

@@ -1,4 +1,4 @@
-import type { ByteSink } from "@mqb/core/plugin";
+import type { ByteSink } from "@mqb/sdk";
 
 /** Above this size, a native copy is faster than a loop. */
 const MAX_LOOP_COPY_BYTES = 256;

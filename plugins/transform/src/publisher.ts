@@ -1,6 +1,6 @@
-import type { MessageBatch, MiddlewareContext, OutputCapabilities, Publisher } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import type { MessageBatch, MiddlewareContext, OutputCapabilities, Publisher } from "@mqb/sdk";
 import { sendMapped } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { Transformed, Transformer } from "./transformer.ts";
 

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
-import { type ByteSink, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
-import { fieldsFrom, poisonRecycled, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { Pieces } from "@mqb/kernel";
+import { type ByteSink, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { fieldsFrom, poisonRecycled, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 import type { ExpressionStage } from "./expression.ts";
 import { type Failure, parseFailure } from "./failure.ts";
 import type { Mapping } from "./mapping.ts";

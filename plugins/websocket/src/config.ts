@@ -112,7 +112,7 @@ export const websocketSchema = z.strictObject({
 export type WebSocketConfig = z.input<typeof websocketSchema>;
 export type WebSocketSettings = z.output<typeof websocketSchema>;
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     readonly websocket: WebSocketConfig;
   }

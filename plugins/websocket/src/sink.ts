@@ -1,5 +1,5 @@
-import type {} from "@mqb/core/unstable";
 import { batchSink, isRestorationKey, OmittedMetadata } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import type { WebSocketSettings } from "./config.ts";
 import { type Frame, TEXT, toFrame } from "./convert.ts";
 import { toPreamble } from "./link.ts";

@@ -6,7 +6,7 @@ import { source } from "./source.ts";
 
 export type { ZeroMqConfig };
 
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     zeromq: ZeroMqConfig;
   }

@@ -15,7 +15,7 @@ export const pigeonholeSchema = z.strictObject({
 export type PigeonholeConfig = z.output<typeof pigeonholeSchema>;
 
 // Makes `defineConfig` aware of the endpoint's options.
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface EndpointConfigs {
     readonly pigeonhole: z.input<typeof pigeonholeSchema>;
   }

@@ -15,7 +15,7 @@ export const postmarkSchema = z.strictObject({
 export type PostmarkConfig = z.output<typeof postmarkSchema>;
 
 // Makes `defineConfig` aware of the middleware's options.
-declare module "@mqb/core/plugin" {
+declare module "@mqb/sdk" {
   interface MiddlewareConfigs {
     readonly postmark: z.input<typeof postmarkSchema>;
   }

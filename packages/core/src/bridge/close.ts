@@ -1,6 +1,6 @@
+import { within } from "../contract/abort.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { describeError } from "../errors/mqb-error.ts";
-import { within } from "../route/within.ts";
 import type { OpenScope } from "./scope.ts";
 
 type RouteScope = Pick<OpenScope, "route" | "bridge">;
@@ -23,10 +23,8 @@ export async function closeEndpoint(end: Closable, name: string, { route, bridge
 /** Disposes the session values of a route that has ended. */
 export async function disposeSessions({ sessions, ...scope }: RouteScope & Pick<OpenScope, "sessions">): Promise<void> {
   for (const [path, session] of sessions) {
-    for (const value of session.values()) {
-      const dispose = (value as Partial<AsyncDisposable> | undefined)?.[Symbol.asyncDispose];
-      if (dispose) await closeEndpoint({ close: () => Promise.resolve(dispose.call(value)) }, path, scope);
+    for (const value of session.clear()) {
+      await closeEndpoint({ close: async () => await value[Symbol.asyncDispose]() }, path, scope);
     }
-    session.clear();
   }
 }

@@ -2,17 +2,18 @@ import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
 import { findStore } from "../config/stores.ts";
+import { orAborted } from "../contract/abort.ts";
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { MiddlewareContext, OpenContext, Side } from "../contract/context.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
+import { Session } from "../contract/session.ts";
 import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { type Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
 import type { Injector } from "../route/injector.ts";
 import { untilIdle } from "../route/until-idle.ts";
-import { orAborted } from "../route/within.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
 import { assertReadOnly, withoutCommits, withWritesInMemory } from "./read-only.ts";
@@ -184,7 +185,7 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
     readOnly: bridge.readOnly,
     assertWritable: bridge.assertWritable,
     redact: bridge.redact,
-    session: getOrCreate(sessions, at, () => new Map()),
+    session: getOrCreate(sessions, at, () => new Session()),
     local: bridge.local,
     share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
     async openConsumer(endpoint, relative, { draining = false } = {}) {

@@ -1,6 +1,7 @@
 import type { OpenContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import type { StoreContext } from "../contract/plugin.ts";
+import type { Session } from "../contract/session.ts";
 import type { Registry } from "../plugin/registry.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
@@ -39,7 +40,7 @@ export interface OpenScope
   /** Absent outside a route. */
   readonly guarded?: GuardedKeys;
   /** By path; outlives reconnects. */
-  readonly sessions: Map<string, Map<string, unknown>>;
+  readonly sessions: Map<string, Session>;
   /** Absent where payloads may differ from those that the route's input produced. */
   readonly describeInput?: OpenContext["describeInput"] | undefined;
   /** The open publishers that dead-letter middlewares wrap, by the middleware's path. */

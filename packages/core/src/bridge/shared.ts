@@ -1,6 +1,6 @@
+import { within } from "../contract/abort.ts";
 import type { Clock } from "../contract/clock.ts";
 import type { Shared } from "../contract/context.ts";
-import { within } from "../route/within.ts";
 
 interface Entry {
   holders: number;

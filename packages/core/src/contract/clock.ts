@@ -16,18 +16,3 @@ export const systemClock: Clock = {
     return () => clearTimeout(handle);
   },
 };
-
-/** Resolves with `true` after `ms` milliseconds, or with `false` as soon as `signal` aborts. Never rejects. */
-export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<boolean> {
-  if (signal?.aborted) return Promise.resolve(false);
-  return new Promise((resolve) => {
-    const settle = (full: boolean): void => {
-      cancel();
-      signal?.removeEventListener("abort", aborted);
-      resolve(full);
-    };
-    const aborted = (): void => settle(false);
-    const cancel = clock.timer(ms, () => settle(true));
-    signal?.addEventListener("abort", aborted, { once: true });
-  });
-}

@@ -6,6 +6,7 @@ import type { WrappedEndpoint } from "./dead-letter.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { Logger } from "./log.ts";
+import type { Session } from "./session.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
 import type { TableDescription } from "./table.ts";
 
@@ -55,10 +56,10 @@ export interface OpenContext {
   /** The route's `allow_fault_injection`. */
   readonly allowFaultInjection: boolean;
   /**
-   * State for this config path that survives reconnects, such as the last acked offset. When the route ends, values
+   * State for this config path that survives reconnects, such as the last acked offset. See `sessionKey`. When the route ends, values
    * that implement `Symbol.asyncDispose` are disposed, with a timeout of two seconds each.
    */
-  readonly session: Map<string, unknown>;
+  readonly session: Session;
   /**
    * Returns `true` while the route is closing this endpoint in order to reopen it. `close` can then leave a subscription
    * in `session` instead of requeuing its messages. The route may still be stopped first, which disposes the session.

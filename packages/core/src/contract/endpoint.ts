@@ -1,4 +1,4 @@
-import type { MessageBatch } from "../message/batch.ts";
+import { EMPTY_BATCH, type MessageBatch } from "../message/batch.ts";
 import type { Disposition, Outcome } from "./disposition.ts";
 import type { TableDescription } from "./table.ts";
 
@@ -16,6 +16,9 @@ export interface Delivery {
    */
   commit(dispositions?: readonly Disposition[]): Promise<void>;
 }
+
+/** What `receive` returns if it has no messages, as after an abort. */
+export const EMPTY_DELIVERY: Delivery = { batch: EMPTY_BATCH, commit: async () => {} };
 
 /** An open source. */
 export interface Consumer {

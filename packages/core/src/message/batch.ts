@@ -258,3 +258,6 @@ function sumLengths({ starts, ends }: Slab): number {
 function outOfBounds(index: number, length: number): RangeError {
   return new RangeError(`no message ${index} in a batch of ${length}`);
 }
+
+/** A batch without messages. It is shared, so do not set its `locate`. */
+export const EMPTY_BATCH: MessageBatch = batchOf([]);

@@ -3,7 +3,9 @@ import { openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bri
 import { GuardedKeys } from "../bridge/provenance.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
+import { orAborted } from "../contract/abort.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
+import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
@@ -11,7 +13,6 @@ import { type Handler, type HandlerErrorPolicy, HandlerRunner } from "./handler.
 import { Injector } from "./injector.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
 import type { RouteStatus } from "./status.ts";
-import { orAborted } from "./within.ts";
 
 export const NO_LOAD = { batches: 0, bytes: 0 };
 
@@ -23,7 +24,7 @@ export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" 
   /** See `RouteRunOptions.interactive`. */
   readonly interactive: boolean;
   /** By path; outlives the connection. */
-  readonly sessions: Map<string, Map<string, unknown>>;
+  readonly sessions: Map<string, Session>;
 }
 
 /** A single connection attempt: opens the endpoints, runs a pump and closes the endpoints. */

@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "../contract/clock.ts";
+import { sleep } from "../contract/abort.ts";
+import type { Clock } from "../contract/clock.ts";
 import type { EndpointConfig, UriConfig } from "../contract/config-types.ts";
 import { ACCEPTED, DEAD_LETTERED, failed, type Outcome } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";

@@ -1,3 +1,4 @@
+import { AbortScope } from "../contract/abort.ts";
 import { ACK, type Disposition } from "../contract/disposition.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import { batchOf } from "../message/batch.ts";
@@ -13,7 +14,7 @@ export class Injector {
   private readonly queue: Injected[] = [];
   private readonly unsettled = new Set<Injected>();
   /** Interrupts the source's `receive`. Reused until it aborts, so that a batch costs no listener. */
-  private reading: { readonly outer: AbortSignal; readonly controller: AbortController; unlink(): void } | undefined;
+  private reading: { readonly outer: AbortSignal; readonly scope: AbortScope } | undefined;
 
   /** Resolves with the disposition that the source would have received. A nacked message is not redelivered. */
   send(message: Message): Promise<Disposition> {
@@ -25,7 +26,7 @@ export class Injector {
       const injected = { message, settle };
       this.unsettled.add(injected);
       this.queue.push(injected);
-      this.reading?.controller.abort();
+      this.reading?.scope.abort();
     });
   }
 
@@ -57,13 +58,10 @@ export class Injector {
 
   private interruptible(outer: AbortSignal): AbortSignal {
     if (outer.aborted) return outer;
-    if (this.reading?.outer !== outer || this.reading.controller.signal.aborted) {
-      this.reading?.unlink();
-      const controller = new AbortController();
-      const forward = (): void => controller.abort(outer.reason);
-      outer.addEventListener("abort", forward, { once: true });
-      this.reading = { outer, controller, unlink: () => outer.removeEventListener("abort", forward) };
+    if (this.reading?.outer !== outer || this.reading.scope.signal.aborted) {
+      this.reading?.scope.release();
+      this.reading = { outer, scope: new AbortScope(outer) };
     }
-    return this.reading.controller.signal;
+    return this.reading.scope.signal;
   }
 }

@@ -1,7 +1,7 @@
+import { backoffDelay } from "../contract/backoff.ts";
 import type { BatchResult } from "./publish.ts";
 
-const INITIAL_BACKOFF_MS = 10;
-const MAX_BACKOFF_MS = 1000;
+const NACK_BACKOFF = { initialMs: 10, maxMs: 1000 };
 
 /**
  * Tracks whether commits advance the source. The number of delivered messages is no evidence of that: a cumulative
@@ -25,7 +25,7 @@ export class ProgressTracker {
   /** The delay before the next read; 0 unless messages are being nacked. */
   get backoffMs(): number {
     const attempts = this.attemptsWithoutProgress;
-    return attempts === 0 ? 0 : Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS * 2 ** (attempts - 1));
+    return attempts === 0 ? 0 : backoffDelay(NACK_BACKOFF, attempts - 1);
   }
 
   /** Records the result of a batch (`undefined`: all acked) and returns whether it advances the source. */

@@ -1,7 +1,8 @@
 import { setMaxListeners } from "node:events";
 import type { RoutePlan } from "../config/check-route.ts";
 import type { RouteOptions } from "../config/route-options.ts";
-import { type Clock, sleep } from "../contract/clock.ts";
+import { sleep } from "../contract/abort.ts";
+import type { Clock } from "../contract/clock.ts";
 import { failed, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";

@@ -2,7 +2,7 @@ import { disposeSessions } from "../bridge/close.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope } from "../bridge/scope.ts";
 import type { RouteCode, RoutePlan } from "../config/check-route.ts";
-import { sleep } from "../contract/clock.ts";
+import { sleep } from "../contract/abort.ts";
 import type { Disposition } from "../contract/disposition.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError, findMqbError } from "../errors/mqb-error.ts";

@@ -1,9 +1,9 @@
 import type { OpenScope } from "../bridge/scope.ts";
+import { onAbort, orAborted } from "../contract/abort.ts";
 import { endOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { MqbError } from "../errors/mqb-error.ts";
-import { orAborted } from "./within.ts";
 
 /** Grace period for `receive` to settle after its signal aborts. */
 export const RECEIVE_GRACE_MS = 1000;
@@ -56,10 +56,6 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope): C
       interrupt.abort();
       cancelTimer = clock.timer(RECEIVE_GRACE_MS, () => abandon.abort());
     };
-    const onAbort = (): void => {
-      cancelTimer();
-      interrupt.abort(signal.reason);
-    };
     wait();
     restartTimer = () => {
       if (interrupt.signal.aborted) return;
@@ -67,8 +63,10 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope): C
       wait();
     };
     idleSince ??= clock.monotonic();
-    signal.addEventListener("abort", onAbort, { once: true });
-    if (signal.aborted) onAbort();
+    const removeListener = onAbort(signal, () => {
+      cancelTimer();
+      interrupt.abort(signal.reason);
+    });
     try {
       const delivery = await orAborted(consumer.receive(max, interrupt.signal), abandon.signal);
       if (delivery.batch.length > 0) return track(delivery);
@@ -87,7 +85,7 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope): C
     } finally {
       restartTimer = undefined;
       cancelTimer();
-      signal.removeEventListener("abort", onAbort);
+      removeListener();
     }
     throw endOfInput();
   }

@@ -1,7 +1,8 @@
 import type { OpenContext } from "@mqb/core/plugin";
+import { sessionKey } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 
-const SESSION_KEY = "sdk provisioned";
+const SESSION_KEY = sessionKey<Set<string>>("provisioned");
 
 /** The parts of an endpoint's context that {@link provision} uses. */
 export type ProvisionContext = Pick<OpenContext, "session" | "side" | "draining"> & { readonly target: string };
@@ -32,8 +33,7 @@ export interface Resource<T> {
 export async function provision<T>(context: ProvisionContext, resource: Resource<T>): Promise<T> {
   const { session, target } = context;
   const { name } = resource;
-  const seen = (session.get(SESSION_KEY) as Set<string> | undefined) ?? new Set<string>();
-  session.set(SESSION_KEY, seen);
+  const seen = session.ensure(SESSION_KEY, () => new Set());
   // Read first, because a concurrent call may create the resource after `find` has missed it.
   const existed = seen.has(name);
   let found = await resource.find();

@@ -9,6 +9,7 @@ import {
   type Outcome,
   type ProbeResult,
   type Publisher,
+  Session,
   type Side,
 } from "@mqb/core/plugin";
 import { once } from "../async.ts";
@@ -175,7 +176,7 @@ export class TemplatedPublisher implements Publisher {
     let entry = entries.get(name);
     if (!entry) {
       if (entries.size >= MAX_OPEN) await this.evict();
-      const publisher = await options.open(name, { ...this.context, session: new Map() });
+      const publisher = await options.open(name, { ...this.context, session: new Session() });
       if (this.closed) {
         await publisher.close();
         throw errors.CLOSED({ target: options.target });

@@ -3,6 +3,7 @@ import {
   type Consumer,
   type Delivery,
   type Disposition,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   endOfInput,
   type InputCapabilities,
@@ -10,6 +11,7 @@ import {
   type Message,
   type MqbError,
   type OpenContext,
+  sessionKey,
 } from "@mqb/core/plugin";
 import { bestEffort, Notifier, once } from "../async.ts";
 import { CLOSE_STEP_MS } from "../connector/connection.ts";
@@ -55,9 +57,7 @@ export interface AckHandlers<Item> extends StatusHandlers {
 
 /** In a drain, the wait for new messages after which unsettled ones are assumed to block the prefetch window. */
 const WINDOW_IDLE_MS = 1000;
-const SESSION_KEY = "sdk source";
-
-export const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
+const SESSION_KEY = sessionKey<AsyncDisposable>("retained source");
 
 /**
  * The state shared by push and poll sources: buffered and unsettled messages, and the failure if any. It can outlive a

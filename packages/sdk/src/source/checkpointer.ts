@@ -1,10 +1,18 @@
-import { type Checkpoint, codeOf, kindOf, type LeaseContext, type OpenContext, sleep } from "@mqb/core/plugin";
+import {
+  type Checkpoint,
+  codeOf,
+  kindOf,
+  type LeaseContext,
+  type OpenContext,
+  sessionKey,
+  sleep,
+} from "@mqb/core/plugin";
 import { checkpointErrors } from "../errors.ts";
 
 /** Timeout and retry interval for checkpoint writes. */
 const WRITE_TIMEOUT_MS = 10_000;
 const RETRY_INTERVAL_MS = 250;
-const SESSION_KEY = "sdk position";
+const SESSION_KEY = sessionKey<Checkpointer>("checkpointer");
 
 type Context = Pick<OpenContext, "session" | "log"> & Omit<LeaseContext, "onLost">;
 
@@ -48,7 +56,7 @@ export class Checkpointer {
     await this.checkpoint?.acquire?.({ ...this.context, onLost });
     const stored = await this.checkpoint?.read();
     this.saved = stored && joinPosition(stored.value, stored.detail);
-    const previous = this.context.session.get(SESSION_KEY) as Checkpointer | undefined;
+    const previous = this.context.session.get(SESSION_KEY);
     this.acked = previous && previous.saved === this.saved ? previous.acked : this.saved;
     this.context.session.set(SESSION_KEY, this);
     if (this.acked !== undefined && this.acked !== this.saved) await this.save(this.acked);

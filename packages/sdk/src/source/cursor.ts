@@ -1,6 +1,8 @@
 import {
+  type Backoff,
   type Consumer,
   type Delivery,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   endOfInput,
   type InputCapabilities,
@@ -10,12 +12,11 @@ import {
   type TableDescription,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { type Backoff, bestEffort, Notifier, once } from "../async.ts";
+import { bestEffort, Notifier, once } from "../async.ts";
 import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
-import { EMPTY_DELIVERY } from "./buffered-source.ts";
 import { Checkpointer, splitPosition } from "./checkpointer.ts";
 import { type PollInterval, pollBackoff } from "./poll.ts";
 

@@ -1,5 +1,5 @@
 import type { InputCapabilities, Message } from "@mqb/core/plugin";
-import { Backoff } from "../async.ts";
+import { Backoff } from "@mqb/core/plugin";
 import { openWith } from "../connector/connection.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source } from "../connector/types.ts";
 import { type AckHandlers, BufferedSource } from "./buffered-source.ts";
@@ -29,7 +29,7 @@ export interface PollSourceOptions<Config, Client, Item> extends RoleOptions<Con
 }
 
 export function pollBackoff({ intervalMs = 100, maxIntervalMs }: PollInterval): Backoff {
-  return new Backoff(intervalMs, maxIntervalMs);
+  return new Backoff({ initialMs: intervalMs, maxMs: Math.max(intervalMs, maxIntervalMs ?? 0), minBaseMs: 0.5 });
 }
 
 /**

@@ -8,11 +8,12 @@ import {
   type Message,
   type Outcome,
   type Publisher,
+  Session,
   type Side,
   systemClock,
 } from "@mqb/core/plugin";
 import { checkConfig } from "../fakes/check-config.ts";
-import { type FakeContext, fakeContext } from "../fakes/context.ts";
+import { disposeSession, type FakeContext, fakeContext } from "../fakes/context.ts";
 import { type RecordingLogger, recordingLogger } from "../fakes/logger.ts";
 import { messages } from "../fakes/messages.ts";
 import { FakeScope } from "../fakes/scope.ts";
@@ -38,8 +39,8 @@ export class ConnectorLab implements AsyncDisposable {
   readonly waitTimeoutMs: number;
   readonly routes: RouteLab;
   private readonly opened: { close(): Promise<void> }[] = [];
-  private readonly sessions: Record<Side, Map<string, unknown>> = { input: new Map(), output: new Map() };
-  private readonly extraSessions: Map<string, unknown>[] = [];
+  private readonly sessions: Record<Side, Session> = { input: new Session(), output: new Session() };
+  private readonly extraSessions: Session[] = [];
   private nextMarker = FIRST_MARKER;
 
   private constructor(tested: ConnectorUnderTest, subject: ConnectorSubject, target: TestTarget) {
@@ -199,7 +200,7 @@ export class ConnectorLab implements AsyncDisposable {
 
   context(side: Side, options: OpenOptions = {}): FakeContext<Clock> {
     const { plugin, plugins = [] } = this.tested;
-    const session = options.newSession ? new Map<string, unknown>() : this.sessions[side];
+    const session = options.newSession ? new Session() : this.sessions[side];
     if (options.newSession) this.extraSessions.push(session);
     return fakeContext<Clock>({
       side,
@@ -226,13 +227,5 @@ export class ConnectorLab implements AsyncDisposable {
     );
     const text = this.log.text();
     for (const secret of secrets) ok(!text.includes(secret), `the log contains a secret: ${secret}`);
-  }
-}
-
-/** Disposes of a session's resources, including those of nested endpoints, as a route does when it ends. */
-async function disposeSession(session: ReadonlyMap<string, unknown>): Promise<void> {
-  for (const value of session.values()) {
-    if (value instanceof Map) await disposeSession(value);
-    else await (value as Partial<AsyncDisposable> | undefined)?.[Symbol.asyncDispose]?.();
   }
 }

@@ -8,6 +8,7 @@ import {
   type PluginDefinition,
   type Publisher,
   type RouteConfig,
+  type Session,
   type Side,
 } from "@mqb/core/plugin";
 import type { RecordingLogger } from "../fakes/logger.ts";
@@ -42,7 +43,7 @@ export class RouteLab {
   private readonly target: TestTarget;
   private readonly scope: FakeScope;
   private readonly log: RecordingLogger;
-  private readonly sessions: Readonly<Record<Side, Map<string, unknown>>>;
+  private readonly sessions: Readonly<Record<Side, Session>>;
   private readonly bridges: Bridge[] = [];
 
   constructor(
@@ -50,7 +51,7 @@ export class RouteLab {
     target: TestTarget,
     scope: FakeScope,
     log: RecordingLogger,
-    sessions: Readonly<Record<Side, Map<string, unknown>>>,
+    sessions: Readonly<Record<Side, Session>>,
   ) {
     this.tested = tested;
     this.target = target;

@@ -10,8 +10,10 @@ import {
   type OpenContext,
   type OutputCapabilities,
   type Plugin,
+  Session,
   type Side,
   type StateStore,
+  sessionKey,
 } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import { FakeClock } from "./clock.ts";
@@ -70,7 +72,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     accounting: new Accounting(),
     allowFaultInjection: false,
     positions: false,
-    session: new Map(),
+    session: new Session(),
     willReconnect: () => false,
     reachedEnd: () => false,
     standby: () => () => {},
@@ -104,12 +106,21 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
   return context;
 }
 
+/** Disposes of a session's resources, including those of nested endpoints, as a route does when it ends. */
+export async function disposeSession(session: Session): Promise<void> {
+  for (const nested of session.get(NESTED_SESSIONS)?.values() ?? []) await disposeSession(nested);
+  for (const value of session.clear()) await value[Symbol.asyncDispose]();
+}
+
+const NESTED_SESSIONS = sessionKey<Map<string, Session>>("nested sessions");
+
 /** The context of a nested endpoint, with its own path and a session tied to its owner's. */
 function nestedContext<C extends OpenContext>(owner: C, side: Side, steps: ChildEndpoint["path"]): C {
   const path = [steps].flat().join(".");
-  const key = `nested ${side} ${path}`;
-  let session = owner.session.get(key) as Map<string, unknown> | undefined;
-  if (!session) owner.session.set(key, (session = new Map()));
+  const sessions = owner.session.ensure(NESTED_SESSIONS, () => new Map());
+  const key = `${side} ${path}`;
+  const session = sessions.get(key) ?? new Session();
+  sessions.set(key, session);
   return { ...owner, side, path: path.startsWith("[") ? owner.path + path : `${owner.path}.${path}`, session };
 }
 

@@ -1,5 +1,5 @@
-import { isMqbError } from "@mqb/core/plugin";
 import { type JsonPath, parsePath } from "@mqb/json";
+import { isMqbError } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { Count, latest, Mean, maximum, minimum, Selected, Sum } from "./basic.ts";
 import type { Builtin } from "./builtin.ts";

@@ -1,4 +1,4 @@
-import type { Logger, MessageBatch } from "@mqb/core/plugin";
+import type { Logger, MessageBatch } from "@mqb/sdk";
 import type { Aggregator } from "../aggregator.ts";
 import type { ResultWriter } from "../result.ts";
 import type { StateCache } from "../states/cache.ts";

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import type { Clock, StateStore, WriteResult } from "@mqb/core/plugin";
+import type { Clock, StateStore, WriteResult } from "@mqb/sdk";
 import { currentProcess, hasExited, type ProcessIdentity } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 

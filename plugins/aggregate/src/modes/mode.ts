@@ -1,4 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/sdk";
 import type { Result } from "../result.ts";
 
 /** An aggregated batch. */

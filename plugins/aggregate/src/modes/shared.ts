@@ -1,4 +1,4 @@
-import type { MessageBatch, StateStore } from "@mqb/core/plugin";
+import type { MessageBatch, StateStore } from "@mqb/sdk";
 import type { Aggregator, BatchResults } from "../aggregator.ts";
 import { errors } from "../errors.ts";
 import { toStoreKey } from "../key.ts";

@@ -1,4 +1,4 @@
-import type { MessageBatch, StateStore } from "@mqb/core/plugin";
+import type { MessageBatch, StateStore } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
 import type { Aggregator } from "../aggregator.ts";
 import { errors } from "../errors.ts";

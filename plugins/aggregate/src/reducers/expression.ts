@@ -1,4 +1,4 @@
-import { type Computation, describeError, type ExpressionCompiler } from "@mqb/core/plugin";
+import { type Computation, describeError, type ExpressionCompiler } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { FieldReader } from "../field-reader.ts";
 import type { Output } from "../output.ts";

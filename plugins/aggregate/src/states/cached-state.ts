@@ -1,4 +1,4 @@
-import type { StateEntry, StateStore } from "@mqb/core/plugin";
+import type { StateEntry, StateStore } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { Reducer } from "../reducers/reducer.ts";
 

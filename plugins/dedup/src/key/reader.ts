@@ -1,6 +1,6 @@
-import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, FieldKind, type JsonPath, readString } from "@mqb/json";
 import type { Segment } from "@mqb/sdk";
+import { asBuffer, type MessageBatch } from "@mqb/sdk";
 import { KeyKind } from "./hash.ts";
 import { type Env, type KeyConfig, parseKey } from "./template.ts";
 

@@ -1,5 +1,4 @@
-import { isMqbError } from "@mqb/core/plugin";
-import { parseTemplate, type Segment } from "@mqb/sdk";
+import { isMqbError, parseTemplate, type Segment } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { idFromBytes, idToBytes, Message } from "@mqb/core/plugin";
+import { idFromBytes, idToBytes, Message } from "@mqb/sdk";
 
 /**
  * A segment is a 64-byte header followed by frames. Numbers are little-endian, and everything begins at a

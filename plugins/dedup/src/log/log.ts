@@ -1,7 +1,7 @@
 import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock, Logger, Message } from "@mqb/core/plugin";
-import { describeError } from "@mqb/core/plugin";
+import type { Clock, Logger, Message } from "@mqb/sdk";
+import { describeError } from "@mqb/sdk";
 import { closedError, errors } from "../errors.ts";
 import { fileName, syncFolder, writeAll } from "./folder.ts";
 import { FRAME_HEADER_SIZE, frameEnd, headerOf, readReply } from "./frame.ts";

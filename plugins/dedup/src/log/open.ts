@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock, Logger } from "@mqb/core/plugin";
+import type { Clock, Logger } from "@mqb/sdk";
 import { acquireFileLock, type FileLockResult } from "@mqb/state";
 import { errors } from "../errors.ts";
 import { Table } from "../table/table.ts";

@@ -1,4 +1,4 @@
-import type { Clock, StateEntry, StateStore, StateWrite } from "@mqb/core/plugin";
+import type { Clock, StateEntry, StateStore, StateWrite } from "@mqb/sdk";
 
 /** How long a key stays reserved without renewal. */
 export const CLAIM_MS = 5000;

@@ -1,13 +1,5 @@
-import {
-  ACK,
-  type Consumer,
-  type Delivery,
-  type Disposition,
-  type EndpointStatus,
-  nack,
-  sleep,
-} from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import { ACK, type Consumer, type Delivery, type Disposition, type EndpointStatus, nack, sleep } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import type { DeduplicationContext } from "../consumer.ts";
 import { closedError, errors, storeUnavailable } from "../errors.ts";
 import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";

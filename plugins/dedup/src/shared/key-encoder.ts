@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
+import { asBuffer, type MessageBatch } from "@mqb/sdk";
 import { KeyKind } from "../key/hash.ts";
 import { KeyReader } from "../key/reader.ts";
 import type { Env, KeyConfig } from "../key/template.ts";

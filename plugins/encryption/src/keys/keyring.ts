@@ -1,5 +1,5 @@
-import type { Diagnostic } from "@mqb/core/plugin";
-import { isMqbError } from "@mqb/core/plugin";
+import type { Diagnostic } from "@mqb/sdk";
+import { isMqbError } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { type CipherName, Key } from "./key.ts";
 import { readKey } from "./key-text.ts";

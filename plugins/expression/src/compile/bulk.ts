@@ -1,6 +1,6 @@
-import type { MessageBatch } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import { type BatchFields, FieldKind } from "@mqb/json";
+import type { MessageBatch } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { equalsQuoted } from "../message-source.ts";
 import { negate } from "../number/arithmetic.ts";
 import { readNumberText } from "../number/text.ts";

@@ -1,4 +1,4 @@
-import type { ByteSink } from "@mqb/core/plugin";
+import type { ByteSink } from "@mqb/sdk";
 
 const MICRO = 1_000_000;
 const MAX_MICROS = 1_000_000_000_000_000;

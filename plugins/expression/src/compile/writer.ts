@@ -1,5 +1,5 @@
-import type { ByteSink } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
+import type { ByteSink } from "@mqb/sdk";
 import type { MessageSource } from "../message-source.ts";
 import { isCanonicalNumber } from "../number/bytes.ts";
 import { toJson, type Value } from "../value.ts";

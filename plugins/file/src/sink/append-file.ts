@@ -1,7 +1,7 @@
 import { type BigIntStats, constants, fstatSync, statSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { OpenContext, Shared } from "@mqb/core/plugin";
+import type { OpenContext, Shared } from "@mqb/sdk";
 import { errors, type FileModes, fileModes } from "@mqb/sdk";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";

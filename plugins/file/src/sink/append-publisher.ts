@@ -1,14 +1,5 @@
 import { type Compressor, sniffCodec } from "@mqb/codecs";
 import {
-  codeOf,
-  type EndpointStatus,
-  type MessageBatch,
-  type OpenContext,
-  type Outcome,
-  type Publisher,
-  type Shared,
-} from "@mqb/core/plugin";
-import {
   CsvEncoder,
   createEncoder,
   describeDelimiter,
@@ -19,7 +10,17 @@ import {
   type RejectedRecord,
   SNIFF_BYTES,
 } from "@mqb/formats";
-import { encodeUntilFailure, errors } from "@mqb/sdk";
+import {
+  codeOf,
+  type EndpointStatus,
+  encodeUntilFailure,
+  errors,
+  type MessageBatch,
+  type OpenContext,
+  type Outcome,
+  type Publisher,
+  type Shared,
+} from "@mqb/sdk";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt } from "../fs-calls.ts";

@@ -1,6 +1,6 @@
 import type { Compressor } from "@mqb/codecs";
-import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome } from "@mqb/core/plugin";
 import type { RejectedRecord } from "@mqb/formats";
+import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome } from "@mqb/sdk";
 
 /** Returns one outcome per message, or undefined if none was rejected. */
 export function outcomesOf(

@@ -3,16 +3,6 @@ import { link, mkdir, readdir, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import {
-  ACCEPTED,
-  DEDUPLICATED,
-  type EndpointStatus,
-  failed,
-  type MessageBatch,
-  type OpenContext,
-  type Outcome,
-  type Publisher,
-} from "@mqb/core/plugin";
-import {
   CoveredRanges,
   createEncoder,
   formatErrors,
@@ -24,7 +14,18 @@ import {
   planParts,
   type RecordEncoder,
 } from "@mqb/formats";
-import { errors, fileModes } from "@mqb/sdk";
+import {
+  ACCEPTED,
+  DEDUPLICATED,
+  type EndpointStatus,
+  errors,
+  failed,
+  fileModes,
+  type MessageBatch,
+  type OpenContext,
+  type Outcome,
+  type Publisher,
+} from "@mqb/sdk";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";

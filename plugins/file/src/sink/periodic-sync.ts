@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 
 /** Syncs at an interval after writes. A failed sync is reported to the next writer. */
 export class PeriodicSync {

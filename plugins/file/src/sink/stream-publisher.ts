@@ -2,18 +2,19 @@ import { constants } from "node:fs";
 import { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import type { Compressor } from "@mqb/codecs";
+import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
 import {
   type EndpointStatus,
+  encodeUntilFailure,
+  errors,
   type MessageBatch,
   type OpenContext,
   type Outcome,
   type Publisher,
   sleep,
-} from "@mqb/core/plugin";
-import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
-import { encodeUntilFailure, errors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
-import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, statIfExists, writeAll } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { compressChunks, outcomesOf } from "./encode.ts";

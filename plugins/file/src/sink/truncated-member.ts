@@ -1,6 +1,6 @@
 import { type CodecName, codecErrors, openDecompressor } from "@mqb/codecs";
-import { codeOf } from "@mqb/core/plugin";
 import type { Packing } from "@mqb/formats";
+import { codeOf } from "@mqb/sdk";
 import { readAt } from "../fs-calls.ts";
 
 /** How much of the end of the file is searched for the last member. */

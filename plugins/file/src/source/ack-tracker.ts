@@ -1,6 +1,6 @@
-import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import type { DecodedBatch } from "@mqb/formats";
+import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 
 /** The end of the contiguous acknowledged prefix of a source. */
 export interface Acked<G> {

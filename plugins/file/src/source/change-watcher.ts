@@ -1,6 +1,6 @@
-import { Notifier } from "@mqb/sdk";
 import { type FSWatcher, watch } from "node:fs";
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
+import { Notifier } from "@mqb/sdk";
 
 /** Poll interval, because not every file system reports changes. */
 export const POLL_MS = 250;

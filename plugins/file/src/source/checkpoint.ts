@@ -1,6 +1,6 @@
 import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
+import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
 import { PRIVATE_MODES } from "@mqb/sdk";
 import { type FileConfig, modeOf } from "../config.ts";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as wait } from "node:timers/promises";
-import type { Clock, Logger } from "@mqb/core/plugin";
+import type { Clock, Logger } from "@mqb/sdk";
 import { reasonOf } from "../errors.ts";
 import { fstat, statIfExists } from "../fs-calls.ts";
 import type { PathLock } from "../path-lock.ts";

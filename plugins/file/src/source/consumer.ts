@@ -1,15 +1,4 @@
 import {
-  type Accounting,
-  batchOf,
-  type Clock,
-  type Consumer,
-  type Delivery,
-  type EndpointStatus,
-  endOfInput,
-  freshId,
-  type Logger,
-} from "@mqb/core/plugin";
-import {
   type CsvStreamHeader,
   createDecoder,
   type DecodedBatch,
@@ -17,13 +6,24 @@ import {
   type RecordDecoder,
   type Stamp,
 } from "@mqb/formats";
-import { errors } from "@mqb/sdk";
+import {
+  type Accounting,
+  batchOf,
+  type Clock,
+  type Consumer,
+  type Delivery,
+  type EndpointStatus,
+  endOfInput,
+  errors,
+  freshId,
+  type Logger,
+} from "@mqb/sdk";
 import { fileErrors } from "../errors.ts";
 import type { Losses } from "../losses.ts";
 import { type Acked, AckTracker } from "./ack-tracker.ts";
-import { RetainedChunk } from "./retained-chunk.ts";
 import type { ByteInput, Chunk } from "./input.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
+import { RetainedChunk } from "./retained-chunk.ts";
 
 /** An open input and the position at which decoding starts. */
 export interface OpenInput {

@@ -1,5 +1,5 @@
-import type { OpenContext } from "@mqb/core/plugin";
 import type { DecoderOptions } from "@mqb/formats";
+import type { OpenContext } from "@mqb/sdk";
 import type { FileConfig, RecordSettings } from "../config.ts";
 import { Losses } from "../losses.ts";
 

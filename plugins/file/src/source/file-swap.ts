@@ -3,10 +3,10 @@ import { constants, linkSync, readSync, renameSync, rmSync, statSync, writeSync 
 import { readdir, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Clock, Logger } from "@mqb/core/plugin";
+import type { Clock, Logger } from "@mqb/sdk";
 import { reasonOf } from "../errors.ts";
 import { close, copyOwnership, fstat, open, readAt, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
-import { isAlive, currentProcessStamp } from "../process-stamp.ts";
+import { currentProcessStamp, isAlive } from "../process-stamp.ts";
 
 /** The bytes `[from, to)` of an open file; to its end if `to` is omitted. */
 export interface FileRange {

@@ -1,8 +1,8 @@
 import { sniffCodec } from "@mqb/codecs";
-import type { Logger } from "@mqb/core/plugin";
 import { type CsvStreamHeader, formatErrors, looksSealed, readStreamHeader, SNIFF_BYTES } from "@mqb/formats";
+import type { Logger } from "@mqb/sdk";
 import { MAX_HEADER_BYTES, type RecordSettings } from "../config.ts";
-import { systemCodeOf, fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, endOfLast, fstat, open, readAt } from "../fs-calls.ts";
 import { compareIdentity, type FileIdentity, identityOf } from "./identity.ts";
 import { findRenamed } from "./siblings.ts";

@@ -1,5 +1,5 @@
-import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { openUnpacker, SNIFF_BYTES } from "@mqb/formats";
+import type { Consumer, OpenContext } from "@mqb/sdk";
 import { deletes, type FileConfig, modeOf, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { Losses } from "../losses.ts";

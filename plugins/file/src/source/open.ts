@@ -1,6 +1,6 @@
 import { realpath } from "node:fs/promises";
-import { type Consumer, type OpenContext, type Shared, sleep } from "@mqb/core/plugin";
 import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@mqb/formats";
+import { type Consumer, type OpenContext, type Shared, sleep } from "@mqb/sdk";
 import {
   deletes,
   type FileConfig,

@@ -1,7 +1,7 @@
 import type { BigIntStats } from "node:fs";
-import type { Clock, Logger } from "@mqb/core/plugin";
-import { poisonRecycled } from "@mqb/core/unstable";
 import { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "@mqb/formats";
+import type { Clock, Logger } from "@mqb/sdk";
+import { poisonRecycled } from "@mqb/sdk/unstable";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
 import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";

@@ -1,7 +1,7 @@
 import type { BigIntStats } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { Logger } from "@mqb/core/plugin";
+import type { Logger } from "@mqb/sdk";
 import { close, open, statIfExists } from "../fs-calls.ts";
 import { compareIdentity, type FileIdentity, hasBirthTime } from "./identity.ts";
 

@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/sdk";
 
 export interface StampOptions {
   /** The path as configured; part names contain its hash. */

@@ -1,15 +1,4 @@
 import { CODINGS, codingsOf, TooLarge } from "@mqb/codecs/content-encoding";
-import {
-  ACCEPTED,
-  type Clock,
-  failed,
-  kindOf,
-  type MessageBatch,
-  MqbError,
-  type Outcome,
-  orAborted,
-  replied,
-} from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
 import {
   type BodySink,
@@ -18,8 +7,19 @@ import {
   ResponseTooLarge,
   type TokenSource,
 } from "@mqb/net/http-client";
-import { errors } from "@mqb/sdk";
-import { systemCodeOf, httpErrors, reasonOf } from "../errors.ts";
+import {
+  ACCEPTED,
+  type Clock,
+  errors,
+  failed,
+  kindOf,
+  type MessageBatch,
+  MqbError,
+  type Outcome,
+  orAborted,
+  replied,
+} from "@mqb/sdk";
+import { httpErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { markBadGateway } from "../wire/bad-gateway.ts";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { classifyStatus, type Overrides } from "./classify.ts";

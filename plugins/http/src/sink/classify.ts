@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { MqbError } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
 import { errorForStatus, retryAfterMs } from "@mqb/net/http-client";
+import type { MqbError } from "@mqb/sdk";
 import { displayUrl, errors } from "@mqb/sdk";
 import { httpErrors } from "../errors.ts";
 

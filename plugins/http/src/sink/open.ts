@@ -1,6 +1,6 @@
 import { Codings } from "@mqb/codecs/content-encoding";
-import type { OpenContext, Publisher } from "@mqb/core/plugin";
 import { createPool, openTokenSource, sharePool } from "@mqb/net/http-client";
+import type { OpenContext, Publisher } from "@mqb/sdk";
 import { HeaderEncoder } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
 import { signer } from "../webhook/check.ts";

@@ -1,5 +1,5 @@
-import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher, Shared } from "@mqb/core/plugin";
 import type { ClientExchange } from "@mqb/net/http-client";
+import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher, Shared } from "@mqb/sdk";
 import { errors } from "@mqb/sdk";
 import type { Dispatcher } from "undici";
 import { httpErrors } from "../errors.ts";

@@ -1,5 +1,5 @@
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import type { MessageBatch, Metadata } from "@mqb/sdk";
 import { type HeaderEncoder, type HeaderRules, PACKED_METADATA } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {

@@ -1,6 +1,12 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { Message, type MessageBatch, type MessageId, type MessageSource, type Metadata } from "@mqb/core/plugin";
-import { acceptMetadata } from "@mqb/sdk";
+import {
+  acceptMetadata,
+  Message,
+  type MessageBatch,
+  type MessageId,
+  type MessageSource,
+  type Metadata,
+} from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { decodeValue, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
 

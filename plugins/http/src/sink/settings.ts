@@ -1,8 +1,8 @@
 import type { CodecName } from "@mqb/codecs";
 import type { Codings } from "@mqb/codecs/content-encoding";
-import type { Publisher } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
 import type { TokenSource } from "@mqb/net/http-client";
+import type { Publisher } from "@mqb/sdk";
 import type { Signer } from "../webhook/check.ts";
 import type { OverridePolicy } from "./overrides.ts";
 import type { RequestHeaders } from "./request-headers.ts";

@@ -1,3 +1,4 @@
+import type { BodySink, ClientExchange } from "@mqb/net/http-client";
 import {
   ACCEPTED,
   batchOf,
@@ -9,8 +10,7 @@ import {
   type Metadata,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import type { BodySink, ClientExchange } from "@mqb/net/http-client";
+} from "@mqb/sdk";
 import { httpErrors } from "../errors.ts";
 import {
   createSplitter,

@@ -1,5 +1,5 @@
-import type { Metadata } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
+import type { Metadata } from "@mqb/sdk";
 import { displayUrl, errors } from "@mqb/sdk";
 import { METHOD, PATH, QUERY } from "../wire/headers.ts";
 

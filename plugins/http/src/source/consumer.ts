@@ -1,5 +1,5 @@
-import type { Clock, Consumer, Delivery, EndpointStatus } from "@mqb/core/plugin";
 import type { Request, Response } from "@mqb/net/http-listener";
+import type { Clock, Consumer, Delivery, EndpointStatus } from "@mqb/sdk";
 import { errors } from "@mqb/sdk";
 import { httpErrors } from "../errors.ts";
 import { Admission } from "./admission.ts";

@@ -1,6 +1,6 @@
 import type { Codings } from "@mqb/codecs/content-encoding";
-import type { Clock } from "@mqb/core/plugin";
 import type { MemoryBudget } from "@mqb/net";
+import type { Clock } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import type { Responder } from "./responder.ts";
 import type { SourceSettings } from "./settings.ts";

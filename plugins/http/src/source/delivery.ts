@@ -1,5 +1,4 @@
-import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/core/plugin";
-import { errors } from "@mqb/sdk";
+import { batchOf, type Delivery, type Disposition, errors, type MessageBatch } from "@mqb/sdk";
 import type { Entry } from "./entry.ts";
 
 /** A batch of requests. Committing it sends their responses. */

@@ -1,4 +1,4 @@
-import type { Disposition, Message } from "@mqb/core/plugin";
+import type { Disposition, Message } from "@mqb/sdk";
 
 /** A received message and the means to respond to it. */
 export interface Entry {

@@ -1,5 +1,4 @@
 import { Interrupted, TooLarge } from "@mqb/codecs/content-encoding";
-import { type Disposition, Message, type MessageId, type MessageSource, type Metadata } from "@mqb/core/plugin";
 import { Body, REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
 import {
   closeEmitter,
@@ -9,6 +8,7 @@ import {
   respondEarly,
   setIdleTimeout,
 } from "@mqb/net/http-listener";
+import { type Disposition, Message, type MessageId, type MessageSource, type Metadata } from "@mqb/sdk";
 import type { SourceContext } from "./context.ts";
 import { type Entry, type OpenRequest, OUT_OF_MEMORY, type Owner } from "./entry.ts";
 import { messageId } from "./message-id.ts";

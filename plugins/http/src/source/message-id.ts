@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { freshId, hashId, idFromText, type MessageId } from "@mqb/core/plugin";
+import { freshId, hashId, idFromText, type MessageId } from "@mqb/sdk";
 import type { SourceSettings } from "./settings.ts";
 
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;

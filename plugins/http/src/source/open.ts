@@ -1,6 +1,6 @@
 import { Codings } from "@mqb/codecs/content-encoding";
-import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
+import type { Consumer, OpenContext } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { registerWaitingCallers } from "../wire/waiting-callers.ts";

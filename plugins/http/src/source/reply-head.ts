@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from "node:http";
-import type { Message } from "@mqb/core/plugin";
 import type { Request } from "@mqb/net/http-listener";
+import type { Message } from "@mqb/sdk";
 import { encodeValue, FRAMING, isHeaderName, SOURCE_PREFIX, STATUS, TRAILER_PREFIX } from "../wire/headers.ts";
 
 export interface ReplyHead {

@@ -1,9 +1,8 @@
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { Codings } from "@mqb/codecs/content-encoding";
-import { asBuffer, kindOf, type Message } from "@mqb/core/plugin";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
-import { rejectionText } from "@mqb/sdk";
+import { asBuffer, kindOf, type Message, rejectionText } from "@mqb/sdk";
 import { isBadGateway } from "../wire/bad-gateway.ts";
 import { negotiateEncoding } from "./accept-encoding.ts";
 import { type HeadOptions, replyHead } from "./reply-head.ts";

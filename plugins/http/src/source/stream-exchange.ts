@@ -1,4 +1,3 @@
-import { type Disposition, freshId, Message, type Metadata } from "@mqb/core/plugin";
 import { REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
 import {
   closeEmitter,
@@ -9,6 +8,7 @@ import {
   respondEarly,
   setIdleTimeout,
 } from "@mqb/net/http-listener";
+import { type Disposition, freshId, Message, type Metadata } from "@mqb/sdk";
 import {
   createSplitter,
   formatOfStream,

@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
-import type { Disposition, Message } from "@mqb/core/plugin";
 import { isDisconnected, type Request, type Response } from "@mqb/net/http-listener";
+import type { Disposition, Message } from "@mqb/sdk";
 import type { StreamFormat } from "../stream/splitter.ts";
 import { replyHead } from "./reply-head.ts";
 import { FAILED, type Failure, type Responder } from "./responder.ts";

@@ -1,4 +1,4 @@
-import { findMqbError, isMqbError } from "@mqb/core/plugin";
+import { findMqbError, isMqbError } from "@mqb/sdk";
 
 const BAD_GATEWAY = Symbol.for("mqb.http.badGateway");
 

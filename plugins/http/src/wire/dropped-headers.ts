@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/sdk";
 
 /** Counts header values that are lost in the conversion from or to metadata, and warns once per cause. */
 export class DroppedHeaders {

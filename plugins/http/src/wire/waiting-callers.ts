@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/sdk";
 
 /** Route names by the session of their input. */
 const inputs = (context: OpenContext): Map<unknown, string> => context.local("http.waitingCallers", () => new Map());

@@ -1,8 +1,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import { describeError, isMqbError } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
-import { errors } from "@mqb/sdk";
+import { describeError, errors, isMqbError } from "@mqb/sdk";
 import { connectFailure, type Peer } from "../classify.ts";
 import {
   type ApiName,

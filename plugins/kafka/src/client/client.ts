@@ -1,7 +1,6 @@
-import { type Clock, kindOf, sleep } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
-import { errors } from "@mqb/sdk";
-import { CODE, isNetworkFailure, errorName, authorizationError } from "../classify.ts";
+import { type Clock, errors, kindOf, sleep } from "@mqb/sdk";
+import { authorizationError, CODE, errorName, isNetworkFailure } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
 import { BrokerConnection } from "./broker.ts";
 import { type BrokerAddress, type ConnectionSettings, describeBroker } from "./settings.ts";

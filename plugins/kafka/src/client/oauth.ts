@@ -1,7 +1,7 @@
-import { type Clock, describeError, isMqbError } from "@mqb/core/plugin";
+import { type Clock, describeError, isMqbError } from "@mqb/sdk";
 import type { Mechanism } from "kafkajs";
-import { kafkaErrors } from "../errors.ts";
 import type { KafkaConfig, KafkaToken, KafkaTokenProvider } from "../config.ts";
+import { kafkaErrors } from "../errors.ts";
 
 /** kafkajs re-authenticates 10 seconds before a session ends, and must get a new token then. */
 const REFRESH_MARGIN_MS = 30_000;

@@ -1,8 +1,8 @@
-import type { OpenContext } from "@mqb/core/plugin";
 import { readTls, type TlsConfig } from "@mqb/net";
+import type { OpenContext } from "@mqb/sdk";
+import type { KafkaConfig } from "../config.ts";
 import { loadDriver } from "../driver/driver.ts";
 import type { ConnectionOptions } from "../options/connection.ts";
-import type { KafkaConfig } from "../config.ts";
 import { KafkaClient } from "./client.ts";
 import { oauthBearer, usesOAuth } from "./oauth.ts";
 import { type ConnectionSettings, parseBrokers } from "./settings.ts";

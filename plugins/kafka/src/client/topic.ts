@@ -1,6 +1,5 @@
-import { codeOf, sleep } from "@mqb/core/plugin";
-import { errors } from "@mqb/sdk";
-import { CODE, errorName, authorizationError } from "../classify.ts";
+import { codeOf, errors, sleep } from "@mqb/sdk";
+import { authorizationError, CODE, errorName } from "../classify.ts";
 import { kafkaErrors } from "../errors.ts";
 import type { KafkaClient, TopicInfo } from "./client.ts";
 

@@ -1,5 +1,4 @@
-import { idToBytes, type MessageBatch, type Metadata } from "@mqb/core/plugin";
-import { CHANGE_METADATA } from "@mqb/sdk";
+import { CHANGE_METADATA, idToBytes, type MessageBatch, type Metadata } from "@mqb/sdk";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
 import type { Partitioner } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";

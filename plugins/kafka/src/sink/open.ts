@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
-import type { OpenContext, Publisher, Shared } from "@mqb/core/plugin";
+import type { OpenContext, Publisher, Shared } from "@mqb/sdk";
 import { codeOf, isTemplate, OmittedMetadata, once, provision, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
 import { createClient } from "../client/open.ts";
 import { ensureTopic, findTopic } from "../client/topic.ts";
+import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../config.ts";
 import { kafkaErrors } from "../errors.ts";
 import { producerOptions } from "../options/producer.ts";
 import { outputTopics } from "../output-topics.ts";
-import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../config.ts";
 import { transactionLink } from "../transaction-source.ts";
 import { RECORD } from "../wire/names.ts";
 import type { EncodeOptions } from "./encode.ts";

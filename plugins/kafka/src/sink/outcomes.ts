@@ -1,4 +1,4 @@
-import { ACCEPTED, failed, type Outcome } from "@mqb/core/plugin";
+import { ACCEPTED, failed, type Outcome } from "@mqb/sdk";
 import { asEnvironmentFault } from "../classify.ts";
 
 /** Collects the outcomes of a batch. The first outcome of each message wins. */

@@ -1,14 +1,14 @@
-import { type Clock, type MqbError, sleep } from "@mqb/core/plugin";
+import { type Clock, type MqbError, sleep } from "@mqb/sdk";
 import {
+  authorizationError,
   CODE,
-  isLeaderChange,
-  isFenced,
+  errorName,
+  isAmbiguous,
   isFatal,
+  isFenced,
+  isLeaderChange,
   isNetworkFailure,
   isSequenceError,
-  isAmbiguous,
-  errorName,
-  authorizationError,
 } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient, TopicInfo } from "../client/client.ts";
@@ -28,8 +28,8 @@ import { batchHead, NO_PRODUCER } from "../wire/record-batch.ts";
 import type { Chunk } from "./encode.ts";
 import { Identity } from "./identity.ts";
 import { layers } from "./layers.ts";
-import { WriteQueue, type QueuedWrite } from "./write-queue.ts";
 import { type Cause, RetryBudget } from "./retry-budget.ts";
+import { type QueuedWrite, WriteQueue } from "./write-queue.ts";
 
 /** The result of writing one chunk. */
 export type WriteResult =

@@ -1,14 +1,15 @@
 import {
+  bestEffort,
   type Clock,
   describeError,
   type EndpointStatus,
+  errors,
   kindOf,
   type Logger,
   type MessageBatch,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import { bestEffort, errors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { Outcomes } from "./outcomes.ts";
 
 /** Writes batches to the brokers. */

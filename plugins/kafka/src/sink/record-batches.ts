@@ -1,4 +1,4 @@
-import type { Clock, MessageBatch, MqbError } from "@mqb/core/plugin";
+import type { Clock, MessageBatch, MqbError } from "@mqb/sdk";
 import { errors } from "@mqb/sdk";
 import { CODE, errorName } from "../classify.ts";
 import { partitionerOf } from "../wire/partitioner.ts";

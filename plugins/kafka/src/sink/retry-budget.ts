@@ -1,4 +1,4 @@
-import type { Clock, MqbError } from "@mqb/core/plugin";
+import type { Clock, MqbError } from "@mqb/sdk";
 import { isSequenceError } from "../classify.ts";
 import type { ProducerOptions } from "../options/producer.ts";
 

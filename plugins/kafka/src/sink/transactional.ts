@@ -1,7 +1,9 @@
 import {
   ACCEPTED,
   batchOf,
+  bestEffort,
   type EndpointStatus,
+  errors,
   failed,
   kindOf,
   type MessageBatch,
@@ -9,21 +11,20 @@ import {
   type Outcome,
   type Publisher,
   sleep,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import {
   asEnvironmentFault,
-  CODE,
-  isFenced,
-  isFatal,
-  isNetworkFailure,
-  errorName,
   authorizationError,
+  CODE,
+  errorName,
+  isFatal,
+  isFenced,
+  isNetworkFailure,
 } from "../classify.ts";
-import { bestEffort, errors } from "@mqb/sdk";
 import type { BrokerConnection } from "../client/broker.ts";
-import type { CommittedOffset } from "../source/group.ts";
 import { kafkaErrors } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
+import type { CommittedOffset } from "../source/group.ts";
 import type { TransactionLink, TransactionOffsets, TransactionSink, TransactionSource } from "../transaction-source.ts";
 import { parseTxnOffsets, TXN_OFFSET_COMMIT, TXN_OFFSETS_VERSION, txnOffsetsRequest } from "../wire/txn-offsets.ts";
 import { Identity } from "./identity.ts";

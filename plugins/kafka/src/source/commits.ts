@@ -1,6 +1,6 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 import { bestEffort } from "@mqb/sdk";
-import type { CommittedOffset, GroupMember, GenerationEnd } from "./group.ts";
+import type { CommittedOffset, GenerationEnd, GroupMember } from "./group.ts";
 import type { Partition } from "./partition.ts";
 
 export interface CommitHost {

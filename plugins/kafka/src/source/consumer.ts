@@ -4,9 +4,9 @@ import {
   type Delivery,
   type EndpointStatus,
   endOfInput,
+  errors,
   type OpenContext,
-} from "@mqb/core/plugin";
-import { errors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";

@@ -1,7 +1,7 @@
-import type { MessageBatch } from "@mqb/core/plugin";
-import { type Slab, slabBatch } from "@mqb/core/unstable";
+import type { MessageBatch } from "@mqb/sdk";
+import { type Slab, slabBatch } from "@mqb/sdk/unstable";
 import { type FieldOptions, RecordFields } from "../wire/fields.ts";
-import type { Segment, RecordRun } from "./partition.ts";
+import type { RecordRun, Segment } from "./partition.ts";
 
 /** One batch of the segments' records, in order. Ids and metadata are decoded on demand. */
 export function toBatch(segments: readonly Segment[], options: FieldOptions): MessageBatch {

@@ -1,6 +1,5 @@
-import { sleep } from "@mqb/core/plugin";
-import { errors } from "@mqb/sdk";
-import { CODE, isLeaderChange, isNetworkFailure, errorName, authorizationError } from "../classify.ts";
+import { errors, sleep } from "@mqb/sdk";
+import { authorizationError, CODE, errorName, isLeaderChange, isNetworkFailure } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicWithRetry } from "../client/topic.ts";

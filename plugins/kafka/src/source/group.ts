@@ -1,6 +1,5 @@
-import { codeOf, sleep } from "@mqb/core/plugin";
-import { bestEffort, errors } from "@mqb/sdk";
-import { CODE, errorName, authorizationError } from "../classify.ts";
+import { bestEffort, codeOf, errors, sleep } from "@mqb/sdk";
+import { authorizationError, CODE, errorName } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";

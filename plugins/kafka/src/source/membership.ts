@@ -1,9 +1,8 @@
-import { sleep } from "@mqb/core/plugin";
-import { withTimeout } from "@mqb/sdk";
+import { sleep, withTimeout } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicWithRetry } from "../client/topic.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
-import { GroupMember, type Joined, type GenerationEnd } from "./group.ts";
+import { type GenerationEnd, GroupMember, type Joined } from "./group.ts";
 import { notJoined } from "./settings.ts";
 import type { Subscription } from "./subscription.ts";
 

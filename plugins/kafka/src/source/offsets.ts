@@ -1,5 +1,5 @@
-import { sleep } from "@mqb/core/plugin";
-import { CODE, isLeaderChange, errorName, authorizationError } from "../classify.ts";
+import { sleep } from "@mqb/sdk";
+import { authorizationError, CODE, errorName, isLeaderChange } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
 import { groupBy } from "../group-by.ts";

@@ -1,4 +1,4 @@
-import { type Consumer, freshId, type OpenContext } from "@mqb/core/plugin";
+import { type Consumer, freshId, type OpenContext } from "@mqb/sdk";
 import { createClient } from "../client/open.ts";
 import { type KafkaConfig, topicsOf } from "../config.ts";
 import { consumerOptions } from "../options/consumer.ts";

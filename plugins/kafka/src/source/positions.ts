@@ -1,4 +1,4 @@
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import type { MessageBatch, Metadata } from "@mqb/sdk";
 import { kafkaErrors } from "../errors.ts";
 import type { TransactionOffsets } from "../transaction-source.ts";
 import { SOURCE } from "../wire/names.ts";

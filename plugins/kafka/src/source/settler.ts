@@ -1,4 +1,4 @@
-import type { Disposition, MessageBatch, OpenContext } from "@mqb/core/plugin";
+import type { Disposition, MessageBatch, OpenContext } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import type { AssignedPartitions } from "./assigned.ts";
 import type { Commits } from "./commits.ts";

@@ -1,9 +1,9 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopic } from "../client/topic.ts";
+import { isPattern } from "../config.ts";
 import { kafkaErrors } from "../errors.ts";
 import { mayWrite, outputTopics } from "../output-topics.ts";
-import { isPattern } from "../config.ts";
 import type { TopicPartition } from "./offsets.ts";
 
 const INITIAL_PARTITIONS = "kafka initial partitions";

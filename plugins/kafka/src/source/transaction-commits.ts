@@ -1,5 +1,4 @@
-import { type Clock, kindOf, sleep } from "@mqb/core/plugin";
-import { bestEffort } from "@mqb/sdk";
+import { bestEffort, type Clock, kindOf, sleep } from "@mqb/sdk";
 import type { TransactionLink } from "../transaction-source.ts";
 import type { Commits } from "./commits.ts";
 import type { Partition } from "./partition.ts";

@@ -1,4 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import type { TransactionOffsets, TransactionSource } from "../transaction-source.ts";
 import type { GroupMember } from "./group.ts";

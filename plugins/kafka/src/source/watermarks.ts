@@ -1,4 +1,4 @@
-import { sleep } from "@mqb/core/plugin";
+import { sleep } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import { LATEST, listOffsets } from "./offsets.ts";
 import type { Partition } from "./partition.ts";

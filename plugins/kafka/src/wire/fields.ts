@@ -1,8 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { idFromBigInt, type MessageId, type Metadata } from "@mqb/core/plugin";
+import { idFromBigInt, type MessageId, type Metadata } from "@mqb/sdk";
 import type { RecordChunk } from "./chunk.ts";
-import { serializeHeaders, MAX_EXACT_LENGTH, MAX_HEADERS } from "./exact-headers.ts";
+import { MAX_EXACT_LENGTH, MAX_HEADERS, serializeHeaders } from "./exact-headers.ts";
 import { EXACT_HEADERS, FOREIGN_ID_HEADER, ID_HEADER, isReserved, RECORD, SOURCE, TOMBSTONE } from "./names.ts";
 import { Cursor } from "./record-reader.ts";
 

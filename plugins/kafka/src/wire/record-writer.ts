@@ -1,5 +1,5 @@
-import type { Metadata } from "@mqb/core/plugin";
-import { restoreHeaders, type Header } from "./exact-headers.ts";
+import type { Metadata } from "@mqb/sdk";
+import { type Header, restoreHeaders } from "./exact-headers.ts";
 import { HEX_OF_BYTE, ID_HEADER, isReserved, TOMBSTONE } from "./names.ts";
 
 const ID_NAME = Buffer.from(ID_HEADER);

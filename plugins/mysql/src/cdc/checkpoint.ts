@@ -1,4 +1,4 @@
-import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
+import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk";
 import type { ChangeCheckpoint } from "@mqb/sql";
 import { parsePosition } from "./binlog-position.ts";

@@ -1,4 +1,4 @@
-import { defineEndpoint } from "@mqb/core/plugin";
+import { defineEndpoint } from "@mqb/sdk";
 import { changeCapabilities, consumeOf, selectsChangedTables } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";

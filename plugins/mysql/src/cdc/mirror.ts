@@ -1,4 +1,4 @@
-import { type Consumer, describeError } from "@mqb/core/plugin";
+import { type Consumer, describeError } from "@mqb/sdk";
 import {
   type ChangedTable,
   compareTables,

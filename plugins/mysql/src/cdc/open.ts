@@ -1,4 +1,4 @@
-import type { Consumer, OpenContext } from "@mqb/core/plugin";
+import type { Consumer, OpenContext } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
 import { commitAtOnce, consumeOf, LatestWriter, PhasedConsumer, sourceTableName, type TablePatterns } from "@mqb/sql";
 import { errors } from "../errors.ts";

@@ -1,4 +1,4 @@
-import type { CheckpointContext } from "@mqb/core/plugin";
+import type { CheckpointContext } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk";
 import { ChangeCheckpoint, type SnapshotProgress } from "@mqb/sql";
 import { type CdcConfig, sourceName } from "./config.ts";

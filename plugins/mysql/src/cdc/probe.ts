@@ -1,4 +1,4 @@
-import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk";
 import { consumeOf, failedProbe } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import { target as targetOf } from "../client/url.ts";

@@ -1,5 +1,5 @@
 import { randomInt } from "node:crypto";
-import { type OpenContext, silentLogger } from "@mqb/core/plugin";
+import { type OpenContext, silentLogger } from "@mqb/sdk";
 import { type ChangeCheckpoint, consumeOf, LatestWriter, type TablePatterns } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";

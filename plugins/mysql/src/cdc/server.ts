@@ -1,4 +1,4 @@
-import { isMqbError, type MqbError } from "@mqb/core/plugin";
+import { isMqbError, type MqbError } from "@mqb/sdk";
 import { sqlErrors } from "@mqb/sql";
 import { classify } from "../client/classify.ts";
 import type { MysqlPool } from "../client/pool.ts";

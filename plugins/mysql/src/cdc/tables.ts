@@ -1,4 +1,4 @@
-import type { TableDescription } from "@mqb/core/plugin";
+import type { TableDescription } from "@mqb/sdk";
 import { describeChangedTable, type MirrorTable, type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";

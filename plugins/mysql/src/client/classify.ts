@@ -1,4 +1,4 @@
-import { isMqbError, type MqbError } from "@mqb/core/plugin";
+import { isMqbError, type MqbError } from "@mqb/sdk";
 import { sqlErrors } from "@mqb/sql";
 
 /** The server is unreachable, full or shutting down: https://mariadb.com/docs/server/reference/error-codes */

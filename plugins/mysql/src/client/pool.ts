@@ -1,8 +1,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { orAborted } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
-import { errors as commonErrors } from "@mqb/sdk";
+import { errors as commonErrors, orAborted } from "@mqb/sdk";
 import { afterGrace, type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";

@@ -1,5 +1,5 @@
-import type { Slab } from "@mqb/core/unstable";
 import { doubleText } from "@mqb/json";
+import type { Slab } from "@mqb/sdk/unstable";
 import { writeEscaped } from "@mqb/sql";
 import type { RowSink } from "../client/raw-rows.ts";
 

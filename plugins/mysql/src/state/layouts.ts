@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from "node:crypto";
-import type { StateWrite } from "@mqb/core/plugin";
+import type { StateWrite } from "@mqb/sdk";
 import { dedupEntry, dedupNumber, expiredDedup, sqlErrors } from "@mqb/sql";
 import type { Cell } from "../client/session.ts";
 import { bytesLiteral, textLiteral } from "../literal.ts";

@@ -1,4 +1,4 @@
-import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
+import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/sdk";
 import { chunks, type SqlDatabase, sqlErrors, TableStore } from "@mqb/sql";
 import type { Cell } from "../client/session.ts";
 import { quoteName, textLiteral } from "../literal.ts";

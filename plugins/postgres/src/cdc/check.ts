@@ -1,5 +1,5 @@
-import type { CheckContext, Diagnostic, MqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
+import type { CheckContext, Diagnostic, MqbError } from "@mqb/sdk";
 import { consumeOf, optionError, sqlErrors, TablePatterns } from "@mqb/sql";
 import { parseAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";

@@ -1,4 +1,4 @@
-import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
+import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk";
 import { type ChangeCheckpoint, consumeOf } from "@mqb/sql";
 import type pg from "pg";

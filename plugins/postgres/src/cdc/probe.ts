@@ -1,4 +1,4 @@
-import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
+import type { ProbeContext, ProbeResult } from "@mqb/sdk";
 import { consumeOf, failedProbe, sourceTableName } from "@mqb/sql";
 import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";

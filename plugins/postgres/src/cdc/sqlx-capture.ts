@@ -1,4 +1,4 @@
-import type { Diagnostic } from "@mqb/core/plugin";
+import type { Diagnostic } from "@mqb/sdk";
 import { type ChangeCapture, type ChangeSettings, sqlErrors } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";

@@ -1,4 +1,4 @@
-import { isMqbError, type MqbError } from "@mqb/core/plugin";
+import { isMqbError, type MqbError } from "@mqb/sdk";
 import { sqlErrors } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { isSqlState, redactServerError, type ServerErrorFields } from "./redact.ts";

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { MqbError } from "@mqb/core/plugin";
+import type { MqbError } from "@mqb/sdk";
 import { type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
 import { lastRows } from "./query.ts";

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type MqbError, orAborted } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
-import { errors as commonErrors } from "@mqb/sdk";
+import { errors as commonErrors, type MqbError, orAborted } from "@mqb/sdk";
 import { afterGrace, type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
 import { classify } from "./classify.ts";

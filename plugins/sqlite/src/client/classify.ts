@@ -1,4 +1,4 @@
-import { isMqbError, type MqbError } from "@mqb/core/plugin";
+import { isMqbError, type MqbError } from "@mqb/sdk";
 import { sqlErrors } from "@mqb/sql";
 
 const BUSY = 5;

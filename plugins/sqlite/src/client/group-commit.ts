@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { kindOf } from "@mqb/core/plugin";
+import { kindOf } from "@mqb/sdk";
 import type { Session } from "./session.ts";
 
 /** Writes from one turn of the event loop share a transaction, because the disk sync is half of the cost of a batch. */

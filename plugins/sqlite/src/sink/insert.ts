@@ -1,4 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/sdk";
 import {
   type Bound,
   type Duplicates,

@@ -1,13 +1,13 @@
-import type { Slab } from "@mqb/core/unstable";
+import type { Slab } from "@mqb/sdk/unstable";
 import {
   type ColumnInfo,
   cursorColumns,
   orderColumns,
-  positionOf,
   PageBufferPool,
   type PageSource,
   type PreparedPages,
   type PreparedScan,
+  positionOf,
   positionValues,
   quoteIdentifier,
   type RowPage,

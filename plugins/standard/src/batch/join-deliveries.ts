@@ -1,5 +1,5 @@
-import { batchOf, type Delivery } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import { batchOf, type Delivery } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { joinBatches } from "./join.ts";
 
 const EMPTY_BATCH = batchOf([]);

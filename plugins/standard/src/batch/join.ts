@@ -1,5 +1,5 @@
-import { asBuffer, batchOf, type Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/core/plugin";
-import { type Slab, slabBatch } from "@mqb/core/unstable";
+import { asBuffer, batchOf, type Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/sdk";
+import { type Slab, slabBatch } from "@mqb/sdk/unstable";
 
 /**
  * Concatenates batches. Slab-backed batches are copied into one slab, which lets a sink write them in one call and

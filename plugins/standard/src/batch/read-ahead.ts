@@ -1,4 +1,4 @@
-import type { Clock, Consumer, Delivery, InputCapabilities } from "@mqb/core/plugin";
+import type { Clock, Consumer, Delivery, InputCapabilities } from "@mqb/sdk";
 
 /**
  * Reads from a source with a timeout. If the source redelivers uncommitted messages, a read that times out stays

@@ -1,5 +1,5 @@
-import { batchOf, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
-import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
+import { batchOf, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
 
 /**
  * Replaces the metadata of each message for which `change` returns a value. For slab-backed batches, `change` is called

@@ -1,4 +1,4 @@
-import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/core/plugin";
+import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/sdk";
 import { wrapConsumer } from "@mqb/sdk";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
 import { ReadAhead } from "../batch/read-ahead.ts";

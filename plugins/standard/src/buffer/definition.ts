@@ -1,4 +1,4 @@
-import { defineMiddleware } from "@mqb/core/plugin";
+import { defineMiddleware } from "@mqb/sdk";
 import { bufferSchema } from "./config.ts";
 import { bufferedConsumer } from "./consumer.ts";
 import { BufferedPublisher } from "./publisher.ts";

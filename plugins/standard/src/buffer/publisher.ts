@@ -1,4 +1,4 @@
-import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher } from "@mqb/core/plugin";
+import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher } from "@mqb/sdk";
 import { joinBatches } from "../batch/join.ts";
 import { errors } from "../errors.ts";
 import type { BufferSettings } from "./config.ts";

@@ -1,6 +1,5 @@
-import { defineMiddleware, type OpenContext, replied } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { wrapConsumer, wrapPublisher } from "@mqb/sdk";
+import { defineMiddleware, type OpenContext, replied, wrapConsumer, wrapPublisher } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { type CookieJarSettings, cookieJarSchema } from "./config.ts";
 import { Jar } from "./jar.ts";
 import { Session } from "./session.ts";

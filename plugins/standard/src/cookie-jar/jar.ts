@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 
 const COOKIE = "cookie.";
 const VALUE = "value.";

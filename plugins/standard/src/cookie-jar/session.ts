@@ -1,4 +1,4 @@
-import type { Message, MessageBatch, Metadata } from "@mqb/core/plugin";
+import type { Message, MessageBatch, Metadata } from "@mqb/sdk";
 import { withMetadata } from "../batch/with-metadata.ts";
 import type { CookieJarSettings } from "./config.ts";
 import type { Jar } from "./jar.ts";

@@ -1,5 +1,4 @@
-import { defineMiddleware } from "@mqb/core/plugin";
-import { errors, milliseconds, wrapConsumer, wrapPublisher } from "@mqb/sdk";
+import { defineMiddleware, errors, milliseconds, wrapConsumer, wrapPublisher } from "@mqb/sdk";
 import * as z from "zod";
 import { Sleeper } from "../sleeper.ts";
 

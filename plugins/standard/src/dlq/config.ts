@@ -1,4 +1,4 @@
-import type { EndpointConfig } from "@mqb/core/plugin";
+import type { EndpointConfig } from "@mqb/sdk";
 import { integer } from "@mqb/sdk";
 import * as z from "zod";
 

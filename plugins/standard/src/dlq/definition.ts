@@ -5,7 +5,7 @@ import {
   maskTokens,
   type OpenContext,
   outputDigest,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { Budget, type BudgetLimits } from "./budget.ts";
 import { type DlqSettings, dlqSchema, thresholdOf } from "./config.ts";
 import { DlqPublisher, type DlqState } from "./publisher.ts";

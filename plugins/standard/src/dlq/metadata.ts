@@ -1,4 +1,4 @@
-import { configuredValue, DEAD_LETTER, describeError, isMqbError, kindOf, type Metadata } from "@mqb/core/plugin";
+import { configuredValue, DEAD_LETTER, describeError, isMqbError, kindOf, type Metadata } from "@mqb/sdk";
 import { withoutCredentials } from "./credentials.ts";
 
 const SOURCE_PREFIX = "mqb.src.";

@@ -11,8 +11,8 @@ import {
   type MqbError,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+} from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
 import { ThrottledLog } from "../throttled-log.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { asBuffer, DEAD_LETTER, type MessageBatch } from "@mqb/core/plugin";
+import { asBuffer, DEAD_LETTER, type MessageBatch } from "@mqb/sdk";
 import { positionOf } from "./metadata.ts";
 
 const CAPACITY = 10_000;

@@ -1,4 +1,4 @@
-import type { MessageBatch, Predicate } from "@mqb/core/plugin";
+import type { MessageBatch, Predicate } from "@mqb/sdk";
 
 /** This many messages are inspected at first, and then one per batch. */
 const SAMPLE_SIZE = 100;

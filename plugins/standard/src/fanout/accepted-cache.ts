@@ -1,4 +1,4 @@
-import type { Outcome } from "@mqb/core/plugin";
+import type { Outcome } from "@mqb/sdk";
 
 /** Cache limits. The byte limit includes replies. */
 const LIMITS = { entries: 65_536, bytes: 32 * 1024 * 1024, ms: 15 * 60_000 };

@@ -1,4 +1,4 @@
-import { defineEndpoint, type OpenContext } from "@mqb/core/plugin";
+import { defineEndpoint, type OpenContext } from "@mqb/sdk";
 import { combineCapabilities, probeComposite } from "../structural/definition.ts";
 import { openAll } from "../structural/lifecycle.ts";
 import { AcceptedCache } from "./accepted-cache.ts";

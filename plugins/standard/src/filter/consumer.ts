@@ -1,6 +1,6 @@
-import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/sdk";
 import { DeliveryMapper, wrapConsumer } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
 import { ReadAhead } from "../batch/read-ahead.ts";
 import type { MessageFilter } from "./message-filter.ts";

@@ -1,5 +1,5 @@
-import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import { defineMiddleware, type OpenContext } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { type FilterSettings, filterSchema } from "./config.ts";
 import { filterConsumer } from "./consumer.ts";
 import { MessageFilter } from "./message-filter.ts";

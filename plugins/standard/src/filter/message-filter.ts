@@ -1,5 +1,4 @@
-import type { ExpressionCompiler, Logger, MessageBatch, Predicate } from "@mqb/core/plugin";
-import type { InvalidMessage } from "@mqb/sdk";
+import type { ExpressionCompiler, InvalidMessage, Logger, MessageBatch, Predicate } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { MissingFields } from "../expressions/missing-fields.ts";
 import type { FilterSettings } from "./config.ts";

@@ -1,6 +1,6 @@
-import type { MessageBatch, OpenContext, Publisher } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import type { MessageBatch, OpenContext, Publisher } from "@mqb/sdk";
 import { sendMapped, wrapPublisher } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import type { FilterResult, MessageFilter } from "./message-filter.ts";
 
 /** Sends matching messages and settles the others as filtered. In a drain, closing marks the end of input. */

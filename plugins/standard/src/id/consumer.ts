@@ -1,7 +1,6 @@
-import type { Consumer, MessageBatch, OpenContext } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import type { Template } from "@mqb/sdk";
+import type { Consumer, MessageBatch, OpenContext, Template } from "@mqb/sdk";
 import { wrapConsumer } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { withMetadata } from "../batch/with-metadata.ts";
 
 const KEY = "mqb.id";

@@ -1,6 +1,13 @@
-import { type CheckContext, type Clock, type Diagnostic, defineMiddleware, systemClock } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { Template, templateParts } from "@mqb/sdk";
+import {
+  type CheckContext,
+  type Clock,
+  type Diagnostic,
+  defineMiddleware,
+  systemClock,
+  Template,
+  templateParts,
+} from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { idConsumer } from "./consumer.ts";

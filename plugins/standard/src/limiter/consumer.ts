@@ -4,8 +4,8 @@ import {
   type Delivery,
   type InputCapabilities,
   type MiddlewareContext,
-} from "@mqb/core/plugin";
-import { wrapConsumer } from "@mqb/sdk";
+  wrapConsumer,
+} from "@mqb/sdk";
 import { Sleeper } from "../sleeper.ts";
 import { type RateLimiter, sleepFor } from "./rate-limiter.ts";
 

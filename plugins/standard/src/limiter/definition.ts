@@ -1,4 +1,4 @@
-import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
+import { defineMiddleware, type OpenContext } from "@mqb/sdk";
 import * as z from "zod";
 import { limitedConsumer } from "./consumer.ts";
 import { limitedPublisher } from "./publisher.ts";

@@ -1,4 +1,4 @@
-import type { Clock, OpenContext, Publisher } from "@mqb/core/plugin";
+import type { Clock, OpenContext, Publisher } from "@mqb/sdk";
 import { errors, MAX_TIMER_MS, wrapPublisher } from "@mqb/sdk";
 import type { RateLimiter } from "./rate-limiter.ts";
 

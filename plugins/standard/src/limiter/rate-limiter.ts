@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 import { MAX_TIMER_MS } from "@mqb/sdk";
 import type { Sleeper } from "../sleeper.ts";
 

@@ -1,4 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/sdk";
 
 /** A queued batch and the offset of its first undelivered message. */
 export interface Slot {

@@ -1,4 +1,4 @@
-import type { Consumer, Delivery, Disposition, EndpointStatus, Logger, MessageBatch } from "@mqb/core/plugin";
+import type { Consumer, Delivery, Disposition, EndpointStatus, Logger, MessageBatch } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { BatchSource, Slot, Waiter } from "./batch-source.ts";

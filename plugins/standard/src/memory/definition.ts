@@ -1,14 +1,17 @@
 import {
   type CheckContext,
+  checkDestination,
   type Diagnostic,
   defineEndpoint,
+  errors,
   type InputCapabilities,
+  isTemplate,
   type OpenContext,
   type OutputCapabilities,
   type Publisher,
-} from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { checkDestination, errors, isTemplate, TemplatedPublisher } from "@mqb/sdk";
+  TemplatedPublisher,
+} from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { type MemorySettings, memorySchema } from "./config.ts";
 import { MemoryConsumer } from "./consumer.ts";
 import { IpcConsumer } from "./ipc/consumer.ts";

@@ -1,4 +1,4 @@
-import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/core/plugin";
+import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/sdk";
 import type { Slot } from "./batch-source.ts";
 
 /** Shared result of commits and sends that complete synchronously. */

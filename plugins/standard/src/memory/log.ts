@@ -1,4 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/sdk";
 import { Deque } from "../batch/deque.ts";
 import type { BatchSource, Slot, Waiter } from "./batch-source.ts";
 import { takeFrom } from "./queue.ts";

@@ -1,4 +1,4 @@
-import type { EndpointStatus, MessageBatch, OpenContext, Outcome, Publisher } from "@mqb/core/plugin";
+import type { EndpointStatus, MessageBatch, OpenContext, Outcome, Publisher } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { DONE } from "./delivery.ts";

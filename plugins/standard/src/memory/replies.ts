@@ -1,4 +1,4 @@
-import type { Message, Metadata } from "@mqb/core/plugin";
+import type { Message, Metadata } from "@mqb/sdk";
 
 export const CORRELATION_ID = "correlation_id";
 

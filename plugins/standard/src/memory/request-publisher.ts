@@ -3,6 +3,7 @@ import {
   ACCEPTED,
   batchOf,
   type Clock,
+  errors as commonErrors,
   type EndpointStatus,
   failed,
   type Message,
@@ -10,8 +11,7 @@ import {
   type Outcome,
   type Publisher,
   replied,
-} from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { MemoryPublisher } from "./publisher.ts";
 import { CORRELATION_ID } from "./replies.ts";

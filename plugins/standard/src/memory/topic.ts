@@ -1,4 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { DEFAULT_CAPACITY } from "./config.ts";
 import { EventLog, Subscriber } from "./log.ts";

@@ -1,7 +1,6 @@
-import { type Clock, type Consumer, type Delivery, isEndOfInput, kindOf } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import type { SideMetrics } from "@mqb/sdk";
-import { wrapConsumer } from "@mqb/sdk";
+import { type Clock, type Consumer, type Delivery, isEndOfInput, kindOf, wrapConsumer } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 
 /** Records receive and commit metrics, once per batch. */
 export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Clock): Consumer {

@@ -1,6 +1,5 @@
-import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { METRICS, MetricsRegistry, type SideMetrics } from "@mqb/sdk";
+import { defineMiddleware, METRICS, MetricsRegistry, type OpenContext, type SideMetrics } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { measuredConsumer } from "./consumer.ts";
 import { measuredPublisher } from "./publisher.ts";

@@ -1,6 +1,5 @@
-import { type Clock, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
 import type { SideMetrics } from "@mqb/sdk";
-import { wrapPublisher } from "@mqb/sdk";
+import { type Clock, kindOf, type MessageBatch, type Outcome, type Publisher, wrapPublisher } from "@mqb/sdk";
 
 /** Records send metrics once per batch, or per message if the sink returns individual outcomes. */
 export function measuredPublisher(inner: Publisher, side: SideMetrics, clock: Clock): Publisher {

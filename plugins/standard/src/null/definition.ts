@@ -1,4 +1,4 @@
-import { defineEndpoint, type OutputCapabilities, type Publisher } from "@mqb/core/plugin";
+import { defineEndpoint, type OutputCapabilities, type Publisher } from "@mqb/sdk";
 import * as z from "zod";
 
 const DONE: Promise<undefined> = Promise.resolve(undefined);

@@ -1,4 +1,4 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/sdk";
 import type { Frame, FrameWriter } from "./frame-writer.ts";
 import { PayloadReader } from "./payload-reader.ts";
 

@@ -1,4 +1,4 @@
-import { defineMiddleware } from "@mqb/core/plugin";
+import { defineMiddleware } from "@mqb/sdk";
 import { packSchema } from "./config.ts";
 import { packPublisher } from "./publisher.ts";
 

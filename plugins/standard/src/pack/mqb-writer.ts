@@ -1,4 +1,4 @@
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import type { MessageBatch, Metadata } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { Frame, FrameWriter } from "./frame-writer.ts";
 import { HAS_IDS, HAS_METADATA, HEADER_BYTES, ID_BYTES, MAGIC, VERSION } from "./layout.ts";

@@ -1,5 +1,5 @@
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
-import { slabBatch } from "@mqb/core/unstable";
+import type { MessageBatch, Metadata } from "@mqb/sdk";
+import { slabBatch } from "@mqb/sdk/unstable";
 import { BenthosWriter } from "./benthos-writer.ts";
 import type { PackSettings } from "./config.ts";
 import { COUNT, type Frame, type FrameWriter } from "./frame-writer.ts";

@@ -1,5 +1,5 @@
-import type { MessageBatch } from "@mqb/core/plugin";
-import type { Slab } from "@mqb/core/unstable";
+import type { MessageBatch } from "@mqb/sdk";
+import type { Slab } from "@mqb/sdk/unstable";
 
 const MAX_INLINE_COPY_BYTES = 48;
 

@@ -1,6 +1,5 @@
-import { ACCEPTED, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { wrapPublisher } from "@mqb/sdk";
+import { ACCEPTED, failed, type MessageBatch, type Outcome, type Publisher, wrapPublisher } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import type { PackSettings } from "./config.ts";
 import { COUNT } from "./frame-writer.ts";
 import { packBatch, REJECTED } from "./pack-batch.ts";

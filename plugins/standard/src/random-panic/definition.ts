@@ -1,5 +1,4 @@
-import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext } from "@mqb/core/plugin";
-import { field, integer } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, defineMiddleware, field, integer, type OpenContext } from "@mqb/sdk";
 import * as z from "zod";
 import { FAULTS, faultyConsumer, faultyPublisher, Trigger } from "./faults.ts";
 

@@ -1,5 +1,13 @@
-import { batchOf, type Consumer, type Delivery, Message, type OpenContext, type Publisher } from "@mqb/core/plugin";
-import { wrapConsumer, wrapPublisher } from "@mqb/sdk";
+import {
+  batchOf,
+  type Consumer,
+  type Delivery,
+  Message,
+  type OpenContext,
+  type Publisher,
+  wrapConsumer,
+  wrapPublisher,
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 /** Selects the calls that fail: the nth call, starting at 1, or all of them. */

@@ -1,4 +1,4 @@
-import { defineEndpoint, type EndpointConfig, type OutputCapabilities } from "@mqb/core/plugin";
+import { defineEndpoint, type EndpointConfig, type OutputCapabilities } from "@mqb/sdk";
 import * as z from "zod";
 import { probeComposite } from "../structural/definition.ts";
 import { ReaderPublisher } from "./publisher.ts";

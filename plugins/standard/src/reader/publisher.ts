@@ -1,6 +1,8 @@
 import {
+  Backoff,
   type Clock,
   type Consumer,
+  errors as commonErrors,
   type Delivery,
   type EndpointStatus,
   failed,
@@ -12,8 +14,7 @@ import {
   type Outcome,
   type Publisher,
   replied,
-} from "@mqb/core/plugin";
-import { Backoff, errors as commonErrors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { Sleeper } from "../sleeper.ts";
 
@@ -83,7 +84,7 @@ export class ReaderPublisher implements Publisher {
   /** Reads the next delivery. Returns undefined if the signal aborts first. */
   private async read(max: number, signal: AbortSignal): Promise<{ delivery: Delivery; next: number } | undefined> {
     const { source, path } = this.setup;
-    const backoff = new Backoff(BACKOFF_MS.initial, BACKOFF_MS.max);
+    const backoff = new Backoff({ initialMs: BACKOFF_MS.initial, maxMs: BACKOFF_MS.max });
     while (!signal.aborted && !this.closed) {
       const reads = this.setup.reads();
       const delivery = await source.receive(max, signal).catch((error: unknown) => {

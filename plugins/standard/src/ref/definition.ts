@@ -1,4 +1,4 @@
-import { type CheckContext, defineEndpoint, type OpenContext } from "@mqb/core/plugin";
+import { type CheckContext, defineEndpoint, type OpenContext } from "@mqb/sdk";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { probeComposite } from "../structural/definition.ts";

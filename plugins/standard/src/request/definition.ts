@@ -7,8 +7,8 @@ import {
   type OpenContext,
   type OutputCapabilities,
   type Publisher,
-} from "@mqb/core/plugin";
-import { ReconnectingPublisher } from "@mqb/sdk";
+  ReconnectingPublisher,
+} from "@mqb/sdk";
 import { combineCapabilities, probeComposite } from "../structural/definition.ts";
 import { type RequestSettings, requestSchema } from "./config.ts";
 import { RequestPublisher } from "./publisher.ts";

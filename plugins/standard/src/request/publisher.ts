@@ -9,7 +9,7 @@ import {
   type MessageBatch,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { closeAll, flushAll } from "../structural/lifecycle.ts";
 import { sendPart } from "../structural/send-parts.ts";
 

@@ -1,4 +1,4 @@
-import { defineEndpoint, type OutputCapabilities, type Publisher, replied } from "@mqb/core/plugin";
+import { defineEndpoint, type OutputCapabilities, type Publisher, replied } from "@mqb/sdk";
 import * as z from "zod";
 
 const publisher: Publisher = {

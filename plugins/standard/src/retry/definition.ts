@@ -1,5 +1,4 @@
-import { defineMiddleware } from "@mqb/core/plugin";
-import { METRICS, MetricsRegistry } from "@mqb/sdk";
+import { defineMiddleware, METRICS, MetricsRegistry } from "@mqb/sdk";
 import { retrySchema } from "./config.ts";
 import { ATTEMPT, retryPublisher } from "./publisher.ts";
 

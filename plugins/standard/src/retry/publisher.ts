@@ -6,11 +6,12 @@ import {
   isExhausted,
   isMqbError,
   kindOf,
+  MAX_TIMER_MS,
   type MessageBatch,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import { MAX_TIMER_MS, wrapPublisher } from "@mqb/sdk";
+  wrapPublisher,
+} from "@mqb/sdk";
 import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
 import { Sleeper } from "../sleeper.ts";

@@ -1,4 +1,4 @@
-import type { SchemeDefinition } from "@mqb/core/plugin";
+import type { SchemeDefinition } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { asBoolean, asInteger, paramsOf } from "./params.ts";
 

@@ -1,4 +1,4 @@
-import type { EndpointUri } from "@mqb/core/plugin";
+import type { EndpointUri } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 /** Returns the URI's parameters by name; the last duplicate wins. Rejects names that are not in `known`. */

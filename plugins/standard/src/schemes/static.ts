@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { SchemeDefinition } from "@mqb/core/plugin";
+import type { SchemeDefinition } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { StaticConfig } from "../static/config.ts";
 import { asBoolean, rejectBody } from "./params.ts";

@@ -1,4 +1,4 @@
-import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
+import type { EndpointUri, SchemeDefinition } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { paramsOf, rejectBody } from "./params.ts";
 

@@ -6,11 +6,11 @@ import {
   type Disposition,
   describeError,
   type EndpointStatus,
+  errors,
   kindOf,
   type Logger,
-} from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { errors } from "@mqb/sdk";
+} from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { Sleeper } from "../sleeper.ts";
 
 /** Delay before warning that unsettled batches block the next phase. */

@@ -8,7 +8,7 @@ import {
   type InputCapabilities,
   type OpenContext,
   type ResolvedChild,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { probeComposite } from "../structural/definition.ts";
 import { kindsOf, type SequenceSettings, sequenceSchema } from "./config.ts";

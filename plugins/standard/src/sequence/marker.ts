@@ -1,4 +1,4 @@
-import type { StateStore } from "@mqb/core/plugin";
+import type { StateStore } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 /** Stores the current phase of a sequence in the format of mq-bridge: `1 file,kafka`. */

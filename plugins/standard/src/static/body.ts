@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 import { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 

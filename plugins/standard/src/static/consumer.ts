@@ -1,3 +1,4 @@
+import type { Template } from "@mqb/sdk";
 import {
   batchOf,
   type Consumer,
@@ -6,9 +7,8 @@ import {
   endOfInput,
   type MessageBatch,
   type Metadata,
-} from "@mqb/core/plugin";
-import { type Slab, slabBatch } from "@mqb/core/unstable";
-import type { Template } from "@mqb/sdk";
+} from "@mqb/sdk";
+import { type Slab, slabBatch } from "@mqb/sdk/unstable";
 import type { StaticSettings } from "./config.ts";
 
 const DONE: Promise<void> = Promise.resolve();

@@ -7,7 +7,7 @@ import {
   type OpenContext,
   type OutputCapabilities,
   systemClock,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { bodyTemplate } from "./body.ts";
 import { type StaticSettings, staticSchema } from "./config.ts";
 import { StaticConsumer } from "./consumer.ts";

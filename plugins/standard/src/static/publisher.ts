@@ -1,5 +1,5 @@
-import { failed, Message, type Outcome, type Publisher, replied } from "@mqb/core/plugin";
 import type { Template } from "@mqb/sdk";
+import { failed, Message, type Outcome, type Publisher, replied } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
 /** Replies to every message with the body. */

@@ -6,8 +6,8 @@ import {
   type InputCapabilities,
   type OpenContext,
   type OutputCapabilities,
-} from "@mqb/core/plugin";
-import { wrapConsumer } from "@mqb/sdk";
+  wrapConsumer,
+} from "@mqb/sdk";
 import { MemoryConsumer } from "../memory/consumer.ts";
 import { type StreamBufferSettings, streamBufferSchema } from "./config.ts";
 import { StreamBufferPublisher } from "./publisher.ts";

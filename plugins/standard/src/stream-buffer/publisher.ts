@@ -1,13 +1,13 @@
 import {
   ACCEPTED,
+  errors as commonErrors,
   type EndpointStatus,
   failed,
   type MessageBatch,
   type OpenContext,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { MemoryPublisher } from "../memory/publisher.ts";
 import { CORRELATION_ID } from "../memory/replies.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 import { Topic } from "../memory/topic.ts";
 
 /** Minimum interval between expiry scans, so that streams expire in bulk. */

@@ -1,5 +1,4 @@
-import type { OutputCapabilities, ProbeResult, ResolvedChild } from "@mqb/core/plugin";
-import type { FieldMeta } from "@mqb/sdk";
+import type { FieldMeta, OutputCapabilities, ProbeResult, ResolvedChild } from "@mqb/sdk";
 import * as z from "zod";
 
 /** Schema of a nested output endpoint; null selects the `null` endpoint. */

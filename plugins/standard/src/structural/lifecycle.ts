@@ -1,4 +1,4 @@
-import type { EndpointStatus, Publisher } from "@mqb/core/plugin";
+import type { EndpointStatus, Publisher } from "@mqb/sdk";
 
 /** Opens publishers concurrently. If one fails, closes the others and throws its error. */
 export async function openAll(openings: readonly Promise<Publisher>[]): Promise<Publisher[]> {

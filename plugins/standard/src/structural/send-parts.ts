@@ -1,5 +1,4 @@
-import { type Clock, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+import { type Clock, errors as commonErrors, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 /** A batch and the publisher that sends it. */

@@ -1,4 +1,4 @@
-import type { ChildEndpoint, EndpointConfig } from "@mqb/core/plugin";
+import type { ChildEndpoint, EndpointConfig } from "@mqb/sdk";
 import * as z from "zod";
 import { outputField } from "../structural/definition.ts";
 

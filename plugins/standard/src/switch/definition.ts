@@ -1,11 +1,11 @@
 import {
   type CheckContext,
-  defineEndpoint,
   type Diagnostic,
+  defineEndpoint,
   isMqbError,
   type MessageEffects,
   type OpenContext,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { combineCapabilities, probeComposite } from "../structural/definition.ts";
 import { openAll } from "../structural/lifecycle.ts";
 import { destinationsOf, type SwitchSettings, switchSchema } from "./config.ts";

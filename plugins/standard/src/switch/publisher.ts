@@ -8,7 +8,7 @@ import {
   type MessageBatch,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { closeAll, flushAll, statusOf } from "../structural/lifecycle.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
 import { NO_DESTINATION, type Routed, type Router } from "./router.ts";

@@ -1,4 +1,4 @@
-import type { ExpressionCompiler, MessageBatch, Predicate } from "@mqb/core/plugin";
+import type { ExpressionCompiler, MessageBatch, Predicate } from "@mqb/sdk";
 import { range } from "../batch/range.ts";
 import { MissingFields } from "../expressions/missing-fields.ts";
 import type { SwitchSettings } from "./config.ts";

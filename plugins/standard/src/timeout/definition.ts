@@ -1,6 +1,5 @@
-import { defineMiddleware } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
-import { milliseconds } from "@mqb/sdk";
+import { defineMiddleware, milliseconds } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { timeoutPublisher } from "./publisher.ts";
 

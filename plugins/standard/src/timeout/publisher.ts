@@ -6,8 +6,8 @@ import {
   type Outcome,
   type OutputCapabilities,
   type Publisher,
-} from "@mqb/core/plugin";
-import { wrapPublisher } from "@mqb/sdk";
+  wrapPublisher,
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { TimeLimit } from "./time-limit.ts";
 

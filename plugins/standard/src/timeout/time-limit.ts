@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 /** Grace period for a call to settle after its signal aborts. */

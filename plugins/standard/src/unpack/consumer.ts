@@ -6,8 +6,8 @@ import {
   type EndpointStatus,
   type MessageBatch,
   type OpenContext,
-} from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+} from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
 import { errors } from "../errors.ts";
 import { BenthosReader } from "./benthos-reader.ts";
 import type { UnpackSettings } from "./config.ts";

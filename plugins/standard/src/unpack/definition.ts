@@ -1,4 +1,4 @@
-import { defineMiddleware } from "@mqb/core/plugin";
+import { defineMiddleware } from "@mqb/sdk";
 import { unpackSchema } from "./config.ts";
 import { UnpackingConsumer } from "./consumer.ts";
 

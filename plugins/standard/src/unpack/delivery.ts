@@ -1,5 +1,5 @@
-import { ACK, type Delivery, type Disposition, type MessageBatch, mergeDispositions } from "@mqb/core/plugin";
-import { type Slab, slabBatch } from "@mqb/core/unstable";
+import { ACK, type Delivery, type Disposition, type MessageBatch, mergeDispositions } from "@mqb/sdk";
+import { type Slab, slabBatch } from "@mqb/sdk/unstable";
 import type { FrameReader } from "./frame-reader.ts";
 import { fieldsOf } from "./record-fields.ts";
 

@@ -1,6 +1,5 @@
-import { idFromBytes, type MessageId, type Metadata, NO_METADATA } from "@mqb/core/plugin";
-import type { SlabFields } from "@mqb/core/unstable";
-import { acceptMetadata } from "@mqb/sdk";
+import { acceptMetadata, idFromBytes, type MessageId, type Metadata, NO_METADATA } from "@mqb/sdk";
+import type { SlabFields } from "@mqb/sdk/unstable";
 import { HAS_IDS, HAS_METADATA, ID_BYTES } from "../pack/layout.ts";
 
 const DIGITS = Buffer.from("0123456789abcdef");

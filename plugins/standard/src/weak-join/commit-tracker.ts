@@ -1,4 +1,4 @@
-import { ACK, type Delivery, type Disposition } from "@mqb/core/plugin";
+import { ACK, type Delivery, type Disposition } from "@mqb/sdk";
 import { Deque } from "../batch/deque.ts";
 
 /** A source batch with unsettled messages. */

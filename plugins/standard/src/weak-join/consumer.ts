@@ -8,7 +8,7 @@ import {
   type InputCapabilities,
   isEndOfInput,
   type MiddlewareContext,
-} from "@mqb/core/plugin";
+} from "@mqb/sdk";
 import { ReadAhead } from "../batch/read-ahead.ts";
 import { errors } from "../errors.ts";
 import { Sleeper } from "../sleeper.ts";

@@ -1,4 +1,4 @@
-import { type Diagnostic, defineMiddleware, type InputCapabilities, type MiddlewareContext } from "@mqb/core/plugin";
+import { type Diagnostic, defineMiddleware, type InputCapabilities, type MiddlewareContext } from "@mqb/sdk";
 import { type WeakJoinSettings, weakJoinSchema } from "./config.ts";
 import { JoinConsumer } from "./consumer.ts";
 import { detachBatches, Groups, type JoinState } from "./groups.ts";

@@ -1,4 +1,4 @@
-import type { Message } from "@mqb/core/plugin";
+import type { Message } from "@mqb/sdk";
 import type { PendingBatch } from "./commit-tracker.ts";
 import type { WeakJoinSettings } from "./config.ts";
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, Message } from "@mqb/core/plugin";
 import { compileFields, parseJson, writeJson } from "@mqb/json";
+import { asBuffer, Message } from "@mqb/sdk";
 import type { Group } from "./groups.ts";
 
 const LINE_FEED = 0x0a;

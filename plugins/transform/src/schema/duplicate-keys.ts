@@ -1,6 +1,6 @@
-import { isMqbError } from "@mqb/core/plugin";
 import { jsonErrors, parseJson, writeJson } from "@mqb/json";
 import { MAX_JSON_DEPTH } from "@mqb/kernel";
+import { isMqbError } from "@mqb/sdk";
 
 /**
  * Removes duplicate keys at all levels of a valid document, using each key's first position and last value. Returns

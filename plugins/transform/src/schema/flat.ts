@@ -1,5 +1,5 @@
-import type { ByteSink, MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, FieldKind } from "@mqb/json";
+import type { ByteSink, MessageBatch } from "@mqb/sdk";
 import type { SchemaNode } from "./node.ts";
 import { isInteger, isPlainInteger, plainNumberEnd } from "./number-text.ts";
 

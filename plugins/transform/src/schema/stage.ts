@@ -1,6 +1,6 @@
-import type { ByteSink, MessageBatch } from "@mqb/core/plugin";
 import { type JsonObject, jsonEquals, numberText, parseJson, readString, writeJson } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import type { ByteSink, MessageBatch } from "@mqb/sdk";
 import { type Failure, jsonSyntaxError, parseFailure, type Reason } from "../failure.ts";
 import { Output } from "../output.ts";
 import { withoutDuplicateKeys } from "./duplicate-keys.ts";

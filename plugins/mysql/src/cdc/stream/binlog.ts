@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 import type { Dump } from "../../client/dump.ts";
 import type { MysqlPool } from "../../client/pool.ts";
 import type { Session } from "../../client/session.ts";

@@ -1,5 +1,12 @@
-import { type Clock, type Delivery, type EndpointStatus, endOfInput, isMqbError, type Logger } from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+import {
+  type Clock,
+  errors as commonErrors,
+  type Delivery,
+  type EndpointStatus,
+  endOfInput,
+  isMqbError,
+  type Logger,
+} from "@mqb/sdk";
 import {
   type ChangeFilter,
   ChangeIds,

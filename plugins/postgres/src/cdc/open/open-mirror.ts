@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { Consumer } from "@mqb/core/plugin";
+import type { Consumer } from "@mqb/sdk";
 import {
   consumeOf,
   MirrorConsumer,

@@ -1,4 +1,4 @@
-import type { Consumer } from "@mqb/core/plugin";
+import type { Consumer } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
 import { LatestWriter, PhasedConsumer, type SnapshotProgress } from "@mqb/sql";
 import type pg from "pg";

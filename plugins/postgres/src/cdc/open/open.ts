@@ -1,4 +1,4 @@
-import type { Consumer, OpenContext } from "@mqb/core/plugin";
+import type { Consumer, OpenContext } from "@mqb/sdk";
 import { commitAtOnce, consumeOf } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";

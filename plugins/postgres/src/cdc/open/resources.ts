@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/sdk";
 import type { ChangeCheckpoint } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";

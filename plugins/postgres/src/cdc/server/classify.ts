@@ -1,4 +1,4 @@
-import { isMqbError } from "@mqb/core/plugin";
+import { isMqbError } from "@mqb/sdk";
 import { DecodeError } from "@mqb/sql";
 import { classify, redactError } from "../../client/classify.ts";
 import { errors } from "../../errors.ts";

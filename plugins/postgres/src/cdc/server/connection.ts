@@ -1,5 +1,5 @@
-import type { MqbError, OpenContext } from "@mqb/core/plugin";
 import { type TlsConfig, tlsFailure } from "@mqb/net";
+import type { MqbError, OpenContext } from "@mqb/sdk";
 import type pg from "pg";
 import { classify, redactError } from "../../client/classify.ts";
 import {

@@ -1,4 +1,4 @@
-import type { TableDescription } from "@mqb/core/plugin";
+import type { TableDescription } from "@mqb/sdk";
 import { describeChangedTable, type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";

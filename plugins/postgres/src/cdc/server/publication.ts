@@ -1,4 +1,4 @@
-import type { Logger } from "@mqb/core/plugin";
+import type { Logger } from "@mqb/sdk";
 import { creationLog, quoteIdentifier, type SourceTable, sourceTableName, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";

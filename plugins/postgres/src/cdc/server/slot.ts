@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type OpenContext, sleep } from "@mqb/core/plugin";
+import { type OpenContext, sleep } from "@mqb/sdk";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { redactError } from "../../client/classify.ts";

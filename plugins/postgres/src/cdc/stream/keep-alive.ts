@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
 import type { ChangeLog } from "@mqb/sql";
 import { errors } from "../../errors.ts";

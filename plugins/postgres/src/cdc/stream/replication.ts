@@ -1,4 +1,4 @@
-import { type Clock, sleep } from "@mqb/core/plugin";
+import { type Clock, sleep } from "@mqb/sdk";
 import { DecodeError } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection, socketOf } from "../../client/connect.ts";

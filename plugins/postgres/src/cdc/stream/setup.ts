@@ -1,4 +1,4 @@
-import type { Logger } from "@mqb/core/plugin";
+import type { Logger } from "@mqb/sdk";
 import type { ChangeFilter, IdHash, LatestWriter } from "@mqb/sql";
 import type pg from "pg";
 import type { UserTypes } from "../../user-types.ts";

@@ -1,5 +1,4 @@
-import { type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+import { errors as commonErrors, type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/sdk";
 import {
   ChangeIds,
   ChangeLog,

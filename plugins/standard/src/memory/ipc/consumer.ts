@@ -1,4 +1,4 @@
-import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/core/plugin";
+import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/sdk";
 import { DEFAULT_CAPACITY } from "../config.ts";
 import { MemoryConsumer } from "../consumer.ts";
 import type { IpcAddress } from "./address.ts";

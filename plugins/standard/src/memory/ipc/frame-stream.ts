@@ -1,4 +1,4 @@
-import { batchOf, type Message, type MessageBatch } from "@mqb/core/plugin";
+import { batchOf, type Message, type MessageBatch } from "@mqb/sdk";
 import { decodeFrame, HEADER_BYTES, InvalidFrameError, MAX_READ_BYTES } from "./frame.ts";
 
 /** Splits the bytes of one connection into frames. */

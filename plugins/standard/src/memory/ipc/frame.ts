@@ -1,5 +1,4 @@
-import { idFromText, Message, type MessageBatch } from "@mqb/core/plugin";
-import { acceptMetadata } from "@mqb/sdk";
+import { acceptMetadata, idFromText, Message, type MessageBatch } from "@mqb/sdk";
 import { Packr } from "msgpackr";
 
 /** A frame is a length in 4 bytes, big-endian, and that many bytes of MessagePack. */

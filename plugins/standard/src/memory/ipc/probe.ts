@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { access, lstat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { describeError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
+import { describeError, type ProbeContext, type ProbeResult } from "@mqb/sdk";
 import type { IpcAddress } from "./address.ts";
 import { isListening } from "./claim.ts";
 import { resolveConnectPath, type SocketEnvironment, socketEnvironment } from "./socket-path.ts";

@@ -2,14 +2,14 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import {
   ACCEPTED,
+  errors as commonErrors,
   type EndpointStatus,
   failed,
   type MessageBatch,
   type OpenContext,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
-import { errors as commonErrors } from "@mqb/sdk";
+} from "@mqb/sdk";
 import { errors } from "../../errors.ts";
 import { DONE } from "../delivery.ts";
 import type { IpcAddress } from "./address.ts";

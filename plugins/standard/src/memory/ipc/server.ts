@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import { type Clock, describeError, type Logger, type MessageBatch } from "@mqb/core/plugin";
+import { type Clock, describeError, type Logger, type MessageBatch } from "@mqb/sdk";
 import { errors } from "../../errors.ts";
 import { type Claim, claim } from "./claim.ts";
 import { InvalidFrameError } from "./frame.ts";

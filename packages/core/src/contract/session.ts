@@ -1,0 +1,56 @@
+declare const VALUE: unique symbol;
+
+/** Identifies a value of type `T` in a `Session`. Keys are compared by identity, so create each one once per module. */
+export type SessionKey<T> = symbol & { readonly [VALUE]?: (value: T) => T };
+
+/**
+ * Creates a key for `OpenContext.session`. Without a type argument, it is a flag for `Session.first`.
+ * @param name Shown in a debugger; it need not be unique.
+ * @example
+ * const COUNTER = sessionKey<{ next: number }>("counter");
+ * const counter = context.session.ensure(COUNTER, () => ({ next: 0 }));
+ */
+export function sessionKey<T = true>(name: string): SessionKey<T> {
+  return Symbol(name);
+}
+
+/** The state of one component of a route that survives reconnects. */
+export class Session {
+  private readonly entries = new Map<symbol, unknown>();
+
+  get<T>(key: SessionKey<T>): T | undefined {
+    return this.entries.get(key) as T | undefined;
+  }
+
+  has<T>(key: SessionKey<T>): boolean {
+    return this.entries.has(key);
+  }
+
+  set<T>(key: SessionKey<T>, value: NoInfer<T>): void {
+    this.entries.set(key, value);
+  }
+
+  delete<T>(key: SessionKey<T>): void {
+    this.entries.delete(key);
+  }
+
+  /** Returns the value for `key`, creating it on first use. */
+  ensure<T>(key: SessionKey<T>, create: () => NoInfer<T>): T {
+    if (!this.has(key)) this.set(key, create());
+    return this.get(key) as T;
+  }
+
+  /** Sets a flag, and returns whether it was unset. Use it to log a warning once per route. */
+  first(flag: SessionKey<true>): boolean {
+    if (this.has(flag)) return false;
+    this.set(flag, true);
+    return true;
+  }
+
+  /** Empties the session and returns the values that need disposing. The runtime calls it when the route ends. */
+  clear(): AsyncDisposable[] {
+    const values = [...this.entries.values()];
+    this.entries.clear();
+    return values.filter((value): value is AsyncDisposable => Symbol.asyncDispose in Object(value));
+  }
+}
