@@ -5,6 +5,7 @@ import {
   type Consumer,
   type OpenContext,
   once,
+  sessionKey,
 } from "@mqb/sdk";
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
@@ -32,7 +33,7 @@ const POOL_FIELDS = [
 ] as const;
 
 /** Holds the scan in progress, or `null` once the table is known to be a queue. */
-const SCAN = "sqlx.scan";
+const SCAN = sessionKey<Scan | null>("scan");
 
 /** Opens a table as a cursor source or as a queue, or reads a table or query once. */
 export async function openInput(config: SqlxConfig, context: OpenContext): Promise<Consumer> {
@@ -66,7 +67,7 @@ async function openScan(
 ): Promise<Consumer | undefined> {
   const { session } = context;
   if (!session.has(SCAN)) session.set(SCAN, await startScan(config, context, driver, target));
-  const scan = session.get(SCAN) as Scan | null;
+  const scan = session.get(SCAN);
   return scan?.consumer(async () => {
     if (context.willReconnect() && !scan.canRestart) return;
     session.delete(SCAN);

@@ -5,6 +5,7 @@ import {
   Destination,
   type OpenContext,
   type Publisher,
+  sessionKey,
 } from "@mqb/sdk";
 import { type MirrorTarget, mirrorTargets } from "./changes/mirror-target.ts";
 import type { SqlxConfig } from "./config.ts";
@@ -19,7 +20,7 @@ import { nameProblem } from "./sink/schema/names.ts";
 import { sequentialIfStopping } from "./sink/sequential.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
 
-const STATE = "sqlx.sink";
+const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 /** A message must not be able to address system catalogs or mqb's own tables. */
 const RESERVED = /^(?:pg_|sqlite_|mqb_(?:state|applied_changes|cursors_))/i;
 
@@ -31,8 +32,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   const driver = driverFor(config.url, context.service);
   const { dialect } = driver;
   const target = driver.target(config.url);
-  const states = (context.session.get(STATE) as Map<string, TableState> | undefined) ?? new Map<string, TableState>();
-  context.session.set(STATE, states);
+  const states = context.session.ensure(TABLE_STATES, () => new Map());
   const shared = await openDatabase(driver, config, context);
   const mirrorTarget: MirrorTarget = {
     database: shared.value,

@@ -1,11 +1,11 @@
-import type { ConnectorContext } from "@mqb/sdk";
+import { type ConnectorContext, sessionKey } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase, TableInfo } from "../contract.ts";
 import { driverFor } from "../driver.ts";
 import { quoteIdentifier, type TableName } from "../table-name.ts";
 import { findColumn } from "./keyset.ts";
 
-const SESSION_KEY = "sqlx cursor warnings";
+const WARNED = sessionKey("cursor warnings");
 /** Any UUID except versions 6 and 7, which begin with a timestamp. */
 const UNORDERED_UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-58-9a-f][0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
@@ -22,7 +22,7 @@ export async function warnAboutCursor(
   limitation: string | undefined,
 ): Promise<void> {
   const { config, client, session, log, target, draining, route } = context;
-  if (session.has(SESSION_KEY)) return;
+  if (session.has(WARNED)) return;
   const column = config.cursor_column!;
   const warn = (problem: string): void => log.warn(`cursor_column ${column} of ${target} ${problem}`, { route });
   const info = await client.describe(table);
@@ -37,7 +37,7 @@ export async function warnAboutCursor(
       warn(`can skip a row that is committed late: ${limitation}; set cursor_safety: lag, or none to accept the risk`);
     if (config.cursor_id == null) warn("has no cursor_id: the position is not stored, and a restart repeats all rows");
   }
-  session.set(SESSION_KEY, true);
+  session.set(WARNED, true);
 }
 
 /** Whether a row has NULL in one of these columns. */

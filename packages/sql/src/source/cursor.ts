@@ -6,6 +6,7 @@ import {
   cursorSource,
   type OpenPass,
   parseTypedPosition,
+  sessionKey,
   splitPosition,
   TiedCursor,
 } from "@mqb/sdk";
@@ -24,7 +25,7 @@ import { PageReader } from "./page-reader.ts";
 
 type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
 
-const WARNINGS_KEY = "sqlx cursor value warnings";
+const WARNINGS = sessionKey<Warnings>("value warnings");
 const DEFAULT_WAIT_MS = 10_000;
 
 /** Reads a table in the order of `cursor_column` without modifying it. */
@@ -52,8 +53,7 @@ async function openCursor(context: Context, restored: string | undefined): Promi
   const waitMs = config.cursor_wait_ms ?? DEFAULT_WAIT_MS;
   const start = position && untyped(position);
   const horizon = new Horizon({ pages, fences, start, draining, waitMs, clock, log, target });
-  const warnings = (context.session.get(WARNINGS_KEY) as Warnings | undefined) ?? new Warnings(log, target);
-  context.session.set(WARNINGS_KEY, warnings);
+  const warnings = context.session.ensure(WARNINGS, () => new Warnings(log, target));
   const options = { pages, column, table: table.written, target, addPositions, warnings };
   let reader = new PageReader({ ...options, horizon: fences && horizon });
   const openPass: OpenPass = async (from, signal) => {

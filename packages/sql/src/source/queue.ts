@@ -1,4 +1,4 @@
-import { type ConnectorContext, Message, type Poller, pollSource } from "@mqb/sdk";
+import { type ConnectorContext, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
 import { driverFor } from "../driver.ts";
@@ -7,7 +7,8 @@ import { parseTableName } from "../table-name.ts";
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
 const MIN_PREVIEW_ROWS = 16;
-const SESSION_KEY = "sqlx unreleased";
+/** Claims that a broken connection could not release. The next one does, so that they need not wait for expiry. */
+const UNRELEASED = sessionKey<Set<Claim>>("unreleased claims");
 
 /** A claimed row. */
 interface Row {
@@ -33,9 +34,7 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
   const repeats = queue.repeats && new RepeatFilter(deletes);
   const details = { driver: driverFor(config.url, context.service).dialect, mode: "queue" };
 
-  // Claims that a broken connection could not release. The next one does, so that they need not wait for expiry.
-  const unreleased = (session.get(SESSION_KEY) as Set<Claim> | undefined) ?? new Set<Claim>();
-  session.set(SESSION_KEY, unreleased);
+  const unreleased = session.ensure(UNRELEASED, () => new Set());
   await releasePending(queue, unreleased);
 
   return {
