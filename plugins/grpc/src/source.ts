@@ -4,11 +4,12 @@ import {
   type ConnectorContext,
   describeError,
   errors,
-  type Inbox,
   idFromBytes,
+  type Inbox,
   Message,
   type MessageId,
   orAborted,
+  sessionKey,
   type Subscription,
   withTimeout,
 } from "@mqb/sdk";
@@ -17,6 +18,8 @@ import { type Config, DEFAULT_TOPIC, requestTimeoutMs, topicName } from "./confi
 import { grpcErrors, rejection, statusOf } from "./errors.ts";
 import { loadMethod, type Method } from "./method.ts";
 import { ACKED, bridgePath, CONSUMER_KEY, toMessage, wire } from "./protocol.ts";
+
+const CONSUMER_ID = sessionKey<string>("grpc consumer id");
 
 type Context = ConnectorContext<Config, Channel>;
 
@@ -40,8 +43,7 @@ export async function subscribe(context: Context, inbox: Inbox<Received>): Promi
 
 async function subscribeTo(topic: string, context: Context, inbox: Inbox<Received>): Promise<Subscription<Received>> {
   const { client, config, target, session } = context;
-  const consumerId = config.consumer_id ?? (session.get("consumer id") as string | undefined) ?? randomUUID();
-  session.set("consumer id", consumerId);
+  const consumerId = config.consumer_id ?? session.ensure(CONSUMER_ID, randomUUID);
   const timeoutMs = requestTimeoutMs(config);
   await client.connect(context.signal);
   const call = client.serverStream(bridgePath("Subscribe"), wire.subscribe.encode({ topic, consumerId }), {});

@@ -1,4 +1,12 @@
-import { type ConnectorContext, errors, kindOf, type Message, type OpenContext, pushSource } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  errors,
+  kindOf,
+  type Message,
+  type OpenContext,
+  pushSource,
+  sessionKey,
+} from "@mqb/sdk";
 import type { IPublishPacket } from "mqtt";
 import { Client } from "./client.ts";
 import { type Config, ephemeralSetting, maxInflight, qosOf, topicOf } from "./config.ts";
@@ -7,7 +15,7 @@ import { filterPattern, topicProblem } from "./topic.ts";
 
 type Context = ConnectorContext<Config, Client>;
 
-const SUBSCRIBED = "mqtt subscribed";
+const SUBSCRIBED = sessionKey("mqtt subscribed");
 
 export const source = pushSource<Config, Client, IPublishPacket>({
   readOnly: "subscribing takes over or creates a session at the broker",

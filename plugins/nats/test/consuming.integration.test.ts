@@ -1,5 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { type Disposition, Message, nack, reply } from "@mqb/core/plugin";
+import { Session } from "@mqb/sdk";
 import standard from "@mqb/standard";
 import { CollectingPublisher, eventually, FaultProxy, fakePlugin, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
@@ -133,7 +134,7 @@ await withServer("nats", url, () => {
       await expect(waiting).rejects.toMatchObject({ code: "MQB_NOT_FOUND", kind: "connection" });
       expect(consumer.status?.()).toMatchObject({ healthy: false });
       await expect(endpoints.input(fixture.config)).rejects.toMatchObject({ code: "MQB_NOT_FOUND" });
-      const again = await endpoints.input(fixture.config, { session: new Map() });
+      const again = await endpoints.input(fixture.config, { session: new Session() });
       await fixture.publish(["2"]);
       expect((await receive(again, 3, ack)).texts).toContain("2");
     });
@@ -260,10 +261,10 @@ await withServer("nats", url, () => {
       const config = { url, stream: "group", subject, no_jetstream: true };
       // Separate sessions, as in separate routes.
       const [a, b] = [
-        await endpoints.input(config, { session: new Map() }),
-        await endpoints.input(config, { session: new Map() }),
+        await endpoints.input(config, { session: new Session() }),
+        await endpoints.input(config, { session: new Session() }),
       ];
-      const all = await endpoints.input({ ...config, subscriber_mode: true }, { session: new Map() });
+      const all = await endpoints.input({ ...config, subscriber_mode: true }, { session: new Session() });
       for (let n = 0; n < 40; n++) client.publish({ subject, payload: `${n}` });
       expect((await receive(all, 40)).texts).toEqual(range(40));
       const shared: string[] = [];

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { ConnectorContext, Poller } from "@mqb/sdk";
+import { type ConnectorContext, type Poller, sessionKey } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { groupInfo } from "./client.ts";
 import { type Config, groupOf, streamOf } from "./config.ts";
@@ -10,12 +10,12 @@ import { type RawEntry, Readers, read } from "./reader.ts";
 type Context = ConnectorContext<Config, Redis>;
 
 /** The state that survives reconnects. */
-interface Session {
+interface GroupState {
   readonly consumer: string;
   lostTrimmed: number;
 }
 
-const SESSION_KEY = "redis group";
+const SESSION_KEY = sessionKey<GroupState>("redis group");
 const START = "0-0";
 const MIN_CLAIM_INTERVAL_MS = 1000;
 export const DRAIN_POLL_MS = 100;
@@ -33,12 +33,12 @@ end`;
 export async function openGroup(context: Context): Promise<Poller<Entry>> {
   const { config, session } = context;
   await ensureGroup(context, session.has(SESSION_KEY));
-  if (!session.has(SESSION_KEY)) {
-    const consumer = config.consumer_name ?? `mq-bridge-${randomBytes(16).toString("hex")}`;
-    session.set(SESSION_KEY, { consumer, lostTrimmed: 0 } satisfies Session);
-  }
+  const state = session.ensure(SESSION_KEY, () => ({
+    consumer: config.consumer_name ?? `mq-bridge-${randomBytes(16).toString("hex")}`,
+    lostTrimmed: 0,
+  }));
   const readers = await Readers.open(context, config.reader_connections);
-  return new GroupConsumer(context, readers, session.get(SESSION_KEY) as Session);
+  return new GroupConsumer(context, readers, state);
 }
 
 async function ensureGroup(context: Context, existed: boolean): Promise<void> {
@@ -73,7 +73,7 @@ class GroupConsumer implements Poller<Entry> {
   private readonly context: Context;
   private readonly client: Redis;
   private readonly readers: Readers;
-  private readonly session: Session;
+  private readonly session: GroupState;
   private readonly stream: string;
   private readonly group: string;
   private readonly timeoutMs: number;
@@ -91,7 +91,7 @@ class GroupConsumer implements Poller<Entry> {
   private drainDeadline: number | undefined;
   private hasBacklog = false;
 
-  constructor(context: Context, readers: Readers, session: Session) {
+  constructor(context: Context, readers: Readers, session: GroupState) {
     const { config } = context;
     this.context = context;
     this.client = context.client;

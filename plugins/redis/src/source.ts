@@ -1,4 +1,4 @@
-import { type ConnectorContext, errors, type Poller, pollSource, provision, type Source } from "@mqb/sdk";
+import { type ConnectorContext, errors, type Poller, pollSource, provision, sessionKey, type Source } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { groupInfo } from "./client.ts";
 import { type Config, groupOf, streamOf } from "./config.ts";
@@ -7,7 +7,7 @@ import { ignore } from "./errors.ts";
 import { DRAIN_POLL_MS, openGroup } from "./group.ts";
 import { Readers, read } from "./reader.ts";
 
-const POSITION_KEY = "redis position";
+const POSITION_KEY = sessionKey<string>("redis position");
 
 export const source: Source<Config, Redis> = {
   ...pollSource<Config, Redis, Entry>({
@@ -72,7 +72,7 @@ async function openSubscriber(context: ConnectorContext<Config, Redis>): Promise
     intervalMs: isBounded ? DRAIN_POLL_MS : 0,
     async poll(max, signal) {
       readers.interruptOn(signal);
-      const position = session.get(POSITION_KEY) as string;
+      const position = session.get(POSITION_KEY)!;
       const args = ["COUNT", readers.count(max), ...block, "STREAMS", stream, position];
       const entries = readers.toEntries(await read(readers.clients[0]!, "xread", args));
       if (entries.length > 0) session.set(POSITION_KEY, entries.at(-1)!.id);

@@ -22,6 +22,7 @@ import {
   Message,
   type OpenContext,
   rejectionText,
+  sessionKey,
   type Shared,
   type Subscription,
 } from "@mqb/sdk";
@@ -39,7 +40,7 @@ import { Peer } from "./peer.ts";
 const CLOSE_TIMEOUT_MS = 700;
 const GOING_AWAY = 1001;
 const PROTOCOL_ERROR = 1002;
-const RESERVATION_KEY = "websocket mount";
+const RESERVATION_KEY = sessionKey<AsyncDisposable>("websocket mount");
 
 /** Makes a shared listener respond to the route's path with 503 instead of 404 while its output is connecting. */
 export function reservePath(config: WebSocketSettings, context: OpenContext): void {

@@ -1,9 +1,18 @@
-import { type ConnectorContext, type Inbox, type Message, rejectionText, type Subscription } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  type Inbox,
+  type Message,
+  rejectionText,
+  sessionKey,
+  type Subscription,
+} from "@mqb/sdk";
 import { type Config, isDynamic, topicName } from "../config.ts";
 import { loadMethod } from "../method.ts";
 import { ACKED, fromMessage, toMessage } from "../protocol.ts";
 import { type Listener, nacked, type Respond, type Topic } from "./listener.ts";
 import { Subscribers } from "./subscribers.ts";
+
+const SUBSCRIBERS = sessionKey<Subscribers>("grpc subscribers");
 
 export interface Published {
   readonly message: Message;
@@ -20,8 +29,7 @@ export async function serve(
 ): Promise<Subscription<Published>> {
   const { client: listener, config, target, clock, session } = context;
   const timeoutMs = config.request_timeout_ms ?? config.timeout_ms;
-  const subscribers = (session.get("subscribers") as Subscribers | undefined) ?? new Subscribers(context, target);
-  session.set("subscribers", subscribers);
+  const subscribers = session.ensure(SUBSCRIBERS, () => new Subscribers(context, target));
   const unanswered = new Set<Published>();
   let paused = false;
   const topic: Topic = {

@@ -1,6 +1,6 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
-import type { Consumer, OpenContext } from "@mqb/sdk";
+import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { registerWaitingCallers } from "../wire/waiting-callers.ts";
@@ -10,7 +10,7 @@ import { sourceSettings } from "./settings.ts";
 import { checkStreamable } from "./streamable.ts";
 import { TlsInfoCache } from "./tls-info.ts";
 
-const MOUNT = "http mount";
+const MOUNT = sessionKey<AsyncDisposable>("http mount");
 
 /** Reserves the route's path on a shared listener while its output is still connecting. */
 export function reserveSource(config: HttpConfig, context: OpenContext): void {

@@ -1,4 +1,13 @@
-import { type ConnectorContext, errors, findMqbError, kindOf, type Message, type Poller, pollSource } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  errors,
+  findMqbError,
+  kindOf,
+  type Message,
+  type Poller,
+  pollSource,
+  sessionKey,
+} from "@mqb/sdk";
 import type { ConsumerInfo, Msg } from "nats";
 import { type NatsClient, permissionDenied } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";
@@ -9,7 +18,7 @@ import { Puller } from "./pull.ts";
 import { Replier } from "./replier.ts";
 import { Streams } from "../streams.ts";
 
-const STATE_KEY = "nats source";
+const STATE_KEY = sessionKey<SourceState>("nats source");
 const DRAIN_POLL_MS = 50;
 const FIRST_NAK_DELAY_MS = 100;
 const MAX_NAK_DELAY_MS = 30_000;
@@ -49,8 +58,7 @@ export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
   toMessage: ({ message }) => message,
   async open(context) {
     const { config, session } = context;
-    const state = (session.get(STATE_KEY) as SourceState | undefined) ?? new SourceState();
-    session.set(STATE_KEY, state);
+    const state = session.ensure(STATE_KEY, () => new SourceState());
     const streams = await Streams.of(context);
     const consumer = await (config.subscriber_mode
       ? state.position.open(streams, context)
