@@ -24,6 +24,7 @@ export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from 
 export { Destination, type NameValidator } from "./sink/destination.ts";
 export * from "./sink/encode-until-failure.ts";
 export * from "./sink/templated-publisher.ts";
+export { AckTracker, firstNack, type NackPolicy, type Span } from "./source/ack-tracker.ts";
 export type { AckHandlers } from "./source/buffered-source.ts";
 export { Checkpointer, splitPosition } from "./source/checkpointer.ts";
 export { type CursorReader, type CursorSourceOptions, cursorSource, type Page } from "./source/cursor.ts";

@@ -17,6 +17,7 @@ import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
+import { AckTracker, firstNack, type Span } from "./ack-tracker.ts";
 import { Checkpointer, splitPosition } from "./checkpointer.ts";
 import { type PollInterval, pollBackoff } from "./poll.ts";
 
@@ -119,6 +120,25 @@ function resumeByCursorId(rawConfig: Readonly<Record<string, unknown>>, id: stri
   return rest;
 }
 
+/** What is needed of a delivered page to compute a position. */
+interface PageEnd {
+  readonly length: number;
+  readonly position: string;
+  readonly positionBefore: Page["positionBefore"];
+  readonly isProvisional: boolean | undefined;
+}
+
+/** The position to store once a span and everything before it is acked, if there is one. */
+function positionAfter({ item: page, to }: Span<PageEnd>): string | undefined {
+  if (page.isProvisional) return undefined;
+  return to === page.length ? page.position : page.positionBefore?.(to);
+}
+
+/**
+ * Reads one page at a time. It is idle, `reading`, or holds a `result` for the next `receive`; `failure` and closing are
+ * final. `position` is the end of the last delivered page, and is never before the checkpointer's acked position. A nack
+ * moves it back there, and discards the result of any read that began earlier.
+ */
 class CursorConsumer implements Consumer {
   private readonly reader: CursorReader;
   private readonly checkpointer: Checkpointer;
@@ -127,11 +147,10 @@ class CursorConsumer implements Consumer {
   private readonly reporter: StatusReporter;
   private readonly backoff: Backoff;
   private readonly changed: Notifier;
+  private readonly acks = new AckTracker<PageEnd>("rewind");
   private readonly closing = new AbortController();
   /** The position after the last page that was read. */
   private position: string | undefined;
-  /** Incremented by a nack, which invalidates the pages that were read before it. */
-  private epoch = 0;
   private reading: Promise<void> | undefined;
   /** The result of a read that no `receive` has taken yet. */
   private result: { readonly page: Page | undefined } | undefined;
@@ -190,14 +209,14 @@ class CursorConsumer implements Consumer {
   }
 
   private read(max: number): Promise<void> {
-    const { epoch } = this;
+    const { epoch } = this.acks;
     return (async () => await this.reader.read(this.position, max, this.closing.signal))()
       .then(
         (page) => {
-          if (epoch === this.epoch) this.result = { page };
+          if (epoch === this.acks.epoch) this.result = { page };
         },
         (error: unknown) => {
-          if (epoch === this.epoch || !this.reader.onRewind) this.fail(error);
+          if (epoch === this.acks.epoch || !this.reader.onRewind) this.fail(error);
         },
       )
       .finally(() => {
@@ -213,27 +232,27 @@ class CursorConsumer implements Consumer {
     await this.changed.wait(signal, this.backoff.next());
   }
 
-  private deliver({ batch, position, positionBefore, isProvisional, unsafeRecycle }: Page): Delivery {
-    const { epoch } = this;
+  private deliver({ batch, unsafeRecycle, position, positionBefore, isProvisional }: Page): Delivery {
+    const { length } = batch;
+    const span = this.acks.deliver({ position, positionBefore, isProvisional, length }, length);
     this.position = position;
     this.backoff.reset();
     return {
       batch,
       ...(unsafeRecycle && { unsafeRecycle }),
-      commit: async (dispositions) => {
-        if (this.closing.signal.aborted) throw errors.CLOSED({ target: this.connection.target });
-        if (epoch !== this.epoch) return;
-        const nacked = dispositions?.findIndex(({ type }) => type === "nack") ?? -1;
-        if (nacked < 0) return isProvisional ? undefined : await this.checkpointer.save(position);
-        const partial = nacked > 0 && !isProvisional ? positionBefore?.(nacked) : undefined;
-        this.rewind(partial ?? this.checkpointer.acked);
-        if (partial !== undefined) await this.checkpointer.save(partial);
-      },
+      commit: (dispositions) => this.commit(span, firstNack(dispositions)),
     };
   }
 
+  private async commit(span: Span<PageEnd>, nacked: number | undefined): Promise<void> {
+    if (this.closing.signal.aborted) throw errors.CLOSED({ target: this.connection.target });
+    const acked = this.acks.settle(span, nacked);
+    const position = acked && positionAfter(acked);
+    if (span.state === "nacked") this.rewind(position ?? this.checkpointer.acked);
+    if (position !== undefined) await this.checkpointer.save(position);
+  }
+
   private rewind(position: string | undefined): void {
-    this.epoch += 1;
     this.position = position;
     this.result = undefined;
     this.reader.onRewind?.();
