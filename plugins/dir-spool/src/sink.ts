@@ -1,7 +1,16 @@
 import { createHash } from "node:crypto";
 import { access, constants, mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ACCEPTED, batchSink, type ConnectorContext, failed, type Message, type Outcome, type Writer } from "@mqb/sdk";
+import {
+  ACCEPTED,
+  batchSink,
+  type ConnectorContext,
+  failed,
+  type Message,
+  type Outcome,
+  sessionKey,
+  type Writer,
+} from "@mqb/sdk";
 import type { Config } from "./config.ts";
 import { encodeSidecar } from "./convert.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";
@@ -19,7 +28,7 @@ interface Chunk {
 
 const MAX_TRACKED_FAILURES = 10_000;
 const MAX_SHARD_ATTEMPTS = 5;
-const PENDING_DONE = "pending done file";
+const PENDING_DONE = sessionKey<AsyncDisposable>("pending done file");
 const OVERWRITE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_NOFOLLOW;
 
 export const sink = batchSink<Config, Spool, Message>({

@@ -1,5 +1,5 @@
 import { constants, lstat, readFile, rmdir, unlink } from "node:fs/promises";
-import { type ConnectorContext, describeError, errors, Message, type Poller, pollSource } from "@mqb/sdk";
+import { type ConnectorContext, describeError, errors, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
 import type { Config } from "./config.ts";
 import { decodeSidecar, type Sidecar } from "./convert.ts";
 import { codeOf, ignoreMissing, spoolErrors } from "./errors.ts";
@@ -24,7 +24,7 @@ const COUNT_PAUSE_FACTOR = 20;
 /** Errors that are not specific to one chunk. */
 const ENVIRONMENT_FAULTS = new Set(["EMFILE", "ENFILE", "ENOMEM", "ENOTDIR", "ESTALE"]);
 const READ = { flag: constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK };
-const RETAINED = "retained chunks";
+const RETAINED = sessionKey<Set<string>>("retained chunks");
 
 export const source = pollSource<Config, Spool, Chunk>({
   capabilities: (config) => ({
@@ -77,7 +77,7 @@ class SpoolReader implements Poller<Chunk> {
     this.spool = context.client;
     this.lock = lock;
     this.intervalMs = context.config.poll_interval_ms;
-    this.retained = (context.session.get(RETAINED) as Set<string> | undefined) ?? new Set();
+    this.retained = context.session.get(RETAINED) ?? new Set();
     if (!context.config.drain_on_read) context.session.set(RETAINED, this.retained);
   }
 

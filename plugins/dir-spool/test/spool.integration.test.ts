@@ -10,9 +10,11 @@ import {
   errors,
   Message,
   type Publisher,
+  Session,
   systemClock,
 } from "@mqb/sdk";
 import {
+  disposeSession,
   CollectingPublisher,
   fakeContext,
   fakePlugin,
@@ -176,10 +178,10 @@ describe("output", () => {
   });
 
   it("with emit_done: end, defers the done file of a reconnecting route until that route ends", async () => {
-    const session = new Map<string, Partial<AsyncDisposable>>();
+    const session = new Session();
     await (await producer({ emit_done: "end" }, { session, willReconnect: () => true })).close();
     await expect.poll(list).toEqual([]);
-    for (const value of session.values()) await value[Symbol.asyncDispose]?.();
+    await disposeSession(session);
     expect(list()).toEqual(["DONE"]);
   });
 });

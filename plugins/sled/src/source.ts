@@ -1,11 +1,11 @@
-import { Message, pollSource } from "@mqb/sdk";
+import { Message, pollSource, sessionKey } from "@mqb/sdk";
 import type { Config } from "./config.ts";
 import { type Context, Cursor, type Database, openDatabase, type Row } from "./database.ts";
 
 const POLL_BYTES = 16 * 1024 * 1024;
 /** Writes wake the reader; this interval only detects a database that was removed. */
 const IDLE_CHECK_MS = 500;
-const TOPIC_POSITION = "topic position";
+const TOPIC_POSITION = sessionKey<{ databaseId: number; cursor: Cursor }>("topic position");
 
 export const source = pollSource<Config, string, Row>({
   capabilities: (config) => ({
@@ -67,7 +67,7 @@ export const source = pollSource<Config, string, Row>({
 
 /** Returns the position of a topic reader, which survives reconnects but not the end of the route. */
 function topicCursor({ session, config }: Context, database: Database): Cursor {
-  const previous = session.get(TOPIC_POSITION) as { databaseId: number; cursor: Cursor } | undefined;
+  const previous = session.get(TOPIC_POSITION);
   if (previous?.databaseId === database.id) return previous.cursor;
   // Everything in a database that replaced the previous one is new.
   const cursor = new Cursor(previous || config.read_from_start ? 0 : database.lastKey());

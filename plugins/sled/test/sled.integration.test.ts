@@ -1,5 +1,5 @@
 import { mkdir, readdir } from "node:fs/promises";
-import { batchOf, type Clock, type Consumer, Message, systemClock } from "@mqb/sdk";
+import { batchOf, type Clock, type Consumer, Message, Session, systemClock } from "@mqb/sdk";
 import { FakeScope, fakeContext, TempDir, texts } from "@mqb/testkit";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { schema } from "../src/config.ts";
@@ -51,7 +51,7 @@ it("delivers to every topic reader, which starts after the newest message of its
 });
 
 it("keeps the position of a topic reader across a reconnect", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await reader({}, { session });
   await write(["acked", "unsettled"]);
   await (await first.receive(1, signal)).commit();
