@@ -651,6 +651,28 @@ importers:
         specifier: 'catalog:'
         version: 1.66.1
 
+  packages/cdc:
+    dependencies:
+      '@mqb/kernel':
+        specifier: workspace:*
+        version: link:../kernel
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../sql
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
   packages/codecs:
     dependencies:
       '@foxglove/wasm-zstd':
@@ -1566,6 +1588,9 @@ importers:
 
   plugins/mysql:
     dependencies:
+      '@mqb/cdc':
+        specifier: workspace:*
+        version: link:../../packages/cdc
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
@@ -1751,6 +1776,9 @@ importers:
 
   plugins/postgres:
     dependencies:
+      '@mqb/cdc':
+        specifier: workspace:*
+        version: link:../../packages/cdc
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json

@@ -1,6 +1,6 @@
 import { checkTls } from "@mqb/net";
 import { type CheckContext, type Diagnostic, isMqbError, type MqbError, parseTemplate } from "@mqb/sdk";
-import { captureOf, settingsOf } from "./changes/capture.ts";
+import { captureOf, settingsOf } from "./change-capture.ts";
 import { checkpointLocation } from "./checkpoint/checkpoint.ts";
 import { keyNames, type SqlxConfig } from "./config.ts";
 import type { SqlDriver } from "./contract.ts";

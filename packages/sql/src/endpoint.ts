@@ -1,5 +1,5 @@
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
-import { changeCapabilities, changesOf, slotFor } from "./changes/capture.ts";
+import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { errors } from "./errors.ts";
@@ -69,7 +69,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
 });
 
 function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Partial<InputCapabilities> {
-  if (config.publication != null) return changeCapabilities("capture_new");
+  if (config.publication != null) return changeCapabilities({ hasSnapshot: false });
   const isCursor = config.cursor_column != null;
   return {
     redelivery: "durable",

@@ -7,7 +7,7 @@ import {
   type Publisher,
   sessionKey,
 } from "@mqb/sdk";
-import { type MirrorTarget, mirrorTargets } from "./changes/mirror-target.ts";
+import { type MirrorTarget, mirrorTargets } from "./change-capture.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SchemaDialect } from "./contract.ts";
 import { openDatabase } from "./database.ts";

@@ -1,5 +1,5 @@
 import type { FindService, Logger } from "@mqb/core/plugin";
-import { compareTables, type SourceTable, sourceTableName, TablePatterns } from "../changes/table-pattern.ts";
+import { compareTables, type SourceTable, sourceTableName, TablePatterns } from "../table-pattern.ts";
 import { sqlxSchema } from "../config.ts";
 import type { Dialect, SqlDatabase } from "../contract.ts";
 import { settingsOf } from "../database.ts";

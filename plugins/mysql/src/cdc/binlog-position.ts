@@ -1,4 +1,4 @@
-import { type ChangeNames, changeNames } from "@mqb/sql";
+import { type ChangeNames, changeNames } from "@mqb/cdc";
 
 const MAX_OFFSET = 0xffff_ffffn;
 

@@ -1,6 +1,6 @@
+import type { ChangeCheckpoint } from "@mqb/cdc";
 import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk";
-import type { ChangeCheckpoint } from "@mqb/sql";
 import { parsePosition } from "./binlog-position.ts";
 import type { CdcConfig } from "./config.ts";
 import { openCheckpoint, sourceOf } from "./positions.ts";

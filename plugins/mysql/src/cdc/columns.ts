@@ -1,4 +1,5 @@
-import { Fnv128, writeEscaped } from "@mqb/sql";
+import { Fnv128 } from "@mqb/cdc";
+import { writeEscaped } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
 import { textLiteral } from "../literal.ts";

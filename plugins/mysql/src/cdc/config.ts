@@ -1,5 +1,5 @@
+import { CONSUME_MODES } from "@mqb/cdc";
 import { tlsSchema } from "@mqb/net";
-import { CONSUME_MODES } from "@mqb/sql";
 import * as z from "zod";
 
 const text = z.string().min(1);

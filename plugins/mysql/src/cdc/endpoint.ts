@@ -1,5 +1,5 @@
+import { captureCapabilities, consumeOf, selectsChangedTables } from "@mqb/cdc";
 import { defineEndpoint } from "@mqb/sdk";
-import { changeCapabilities, consumeOf, selectsChangedTables } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
@@ -11,10 +11,7 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   schema: cdcSchema,
   aliases: ["mysql-cdc"],
   input: {
-    capabilities: (config) => ({
-      ...changeCapabilities(consumeOf(config)),
-      advances: consumeOf(config) !== "snapshot",
-    }),
+    capabilities: captureCapabilities,
     hints: (config) => (consumeOf(config) === "snapshot" ? {} : { scaling: "standby" }),
     readOnly: true,
     open: openCdc,

@@ -1,14 +1,6 @@
+import { type ChangedTable, MirrorConsumer, MirrorState, rejectSelfMirror } from "@mqb/cdc";
 import { type Consumer, describeError } from "@mqb/sdk";
-import {
-  type ChangedTable,
-  compareTables,
-  MirrorConsumer,
-  MirrorState,
-  rejectSelfMirror,
-  type SourceTable,
-  sourceTableName,
-  type TablePatterns,
-} from "@mqb/sql";
+import { compareTables, type SourceTable, sourceTableName, type TablePatterns } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { type Cascade, unloggedCascades } from "./cascades.ts";
 import { committedEnd } from "./committed-end.ts";

@@ -1,6 +1,7 @@
+import { commitAtOnce, consumeOf, LatestWriter, PhasedConsumer } from "@mqb/cdc";
 import type { Consumer, OpenContext } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
-import { commitAtOnce, consumeOf, LatestWriter, PhasedConsumer, sourceTableName, type TablePatterns } from "@mqb/sql";
+import { sourceTableName, type TablePatterns } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { formatPosition, parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";

@@ -1,6 +1,6 @@
+import { ChangeCheckpoint, type SnapshotProgress } from "@mqb/cdc";
 import type { CheckpointContext } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk";
-import { ChangeCheckpoint, type SnapshotProgress } from "@mqb/sql";
 import { type CdcConfig, sourceName } from "./config.ts";
 
 /** An unfinished snapshot. `position` is the log position at which it began. */

@@ -1,5 +1,6 @@
+import { consumeOf } from "@mqb/cdc";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk";
-import { consumeOf, failedProbe } from "@mqb/sql";
+import { failedProbe } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import { target as targetOf } from "../client/url.ts";
 import { errors } from "../errors.ts";

@@ -1,6 +1,7 @@
 import { randomInt } from "node:crypto";
+import { type ChangeCheckpoint, consumeOf, LatestWriter } from "@mqb/cdc";
 import { type OpenContext, silentLogger } from "@mqb/sdk";
-import { type ChangeCheckpoint, consumeOf, LatestWriter, type TablePatterns } from "@mqb/sql";
+import { type TablePatterns } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";

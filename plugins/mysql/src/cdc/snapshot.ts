@@ -1,4 +1,3 @@
-import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import {
   ChangeIds,
   changedTable,
@@ -8,9 +7,10 @@ import {
   RowIndexer,
   type SnapshotOutput,
   type SnapshotReader,
-  sourceTableName,
   type TableScan,
-} from "@mqb/sql";
+} from "@mqb/cdc";
+import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
+import { sourceTableName } from "@mqb/sql";
 import { describe, type MysqlTable, nameOf } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { formOf, selectInOrder, selectList } from "../source/pages.ts";

@@ -1,5 +1,6 @@
+import { describeChangedTable, type MirrorTable } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk";
-import { describeChangedTable, type MirrorTable, type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
+import { type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { parseAddress } from "../client/url.ts";

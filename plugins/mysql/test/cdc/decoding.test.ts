@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { deflateSync } from "node:zlib";
-import { DecodeError } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
 import { describe, expect, it } from "vitest";
 import { TYPES } from "../type-values.ts";
 import { Feed, recorded } from "./feed.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
+import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/cdc";
 import type { Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
-import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/sql";
 import { metadataNames } from "../../src/cdc/binlog-position.ts";
 import { Columns } from "../../src/cdc/columns.ts";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";

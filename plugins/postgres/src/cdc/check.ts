@@ -1,6 +1,7 @@
+import { consumeOf } from "@mqb/cdc";
 import { checkTls } from "@mqb/net";
 import type { CheckContext, Diagnostic, MqbError } from "@mqb/sdk";
-import { consumeOf, optionError, sqlErrors, TablePatterns } from "@mqb/sql";
+import { optionError, sqlErrors, TablePatterns } from "@mqb/sql";
 import { parseAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import type { CdcConfig } from "./config.ts";

@@ -1,6 +1,6 @@
+import { CONSUME_MODES } from "@mqb/cdc";
 import { tlsSchema } from "@mqb/net";
 import { fitIdentifier } from "@mqb/sdk";
-import { CONSUME_MODES } from "@mqb/sql";
 import * as z from "zod";
 
 const text = z.string().min(1);

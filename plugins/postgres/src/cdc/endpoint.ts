@@ -1,5 +1,6 @@
+import { captureCapabilities, consumeOf, selectsChangedTables } from "@mqb/cdc";
 import { defineEndpoint } from "@mqb/sdk";
-import { changeCapabilities, consumeOf, selectsChangedTables, slotFor, sqlErrors } from "@mqb/sql";
+import { slotFor, sqlErrors } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
@@ -11,10 +12,7 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   schema: cdcSchema,
   aliases: ["postgres-cdc"],
   input: {
-    capabilities: (config) => ({
-      ...changeCapabilities(consumeOf(config)),
-      advances: consumeOf(config) !== "snapshot",
-    }),
+    capabilities: captureCapabilities,
     hints(config) {
       if (config.temporary_slot) return { ephemeralSetting: "temporary_slot" };
       // The slot excludes a second reader only while it streams, so reading the tables needs the lease in the store.

@@ -1,6 +1,6 @@
+import { ChangeCheckpoint, type ChangeNames, changeNames, type SnapshotProgress } from "@mqb/cdc";
 import type { CheckpointContext } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk";
-import { ChangeCheckpoint, type ChangeNames, changeNames, type SnapshotProgress } from "@mqb/sql";
 import { type CdcConfig, slotOf } from "./config.ts";
 import { formatLsn } from "./server/lsn.ts";
 

@@ -1,5 +1,6 @@
+import { consumeOf } from "@mqb/cdc";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk";
-import { consumeOf, failedProbe, sourceTableName } from "@mqb/sql";
+import { failedProbe, sourceTableName } from "@mqb/sql";
 import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";
 import { type CdcConfig, slotOf } from "./config.ts";

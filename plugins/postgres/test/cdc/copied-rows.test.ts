@@ -1,4 +1,4 @@
-import type { ChangeLog } from "@mqb/sql";
+import type { ChangeLog } from "@mqb/cdc";
 import { expect, it } from "vitest";
 import { relationOf } from "../../src/cdc/decode/relation.ts";
 import { RowWriter } from "../../src/cdc/decode/row-writer.ts";

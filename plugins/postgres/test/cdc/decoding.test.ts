@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
+import { Fnv128 } from "@mqb/cdc";
 import { hashId } from "@mqb/core/plugin";
-import { Fnv128 } from "@mqb/sql";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { Feed, pgoutput, recorded, summarize } from "./feed.ts";

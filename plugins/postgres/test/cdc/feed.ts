@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
+import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/cdc";
 import type { Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
-import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/sql";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";
 import { Spools } from "../../src/cdc/decode/spool.ts";
 import { METADATA_NAMES } from "../../src/cdc/positions.ts";

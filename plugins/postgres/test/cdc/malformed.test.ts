@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
 import { randomFrom } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { Feed, pgoutput, recorded } from "./feed.ts";

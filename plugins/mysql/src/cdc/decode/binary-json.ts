@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
 import { decimalBytes, writeDecimal } from "./number-text.ts";
 import { Reader } from "./reader.ts";
 import { DATE, NEWDECIMAL, VAR_STRING } from "./types.ts";

@@ -1,5 +1,6 @@
+import { DecodeError } from "@mqb/cdc";
 import { doubleText } from "@mqb/json";
-import { DecodeError, writeEscaped } from "@mqb/sql";
+import { writeEscaped } from "@mqb/sql";
 import { binaryJsonText } from "./binary-json.ts";
 import { type Charset, toUtf8 } from "./charset.ts";
 import { decimalBytes, writeDecimal, writeDigits, writeInteger } from "./number-text.ts";

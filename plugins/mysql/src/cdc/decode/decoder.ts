@@ -1,5 +1,5 @@
 import { crc32, inflateSync } from "node:zlib";
-import { type ChangedTable, type ChangeLog, changedTable, DecodeError } from "@mqb/sql";
+import { type ChangedTable, type ChangeLog, changedTable, DecodeError } from "@mqb/cdc";
 import { parseFile, toPosition } from "../binlog-position.ts";
 import { Reader } from "./reader.ts";
 import { RowWriter, type Table } from "./row-writer.ts";

@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
 
 /** Reads the fields of an event, with bounds checks. */
 export class Reader {

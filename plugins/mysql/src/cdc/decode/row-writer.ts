@@ -2,14 +2,14 @@ import {
   type ChangeChunk,
   type ChangedTable,
   type ChangeLog,
-  countEscapes,
   DELETE,
   DecodeError,
   extrasOf,
   INSERT,
   RowIndexer,
   UPDATE,
-} from "@mqb/sql";
+} from "@mqb/cdc";
+import { countEscapes } from "@mqb/sql";
 import { type Column, fixedBytes, lengthBytes, overheadOf, writeValue } from "./column.ts";
 
 export interface Table extends ChangedTable {

@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
 import { Reader } from "./reader.ts";
 import {
   BIT,

@@ -1,13 +1,4 @@
 import {
-  type Clock,
-  errors as commonErrors,
-  type Delivery,
-  type EndpointStatus,
-  endOfInput,
-  isMqbError,
-  type Logger,
-} from "@mqb/sdk";
-import {
   type ChangeFilter,
   ChangeIds,
   ChangeLog,
@@ -20,8 +11,17 @@ import {
   type IdHash,
   type LatestWriter,
   type PartialTransaction,
-  type TablePatterns,
-} from "@mqb/sql";
+} from "@mqb/cdc";
+import {
+  type Clock,
+  errors as commonErrors,
+  type Delivery,
+  type EndpointStatus,
+  endOfInput,
+  isMqbError,
+  type Logger,
+} from "@mqb/sdk";
+import { type TablePatterns } from "@mqb/sql";
 import type { MysqlPool } from "../../client/pool.ts";
 import { errors } from "../../errors.ts";
 import { byteOf, fileName, fileOf, formatPosition, metadataNames } from "../binlog-position.ts";

@@ -1,4 +1,5 @@
-import { DecodeError, writeEscaped } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
+import { writeEscaped } from "@mqb/sql";
 import type { UserType } from "../../user-types.ts";
 
 /** How a value's text is converted to JSON. */

@@ -1,4 +1,4 @@
-import { type ChangeLog, DecodeError } from "@mqb/sql";
+import { type ChangeLog, DecodeError } from "@mqb/cdc";
 import { UserTypes } from "../../user-types.ts";
 import { FieldReader, type Relation, type RelationMessage, readDescription, relationOf } from "./relation.ts";
 import { RowWriter } from "./row-writer.ts";

@@ -1,4 +1,4 @@
-import { type ChangedTable, changedTable, DecodeError } from "@mqb/sql";
+import { type ChangedTable, changedTable, DecodeError } from "@mqb/cdc";
 import type { UserTypes } from "../../user-types.ts";
 import { type Column, columnOf } from "./column.ts";
 

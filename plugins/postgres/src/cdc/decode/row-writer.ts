@@ -1,14 +1,5 @@
-import {
-  type ChangeChunk,
-  type ChangeLog,
-  countEscapes,
-  DELETE,
-  DecodeError,
-  extrasOf,
-  INSERT,
-  RowIndexer,
-  UPDATE,
-} from "@mqb/sql";
+import { type ChangeChunk, type ChangeLog, DELETE, DecodeError, extrasOf, INSERT, RowIndexer, UPDATE } from "@mqb/cdc";
+import { countEscapes } from "@mqb/sql";
 import { KIND, writeNull } from "./column.ts";
 import type { Relation } from "./relation.ts";
 import { writeValue } from "./value.ts";

@@ -1,4 +1,5 @@
-import { DecodeError, writeEscapedByte } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
+import { writeEscapedByte } from "@mqb/sql";
 import { type Column, KIND, writeNull, writeScalar, writeString } from "./column.ts";
 
 /**

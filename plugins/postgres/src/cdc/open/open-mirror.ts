@@ -1,13 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { consumeOf, MirrorConsumer, MirrorState, rejectSelfMirror, type SnapshotReader } from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
-import {
-  consumeOf,
-  MirrorConsumer,
-  MirrorState,
-  rejectSelfMirror,
-  type SnapshotReader,
-  sourceTableName,
-} from "@mqb/sql";
+import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";

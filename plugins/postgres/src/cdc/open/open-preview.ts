@@ -1,5 +1,5 @@
+import { consumeOf } from "@mqb/cdc";
 import { type Consumer, endOfInput } from "@mqb/sdk";
-import { consumeOf } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { findPublication, type PublishedTable } from "../server/catalog.ts";

@@ -1,4 +1,5 @@
-import { consumeOf, creationLog } from "@mqb/sql";
+import { consumeOf } from "@mqb/cdc";
+import { creationLog } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";

@@ -1,5 +1,6 @@
+import { type ChangeFilter, consumeOf, LatestWriter } from "@mqb/cdc";
 import { checkpointErrors } from "@mqb/sdk";
-import { type ChangeFilter, consumeOf, LatestWriter, quoteIdentifier } from "@mqb/sql";
+import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { publicationsOf } from "../config.ts";

@@ -1,6 +1,6 @@
+import { LatestWriter, PhasedConsumer, type SnapshotProgress } from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
-import { LatestWriter, PhasedConsumer, type SnapshotProgress } from "@mqb/sql";
 import type pg from "pg";
 import type { PartialProgress, Progress } from "../positions.ts";
 import type { PublishedTable } from "../server/catalog.ts";

@@ -1,5 +1,5 @@
+import { commitAtOnce, consumeOf } from "@mqb/cdc";
 import type { Consumer, OpenContext } from "@mqb/sdk";
-import { commitAtOnce, consumeOf } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";

@@ -1,5 +1,5 @@
+import type { ChangeCheckpoint } from "@mqb/cdc";
 import type { OpenContext } from "@mqb/sdk";
-import type { ChangeCheckpoint } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";

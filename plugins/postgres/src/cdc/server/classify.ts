@@ -1,5 +1,5 @@
+import { DecodeError } from "@mqb/cdc";
 import { isMqbError } from "@mqb/sdk";
-import { DecodeError } from "@mqb/sql";
 import { classify, redactError } from "../../client/classify.ts";
 import { errors } from "../../errors.ts";
 

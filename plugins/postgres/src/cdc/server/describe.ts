@@ -1,5 +1,6 @@
+import { describeChangedTable } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk";
-import { describeChangedTable, type SourceTable, sourceTableName } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";
 import type { CdcConfig } from "../config.ts";

@@ -1,4 +1,5 @@
-import { type MirrorTable, type TablePart, TablePatterns } from "@mqb/sql";
+import { type MirrorTable, type TablePart } from "@mqb/cdc";
+import { TablePatterns } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import type { CdcConfig } from "../config.ts";

@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
 import { NULL_VALUE, TEXT } from "../decode/row-writer.ts";
 
 const [TAB, NEWLINE, BACKSLASH, NULL_MARKER] = [9, 10, 92, 78];

@@ -1,5 +1,6 @@
+import { ChangeIds, consumeOf, type SnapshotReader } from "@mqb/cdc";
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
-import { ChangeIds, consumeOf, quoteIdentifier, type SnapshotReader, sourceTableName } from "@mqb/sql";
+import { quoteIdentifier, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection, setStatements } from "../../client/connect.ts";
 import { arrayText } from "../../convert.ts";

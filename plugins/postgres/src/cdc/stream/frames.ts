@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/sql";
+import { DecodeError } from "@mqb/cdc";
 
 const HEADER_BYTES = 5;
 /** The server's limit on message size. */

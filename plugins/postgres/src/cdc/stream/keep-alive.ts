@@ -1,6 +1,6 @@
+import type { ChangeLog } from "@mqb/cdc";
 import type { Clock } from "@mqb/sdk";
 import { errors as commonErrors } from "@mqb/sdk";
-import type { ChangeLog } from "@mqb/sql";
 import { errors } from "../../errors.ts";
 import type { Replication } from "./replication.ts";
 

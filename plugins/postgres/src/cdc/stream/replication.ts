@@ -1,5 +1,5 @@
+import { DecodeError } from "@mqb/cdc";
 import { type Clock, sleep } from "@mqb/sdk";
-import { DecodeError } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection, socketOf } from "../../client/connect.ts";
 import { disconnect } from "../server/connection.ts";

@@ -1,5 +1,5 @@
+import type { ChangeFilter, IdHash, LatestWriter } from "@mqb/cdc";
 import type { Logger } from "@mqb/sdk";
-import type { ChangeFilter, IdHash, LatestWriter } from "@mqb/sql";
 import type pg from "pg";
 import type { UserTypes } from "../../user-types.ts";
 import type { RelationMessage } from "../decode/relation.ts";

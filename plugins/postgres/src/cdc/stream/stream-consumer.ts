@@ -1,4 +1,3 @@
-import { errors as commonErrors, type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/sdk";
 import {
   ChangeIds,
   ChangeLog,
@@ -9,8 +8,9 @@ import {
   EMPTY_DELIVERY,
   FlowControl,
   type PartialTransaction,
-  quoteIdentifier,
-} from "@mqb/sql";
+} from "@mqb/cdc";
+import { errors as commonErrors, type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/sdk";
+import { quoteIdentifier } from "@mqb/sql";
 import { errors } from "../../errors.ts";
 import { Decoder } from "../decode/decoder.ts";
 import { Spools } from "../decode/spool.ts";

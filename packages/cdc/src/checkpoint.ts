@@ -1,0 +1,173 @@
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import {
+  type CheckpointContext,
+  type Consumer,
+  type OpenContext,
+  orAborted,
+  type StateStore,
+  type StoredCheckpoint,
+  stateStorage,
+  storedCheckpoint,
+  storeScheme,
+} from "@mqb/sdk";
+
+/** The session key of the position that this route last read or wrote. */
+const KNOWN_POSITION = "sql change position";
+
+/** The checkpoint format of mq-bridge. */
+interface Envelope {
+  readonly mqb_checkpoint: 1;
+  readonly source: string;
+  readonly value: string;
+  readonly updated_at_ms: number;
+  readonly lease?: unknown;
+}
+
+export interface ChangeCheckpointSetup {
+  /** The `checkpoint_store` option: a URL or a path. */
+  readonly store: string;
+  readonly key: string;
+  /** Identifies the owner, so that another source cannot use the position. */
+  readonly source: string;
+  readonly invalid: (reason: string, options?: ErrorOptions) => Error;
+}
+
+export interface StoredPosition {
+  readonly text: string;
+  /** Unix milliseconds, or 0 if unknown. */
+  readonly updatedAt: number;
+  /** The server that the position belongs to; `undefined` if another program wrote it. */
+  readonly server: string | undefined;
+}
+
+/** `backfill` is the progress of `capture_all`, and `tables` the state of a mirror. */
+type Document = "backfill" | "tables";
+type Context = Pick<CheckpointContext, "baseDir" | "clock" | "openStore">;
+
+/**
+ * The log position of a change source and its related documents, in a state store. The position's record holds the
+ * lease, which also fences the documents.
+ */
+export class ChangeCheckpoint {
+  private readonly store: StateStore;
+  private readonly setup: ChangeCheckpointSetup;
+  private readonly context: Context;
+  private readonly leaseLost = new AbortController();
+  private readonly position: StoredCheckpoint;
+  private session: OpenContext["session"] | undefined;
+  private writtenServer: string | undefined;
+
+  private constructor(store: StateStore, setup: ChangeCheckpointSetup, context: Context) {
+    this.store = store;
+    this.setup = setup;
+    this.context = context;
+    const open = async () => ({ ...stateStorage(store), close: async () => {} });
+    this.position = storedCheckpoint({ key: setup.key, source: setup.source, open }, () => context.clock.now());
+  }
+
+  static async open(setup: ChangeCheckpointSetup, context: Context): Promise<ChangeCheckpoint> {
+    const url = storeScheme(setup.store) ? setup.store : pathToFileURL(resolve(context.baseDir, setup.store)).href;
+    return new ChangeCheckpoint(await context.openStore(url), setup, context);
+  }
+
+  /**
+   * Waits as a standby while another process reads the source, and then holds a lease until `close`.
+   * @param progressKeys The session values that are obsolete if another process has moved the position in the meantime.
+   */
+  async acquire(context: OpenContext, progressKeys: readonly string[]): Promise<void> {
+    // Reports an invalid record with the connector's error.
+    await this.read("");
+    await this.position.acquire!({ ...context, onLost: (error) => this.leaseLost.abort(error) });
+    const { session } = context;
+    const stored = (await this.read(""))?.value;
+    if (stored !== undefined && session.has(KNOWN_POSITION) && session.get(KNOWN_POSITION) !== stored)
+      for (const key of progressKeys) session.delete(key);
+    this.session = session.set(KNOWN_POSITION, stored);
+  }
+
+  /** Makes the consumer fail when another process takes the lease. */
+  guard(consumer: Consumer): void {
+    const receive = consumer.receive.bind(consumer);
+    const { signal: lost } = this.leaseLost;
+    consumer.receive = (max, signal) =>
+      lost.aborted ? Promise.reject(lost.reason) : orAborted(receive(max, signal), lost);
+  }
+
+  /** @param parse Returns `undefined` for an invalid position. */
+  async readPosition<T>(parse: (text: string) => T | undefined): Promise<(StoredPosition & { value: T }) | undefined> {
+    const found = await this.read("");
+    if (!found) return undefined;
+    const value = parse(found.value);
+    if (value === undefined) throw this.setup.invalid(`"${found.value}" is not a log position`);
+    return { value, text: found.value, updatedAt: found.updated_at_ms, server: (await this.read(":server"))?.value };
+  }
+
+  async writePosition(text: string, server: string): Promise<void> {
+    // In the other order, a crash in between would attribute the old position to the new server.
+    await this.position.write(text);
+    this.session?.set(KNOWN_POSITION, text);
+    if (this.writtenServer !== server) await this.write(":server", server);
+    this.writtenServer = server;
+  }
+
+  async readDocument<T>(name: Document): Promise<T | undefined> {
+    const found = await this.read(`:${name}`);
+    return found && this.parse<T>(found.value);
+  }
+
+  writeDocument(name: Document, value: unknown): Promise<void> {
+    return this.write(`:${name}`, JSON.stringify(value));
+  }
+
+  /** A mirror keeps the names of its tables, so that the next copy replaces their rows. */
+  async clear(): Promise<void> {
+    const mirrored = await this.readDocument<object>("tables").catch(() => undefined);
+    if (mirrored) await this.writeDocument("tables", { ...mirrored, server: "" });
+    await this.store.deleteMany(
+      ["", ":server", ":backfill", ...(mirrored ? [] : [":tables"])].map((suffix) => this.setup.key + suffix),
+    );
+    this.writtenServer = undefined;
+  }
+
+  async close(): Promise<void> {
+    await this.position.close!();
+    await this.store.close();
+  }
+
+  private async read(suffix: string): Promise<Pick<Envelope, "value" | "updated_at_ms"> | undefined> {
+    const [entry] = await this.store.getMany([this.setup.key + suffix]);
+    if (!entry) return undefined;
+    const text = Buffer.from(entry.value).toString("utf8");
+    // Older versions of mq-bridge store the bare position.
+    if (!text.startsWith("{")) return { value: text, updated_at_ms: 0 };
+    const { mqb_checkpoint: version, source, value, updated_at_ms: at, lease } = this.parse<Partial<Envelope>>(text);
+    if (version !== 1 || typeof source !== "string" || (typeof value !== "string" && !lease))
+      throw this.setup.invalid("it is not an mqb checkpoint");
+    if (source !== this.setup.source) throw this.setup.invalid(`it belongs to ${source}, not to ${this.setup.source}`);
+    if (value === undefined) return undefined;
+    return { value, updated_at_ms: typeof at === "number" ? at : 0 };
+  }
+
+  private parse<T>(json: string): T {
+    try {
+      return JSON.parse(json) as T;
+    } catch (cause) {
+      throw this.setup.invalid("it is not valid JSON", { cause });
+    }
+  }
+
+  /** The version is read while the lease is still held, so the write cannot replace a value of a later leader. */
+  private async write(suffix: string, value: string): Promise<void> {
+    const key = this.setup.key + suffix;
+    const { source } = this.setup;
+    const envelope: Envelope = { mqb_checkpoint: 1, source, value, updated_at_ms: this.context.clock.now() };
+    const record = { key, value: Buffer.from(JSON.stringify(envelope)) };
+    for (;;) {
+      const [current] = await this.store.getMany([key]);
+      await this.position.renew();
+      const [result] = await this.store.putMany([{ ...record, expectedVersion: current?.version ?? null }]);
+      if (result?.type === "written") return;
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import { type SourceTable, sourceTableName } from "@mqb/sql";
+import { Fnv128 } from "./change-id.ts";
+
+export const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
+export const INSERT = 0;
+export const UPDATE = 1;
+export const DELETE = 2;
+export const TRUNCATE = 3;
+
+/** The table of a change. */
+export interface ChangedTable extends SourceTable {
+  /** Names of the columns that identify a row, in table order. */
+  readonly keyColumns: readonly string[];
+  /** The hash state after the table name, which all ids of this table share. */
+  readonly idPrefix: Fnv128;
+}
+
+export function changedTable({ schema, table }: SourceTable, keyColumns: readonly string[]): ChangedTable {
+  return { schema, table, keyColumns, idPrefix: Fnv128.of(Buffer.from(`${sourceTableName({ schema, table })}\0`)) };
+}
+
+/** Details that few changes have. */
+export interface RowExtras {
+  /** The key before an update changed it. */
+  oldKey?: string;
+  /** JSON values of `keyColumns`, if they differ from the system-specific key stored in the chunk. */
+  key?: readonly string[];
+  /** JSON values of `keyColumns` before an update that changed them. */
+  previousKey?: readonly string[];
+  /** Columns that the server omitted because they did not change. */
+  unchanged?: readonly string[];
+  /** Columns that hold the JSON value `null` rather than SQL NULL. */
+  jsonNulls?: readonly string[];
+}
+
+/** The assumed row size, for sizing the index arrays. */
+const ESTIMATED_ROW_BYTES = 128;
+const MAX_ROWS = 8192;
+
+/**
+ * An append-only buffer of changes: payload lines grow from the front and keys from the back. Batches are views of the
+ * ready rows.
+ */
+export class ChangeChunk {
+  readonly bytes: Buffer;
+  readonly starts: Uint32Array;
+  readonly ends: Uint32Array;
+  readonly keyStarts: Uint32Array;
+  readonly keyEnds: Uint32Array;
+  readonly operations: Uint8Array;
+  readonly relationOf: Uint16Array;
+  readonly ordinals: Float64Array;
+  /** Commit positions, set when a row becomes ready. */
+  readonly lsns: BigUint64Array;
+  readonly relations: ChangedTable[] = [];
+  extras: Map<number, RowExtras> | undefined;
+  /** Transaction ids (GTIDs) by position. */
+  transactionIds: Map<bigint, string> | undefined;
+  /** The index of the first row in the whole log. */
+  readonly base: number;
+  rows = 0;
+  /** Rows before this index can be delivered. */
+  ready = 0;
+  /** The offset after the last payload. */
+  front = 0;
+  back: number;
+  /** The number of deliveries that still reference this chunk. */
+  retained = 0;
+
+  /** @param used An unreferenced chunk of the same size, whose memory is reused. */
+  constructor(base: number, size: number, used?: ChangeChunk) {
+    const rows = Math.min(MAX_ROWS, Math.ceil(size / ESTIMATED_ROW_BYTES));
+    this.base = base;
+    this.back = size;
+    this.bytes = used?.bytes ?? Buffer.allocUnsafeSlow(size);
+    this.starts = used?.starts ?? new Uint32Array(rows);
+    this.ends = used?.ends ?? new Uint32Array(rows);
+    this.keyStarts = used?.keyStarts ?? new Uint32Array(rows);
+    this.keyEnds = used?.keyEnds ?? new Uint32Array(rows);
+    this.operations = used?.operations ?? new Uint8Array(rows);
+    this.relationOf = used?.relationOf ?? new Uint16Array(rows);
+    this.ordinals = used?.ordinals ?? new Float64Array(rows);
+    this.lsns = used?.lsns ?? new BigUint64Array(rows);
+  }
+
+  hasCapacity(bytes: number): boolean {
+    return this.rows < this.starts.length && this.back - this.front >= bytes && this.relations.length < 0xffff;
+  }
+
+  /** Removes the undelivered rows from this index on, and returns the size of their payloads. */
+  discard(from: number): number {
+    const size = this.front;
+    this.front = from > 0 ? this.ends[from - 1]! + 1 : 0;
+    this.back = from > 0 ? this.keyStarts[from - 1]! : this.bytes.length;
+    for (let row = from; row < this.rows; row++) this.extras?.delete(row);
+    this.rows = from;
+    return size - this.front;
+  }
+
+  relationIndex(relation: ChangedTable): number {
+    const { relations } = this;
+    const last = relations.length - 1;
+    if (last >= 0 && relations[last] === relation) return last;
+    const known = relations.lastIndexOf(relation);
+    return known >= 0 ? known : relations.push(relation) - 1;
+  }
+}

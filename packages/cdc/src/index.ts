@@ -1,0 +1,17 @@
+export { ChangeIds, Fnv128, type IdHash } from "./change-id.ts";
+export { ChangeCheckpoint } from "./checkpoint.ts";
+export { type ChangeChunk, type ChangedTable, changedTable, DELETE, INSERT, UPDATE } from "./chunk.ts";
+export { commitAtOnce } from "./commit-at-once.ts";
+export { CONSUME_MODES, captureCapabilities, consumeOf, describeChangedTable, selectsChangedTables } from "./config.ts";
+export { DecodeError } from "./decode-error.ts";
+export { type ChangeFilter, type CommitResult, DeliveryQueue, EMPTY_DELIVERY } from "./delivery-queue.ts";
+export { ChangeFields, type ChangeNames, changeNames } from "./fields.ts";
+export { FlowControl } from "./flow-control.ts";
+export { LatestWriter } from "./latest-writer.ts";
+export { ChangeLog, type PartialTransaction, type RowRange } from "./log.ts";
+export { type ChangeStream, MirrorConsumer } from "./mirror-consumer.ts";
+export { MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
+export { rejectSelfMirror } from "./mirror-target.ts";
+export { PhasedConsumer } from "./phased-consumer.ts";
+export { extrasOf, RowIndexer } from "./row-indexer.ts";
+export type { SnapshotOutput, SnapshotProgress, SnapshotReader, TableScan } from "./snapshot-consumer.ts";

@@ -1,0 +1,237 @@
+import { ChangeChunk } from "./chunk.ts";
+
+/** The first `rows` rows of the transaction that commits at `lsn`. */
+export interface PartialTransaction {
+  readonly lsn: bigint;
+  readonly rows: number;
+}
+
+/** The first chunk is small, because most streams are idle. */
+const FIRST_CHUNK_BYTES = 64 * 1024;
+const CHUNK_BYTES = 1 << 20;
+/** The number of chunks that are pooled for reuse. */
+const MAX_POOLED_CHUNKS = 4;
+/** Reading pauses when this many bytes are undelivered. */
+const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
+
+/** Rows of one chunk that were taken together. */
+export interface RowRange {
+  readonly chunk: ChangeChunk;
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * The unacked changes in commit order. Rows become ready when their transaction commits, and the confirmed position
+ * advances over contiguous acks.
+ */
+export class ChangeLog {
+  /** All changes before this position are acked. */
+  confirmed: bigint;
+  /** All changes before this position were received. */
+  private received: bigint;
+  /** The size of the undelivered rows, including those of the open transaction. */
+  unread = 0;
+  private readonly chunks: ChangeChunk[] = [new ChangeChunk(0, FIRST_CHUNK_BYTES)];
+  private readonly free: ChangeChunk[] = [];
+  /** Row indexes in the whole log. */
+  private next = 0;
+  private read = 0;
+  private acked = 0;
+  private readyRows = 0;
+  /** The first unreleased row of the open transaction, or -1. */
+  private open = -1;
+  /** The first row of the latest transaction. */
+  private transactionStart = 0;
+  /** The ends of unacked transactions, from `firstCommit` on. */
+  private commits: { readonly row: number; lsn: bigint }[] = [];
+  private firstCommit = 0;
+
+  /** Rows of the first transaction that were acked in an earlier stream. */
+  private ackedPart: PartialTransaction | undefined;
+
+  constructor(confirmed: bigint, ackedPart?: PartialTransaction) {
+    this.confirmed = confirmed;
+    this.received = confirmed;
+    this.ackedPart = ackedPart;
+  }
+
+  get hasReady(): boolean {
+    return this.read < this.readyRows;
+  }
+
+  /** The producer should pause. */
+  get isFull(): boolean {
+    return this.unread > MAX_UNREAD_BYTES && this.hasReady;
+  }
+
+  /** No row is buffered or in flight. */
+  get isIdle(): boolean {
+    return this.acked === this.next && this.open < 0;
+  }
+
+  get unsettled(): number {
+    return this.readyRows - this.acked;
+  }
+
+  begin(): void {
+    this.open = this.transactionStart = this.next;
+  }
+
+  get isOpen(): boolean {
+    return this.open >= 0;
+  }
+
+  /** Returns a chunk with capacity for one more row. */
+  reserve(bytes: number): ChangeChunk {
+    const last = this.chunks.at(-1)!;
+    if (last.hasCapacity(bytes)) return last;
+    const chunk =
+      bytes > CHUNK_BYTES
+        ? new ChangeChunk(this.next, bytes)
+        : new ChangeChunk(this.next, CHUNK_BYTES, this.free.pop());
+    if (last.rows === 0 && this.chunks.length > 0) this.chunks.pop();
+    this.chunks.push(chunk);
+    return chunk;
+  }
+
+  /** A row was written at the end of the last chunk. */
+  added(bytes: number): void {
+    this.next++;
+    this.unread += bytes;
+  }
+
+  get last(): ChangeChunk {
+    return this.chunks.at(-1)!;
+  }
+
+  /** Removes the unreleased rows of a rolled-back transaction. Returns whether other rows were already released. */
+  discard(): boolean {
+    const { open } = this;
+    while (this.chunks.length > 1 && this.chunks.at(-1)!.base > open) this.unread -= this.chunks.pop()!.discard(0);
+    const { last } = this;
+    this.unread -= last.discard(Math.max(0, open - last.base));
+    this.next = Math.min(this.next, open);
+    this.open = -1;
+    return this.readyRows > this.transactionStart;
+  }
+
+  /** Makes the rows of the open transaction ready, with `lsn` as their position. */
+  release(lsn: bigint): void {
+    for (let i = this.chunks.length - 1; i >= 0; i--) {
+      const chunk = this.chunks[i]!;
+      const from = Math.max(0, this.open - chunk.base);
+      if (from < chunk.rows) chunk.lsns.fill(lsn, from, chunk.rows);
+      chunk.ready = chunk.rows;
+      if (chunk.base <= this.open) break;
+    }
+    this.open = this.next;
+    this.readyRows = this.next;
+    if (this.ackedPart) this.skipAcked(lsn, this.ackedPart);
+  }
+
+  /** The acked rows of the current transaction, if an ack ends inside it. */
+  ackedPartOf({ chunk }: RowRange, to: number): PartialTransaction | undefined {
+    const lsn = to > 0 ? chunk.lsns[to - 1]! : 0n;
+    return lsn > this.confirmed ? { lsn, rows: chunk.ordinals[to - 1]! + 1 } : undefined;
+  }
+
+  private skipAcked(lsn: bigint, ackedPart: PartialTransaction): void {
+    if (!this.hasReady) return;
+    this.ackedPart = undefined;
+    if (lsn !== ackedPart.lsn) return;
+    let remaining = ackedPart.rows;
+    for (let range = this.take(remaining); range; range = remaining > 0 ? this.take(remaining) : undefined) {
+      remaining -= range.to - range.from;
+      this.ack(range, range.to);
+    }
+    // The rest of the transaction is released later.
+    if (remaining > 0) this.ackedPart = { lsn, rows: remaining };
+  }
+
+  commit(lsn: bigint): void {
+    this.release(lsn);
+    this.open = -1;
+    const last = this.commits.at(-1);
+    // PostgreSQL 14 and older also send empty transactions, which must not accumulate while a batch is in flight.
+    if (last?.row === this.next) last.lsn = lsn;
+    else this.commits.push({ row: this.next, lsn });
+    if (lsn > this.received) this.received = lsn;
+    this.advanceConfirmed();
+  }
+
+  /** The server has sent all changes before this position. */
+  reached(lsn: bigint): void {
+    if (this.open < 0 && lsn > this.received) this.received = lsn;
+    if (this.isIdle && this.received > this.confirmed) this.confirmed = this.received;
+  }
+
+  get position(): bigint {
+    return this.received;
+  }
+
+  take(max: number): RowRange | undefined {
+    if (!this.hasReady) return undefined;
+    const chunk = this.chunks.find(
+      (candidate) => this.read < candidate.base + candidate.ready && this.read >= candidate.base,
+    )!;
+    const from = this.read - chunk.base;
+    const to = Math.min(chunk.ready, from + max);
+    this.read += to - from;
+    this.unread -= sizeOf(chunk, from, to);
+    return { chunk, from, to };
+  }
+
+  /** Prevents the reuse of the chunk until `recycle`. */
+  retain({ chunk }: RowRange): void {
+    chunk.retained++;
+  }
+
+  /** Call once per `retain`, after `ack`. */
+  recycle({ chunk }: RowRange): void {
+    chunk.retained--;
+    // A chunk that is still listed has unacked rows or is still being written.
+    if (!this.chunks.includes(chunk)) this.addToPool(chunk);
+  }
+
+  private addToPool(chunk: ChangeChunk): void {
+    if (chunk.retained > 0 || chunk.bytes.length !== CHUNK_BYTES || this.free.length >= MAX_POOLED_CHUNKS) return;
+    this.free.push(chunk);
+  }
+
+  /** Acks the rows before index `to`. Call in row order. */
+  ack({ chunk }: RowRange, to: number): void {
+    this.acked = Math.max(this.acked, chunk.base + to);
+    while (this.chunks.length > 1 && this.chunks[0]!.base + this.chunks[0]!.rows <= this.acked)
+      this.addToPool(this.chunks.shift()!);
+    this.advanceConfirmed();
+  }
+
+  /** Makes all unacked rows deliverable again. */
+  rewind(): void {
+    for (const chunk of this.chunks) {
+      const from = Math.max(this.acked - chunk.base, 0);
+      const to = Math.min(this.read - chunk.base, chunk.rows);
+      if (from < to) this.unread += sizeOf(chunk, from, to);
+    }
+    this.read = this.acked;
+  }
+
+  private advanceConfirmed(): void {
+    const { commits } = this;
+    while (this.firstCommit < commits.length && commits[this.firstCommit]!.row <= this.acked) {
+      const { lsn } = commits[this.firstCommit++]!;
+      if (lsn > this.confirmed) this.confirmed = lsn;
+    }
+    if (this.firstCommit > 1000 || this.firstCommit === commits.length) {
+      this.commits = commits.slice(this.firstCommit);
+      this.firstCommit = 0;
+    }
+    if (this.isIdle && this.received > this.confirmed) this.confirmed = this.received;
+  }
+}
+
+function sizeOf({ starts, ends }: ChangeChunk, from: number, to: number): number {
+  // Includes the last line break.
+  return ends[to - 1]! + 1 - starts[from]!;
+}

@@ -1,0 +1,79 @@
+import type { StateStore } from "@mqb/sdk";
+import { FakeClock, FakeStateStore, fakeContext } from "@mqb/testkit";
+import { expect, it } from "vitest";
+import { ChangeCheckpoint } from "../src/checkpoint.ts";
+
+const SETUP = { store: "memory:", key: "k", source: "s", invalid: (reason: string) => new Error(reason) };
+const LEASE_LOST = { code: "MQB_CHECKPOINT_LEASE_LOST" };
+
+/** Each process has its own clock, so not advancing one models a paused process. */
+function cluster() {
+  const store = new FakeStateStore(new FakeClock());
+  return (route: string) => {
+    const clock = new FakeClock();
+    const own: StateStore = {
+      getMany: (keys) => store.getMany(keys),
+      putMany: (writes) => store.putMany(writes),
+      deleteMany: (keys) => store.deleteMany(keys),
+      close: async () => {},
+    };
+    const context = { ...fakeContext(), route, clock, openStore: async () => own };
+    async function lead(): Promise<ChangeCheckpoint> {
+      const checkpoint = await ChangeCheckpoint.open(SETUP, context);
+      await clock.runUntil(checkpoint.acquire(context, ["acked"]));
+      return checkpoint;
+    }
+    return { lead, store: own, session: context.session };
+  };
+}
+
+it("fences the position and the documents of a paused leader", async () => {
+  const process = cluster();
+  const paused = await process("a").lead();
+  const leader = await process("b").lead();
+  expect(await leader.readPosition(Number)).toBeUndefined();
+  await leader.writePosition("9", "new");
+  await expect(paused.writeDocument("backfill", "stale")).rejects.toMatchObject(LEASE_LOST);
+  await expect(paused.writePosition("1", "old")).rejects.toMatchObject(LEASE_LOST);
+  await paused.close();
+  expect(await leader.readPosition(Number)).toMatchObject({ value: 9, server: "new" });
+  expect(await leader.readDocument("backfill")).toBeUndefined();
+});
+
+it.each([
+  ["position", (checkpoint: ChangeCheckpoint) => checkpoint.writePosition("1", "s")],
+  ["document", (checkpoint: ChangeCheckpoint) => checkpoint.writeDocument("tables", "stale")],
+])("fences a leader that was paused while it wrote a %s", async (name, write) => {
+  const process = cluster();
+  const former = process("a");
+  const paused = await former.lead();
+  const { putMany } = former.store;
+  let leader: ChangeCheckpoint | undefined;
+  former.store.putMany = async (writes) => {
+    if (!leader && writes[0]!.key === (name === "position" ? "k" : "k:tables")) {
+      leader = await process("b").lead();
+      await leader.writePosition("9", "s");
+      await leader.writeDocument("tables", "new");
+    }
+    return await putMany(writes);
+  };
+  await expect(write(paused)).rejects.toMatchObject(LEASE_LOST);
+  expect([(await leader!.readPosition(Number))?.value, await leader!.readDocument("tables")]).toEqual([9, "new"]);
+});
+
+it("keeps the session's progress after a reconnect, but not after another process has led", async () => {
+  const process = cluster();
+  const former = process("a");
+  const first = await former.lead();
+  await first.writePosition("1", "s");
+  former.session.set("acked", 2);
+  await first.close();
+  await (await former.lead()).close();
+  expect(former.session.has("acked")).toBe(true);
+
+  const other = await process("b").lead();
+  await other.writePosition("9", "s");
+  await other.close();
+  await former.lead();
+  expect(former.session.has("acked")).toBe(false);
+});
