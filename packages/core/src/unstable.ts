@@ -13,13 +13,7 @@
 import type { MessageBatch } from "./message/batch.ts";
 
 export { fieldsFrom, type Slab, type SlabFields, slabBatch } from "./message/batch.ts";
-
-const POISON = process.env["MQB_BUFFER_REUSE"] === "poison";
-
-/** Overwrites a buffer if `MQB_BUFFER_REUSE=poison`. A pool calls it on recycling, so that a stale reference fails tests. */
-export function poisonRecycled(bytes: Uint8Array): void {
-  if (POISON) bytes.fill(0xdb);
-}
+export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
 
 declare module "./message/batch.ts" {
   interface MessageBatch {
