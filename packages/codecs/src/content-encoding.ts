@@ -3,7 +3,8 @@ import { constants } from "node:buffer";
 import type { Transform } from "node:stream";
 import { promisify } from "node:util";
 import { createBrotliDecompress, createGunzip, createInflate, gzip } from "node:zlib";
-import { type CodecName, GrowingBuffer, openPayloadCodec, type PayloadCodec, RATIO_EXEMPT_BYTES } from "./index.ts";
+import { GrowingBuffer } from "@mqb/core/unstable";
+import { type CodecName, openPayloadCodec, type PayloadCodec, RATIO_EXEMPT_BYTES } from "./index.ts";
 
 /** Maximum expansion ratio of all codings together, for output beyond 16 MiB. */
 const MAX_RATIO = 1000;

@@ -10,9 +10,9 @@ import {
   inflateRawSync,
   type ZlibOptions,
 } from "node:zlib";
+import type { GrowingBuffer } from "@mqb/core/unstable";
 import type { Compressor, Decompressor } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
-import type { GrowingBuffer } from "./growing-buffer.ts";
 import { allowedBytes, type DecompressionLimits, limitError } from "./limits.ts";
 import { compressEach, PAYLOAD, type PayloadCodec, type Payloads } from "./payload-codec.ts";
 
@@ -257,7 +257,7 @@ export class GzipPayloads implements PayloadCodec {
     // zlib stops at zero padding after a member and ignores the rest.
     const rest = payload.subarray(decompressed.engine.bytesWritten);
     if (payload.length === 0 || rest.some((byte) => byte !== 0)) throw toCodecError(payload, limits);
-    out.append(decompressed.buffer);
+    out.put(decompressed.buffer);
   }
 }
 

@@ -1,6 +1,6 @@
+import type { GrowingBuffer } from "@mqb/core/unstable";
 import type { SyncDecompressor } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
-import type { GrowingBuffer } from "./growing-buffer.ts";
 
 /** Limits on the decompressed size of one payload. */
 export interface DecompressionLimits {
@@ -38,7 +38,7 @@ export function decompressBounded(
   const drain = (): void => {
     for (let chunk = decompressor.next(); chunk; chunk = decompressor.next()) {
       if (out.length - from + chunk.length > allowed) throw limitError(codec, payload.length, limits);
-      out.append(chunk);
+      out.put(chunk);
     }
   };
   decompressor.push(payload);

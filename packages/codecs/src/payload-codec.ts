@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "./growing-buffer.ts";
+import { GrowingBuffer } from "@mqb/core/unstable";
 import type { DecompressionLimits } from "./limits.ts";
 
 /** Compresses and decompresses individual payloads. Reuses scratch memory, so calls must not overlap. */
@@ -35,7 +35,7 @@ export function compressEach(
   const result = { starts: new Uint32Array(count), ends: new Uint32Array(count), count };
   for (let i = 0; i < count; i++) {
     result.starts[i] = out.length;
-    out.append(compress(bytes.subarray(starts[i]!, ends[i]!)));
+    out.put(compress(bytes.subarray(starts[i]!, ends[i]!)));
     result.ends[i] = out.length;
   }
   return { ...result, bytes: out.written() };

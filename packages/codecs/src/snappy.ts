@@ -1,5 +1,5 @@
+import type { GrowingBuffer } from "@mqb/core/unstable";
 import { codecErrors } from "./errors.ts";
-import type { GrowingBuffer } from "./growing-buffer.ts";
 import { importOptional } from "./libraries.ts";
 
 /** Upper bound: a 3-byte snappy element expands to at most 64 bytes. */
@@ -26,7 +26,7 @@ export async function loadSnappy(): Promise<SnappyCodec> {
     const size = uncompressedSize(bytes);
     if (size > maxBytes) throw new RangeError("the snappy data exceeds the size limit");
     if (size > bytes.length * SNAPPY_RATIO) throw new RangeError("a snappy block claims more than it can hold");
-    out.append(uncompressSync(bytes, { asBuffer: true }) as Buffer);
+    out.put(uncompressSync(bytes, { asBuffer: true }) as Buffer);
   };
   return {
     compress: async (bytes) => compressSync(bytes),

@@ -1,13 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { codeOf, describeError, kindOf } from "@mqb/core/plugin";
+import { GrowingBuffer } from "@mqb/core/unstable";
 import { describe, expect, it } from "vitest";
-import {
-  type CodecName,
-  type DecompressionLimits,
-  GrowingBuffer,
-  openCompressor,
-  openPayloadCodec,
-} from "../src/index.ts";
+import { type CodecName, type DecompressionLimits, openCompressor, openPayloadCodec } from "../src/index.ts";
 import { sample } from "./sample.ts";
 import { decompress } from "./support.ts";
 

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { FieldKind, type JsonPath } from "@mqb/json";
 import type { Clock, MessageBatch } from "@mqb/sdk";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { FieldReader } from "./field-reader.ts";
 import type { Key } from "./key.ts";
-import { Output } from "./output.ts";
 import type { Reducer } from "./reducers/reducer.ts";
 import type { CachedState, States } from "./states/cached-state.ts";
 
@@ -37,7 +37,7 @@ export interface AggregatorOptions {
 export interface BatchResults {
   readonly batch: MessageBatch;
   /** The results as JSON, unordered. */
-  readonly results: Output;
+  readonly results: GrowingBuffer;
   /** The byte range of each result. An end of 0 marks a skipped entry. */
   readonly from: Uint32Array;
   readonly to: Uint32Array;
@@ -63,7 +63,7 @@ export class Aggregator {
   private readonly cached: (CachedState | undefined)[];
   private readonly currentKeys: (string | undefined)[];
   /** Reused for each batch. */
-  private readonly results = new Output(0);
+  private readonly results = new GrowingBuffer();
   private now = 0;
   private reason = "";
 

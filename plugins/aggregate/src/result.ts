@@ -1,8 +1,7 @@
 import { compileFields, type FieldFinder, FieldKind, type JsonPath, spliceFields } from "@mqb/json";
 import type { MessageBatch, Metadata } from "@mqb/sdk";
-import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
+import { fieldsFrom, GrowingBuffer, type Slab, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
 import type { BatchResults, Entry } from "./aggregator.ts";
-import { Output } from "./output.ts";
 
 /** The output of a batch. */
 export interface Result {
@@ -55,7 +54,7 @@ export class ResultWriter {
   run(batchResults: BatchResults): Result {
     const { batch, reasons } = batchResults;
     const { length } = batch;
-    const out = new Output(Math.ceil(batch.byteLength * this.growth * 1.05) + 64 * length);
+    const out = new GrowingBuffer(Math.ceil(batch.byteLength * this.growth * 1.05) + 64 * length);
     const terminated = endsInLineBreaks(batch.unsafeSlab);
     const starts = new Uint32Array(length);
     const ends = new Uint32Array(length);
@@ -92,7 +91,7 @@ export class ResultWriter {
     if (batch.byteLength > 0) this.growth = Math.min(out.length / batch.byteLength, 8);
     const selection = kept < length ? keptIndices.slice(0, kept) : undefined;
     const slab: Slab = {
-      bytes: out.bytes.subarray(0, out.length),
+      bytes: out.written(),
       starts: selection ? starts.slice(0, kept) : starts,
       ends: selection ? ends.slice(0, kept) : ends,
       ...(terminated ? { terminator: batch.unsafeSlab!.terminator! } : {}),
@@ -101,7 +100,7 @@ export class ResultWriter {
     return { batch: written, kept: selection, rejected, late, skipped, reasons: skipReasons };
   }
 
-  private write({ batch, results, from, to, kinds, reasons }: BatchResults, index: number, out: Output): void {
+  private write({ batch, results, from, to, kinds, reasons }: BatchResults, index: number, out: GrowingBuffer): void {
     const { unsafeSlab: slab } = batch;
     const count = this.entries.length;
     const bytes = slab ? slab.bytes : batch.payload(index);

@@ -1,7 +1,7 @@
-import { type DecompressionLimits, GrowingBuffer, type PayloadCodec, type Payloads } from "@mqb/codecs";
+import type { DecompressionLimits, PayloadCodec, Payloads } from "@mqb/codecs";
 import { payloadsOf } from "@mqb/formats";
 import { ACK, type Delivery, type Disposition, NACK, type OnError, type OpenContext } from "@mqb/sdk";
-import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
+import { fieldsFrom, GrowingBuffer, slabBatch } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 
 export interface DecompressSettings {

@@ -1,8 +1,9 @@
 import { cp, readdir, readFile } from "node:fs/promises";
-import { type CodecName, GrowingBuffer, openPayloadCodec } from "@mqb/codecs";
+import { type CodecName, openPayloadCodec } from "@mqb/codecs";
 import { createBridge, createRegistry } from "@mqb/core";
 import file from "@mqb/file";
 import standard from "@mqb/standard";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";

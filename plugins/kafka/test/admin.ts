@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/codecs";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { eventually } from "@mqb/testkit";
 import {
   AclOperationTypes,

@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/codecs";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { describe, expect, it } from "vitest";
 import { CODECS, Codecs } from "../src/wire/codecs.ts";
 import { batchHead, NO_PRODUCER } from "../src/wire/record-batch.ts";

@@ -1,6 +1,5 @@
 import type { InvalidMessage, MessageBatch, Metadata, OnError } from "@mqb/sdk";
-import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
-import { Output } from "./output.ts";
+import { fieldsFrom, GrowingBuffer, type Slab, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
 
 /** The result of enriching a batch. */
 export interface Enriched {
@@ -25,7 +24,7 @@ export class EnrichedBatch {
   /** Indexed by kept message and lookup. */
   private readonly found: Uint8Array;
   /** The concatenated output payloads. */
-  readonly out: Output;
+  readonly out: GrowingBuffer;
   private readonly starts: Uint32Array;
   private readonly ends: Uint32Array;
   private readonly terminator: Uint8Array | undefined;
@@ -48,7 +47,7 @@ export class EnrichedBatch {
     // Results contain no line breaks, so line-delimited payloads stay line-delimited.
     const { terminator } = slab ?? {};
     if (terminator?.length === 1 && terminator[0] === LINE_BREAK) this.terminator = terminator;
-    this.out = new Output(Math.ceil(input.byteLength * growth) + length);
+    this.out = new GrowingBuffer(Math.ceil(input.byteLength * growth) + length);
   }
 
   /**
@@ -75,7 +74,7 @@ export class EnrichedBatch {
     const kept = count < input.length ? this.keptIndices.slice(0, count) : undefined;
     failed.sort((a, b) => a.index - b.index);
     const slab: Slab = {
-      bytes: this.out.bytes,
+      bytes: this.out.written(),
       starts: kept ? this.starts.slice(0, count) : this.starts,
       ends: kept ? this.ends.slice(0, count) : this.ends,
       ...(terminator ? { terminator } : {}),

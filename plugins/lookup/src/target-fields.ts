@@ -1,8 +1,8 @@
 import { FieldKind, formatPath, type JsonPath } from "@mqb/json";
 import type { MqbError } from "@mqb/sdk";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { LocatedFields } from "./fields.ts";
-import type { Output } from "./output.ts";
 
 /** A node in the tree of target fields. */
 interface TargetField {
@@ -79,7 +79,7 @@ export class LocatedTargets {
   }
 
   /** Writes a payload with one value per lookup; `undefined` omits the field. */
-  write(index: number, values: readonly (Uint8Array | undefined)[], out: Output): void {
+  write(index: number, values: readonly (Uint8Array | undefined)[], out: GrowingBuffer): void {
     const { found } = this;
     this.bytes = found.bytesOf(index);
     this.base = index * found.width;
@@ -90,7 +90,7 @@ export class LocatedTargets {
   }
 
   /** Rewrites an existing object. */
-  private object(target: TargetField, out: Output): void {
+  private object(target: TargetField, out: GrowingBuffer): void {
     const { children } = target;
     let missing = false;
     let last = -1;
@@ -119,7 +119,7 @@ export class LocatedTargets {
     return next;
   }
 
-  private replace({ field, lookup }: TargetField, out: Output): void {
+  private replace({ field, lookup }: TargetField, out: GrowingBuffer): void {
     const value = this.values[lookup];
     if (!value) return;
     out.copy(this.bytes, this.copied, this.starts[this.base + field]!);
@@ -128,7 +128,7 @@ export class LocatedTargets {
   }
 
   /** Appends the missing members to an object. */
-  private add(target: TargetField, out: Output): void {
+  private add(target: TargetField, out: GrowingBuffer): void {
     const { bytes } = this;
     let end = this.ends[this.base + target.field]! - 1;
     while (isBlank(bytes[end - 1]!)) end--;
@@ -144,7 +144,7 @@ export class LocatedTargets {
   }
 
   /** Writes a new member. */
-  private writeMember({ key, lookup, children }: TargetField, out: Output): void {
+  private writeMember({ key, lookup, children }: TargetField, out: GrowingBuffer): void {
     out.put(key);
     if (lookup >= 0) {
       out.put(this.values[lookup]!);

@@ -1,9 +1,9 @@
 import { batchOf, Message } from "@mqb/core/plugin";
 import { type JsonPath, spliceFields } from "@mqb/json";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { randomFrom, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { Fields } from "../src/fields.ts";
-import { Output } from "../src/output.ts";
 import { TargetFields } from "../src/target-fields.ts";
 
 const KEYS = ["a", "b", "c", "__proto__", 'q"', "ä"];
@@ -59,11 +59,11 @@ it("responses are written as by a slow per-document reference", () => {
         continue;
       }
       const values = into.map(() => (next() < 0.2 ? undefined : Buffer.from(pick(["null", '{"new":[1.50]}', '"t"']))));
-      const out = new Output(0);
+      const out = new GrowingBuffer();
       out.put(Buffer.from("before"));
       found.write(index, values, out);
       const edits = into.flatMap((path, i) => (values[i] ? [{ path, value: values[i] }] : []));
-      got.push(out.bytes.toString());
+      got.push(out.written().toString());
       expected.push(`before${spliceFields(Buffer.from(payload), 0, Buffer.byteLength(payload), edits).toString()}`);
       written++;
     }

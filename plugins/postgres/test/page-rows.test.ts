@@ -8,7 +8,7 @@ it("finds the rows of a COPY wherever its chunks end", () => {
     { name: "s", sql: "", form: "text" },
   ] as const;
   for (let size = 1; size <= copy.length; size++) {
-    const rows = new PageRows(columns, "test", Buffer.alloc(0));
+    const rows = new PageRows(columns, "test");
     let json = "";
     for (let at = 0; at < copy.length; at += size) {
       rows.write(copy.subarray(at, at + size));

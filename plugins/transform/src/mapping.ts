@@ -10,12 +10,12 @@ import {
   writeJson,
 } from "@mqb/json";
 import type { ByteSink, MessageBatch } from "@mqb/sdk";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { MappingRule } from "./config.ts";
 import { errors } from "./errors.ts";
 import { type Failure, parseFailure } from "./failure.ts";
 import { keySegment } from "./field-path.ts";
 import { toJsonValue } from "./json-value.ts";
-import { Output } from "./output.ts";
 
 interface Rule {
   readonly key: string;
@@ -61,7 +61,7 @@ export class Mapping {
   private readonly outputFields: readonly OutputField[];
   /** Whether no output field has children. */
   private readonly isFlat: boolean;
-  private readonly scratch = new Output(0);
+  private readonly scratch = new GrowingBuffer();
 
   constructor(rules: readonly (Rule & { readonly steps: ReturnType<typeof parsePath> })[]) {
     this.rules = rules;
@@ -117,7 +117,7 @@ export class Mapping {
     return true;
   }
 
-  private writeObject(outputFields: readonly OutputField[], path: string, out: Output): boolean {
+  private writeObject(outputFields: readonly OutputField[], path: string, out: GrowingBuffer): boolean {
     out.byte(OPEN);
     let count = 0;
     for (let i = 0; i < outputFields.length; i++) {
@@ -141,7 +141,7 @@ export class Mapping {
     return this.kind(rule) !== FieldKind.absent || this.rules[rule]!.default !== undefined;
   }
 
-  private value(outputField: OutputField, path: string, out: Output): boolean {
+  private value(outputField: OutputField, path: string, out: GrowingBuffer): boolean {
     if (!this.hasOwn(outputField)) return this.writeObject(outputField.children, path, out);
     if (outputField.children.length === 0 || !outputField.children.some((child) => this.has(child))) {
       this.writeOwnValue(outputField.rule, out);
@@ -150,7 +150,7 @@ export class Mapping {
     return this.writeMerged(outputField, `${path}${keySegment(outputField.name)}`, out);
   }
 
-  private writeOwnValue(rule: number, out: Output): void {
+  private writeOwnValue(rule: number, out: GrowingBuffer): void {
     const { bytes, base, starts, ends } = this.located;
     if (this.kind(rule) === FieldKind.absent) out.put(this.rules[rule]!.default!);
     else out.copy(bytes, starts[base + rule]!, ends[base + rule]!);
@@ -161,10 +161,10 @@ export class Mapping {
   }
 
   /** Slow path for a copied field that also has mapped children. */
-  private writeMerged(outputField: OutputField, path: string, out: Output): boolean {
+  private writeMerged(outputField: OutputField, path: string, out: GrowingBuffer): boolean {
     const mark = out.length;
     this.writeOwnValue(outputField.rule, out);
-    const copied = out.since(mark);
+    const copied = Buffer.from(out.written(mark));
     if (copied[0] !== OPEN) {
       const firstChild = outputField.children.find((child) => this.has(child))!;
       const text = `cannot set '${firstChild.name}': parent is a ${kindName(copied)}`;
@@ -176,7 +176,7 @@ export class Mapping {
       if (!this.has(child)) continue;
       const from = out.length;
       if (!this.value(child, path, out)) return false;
-      edits.push({ path: [child.name], value: out.since(from) });
+      edits.push({ path: [child.name], value: Buffer.from(out.written(from)) });
     }
     out.length = mark;
     out.put(spliceFields(copied, 0, copied.length, edits));

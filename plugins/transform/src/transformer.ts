@@ -1,11 +1,18 @@
 import { isUtf8 } from "node:buffer";
 import { Pieces } from "@mqb/kernel";
 import { type ByteSink, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
-import { fieldsFrom, poisonRecycled, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
+import {
+  BufferPool,
+  fieldsFrom,
+  GrowingBuffer,
+  isSlabUtf8,
+  type Slab,
+  slabBatch,
+  type SlabFields,
+} from "@mqb/sdk/unstable";
 import type { ExpressionStage } from "./expression.ts";
 import { type Failure, parseFailure } from "./failure.ts";
 import type { Mapping } from "./mapping.ts";
-import { Output } from "./output.ts";
 import type { SchemaStage } from "./schema/stage.ts";
 
 /** The stages of a transform, in order. */
@@ -32,21 +39,15 @@ export interface Rejected {
 
 const ERROR_KEY = "mqb.transform_error";
 const LINE_BREAK = 10;
-/** The pool holds one buffer per batch in flight, and no oversized buffers. */
-const POOL_SIZE = 4;
-const MAX_POOLED_BYTES = 16 * 1024 * 1024;
-const GROWTH_FACTOR = 1.05;
-const HEADROOM_BYTES = 1024;
 const EMPTY = Buffer.alloc(0);
 
 /** Transforms each batch into one slab. Message objects are created only if an expression needs them. */
 export class Transformer {
   private readonly stages: Stages;
   private readonly passThrough: boolean;
-  private readonly scratch = new Output(0);
+  private readonly scratch = new GrowingBuffer();
   private readonly pieces = new Pieces();
-  /** Recycled output buffers. */
-  private readonly pool: ArrayBufferLike[] = [];
+  private readonly pool = new BufferPool();
   private failure: Failure | undefined;
 
   constructor(stages: Stages, onError: "reject" | "pass_through") {
@@ -59,7 +60,7 @@ export class Transformer {
     const out = this.pieces;
     out.begin(slab ? slab.bytes : EMPTY);
     const terminated = endsInLineBreaks(slab);
-    const isKnownUtf8 = slab !== undefined && isValidUtf8(slab);
+    const isKnownUtf8 = slab !== undefined && isSlabUtf8(slab);
     const starts = new Uint32Array(length);
     const ends = new Uint32Array(length);
     const indices = new Uint32Array(length);
@@ -90,25 +91,14 @@ export class Transformer {
     }
     const kept = count < length ? indices.slice(0, count) : undefined;
     const written: Slab = {
-      bytes: out.join(this.allocate),
+      bytes: out.join(this.pool.take),
       starts: kept ? starts.slice(0, count) : starts,
       ends: kept ? ends.slice(0, count) : ends,
       ...(terminated ? { terminator: slab!.terminator! } : {}),
     };
-    const memory = written.bytes.buffer;
-    const release = (): void => {
-      poisonRecycled(new Uint8Array(memory));
-      if (this.pool.length < POOL_SIZE && memory.byteLength <= MAX_POOLED_BYTES) this.pool.push(memory);
-    };
+    const release = (): void => this.pool.release(written.bytes);
     return { batch: slabBatch(written, fieldsOf(batch, kept, reasons), batch.shared), kept, rejected, release };
   }
-
-  private readonly allocate = (size: number): Buffer => {
-    const memory = this.pool.pop();
-    if (memory && memory.byteLength >= size) return Buffer.from(memory, 0, size);
-    // Over-allocate, so that the next batch of similar size fits.
-    return Buffer.allocUnsafeSlow(Math.ceil(size * GROWTH_FACTOR) + HEADROOM_BYTES).subarray(0, size);
-  };
 
   private transformMessage(
     batch: MessageBatch,
@@ -161,20 +151,6 @@ export function failureText({ path, reason, text }: Failure): string {
 function endsInLineBreaks(slab: Slab | undefined): boolean {
   const { terminator = EMPTY } = slab ?? {};
   return terminator.length === 1 && terminator[0] === LINE_BREAK;
-}
-
-/** Whether all payloads are valid UTF-8, checked in one call. */
-function isValidUtf8({ bytes, starts, ends }: Slab): boolean {
-  if (starts.length === 0) return true;
-  let first = starts[0]!;
-  let last = 0;
-  let size = 0;
-  for (let i = 0; i < starts.length; i++) {
-    first = Math.min(first, starts[i]!);
-    last = Math.max(last, ends[i]!);
-    size += ends[i]! - starts[i]!;
-  }
-  return last - first <= 2 * size + 1024 && isUtf8(bytes.subarray(first, last));
 }
 
 function fieldsOf(

@@ -1,9 +1,8 @@
 import { batchOf } from "@mqb/core/plugin";
-import { slabBatch } from "@mqb/core/unstable";
+import { BufferPool, slabBatch } from "@mqb/core/unstable";
 import { type CsvSlab, CsvToJson, parseCsvHeader } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { LINE_FEED } from "../delimiter.ts";
-import { OutputPool } from "../encode/output-pool.ts";
 import { formatErrors } from "../errors.ts";
 import type { CsvStreamHeader, DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
 import { toFormatError } from "./kernel-errors.ts";
@@ -16,7 +15,7 @@ const POOLED_SLABS = 6;
 /** `csv`: one JSON object of strings per row. */
 export class CsvDecoder implements RecordDecoder {
   readonly keepsChunks = false;
-  private readonly pool = new OutputPool(POOLED_SLABS);
+  private readonly pool = new BufferPool(POOLED_SLABS);
   private readonly reader: CsvToJson;
   private readonly options: DecoderOptions;
   private readonly bareCr: BareCrDetector | undefined;
@@ -80,7 +79,7 @@ export class CsvDecoder implements RecordDecoder {
     }
     if (slab.firstInvalid) onInvalidUtf8?.(slab.invalid, slab.firstInvalid);
     const { bytes } = slab;
-    return { ...wrap(slab, stamp), release: () => this.pool.release([bytes]) };
+    return { ...wrap(slab, stamp), release: () => this.pool.release(bytes) };
   }
 
   private firstFatalRow({ ragged: [ragged], firstInvalid }: CsvSlab): FatalRow | undefined {

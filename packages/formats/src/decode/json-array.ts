@@ -1,11 +1,12 @@
 import { isUtf8 } from "node:buffer";
-import { slabBatch } from "@mqb/core/unstable";
+import { GrowingBuffer, slabBatch } from "@mqb/core/unstable";
 import { formatErrors } from "../errors.ts";
 import { isJson, jsonStack } from "../json/scan.ts";
 import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
 import { RAW_METADATA, stampFields } from "./lines.ts";
 
 const [QUOTE, COMMA, BACKSLASH, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('",\\[]{}');
+const [SPACE, LINE_FEED, RETURN, TAB, COLON] = Buffer.from(" \n\r\t:");
 const BOM = Buffer.of(0xef, 0xbb, 0xbf);
 const MIN_BUFFER = 64 * 1024;
 
@@ -28,10 +29,9 @@ export class JsonArrayDecoder implements RecordDecoder {
   private at = 0;
   /** The stream offset of `chunk[0]`. */
   private base: number;
-  /** Complete items, followed by the current one in `out[itemStart .. length)`. */
-  private out: Buffer = Buffer.alloc(0);
+  /** Complete items, followed by the current one in `out.written(itemStart)`. */
+  private out = new GrowingBuffer();
   private itemStart = 0;
-  private length = 0;
   private itemOffset = 0;
   private depth = 0;
   private inString = false;
@@ -47,17 +47,17 @@ export class JsonArrayDecoder implements RecordDecoder {
   }
 
   get pending(): number {
-    return this.length - this.itemStart;
+    return this.out.length - this.itemStart;
   }
 
   feed(bytes: Buffer, start = 0, end = bytes.length): void {
     this.base += this.chunk.length;
     this.chunk = bytes.subarray(start, end);
     this.at = 0;
-    if (this.length + this.chunk.length < this.out.length) return;
+    if (this.out.length + this.chunk.length < this.out.bytes.length) return;
     // Earlier batches are views of `out`, so it is replaced instead of reused.
-    const out = Buffer.allocUnsafe(Math.max(MIN_BUFFER, 2 * this.pending + this.chunk.length + 1));
-    this.length = this.out.copy(out, 0, this.itemStart, this.length);
+    const out = new GrowingBuffer(Math.max(MIN_BUFFER, 2 * this.pending + this.chunk.length + 1));
+    out.put(this.out.written(this.itemStart));
     this.itemStart = 0;
     this.out = out;
   }
@@ -84,7 +84,7 @@ export class JsonArrayDecoder implements RecordDecoder {
       return undefined;
     }
     const edges = Uint32Array.from(bounds);
-    const slab = { bytes: this.out, starts: edges.subarray(0, -1), ends: edges.subarray(1) };
+    const slab = { bytes: this.out.bytes, starts: edges.subarray(0, -1), ends: edges.subarray(1) };
     const offsetAfter = (index: number): number => offsets[index]!;
     this.offset = offsets.at(-1)!;
     const batch = slabBatch(slab, stampFields({ offsetAfter }, stamp), RAW_METADATA);
@@ -93,7 +93,7 @@ export class JsonArrayDecoder implements RecordDecoder {
 
   /** Returns the offset after the next item, or `undefined` at the end of the chunk. */
   private nextItem(): number | undefined {
-    const { chunk, out } = this;
+    const { chunk } = this;
     while (this.at < chunk.length) {
       if (this.inString) {
         this.copyString();
@@ -101,7 +101,7 @@ export class JsonArrayDecoder implements RecordDecoder {
       }
       const offset = this.base + this.at;
       const byte = chunk[this.at++]!;
-      if (byte === 32 || byte === 10 || byte === 13 || byte === 9) {
+      if (byte === SPACE || byte === LINE_FEED || byte === RETURN || byte === TAB) {
         this.afterSpace = true;
         continue;
       }
@@ -113,16 +113,7 @@ export class JsonArrayDecoder implements RecordDecoder {
         if (byte === CLOSE_ARRAY) this.mode = "closed";
         return this.completeItem(offset);
       }
-      // Removing this whitespace would turn the invalid `1 2` into `12`.
-      if (this.afterSpace && this.pending > 0 && isWord(byte) && isWord(out[this.length - 1]!))
-        throw this.invalid(this.itemOffset, "this item is not valid JSON");
-      this.afterSpace = false;
-      out[this.length++] = byte;
-      if (byte === QUOTE) this.inString = true;
-      else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) this.depth++;
-      else if ((byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) && --this.depth <= 0) {
-        if (this.mode === "values" || this.depth < 0) return this.completeItem(offset + 1);
-      }
+      if (this.append(byte)) return this.completeItem(offset + 1);
     }
     this.checkSize();
     if (this.ended && (this.pending > 0 || this.mode === "first" || this.mode === "array"))
@@ -130,9 +121,26 @@ export class JsonArrayDecoder implements RecordDecoder {
     return undefined;
   }
 
+  /** Appends a byte outside a string. Returns whether it ends an item that no separator follows. */
+  private append(byte: number): boolean {
+    const { out } = this;
+    // Removing this whitespace would turn the invalid `1 2` into `12`.
+    if (this.afterSpace && this.pending > 0 && isWord(byte) && isWord(out.bytes[out.length - 1]!))
+      throw this.invalid(this.itemOffset, "this item is not valid JSON");
+    this.afterSpace = false;
+    out.byte(byte);
+    if (byte === QUOTE) this.inString = true;
+    else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) this.depth++;
+    else if ((byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) && --this.depth <= 0)
+      return this.mode === "values" || this.depth < 0;
+    return false;
+  }
+
   private copyString(): void {
-    const { chunk, out } = this;
-    let { at, length, isEscaped } = this;
+    const { chunk } = this;
+    const out = this.out.reserve(chunk.length - this.at);
+    let { length } = this.out;
+    let { at, isEscaped } = this;
     while (at < chunk.length) {
       const byte = (out[length++] = chunk[at++]!);
       if (byte === QUOTE && !isEscaped) {
@@ -142,7 +150,7 @@ export class JsonArrayDecoder implements RecordDecoder {
       isEscaped = !isEscaped && byte === BACKSLASH;
     }
     this.at = at;
-    this.length = length;
+    this.out.length = length;
     this.isEscaped = isEscaped;
   }
 
@@ -165,7 +173,8 @@ export class JsonArrayDecoder implements RecordDecoder {
 
   private completeItem(offsetAfter: number): number {
     this.checkSize();
-    const { out, itemStart, length } = this;
+    const { itemStart } = this;
+    const { bytes: out, length } = this.out;
     if (!isUtf8(out.subarray(itemStart, length))) throw this.invalid(this.itemOffset, "this item is not valid UTF-8");
     if (!isJson(out, itemStart, length, this.stack)) throw this.invalid(this.itemOffset, "this item is not valid JSON");
     this.itemStart = length;
@@ -185,6 +194,10 @@ export class JsonArrayDecoder implements RecordDecoder {
 /** Whether a byte outside a string can be part of a number or a literal. */
 function isWord(byte: number): boolean {
   return (
-    byte !== QUOTE && byte !== COMMA && byte !== 0x3a && (byte | 0x20) !== OPEN_OBJECT && (byte | 0x20) !== CLOSE_OBJECT
+    byte !== QUOTE &&
+    byte !== COMMA &&
+    byte !== COLON &&
+    (byte | 0x20) !== OPEN_OBJECT &&
+    (byte | 0x20) !== CLOSE_OBJECT
   );
 }

@@ -1,9 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
-import { HEAD } from "./output.ts";
-import type { OutputPool } from "./output-pool.ts";
+import type { BufferPool } from "@mqb/core/unstable";
 
+/** The prefix of every envelope. */
+export const HEAD = Buffer.from('{"message_id":"');
 const LABEL = Buffer.from('","payload_base64":"');
 const ID_LENGTH = 36;
 const QUOTE = 34;
@@ -18,7 +19,7 @@ const [FIRST, SECOND] = charactersOf("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnop
 export function encodeBinaryEnvelopes(
   batch: MessageBatch,
   payloads: Payloads,
-  pool: OutputPool,
+  pool: BufferPool,
   tailOf: (index: number) => Buffer,
 ): Buffer {
   const { bytes, starts, ends, count } = payloads;

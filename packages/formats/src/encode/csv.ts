@@ -1,11 +1,11 @@
 import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
+import { BufferPool } from "@mqb/core/unstable";
 import { type CsvRejection, type CsvRows, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { formatErrors } from "../errors.ts";
 import { widenColumns } from "./csv-columns.ts";
-import { type EncodedBatch, NONE_REJECTED, type OnLoss, type RejectedRecord } from "./encoder.ts";
-import { OutputPool } from "./output-pool.ts";
+import { type EncodedBatch, NONE_REJECTED, type OnLoss, POOLED_OUTPUTS, type RejectedRecord } from "./encoder.ts";
 import { payloadAt, payloadsOf } from "./payloads.ts";
 
 const BOM = Buffer.from("\ufeff");
@@ -44,7 +44,7 @@ export class CsvEncoder {
   private readonly preservesFields: boolean;
   private readonly dialect: { separator: number; quote: number | null; delimiter: Uint8Array; nullMarker: string };
   private readonly onLoss: OnLoss | undefined;
-  private readonly pool = new OutputPool();
+  private readonly pool = new BufferPool(POOLED_OUTPUTS);
   private rows: JsonToCsv | undefined;
 
   constructor({ csv, delimiter, onLoss }: CsvEncoderOptions) {
@@ -82,7 +82,7 @@ export class CsvEncoder {
 
   /** See `RecordEncoder.release`. */
   release(chunks: readonly Buffer[]): void {
-    this.pool.release(chunks);
+    for (const chunk of chunks) this.pool.release(chunk);
   }
 
   /** Returns `undefined` if a name needs quotes and the dialect has none. */

@@ -28,3 +28,6 @@ export interface RecordEncoder {
 export type OnLoss = (kind: string, count: number, describe: () => string) => void;
 
 export const NONE_REJECTED: readonly RejectedRecord[] = [];
+
+/** An encoder fills one buffer while the previous one is being written. */
+export const POOLED_OUTPUTS = 2;

@@ -1,15 +1,13 @@
 import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import { BufferPool, GrowingBuffer } from "@mqb/core/unstable";
 import { encodeBase64, escapeJsonStrings, joinRanges } from "@mqb/kernel";
 import type { EnvelopeFormat } from "../envelope/parse.ts";
 import { PAYLOAD_BYTES } from "../format.ts";
-import { areBinary, encodeBinaryEnvelopes } from "./binary-envelopes.ts";
+import { areBinary, encodeBinaryEnvelopes, HEAD } from "./binary-envelopes.ts";
 import { guardDelimiter } from "./delimiter-guard.ts";
-import type { EncodedBatch, RecordEncoder, RejectedRecord } from "./encoder.ts";
+import { type EncodedBatch, POOLED_OUTPUTS, type RecordEncoder, type RejectedRecord } from "./encoder.ts";
 import { metadataJson } from "./metadata.ts";
-import { HEAD, Output } from "./output.ts";
-import { OutputPool } from "./output-pool.ts";
 import { payloadsOf } from "./payloads.ts";
 import { byteArray, jsonValues, type SpecialValue, type Values } from "./values.ts";
 
@@ -18,17 +16,23 @@ const BASE64 = Buffer.from('","payload_base64":');
 /** The number of bytes before the payload value, excluding the ID. */
 const PREFIX_BYTES = HEAD.length + BASE64.length;
 const ID_LENGTH = 36;
+const QUOTE = 0x22;
 /** The record prefix up to the payload value. The ID is filled in later. */
 const BEFORE_JSON = Buffer.concat([HEAD, Buffer.alloc(ID_LENGTH), PAYLOAD]);
 const BEFORE_TEXT = Buffer.concat([BEFORE_JSON, Buffer.from('"')]);
 const BEFORE_BASE64 = Buffer.concat([HEAD, Buffer.alloc(ID_LENGTH), BASE64, Buffer.from('"')]);
+const UNIFORM = {
+  json: { before: BEFORE_JSON, write: joinRanges },
+  text: { before: BEFORE_TEXT, write: escapeJsonStrings },
+  binary: { before: BEFORE_BASE64, write: encodeBase64 },
+};
 
 /** Encodes `normal`, `json` and `text`: one JSON object per message. All payloads of a batch are escaped at once. */
 export class EnvelopeEncoder implements RecordEncoder {
   private readonly format: EnvelopeFormat;
   private readonly delimiter: Buffer;
   private readonly guarded: boolean;
-  private readonly pool = new OutputPool();
+  private readonly pool = new BufferPool(POOLED_OUTPUTS);
   private lastMetadata: Metadata | undefined;
   private lastTail: Buffer = Buffer.alloc(0);
 
@@ -47,68 +51,68 @@ export class EnvelopeEncoder implements RecordEncoder {
     const binary = this.encodeBinary(batch, payloads);
     if (binary) return { chunks: [binary], rejected };
     const json = this.format === "json" ? jsonValues(payloads, batch.unsafeSlab?.terminator) : undefined;
-    const uniform = this.encodeUniform(batch, json ?? payloads, json);
+    const isUniform = !json || json.special.size === 0;
+    const uniform = isUniform && this.encodeUniform(batch, json ?? payloads, json ? "json" : "text");
     if (uniform) return { chunks: [uniform], rejected };
     const values = json ?? this.stringValues(payloads);
-    const out = new Output(values.bytes.length + count * (PREFIX_BYTES + 128), this.pool);
-    for (let i = 0; i < count; i++) {
-      const special = values.special.get(i);
-      let tail: Buffer;
+    const out = new GrowingBuffer(values.bytes.length + count * (PREFIX_BYTES + 128), this.pool);
+    for (let index = 0; index < count; index++) {
+      const start = out.length;
       try {
-        tail = special?.marked ? this.markedTail(batch.metadata(i)) : this.tail(batch.metadata(i));
+        this.writeRecord(batch, index, values, out);
       } catch (error) {
-        rejected.push({ index: i, error });
-        continue;
-      }
-      const start = out.at;
-      const id = batch.id(i);
-      out.reserve(
-        PREFIX_BYTES + 2 + id.length + (special?.value.length ?? values.ends[i]! - values.starts[i]!) + tail.length,
-      );
-      out.head(id, special?.base64 ? BASE64 : PAYLOAD);
-      if (special) out.put(special.value);
-      else if (values.quoted) out.quoted(values.bytes, values.starts[i]!, values.ends[i]!);
-      else out.copy(values.bytes, values.starts[i]!, values.ends[i]!);
-      out.put(tail);
-      if (!this.guarded) continue;
-      const end = out.at - this.delimiter.length;
-      try {
-        out.replace(start, guardDelimiter(out.written(start, end), this.delimiter), this.delimiter);
-      } catch (error) {
-        out.at = start;
-        rejected.push({ index: i, error });
+        out.length = start;
+        rejected.push({ index, error });
       }
     }
-    return { chunks: out.at === 0 ? [] : [out.all()], rejected };
+    return { chunks: out.length === 0 ? [] : [out.written()], rejected };
   }
 
   release(chunks: readonly Buffer[]): void {
-    this.pool.release(chunks);
+    for (const chunk of chunks) this.pool.release(chunk);
+  }
+
+  /** @throws If the metadata is invalid, or the delimiter cannot be kept out of the record. */
+  private writeRecord(batch: MessageBatch, index: number, values: Values, out: GrowingBuffer): void {
+    const special = values.special.get(index);
+    const tail = special?.marked ? this.markedTail(batch.metadata(index)) : this.tail(batch.metadata(index));
+    const start = out.length;
+    out.put(HEAD);
+    out.ascii(batch.id(index));
+    out.put(special?.base64 ? BASE64 : PAYLOAD);
+    if (special) out.put(special.value);
+    else {
+      if (values.quoted) out.byte(QUOTE);
+      out.copy(values.bytes, values.starts[index]!, values.ends[index]!);
+      if (values.quoted) out.byte(QUOTE);
+    }
+    out.put(tail);
+    if (!this.guarded) return;
+    const record = out.bytes.subarray(start, out.length - this.delimiter.length);
+    const guarded = guardDelimiter(record, this.delimiter);
+    if (guarded === record) return;
+    out.length = start;
+    out.put(guarded);
+    out.put(this.delimiter);
   }
 
   /**
    * Fast path for batches with shared metadata and one kind of payload: the kernel writes everything but the IDs in one
    * pass. Returns undefined for other batches.
    */
-  private encodeUniform(
-    batch: MessageBatch,
-    values: Payloads,
-    json: Values | undefined,
-    binary = false,
-  ): Buffer | undefined {
-    if (this.guarded || (json && json.special.size > 0)) return undefined;
+  private encodeUniform(batch: MessageBatch, values: Payloads, kind: keyof typeof UNIFORM): Buffer | undefined {
+    if (this.guarded) return undefined;
     const metadata = batch.metadata(0);
     for (let i = 1; i < batch.length; i++) if (batch.metadata(i) !== metadata) return undefined;
-    const after = this.tailAfterQuote(metadata, json ? "" : '"');
+    const after = this.tailAfterQuote(metadata, kind === "json" ? "" : '"');
     if (after === undefined) return undefined;
-    const before = json ? BEFORE_JSON : binary ? BEFORE_BASE64 : BEFORE_TEXT;
-    const write = json ? joinRanges : binary ? encodeBase64 : escapeJsonStrings;
+    const { before, write } = UNIFORM[kind];
     const idBytes = batch.idBytes?.();
     const ids = idBytes && { bytes: idBytes, at: HEAD.length };
     const options = { before, after, allocate: this.pool.take, ...(ids ? { ids, positions: false } : {}) };
     const { bytes, starts, rejected } = write(values, options);
     if (rejected.length > 0) {
-      this.pool.release([bytes]);
+      this.pool.release(bytes);
       return undefined;
     }
     if (ids) return bytes;
@@ -124,7 +128,7 @@ export class EnvelopeEncoder implements RecordEncoder {
   /** Fast path for batches of binary payloads. Returns undefined for other batches. */
   private encodeBinary(batch: MessageBatch, payloads: Payloads): Buffer | undefined {
     if (this.guarded || this.format !== "normal" || !areBinary(payloads)) return undefined;
-    const uniform = this.encodeUniform(batch, payloads, undefined, true);
+    const uniform = this.encodeUniform(batch, payloads, "binary");
     if (uniform) return uniform;
     try {
       return encodeBinaryEnvelopes(batch, payloads, this.pool, (index) => this.tail(batch.metadata(index)));

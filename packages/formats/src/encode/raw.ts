@@ -1,11 +1,17 @@
 import { isUtf8 } from "node:buffer";
 import { asBuffer, batchOf, type MessageBatch } from "@mqb/core/plugin";
-import type { Slab } from "@mqb/core/unstable";
+import { BufferPool, type Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
 import { describeDelimiter, splitsEarly } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
-import { type EncodedBatch, NONE_REJECTED, type OnLoss, type RecordEncoder, type RejectedRecord } from "./encoder.ts";
-import { OutputPool } from "./output-pool.ts";
+import {
+  type EncodedBatch,
+  NONE_REJECTED,
+  type OnLoss,
+  POOLED_OUTPUTS,
+  type RecordEncoder,
+  type RejectedRecord,
+} from "./encoder.ts";
 
 /** Beyond these limits, one copy is cheaper than writing many chunks. */
 const MAX_RUNS = 256;
@@ -15,7 +21,7 @@ const LF = 0x0a;
 /** `raw`: writes payloads unchanged. A slab that already contains the delimiters is written without being scanned. */
 export class RawEncoder implements RecordEncoder {
   private readonly delimiter: Buffer;
-  private readonly pool = new OutputPool();
+  private readonly pool = new BufferPool(POOLED_OUTPUTS);
   private readonly onLoss: OnLoss | undefined;
   private readonly singleLineJson: boolean;
 
@@ -80,7 +86,7 @@ export class RawEncoder implements RecordEncoder {
   }
 
   release(chunks: readonly Buffer[]): void {
-    this.pool.release(chunks);
+    for (const chunk of chunks) this.pool.release(chunk);
   }
 
   private copy(batch: MessageBatch): Buffer {

@@ -1,7 +1,7 @@
 import type { JsonPath } from "@mqb/json";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { add, compare, type Exact, toDouble } from "../number/exact.ts";
-import { writeDouble, writeExact } from "../number/format.ts";
-import type { Output } from "../output.ts";
+import { writeDouble, writeExact, writeInteger } from "../number/format.ts";
 import type { Builtin, Slots, Step } from "./builtin.ts";
 
 const MAX_INT32 = 2 ** 31 - 1;
@@ -17,9 +17,9 @@ export class Count implements Builtin {
     slots[at] = (slots[at] as number) + 1;
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
     const count = slots[at] as number;
-    if (count <= MAX_INT32) out.integer(count);
+    if (count <= MAX_INT32) writeInteger(count, out);
     else out.text(String(count));
   }
 }
@@ -41,7 +41,7 @@ export class Selected implements Builtin {
     slots[at] = step.first ? value : this.select(slots[at]!, value, step);
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
     writeExact(slots[at]!, out);
   }
 }
@@ -61,7 +61,7 @@ export class Sum implements Builtin {
     slots[at] = add(slots[at]!, value);
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
     writeExact(slots[at]!, out);
   }
 }
@@ -86,7 +86,7 @@ export class Mean implements Builtin {
     slots[at + 1] = add(slots[at + 1]!, 1);
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
     writeDouble(toDouble(slots[at]!) / toDouble(slots[at + 1]!), out);
   }
 }

@@ -1,6 +1,6 @@
 import type { JsonPath } from "@mqb/json";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { Exact } from "../number/exact.ts";
-import type { Output } from "../output.ts";
 
 /** The numeric state of all fields of an entry, concatenated. */
 export type Slots = Exact[];
@@ -27,5 +27,5 @@ export interface Builtin {
   /** Updates the state. `value` is the number at `path`, or 0. */
   update(slots: Slots, at: number, value: Exact, step: Step): void;
   /** Writes the result as JSON, decayed by `seconds`. */
-  writeResult(slots: Slots, at: number, seconds: number, out: Output): void;
+  writeResult(slots: Slots, at: number, seconds: number, out: GrowingBuffer): void;
 }

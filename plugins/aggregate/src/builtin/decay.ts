@@ -1,8 +1,8 @@
 import type { JsonPath } from "@mqb/json";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { type Exact, toDouble } from "../number/exact.ts";
 import { writeDouble } from "../number/format.ts";
 import { powHalf } from "../number/pow-half.ts";
-import type { Output } from "../output.ts";
 import type { Builtin, Slots, Step } from "./builtin.ts";
 
 /** How old values decay: by a smoothing factor per message, or by a half-life in seconds. */
@@ -55,7 +55,7 @@ export class Ema extends Weighted implements Builtin {
     slots[at + 1] = (slots[at + 1] as number) * retained + weight;
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
     writeDouble((slots[at] as number) / (slots[at + 1] as number), out);
   }
 }
@@ -89,7 +89,7 @@ export class Variance extends Weighted implements Builtin {
     slots[at + 3] = (slots[at + 3] as number) * retained * retained + weight * weight;
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
     const total = slots[at] as number;
     const degreesOfFreedom = total - (slots[at + 3] as number) / total;
     // The variance is undefined if one value has nearly all the weight.
@@ -120,7 +120,7 @@ export class Decayed implements Builtin {
     slots[at] = late ? before + part * decay : before * decay + part;
   }
 
-  writeResult(slots: Slots, at: number, seconds: number, out: Output): void {
+  writeResult(slots: Slots, at: number, seconds: number, out: GrowingBuffer): void {
     writeDouble((slots[at] as number) * (seconds > 0 ? decayFactor(this.halfLife, seconds) : 1), out);
   }
 }

@@ -1,7 +1,7 @@
 import { type Computation, describeError, type ExpressionCompiler } from "@mqb/sdk";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { errors } from "../errors.ts";
 import type { FieldReader } from "../field-reader.ts";
-import type { Output } from "../output.ts";
 import type { Reducer } from "./reducer.ts";
 
 /** Stops a state that grows with every message before it exhausts memory. */
@@ -41,7 +41,7 @@ export class ExpressionReducer implements Reducer {
     return this.checkLimits(this.computation.write(state, true)) === undefined ? undefined : state;
   }
 
-  writeResult(reader: FieldReader, state: unknown, _time: number | undefined, out: Output): boolean {
+  writeResult(reader: FieldReader, state: unknown, _time: number | undefined, out: GrowingBuffer): boolean {
     const result = this.output ? this.compute(this.output, reader, state) : state;
     const text = result === undefined ? undefined : this.checkLimits(this.computation.write(result));
     if (text === undefined) return false;

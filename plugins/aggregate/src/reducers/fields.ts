@@ -1,10 +1,10 @@
 import { isJsonArray, JsonNumber, parseJson } from "@mqb/json";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { Builtin, Slots, Step } from "../builtin/builtin.ts";
 import { errors } from "../errors.ts";
 import type { FieldReader } from "../field-reader.ts";
 import { type Exact, isBounded, readExact, toDouble } from "../number/exact.ts";
 import { formatExact } from "../number/format.ts";
-import type { Output } from "../output.ts";
 import type { Paths } from "../paths.ts";
 import type { Reducer } from "./reducer.ts";
 
@@ -75,7 +75,7 @@ export class FieldsReducer implements Reducer<Slots> {
     return slots;
   }
 
-  writeResult(_reading: FieldReader, slots: Slots, time: number | undefined, out: Output): boolean {
+  writeResult(_reading: FieldReader, slots: Slots, time: number | undefined, out: GrowingBuffer): boolean {
     const newest = this.timed ? (slots[this.size] as number | undefined) : undefined;
     const seconds = time === undefined || newest === undefined ? 0 : time - newest;
     const { fields } = this;

@@ -1,5 +1,5 @@
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { FieldReader } from "../field-reader.ts";
-import type { Output } from "../output.ts";
 
 /** How the states of one entry are computed, serialized and stored. */
 export interface Reducer<State = unknown> {
@@ -15,7 +15,7 @@ export interface Reducer<State = unknown> {
    */
   update(reader: FieldReader, before: State | undefined, time: number): State | undefined;
   /** Writes a state's result as JSON, decayed to `time`. Returns false on failure. */
-  writeResult(reader: FieldReader, state: State, time: number | undefined, out: Output): boolean;
+  writeResult(reader: FieldReader, state: State, time: number | undefined, out: GrowingBuffer): boolean;
   /** Throws a `config` error for anything that `save` does not produce. */
   load(json: Uint8Array): State;
   save(state: State): string;

@@ -1,41 +1,9 @@
 import { type BatchFields, compileBatchFields, FieldKind, type JsonPath, readString } from "@mqb/json";
 import type { Segment } from "@mqb/sdk";
 import { asBuffer, type MessageBatch } from "@mqb/sdk";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { KeyKind } from "./hash.ts";
 import { type Env, type KeyConfig, parseKey } from "./template.ts";
-
-/** A reusable buffer for assembling keys. */
-class Scratch {
-  bytes: Buffer = Buffer.allocUnsafeSlow(256);
-  length = 0;
-
-  reset(): void {
-    this.length = 0;
-  }
-
-  add(from: Uint8Array, start: number, end: number): void {
-    const size = end - start;
-    this.reserveBytes(size);
-    const { bytes, length } = this;
-    // For short keys a loop is faster than a native call.
-    if (size <= 64) for (let i = 0; i < size; i++) bytes[length + i] = from[start + i]!;
-    else bytes.set(from.subarray(start, end), length);
-    this.length += size;
-  }
-
-  text(text: string): void {
-    this.reserveBytes(3 * text.length);
-    this.length += this.bytes.write(text, this.length);
-  }
-
-  /** Ensures capacity for `size` more bytes. */
-  reserveBytes(size: number): void {
-    if (this.length + size <= this.bytes.length) return;
-    const grown = Buffer.allocUnsafeSlow(2 * (this.length + size));
-    grown.set(this.bytes.subarray(0, this.length));
-    this.bytes = grown;
-  }
-}
 
 const BACKSLASH = 0x5c;
 const ID_LENGTH = 36;
@@ -61,7 +29,7 @@ export class KeyReader {
   private readonly keyKind: number;
   private readonly fields: BatchFields | undefined;
   private readonly singleField: number;
-  private readonly scratch = new Scratch();
+  private readonly scratch = new GrowingBuffer();
   private batch: MessageBatch | undefined;
 
   constructor(key: KeyConfig | undefined, hash: KeySink, env: Env) {
@@ -93,7 +61,7 @@ export class KeyReader {
       bytes = fields.bytes;
       if (this.singleField >= 0 && this.hashField(bytes, this.singleField)) return true;
     }
-    scratch.reset();
+    scratch.length = 0;
     if (this.templates.every((parts) => this.add(parts, bytes, batch, index))) {
       this.hash.hash(scratch.bytes, 0, scratch.length, this.keyKind);
       return true;
@@ -124,7 +92,7 @@ export class KeyReader {
     const isList = keyKind === KeyKind.list;
     const start = scratch.length;
     if (isList) {
-      scratch.reserveBytes(4);
+      scratch.reserve(4);
       scratch.length += 4;
     }
     for (const part of parts) if (!this.addPart(part, bytes, batch, index)) return false;
@@ -135,7 +103,7 @@ export class KeyReader {
   private addPart(part: Part, bytes: Uint8Array | undefined, batch: MessageBatch, index: number): boolean {
     const { scratch } = this;
     if (part.from === "literal") {
-      scratch.add(part.bytes, 0, part.bytes.length);
+      scratch.put(part.bytes);
       return true;
     }
     const start = scratch.length;
@@ -148,8 +116,7 @@ export class KeyReader {
     } else if (part.from === "id") {
       this.addId(batch, index);
     } else {
-      const payload = batch.payload(index);
-      scratch.add(payload, 0, payload.length);
+      scratch.put(batch.payload(index));
     }
     if (part.base64) {
       const text = scratch.bytes.toString("base64", start, scratch.length);
@@ -169,15 +136,15 @@ export class KeyReader {
     if (field === undefined) return false;
     const start = starts[base + field]!;
     const end = ends[base + field]!;
-    if (kinds[base + field] !== FieldKind.string) this.scratch.add(bytes, start, end);
+    if (kinds[base + field] !== FieldKind.string) this.scratch.copy(bytes, start, end);
     else if (asBuffer(bytes).subarray(start, end).includes(BACKSLASH)) this.scratch.text(readString(bytes, start, end));
-    else this.scratch.add(bytes, start + 1, end - 1);
+    else this.scratch.copy(bytes, start + 1, end - 1);
     return true;
   }
 
   private hashId(batch: MessageBatch, index: number): void {
     const { scratch } = this;
-    scratch.reset();
+    scratch.length = 0;
     this.addId(batch, index);
     this.hash.hash(scratch.bytes, 0, scratch.length, KeyKind.id);
   }
@@ -188,7 +155,7 @@ export class KeyReader {
       scratch.text(batch.id(index));
       return;
     }
-    scratch.reserveBytes(ID_LENGTH);
+    scratch.reserve(ID_LENGTH);
     batch.writeId(index, scratch.bytes, scratch.length);
     scratch.length += ID_LENGTH;
   }

@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/codecs";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 
 /** How a streamed body is split into items. */
 export type StreamFormat = "ndjson" | "sse" | "raw_chunks";
@@ -58,13 +58,13 @@ class PartialItem {
   }
 
   add(part: Buffer): void {
-    (this.buffer ??= new GrowingBuffer(2 * part.length)).append(part);
+    (this.buffer ??= new GrowingBuffer(2 * part.length)).put(part);
   }
 
   /** Appends `end`, returns the complete item and resets the buffer. */
   take(end: Buffer): Buffer {
     if (!this.buffer) return end;
-    this.buffer.append(end);
+    this.buffer.put(end);
     const item = this.buffer.written();
     this.buffer = undefined;
     return item;

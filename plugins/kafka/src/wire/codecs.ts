@@ -1,5 +1,6 @@
-import { type GrowingBuffer, openPayloadCodec, type PayloadCodec } from "@mqb/codecs";
+import { openPayloadCodec, type PayloadCodec } from "@mqb/codecs";
 import { loadSnappy } from "@mqb/codecs/snappy";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 
 /** Codec ids in record batch attributes. */
 export const CODECS = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;

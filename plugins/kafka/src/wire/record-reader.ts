@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/codecs";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { ChunkBuilder, type RecordChunk } from "./chunk.ts";
 import { type Codecs, MAX_DECOMPRESSED_BYTES } from "./codecs.ts";
 import { BATCH_HEADER, CONTROL, isIntact, TRANSACTIONAL } from "./record-batch.ts";

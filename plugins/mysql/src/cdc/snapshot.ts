@@ -10,6 +10,7 @@ import {
   type TableScan,
 } from "@mqb/cdc";
 import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { sourceTableName } from "@mqb/sql";
 import { describe, type MysqlTable, nameOf } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
@@ -172,7 +173,7 @@ class TableScanner {
     const forms = info.columns.map(formOf);
     if (ordered !== undefined) this.cursors.set(sourceTableName(scan), orderBy!);
     const names = info.columns.map(({ name }) => name);
-    const memory = Buffer.allocUnsafeSlow(2 * PAGE_BYTES);
+    const memory = new GrowingBuffer(2 * PAGE_BYTES);
     const append = pageAppender(scan, key, output);
     let page = new RowBytes(names, forms, memory);
     await session.rows(sql, {
@@ -180,6 +181,7 @@ class TableScanner {
         page.row(bytes, at, end);
         if (page.size < PAGE_BYTES) return;
         append(page);
+        memory.length = 0;
         page = new RowBytes(names, forms, memory);
         if (!output.log.isFull) return;
         session.pause();

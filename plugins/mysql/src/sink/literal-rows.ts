@@ -1,11 +1,12 @@
 import { FieldKind } from "@mqb/json";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import {
   type Bound,
+  copyVerbatim,
   type Duplicates,
   type Encoder,
   isInteger,
   type Kind,
-  RowText,
   type RowWriter,
   type StatementPieces,
 } from "@mqb/sql";
@@ -38,13 +39,13 @@ export function fragmentsAround(row: StatementPieces, values: number): string[] 
 /** Writes tuples of literals. Fields that their encoder would not change are copied without encoding. */
 export class LiteralRows implements RowWriter {
   private readonly statement: LiteralStatement;
-  private readonly text = new RowText();
+  private readonly out = new GrowingBuffer();
   private readonly tuples: string[] = [];
   private failure: unknown;
 
   constructor(statement: LiteralStatement) {
     this.statement = statement;
-    this.text.write(statement.around[0]!);
+    this.out.text(statement.around[0]!);
   }
 
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
@@ -57,7 +58,7 @@ export class LiteralRows implements RowWriter {
   }
 
   bound(value: number, bound: Bound): void {
-    this.text.write((bound as string | null | undefined) ?? "NULL");
+    this.out.text((bound as string | null | undefined) ?? "NULL");
     this.endValue(value);
   }
 
@@ -74,26 +75,26 @@ export class LiteralRows implements RowWriter {
     if (columnKind === "other" || columnKind === "real") return this.quote(bytes, start, end);
     return (
       (columnKind === "token" || (columnKind === "integer" && isInteger(bytes, start, end))) &&
-      this.text.copy(bytes, start, end)
+      copyVerbatim(this.out, bytes, start, end)
     );
   }
 
   private quote(bytes: Buffer, start: number, end: number): boolean {
-    const { text } = this;
-    text.byte(APOSTROPHE);
-    const isSafe = text.copy(bytes, start, end, APOSTROPHE);
-    if (isSafe) text.byte(APOSTROPHE);
-    else text.length -= 1;
+    const { out } = this;
+    out.byte(APOSTROPHE);
+    const isSafe = copyVerbatim(out, bytes, start, end, APOSTROPHE);
+    if (isSafe) out.byte(APOSTROPHE);
+    else out.length -= 1;
     return isSafe;
   }
 
   private endValue(value: number): void {
-    const { text } = this;
+    const { out } = this;
     const { around } = this.statement;
-    text.write(around[value + 1]!);
+    out.text(around[value + 1]!);
     if (value + 2 < around.length) return;
-    this.tuples.push(text.bytes.toString("utf8", 0, text.length));
-    text.length = 0;
-    text.write(around[0]!);
+    this.tuples.push(out.bytes.toString("utf8", 0, out.length));
+    out.length = 0;
+    out.text(around[0]!);
   }
 }

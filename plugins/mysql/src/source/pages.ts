@@ -1,12 +1,12 @@
+import { BufferPool, GrowingBuffer } from "@mqb/sdk/unstable";
 import {
   cursorColumns,
-  orderColumns,
-  positionOf,
   isUnique,
-  PageBufferPool,
+  orderColumns,
   type PageSource,
-  type PreparedPages,
+  positionOf,
   positionValues,
+  type PreparedPages,
   sqlErrors,
 } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
@@ -42,15 +42,15 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
     const { rows } = await pool.use((session) => session.query(selectPosition + clauses), signal);
     return rows[0] && positionOf(rows[0].map(String));
   };
-  const buffers = new PageBufferPool();
+  const buffers = new BufferPool();
   return {
     kind: key.length === 1 ? cursors[0]!.kind : "str",
     columns: keyNames,
-    recycle: (page) => buffers.recycle(page),
+    recycle: (page) => buffers.release(page.bytes),
     async read(after, limit, signal, upTo, start) {
       const lower = bound(ordered, ">", after) + bound(cursors, start?.inclusive ? ">=" : ">", start?.position);
       const sql = `${from} WHERE ${hasKey}${lower}${bound(cursors, "<=", upTo)} ORDER BY ${orderBy(ordered)} LIMIT ${limit}`;
-      const bytes = new RowBytes(names, forms, buffers.take(FIRST_BYTES));
+      const bytes = new RowBytes(names, forms, new GrowingBuffer(FIRST_BYTES, buffers));
       await pool.use((session) => session.rows(sql, bytes), signal);
       return bytes.slab();
     },

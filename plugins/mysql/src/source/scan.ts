@@ -1,3 +1,4 @@
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { type PreparedScan, type ScanSource, sqlErrors } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
@@ -58,7 +59,7 @@ export async function prepareScan(pool: MysqlPool, { from, readOnly }: ScanSourc
               () => session.resume(),
               () => session.destroy(),
             );
-            rows = new RowBytes(names, forms, Buffer.allocUnsafeSlow(1.25 * PAGE_BYTES));
+            rows = new RowBytes(names, forms, new GrowingBuffer(1.25 * PAGE_BYTES));
           },
         });
         await pushing;

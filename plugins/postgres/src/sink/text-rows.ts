@@ -1,5 +1,14 @@
 import { FieldKind } from "@mqb/json";
-import { type Bound, type Duplicates, type Encoder, isInteger, type Kind, RowText, type RowWriter } from "@mqb/sql";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
+import {
+  type Bound,
+  copyVerbatim,
+  type Duplicates,
+  type Encoder,
+  isInteger,
+  type Kind,
+  type RowWriter,
+} from "@mqb/sql";
 import { type Conversion, quoteElement } from "../convert.ts";
 
 const TAB = 0x09;
@@ -22,14 +31,14 @@ export interface TextStatement {
 export class TextRows implements RowWriter {
   private readonly statement: TextStatement;
   private readonly isLines: boolean;
-  private readonly texts: RowText[];
+  private readonly texts: GrowingBuffer[];
   private failure: unknown;
   private rows = 0;
 
   constructor(statement: TextStatement) {
     this.statement = statement;
     this.isLines = statement.form === "lines";
-    this.texts = this.isLines ? [new RowText()] : statement.encoders.map(() => new RowText());
+    this.texts = this.isLines ? [new GrowingBuffer()] : statement.encoders.map(() => new GrowingBuffer());
   }
 
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
@@ -38,7 +47,7 @@ export class TextRows implements RowWriter {
       // An element keeps its quotes.
       const quote = isLines && kind === FieldKind.string ? 1 : 0;
       const text = this.textOf(value);
-      if (text.copy(bytes, start + quote, end - quote)) {
+      if (copyVerbatim(text, bytes, start + quote, end - quote)) {
         text.byte(this.delimiterAfter(value));
         if (value === 0) this.rows++;
         return;
@@ -53,7 +62,7 @@ export class TextRows implements RowWriter {
 
   bound(value: number, bound: Bound): void {
     const text = bound as string | null | undefined;
-    this.textOf(value).write(this.isLines ? copyField(text) : element(text));
+    this.textOf(value).text(this.isLines ? copyField(text) : element(text));
     this.textOf(value).byte(this.delimiterAfter(value));
     if (value === 0) this.rows++;
   }
@@ -61,7 +70,7 @@ export class TextRows implements RowWriter {
   async execute(signal: AbortSignal): Promise<Duplicates> {
     if (this.failure !== undefined) throw this.failure;
     return await this.statement.run(
-      this.texts.map(({ bytes, length }) => bytes.subarray(0, length)),
+      this.texts.map((text) => text.written()),
       signal,
       this.rows,
     );
@@ -71,14 +80,14 @@ export class TextRows implements RowWriter {
   *parts(next: (writer: RowWriter) => boolean): Generator<Buffer> {
     // The first chunk is small, because the server is idle until it arrives.
     for (let size = FIRST_CHUNK_BYTES, more = true; more; size = CHUNK_BYTES) {
-      const text = (this.texts[0] = new RowText(size + FIRST_CHUNK_BYTES));
+      const text = (this.texts[0] = new GrowingBuffer(size + FIRST_CHUNK_BYTES));
       while (more && text.length < size) more = next(this);
       if (this.failure !== undefined) throw this.failure;
-      yield text.bytes.subarray(0, text.length);
+      yield text.written();
     }
   }
 
-  private textOf(value: number): RowText {
+  private textOf(value: number): GrowingBuffer {
     return this.texts[this.isLines ? 0 : value]!;
   }
 

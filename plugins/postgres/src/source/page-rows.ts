@@ -1,3 +1,4 @@
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { type RowPage, sqlErrors, writeEscapedByte } from "@mqb/sql";
 
 /** How the text of a value becomes JSON. */
@@ -18,7 +19,13 @@ const NEWLINE = Buffer.from("\n");
 const NULL = Buffer.from("null");
 const TRUE = Buffer.from("true");
 const FALSE = Buffer.from("false");
+const NO_FRACTION = Buffer.from(".0");
 const LINE_FEED = 0x0a;
+const JSON_QUOTE = 0x22;
+const MINUS = 0x2d;
+const ZERO = 0x30;
+const NINE = 0x39;
+const CLOSE_OBJECT = 0x7d;
 /** The maximum size of one byte after JSON escaping. */
 const MAX_ESCAPE_BYTES = 6;
 /** The maximum overhead of a value: quotes, `.0` or `null`. */
@@ -33,8 +40,8 @@ export class PageRows {
   private jsonNulls = new Map<number, string[]>();
   private readonly fixed: number;
   private readonly target: string;
-  private out: Buffer;
-  private length = 0;
+  /** `row` reserves the capacity for all of its values. */
+  private out: GrowingBuffer;
   private starts: number[] = [];
   private ends: number[] = [];
   /** The chunks of a row that is not complete yet. */
@@ -42,9 +49,9 @@ export class PageRows {
   /** The previous chunk ended inside a quoted field. */
   private isQuoted = false;
 
-  /** @param memory Holds the first page, as far as it fits. */
-  constructor(columns: readonly PageColumn[], target: string, memory: Buffer) {
-    this.out = memory;
+  /** @param out Holds the first page. */
+  constructor(columns: readonly PageColumn[], target: string, out = new GrowingBuffer()) {
+    this.out = out;
     this.forms = columns.map(({ form }) => form);
     this.names = columns.map(({ name }) => name);
     this.keys = columns.map(({ name }, i) => Buffer.from(`${i === 0 ? "{" : ","}${JSON.stringify(name)}:`));
@@ -54,7 +61,7 @@ export class PageRows {
 
   /** The size of the current page in bytes. */
   get size(): number {
-    return this.length;
+    return this.out.length;
   }
 
   /** Converts every row that this chunk completes. */
@@ -78,14 +85,13 @@ export class PageRows {
 
   /** Returns the complete rows, and starts a new page with a buffer of `capacity` bytes. */
   take(capacity = 0): RowPage {
-    const { out, length, starts, ends, jsonNulls } = this;
-    this.out = Buffer.allocUnsafeSlow(capacity);
-    this.length = 0;
+    const { out, starts, ends, jsonNulls } = this;
+    this.out = new GrowingBuffer(capacity);
     this.starts = [];
     this.ends = [];
     this.jsonNulls = new Map();
     return {
-      bytes: out.subarray(0, length),
+      bytes: out.written(),
       starts: new Uint32Array(starts),
       ends: new Uint32Array(ends),
       terminator: NEWLINE,
@@ -94,16 +100,16 @@ export class PageRows {
   }
 
   private row(bytes: Buffer, from: number, to: number): void {
-    this.reserve((to - from) * MAX_ESCAPE_BYTES + this.fixed);
-    const row = this.starts.push(this.length) - 1;
+    this.out.reserve((to - from) * MAX_ESCAPE_BYTES + this.fixed);
+    const row = this.starts.push(this.out.length) - 1;
     // Excludes the line break.
     const end = to - 1;
     let at = from;
     for (let i = 0; i < this.keys.length; i++) {
       if (i > 0 && bytes[at++] !== DELIMITER) throw this.malformed();
-      this.put(this.keys[i]!);
+      this.out.put(this.keys[i]!);
       if (bytes[at] === QUOTE) at = this.quoted(bytes, at, end, this.forms[i]!);
-      else if (at === end || bytes[at] === DELIMITER) this.put(NULL);
+      else if (at === end || bytes[at] === DELIMITER) this.out.put(NULL);
       else {
         if (this.forms[i] === "json" && bytes[at] === NULL[0])
           this.jsonNulls.set(row, [...(this.jsonNulls.get(row) ?? []), this.names[i]!]);
@@ -111,23 +117,9 @@ export class PageRows {
       }
     }
     if (at !== end) throw this.malformed();
-    this.out[this.length++] = 0x7d;
-    this.ends.push(this.length);
-    this.out[this.length++] = 0x0a;
-  }
-
-  private reserve(size: number): void {
-    if (this.length + size <= this.out.length) return;
-    const grown = Buffer.allocUnsafeSlow(Math.max(2 * this.out.length, this.length + size));
-    this.out.copy(grown, 0, 0, this.length);
-    this.out = grown;
-  }
-
-  private put(text: Buffer): void {
-    const { out } = this;
-    let { length } = this;
-    for (let i = 0; i < text.length; i++) out[length++] = text[i]!;
-    this.length = length;
+    this.out.byte(CLOSE_OBJECT);
+    this.ends.push(this.out.length);
+    this.out.byte(LINE_FEED);
   }
 
   /** Writes the value up to the next delimiter, and returns the offset of that delimiter. */
@@ -136,15 +128,15 @@ export class PageRows {
       case "text":
         return this.text(bytes, from, end);
       case "bool": {
-        this.put(bytes[from] === 0x74 ? TRUE : FALSE);
+        this.out.put(bytes[from] === TRUE[0] ? TRUE : FALSE);
         return from + 1;
       }
       case "float":
         return this.float(bytes, from, end);
       case "hex": {
-        this.out[this.length++] = 0x22;
+        this.out.byte(JSON_QUOTE);
         const stop = this.copy(bytes, from + 2, end);
-        this.out[this.length++] = 0x22;
+        this.out.byte(JSON_QUOTE);
         return stop;
       }
       case "json":
@@ -153,8 +145,8 @@ export class PageRows {
   }
 
   private copy(bytes: Buffer, from: number, end: number): number {
-    const { out } = this;
-    let { length } = this;
+    const out = this.out.bytes;
+    let { length } = this.out;
     let at = from;
     while (at < end) {
       const byte = bytes[at]!;
@@ -162,14 +154,14 @@ export class PageRows {
       out[length++] = byte;
       at++;
     }
-    this.length = length;
+    this.out.length = length;
     return at;
   }
 
   private text(bytes: Buffer, from: number, end: number): number {
-    const { out } = this;
-    let { length } = this;
-    out[length++] = 0x22;
+    const out = this.out.bytes;
+    let { length } = this.out;
+    out[length++] = JSON_QUOTE;
     let at = from;
     while (at < end) {
       const byte = bytes[at]!;
@@ -177,27 +169,24 @@ export class PageRows {
       length = writeEscapedByte(byte, out, length);
       at++;
     }
-    out[length++] = 0x22;
-    this.length = length;
+    out[length++] = JSON_QUOTE;
+    this.out.length = length;
     return at;
   }
 
   /** Keeps a decimal point or an exponent. NaN and the infinities, which JSON lacks, become strings. */
   private float(bytes: Buffer, from: number, end: number): number {
-    const mark = this.length;
+    const mark = this.out.length;
     const stop = this.copy(bytes, from, end);
-    const { out, length } = this;
-    const first = out[mark] === 0x2d ? mark + 1 : mark;
-    if (out[first]! > 0x39) {
-      this.length = mark;
+    const { bytes: out, length } = this.out;
+    const first = out[mark] === MINUS ? mark + 1 : mark;
+    if (out[first]! > NINE) {
+      this.out.length = mark;
       return this.text(bytes, from, stop);
     }
     let isInteger = true;
-    for (let i = first; i < length && isInteger; i++) isInteger = out[i]! >= 0x30 && out[i]! <= 0x39;
-    if (isInteger) {
-      out[this.length++] = 0x2e;
-      out[this.length++] = 0x30;
-    }
+    for (let i = first; i < length && isInteger; i++) isInteger = out[i]! >= ZERO && out[i]! <= NINE;
+    if (isInteger) this.out.put(NO_FRACTION);
     return stop;
   }
 
@@ -215,12 +204,12 @@ export class PageRows {
       this.value(plain, 0, plain.length, form);
       return at;
     }
-    const { out } = this;
-    let { length } = this;
-    out[length++] = 0x22;
+    const out = this.out.bytes;
+    let { length } = this.out;
+    out[length++] = JSON_QUOTE;
     for (const byte of content) length = writeEscapedByte(byte, out, length);
-    out[length++] = 0x22;
-    this.length = length;
+    out[length++] = JSON_QUOTE;
+    this.out.length = length;
     return at;
   }
 

@@ -1,13 +1,13 @@
+import { BufferPool, GrowingBuffer } from "@mqb/sdk/unstable";
 import {
   type ColumnInfo,
   cursorColumns,
   orderColumns,
-  PageBufferPool,
   type PageSource,
-  type PreparedPages,
-  type PreparedScan,
   positionOf,
   positionValues,
+  type PreparedPages,
+  type PreparedScan,
   quoteIdentifier,
   type ScanSource,
   sqlErrors,
@@ -48,12 +48,12 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
     const values = positionValues(position, list.length).map((value, i) => literalOf(value, list[i]!));
     return ` AND (${qualified(list).join(", ")}) ${operator} (${values.join(", ")})`;
   };
-  const buffers = new PageBufferPool();
+  const buffers = new BufferPool();
   let pageBytes = 0;
   return {
     kind: key.length === 1 && INTEGER.test(baseOf(key[0]!)) ? "int" : "str",
     columns: key.map(({ name }) => name),
-    recycle: (page) => buffers.recycle(page),
+    recycle: (page) => buffers.release(page.bytes),
     async read(after, limit, signal, upTo, start) {
       const lower = compare(order, ">", after) + compare(key, start?.inclusive ? ">=" : ">", start?.position);
       const where = hasKey + lower + compare(key, "<=", upTo);
@@ -61,7 +61,7 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
         columns,
         `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${qualified(order).join(", ")} LIMIT ${limit}`,
       );
-      const rows = new PageRows(columns, target, buffers.take(Math.max(pageBytes, FIRST_BYTES)));
+      const rows = new PageRows(columns, target, new GrowingBuffer(Math.max(pageBytes, FIRST_BYTES), buffers));
       await pool.use((client) => copyOut(client, sql, target, (chunk) => rows.write(chunk)), signal);
       const page = rows.take();
       // After a partial page the source is polling, and the next page is probably small.
@@ -88,7 +88,7 @@ export async function prepareScan(pool: PostgresPool, { from, rfc3339, readOnly 
   return {
     table,
     async run(onPage, signal) {
-      const rows = new PageRows(columns, target, Buffer.alloc(0));
+      const rows = new PageRows(columns, target);
       const onChunk = async (chunk: Buffer): Promise<void> => {
         rows.write(chunk);
         if (rows.size >= SCAN_PAGE_BYTES) await onPage(rows.take(Math.ceil(1.5 * SCAN_PAGE_BYTES)));

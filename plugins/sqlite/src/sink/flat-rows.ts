@@ -1,6 +1,7 @@
 import { isAscii } from "node:buffer";
 import { FieldKind } from "@mqb/json";
-import { type Bound, type Duplicates, type Encoder, type Kind, RowText, type RowWriter } from "@mqb/sql";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
+import { type Bound, copyVerbatim, type Duplicates, type Encoder, type Kind, type RowWriter } from "@mqb/sql";
 
 /** Well below the maximum string length. */
 const MAX_DECODE_BYTES = 1 << 24;
@@ -19,7 +20,7 @@ export interface FlatStatement {
 export class FlatRows implements RowWriter {
   private readonly statement: FlatStatement;
   private readonly values: Bound[] = [];
-  private readonly text = new RowText();
+  private readonly text = new GrowingBuffer();
   /** The value index and end offset of each string. */
   private readonly offsets: number[] = [];
   private failure: unknown;
@@ -30,7 +31,7 @@ export class FlatRows implements RowWriter {
 
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
     const { statement, values, text } = this;
-    if (kind === FieldKind.string && statement.storesVerbatim[value] && text.copy(bytes, start + 1, end - 1)) {
+    if (kind === FieldKind.string && statement.storesVerbatim[value] && copyVerbatim(text, bytes, start + 1, end - 1)) {
       this.offsets.push(values.push(null) - 1, text.length);
       return;
     }
@@ -48,7 +49,7 @@ export class FlatRows implements RowWriter {
   async execute(): Promise<Duplicates> {
     if (this.failure !== undefined) throw this.failure;
     const { values, offsets } = this;
-    const bytes = this.text.bytes.subarray(0, this.text.length);
+    const bytes = this.text.written();
     const all = bytes.length <= MAX_DECODE_BYTES && isAscii(bytes) ? bytes.toString("latin1") : undefined;
     for (let i = 0, from = 0; i < offsets.length; i += 2) {
       const to = offsets[i + 1]!;

@@ -1,14 +1,13 @@
-import type { Slab } from "@mqb/sdk/unstable";
+import { BufferPool, type Slab } from "@mqb/sdk/unstable";
 import {
   type ColumnInfo,
   cursorColumns,
   orderColumns,
-  PageBufferPool,
   type PageSource,
-  type PreparedPages,
-  type PreparedScan,
   positionOf,
   positionValues,
+  type PreparedPages,
+  type PreparedScan,
   quoteIdentifier,
   type RowPage,
   type ScanSource,
@@ -45,12 +44,12 @@ export async function preparePages(session: Session, source: PageSource, table: 
     );
     return [{ sql: ` AND (${list.join(", ")}) ${operator} (${list.map(() => "?").join(", ")})`, values }];
   };
-  const buffers = new PageBufferPool();
+  const buffers = new BufferPool();
   const readRows = rowReader(session, table.columns, buffers);
   return {
     kind: key.length === 1 ? kinds[0]! : "str",
     columns: key.map(({ name }) => name),
-    recycle: (page) => buffers.recycle(page),
+    recycle: (page) => buffers.release(page.bytes),
     read(after, limit, _signal, upTo, start) {
       const conditions = [
         ...compare(ordered, ">", after),
@@ -92,7 +91,7 @@ export async function prepareScan(session: Session, { from }: ScanSource): Promi
         await run(`INSERT INTO temp.mqb_scan SELECT * FROM ${sql}`);
         sql = "temp.mqb_scan";
       }
-      const readRows = rowReader(session, table.columns, new PageBufferPool());
+      const readRows = rowReader(session, table.columns, new BufferPool());
       // Rows that are added later are not read, or a copy of a table into itself would never end.
       const [[lowest, highest]] = (await run(
         `SELECT (SELECT min(${rowid}) FROM ${sql}), (SELECT max(${rowid}) FROM ${sql})`,
@@ -134,7 +133,7 @@ async function describeQuery(session: Session, query: string): Promise<TableInfo
 function rowReader(
   session: Session,
   columns: readonly ColumnInfo[],
-  buffers: PageBufferPool,
+  buffers: BufferPool,
 ): (from: string, values: readonly unknown[]) => Promise<RowPage> {
   const pieces = new RowPieces(columns);
   const json = new RowJson(columns, { stringsAreQuoted: true });
@@ -212,9 +211,9 @@ function linesOf(rows: readonly unknown[][], pieces: RowPieces): string[] | unde
 }
 
 /** Rows are separated by line feeds, which their JSON does not contain. */
-function slabOf(lines: string, buffers: PageBufferPool): Slab {
+function slabOf(lines: string, buffers: BufferPool): Slab {
   const size = lines === "" ? 0 : Buffer.byteLength(lines) + 1;
-  const bytes = buffers.take(size).subarray(0, size);
+  const bytes = buffers.take(size);
   if (size > 0) bytes[bytes.write(lines)] = 10;
   return splitLines(bytes);
 }

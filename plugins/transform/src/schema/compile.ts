@@ -1,7 +1,7 @@
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { errors } from "../errors.ts";
 import { keySegment } from "../field-path.ts";
-import { Output } from "../output.ts";
 import { type Member, Members } from "./members.ts";
 import type { Content, EnumValues, SchemaNode, TypeName } from "./node.ts";
 import { type SchemaOptions, SchemaStage } from "./stage.ts";
@@ -122,8 +122,8 @@ class SchemaCompiler {
     const written = writeJson(value);
     if (!this.options.applyDefaults) return written;
     const stage = new SchemaStage(node, this.options);
-    const out = new Output(written.length);
-    if (stage.apply(written, 0, written.length, out)) return out.since(0);
+    const out = new GrowingBuffer(written.length);
+    if (stage.apply(written, 0, written.length, out)) return Buffer.from(out.written());
     const { path: at, text } = stage.failure!;
     throw errors.SCHEMA_DEFAULT({ path: `${path}${at.slice(1)}`, reason: text, file: this.file });
   }

@@ -1,8 +1,8 @@
 import { type JsonObject, jsonEquals, numberText, parseJson, readString, writeJson } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import type { ByteSink, MessageBatch } from "@mqb/sdk";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { type Failure, jsonSyntaxError, parseFailure, type Reason } from "../failure.ts";
-import { Output } from "../output.ts";
 import { withoutDuplicateKeys } from "./duplicate-keys.ts";
 import { FlatSchema } from "./flat.ts";
 import type { Members } from "./members.ts";
@@ -44,10 +44,10 @@ export class SchemaStage {
   private readonly flat: FlatSchema | undefined;
   private readonly options: SchemaOptions;
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
-  private readonly scratch = new Output(0);
+  private readonly scratch = new GrowingBuffer();
   private bytes: Uint8Array = NULL;
   private end = 0;
-  private out!: Output;
+  private out!: GrowingBuffer;
   /** All bytes before this offset are written or omitted. */
   private from = 0;
   /** The error path, built from the failing field outwards. */
@@ -81,7 +81,7 @@ export class SchemaStage {
   }
 
   /** Like `applyBuffered`, for bytes that stay valid for a second pass. */
-  apply(bytes: Uint8Array, start: number, end: number, out: Output): boolean {
+  apply(bytes: Uint8Array, start: number, end: number, out: GrowingBuffer): boolean {
     this.bytes = bytes;
     this.end = end;
     this.out = out;
@@ -117,7 +117,7 @@ export class SchemaStage {
   }
 
   private isInEnum({ nullable }: SchemaNode, { written, values }: EnumValues, mark: number): boolean {
-    const value = this.out.bytes.subarray(mark, this.out.length);
+    const value = this.out.written(mark);
     if (written.some((allowed) => allowed.equals(value))) return true;
     if (nullable && NULL.equals(value)) return true;
     const parsed = parseJson(value, { maxDepth: MAX_JSON_DEPTH });

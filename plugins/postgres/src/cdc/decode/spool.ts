@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { BufferPool } from "@mqb/sdk/unstable";
 
 const BLOCK_BYTES = 256 * 1024;
 const HEADER_BYTES = 8;
@@ -61,11 +62,10 @@ interface Hooks {
 export class Spool {
   private readonly path: string;
   private readonly hooks: Hooks;
-  private block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES);
+  private readonly pool = new BufferPool(MAX_PENDING_BLOCKS);
+  private block = this.pool.take(BLOCK_BYTES);
   private used = 0;
   private pendingBlocks = 0;
-  /** Written blocks, pooled to avoid garbage. */
-  private readonly free: Buffer[] = [];
   private writing: Promise<void> = Promise.resolve();
   private file: FileHandle | undefined;
   private size = 0;
@@ -104,7 +104,7 @@ export class Spool {
     const { excluded } = this;
     if (this.used > 0) this.flush();
     await this.writing;
-    this.free.length = 0;
+    this.pool.clear();
     let rest: Buffer = EMPTY;
     // Two buffers alternate, because the tail of one block is copied to the start of the next.
     let [next, other] = [Buffer.allocUnsafe(2 * BLOCK_BYTES), Buffer.allocUnsafe(2 * BLOCK_BYTES)];
@@ -150,10 +150,7 @@ export class Spool {
   private reserve(xid: number, size: number): number {
     if (this.used + HEADER_BYTES + size > this.block.length) {
       if (this.used > 0) this.flush();
-      this.block =
-        HEADER_BYTES + size > BLOCK_BYTES
-          ? Buffer.allocUnsafe(HEADER_BYTES + size)
-          : (this.free.pop() ?? Buffer.allocUnsafe(BLOCK_BYTES));
+      this.block = this.pool.take(Math.max(BLOCK_BYTES, HEADER_BYTES + size));
     }
     const { block, used } = this;
     block.writeUInt32BE(size, used);
@@ -173,7 +170,7 @@ export class Spool {
     this.writing = this.writing
       .then(() => this.write(part, at))
       .then(() => {
-        if (block.length === BLOCK_BYTES && this.free.length < MAX_PENDING_BLOCKS) this.free.push(block);
+        if (block.length === BLOCK_BYTES) this.pool.release(block);
       })
       .catch((error: unknown) => this.hooks.failed(error));
   }
