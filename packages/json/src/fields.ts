@@ -1,5 +1,5 @@
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import type { JsonPath } from "./path.ts";
+import type { FieldPath } from "./path.ts";
 import { readString } from "./read.ts";
 
 /** The JSON type of a field. */
@@ -22,7 +22,7 @@ export interface FieldFinder {
 }
 
 /** Creates a finder for these paths. Call once at startup; do not share the result between concurrent users. */
-export function compileFields(paths: readonly JsonPath[]): FieldFinder {
+export function compileFields(paths: readonly FieldPath[]): FieldFinder {
   return new Finder(paths);
 }
 
@@ -56,7 +56,7 @@ class Finder implements FieldFinder {
   #bytes: Uint8Array = new Uint8Array(0);
   #end = 0;
 
-  constructor(paths: readonly JsonPath[]) {
+  constructor(paths: readonly FieldPath[]) {
     this.kinds = new Uint8Array(paths.length);
     this.starts = new Uint32Array(paths.length);
     this.ends = new Uint32Array(paths.length);
@@ -169,18 +169,21 @@ function kindOf(first: number): number {
   return first === 0x6e ? FieldKind.null : FieldKind.number;
 }
 
-function buildTrie(paths: readonly JsonPath[]): TrieNode {
+function buildTrie(paths: readonly FieldPath[]): TrieNode {
   const first = createNode();
-  for (const [index, path] of paths.entries()) {
-    let node = first;
-    for (const part of path) {
-      node.descendantPaths.push(index);
-      node = typeof part === "number" ? childForIndex(node, part) : childForKey(node, part);
-    }
-    node.descendantPaths.push(index);
-    node.endingPaths.push(index);
-  }
+  for (const [index, path] of paths.entries()) insert(first, path, index);
   return first;
+}
+
+function insert(node: TrieNode, [step, ...rest]: FieldPath, index: number): void {
+  node.descendantPaths.push(index);
+  if (step === undefined) node.endingPaths.push(index);
+  else if (typeof step === "string") insert(childForKey(node, step), rest, index);
+  else if (typeof step === "number") insert(childForIndex(node, step), rest, index);
+  else {
+    insert(childForKey(node, step.key), rest, index);
+    insert(childForIndex(node, step.index), rest, index);
+  }
 }
 
 function childForKey(node: TrieNode, key: string): TrieNode {

@@ -12,7 +12,7 @@ function slabOf(texts: readonly string[]) {
 function found(fields: BatchFields, index: number): (string | undefined)[] {
   fields.at(index);
   return Array.from({ length: fields.width }, (_, path) => {
-    const at = fields.base + path;
+    const at = index * fields.width + path;
     if (fields.kinds[at] === FieldKind.absent) return undefined;
     return Buffer.from(fields.bytes.subarray(fields.starts[at], fields.ends[at])).toString();
   });

@@ -1,6 +1,7 @@
 /** Building blocks for mqb connectors and middlewares. Includes everything in `@mqb/core/plugin`. */
 
 export * from "@mqb/core/plugin";
+export { type BatchFields, compileBatchFields, dottedPath, FieldKind } from "@mqb/json";
 export { bestEffort, Notifier, once, withTimeout } from "./async.ts";
 export * from "./change-event.ts";
 export * from "./checkpoint.ts";
@@ -14,8 +15,9 @@ export * from "./errors.ts";
 export { decimal, type FieldMeta, field, formatField, integer, MAX_TIMER_MS, milliseconds } from "./fields.ts";
 export * from "./file-modes.ts";
 export * from "./headers.ts";
+export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 export * from "./mapped-batch.ts";
-export { outgoingMetadata } from "./metadata.ts";
+export { outgoingMetadata, withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export * from "./middleware.ts";
 export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
@@ -31,10 +33,11 @@ export { type CursorReader, type CursorSourceOptions, cursorSource, type Page } 
 export { type Poller, type PollInterval, type PollSourceOptions, pollSource } from "./source/poll.ts";
 export * from "./source/push.ts";
 export { type OpenPass, type Pass, type PassRows, type PassStart, TiedCursor } from "./source/ties.ts";
+export * from "./stage/define.ts";
+export type * from "./stage/types.ts";
 export { cursorTable, fitIdentifier } from "./store-names.ts";
 export { templateErrors } from "./template/errors.ts";
 export { payloadPart, templateParts, tokenPart } from "./template/parts.ts";
-export { PayloadFields } from "./template/payload-fields.ts";
 export { Template, type TemplateOptions } from "./template/template.ts";
 export { parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";
 export * from "./trust.ts";

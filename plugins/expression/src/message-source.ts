@@ -6,13 +6,10 @@ import {
   framingError,
   isJsonObject,
   type JsonObject,
-  numberText,
   parseJson,
-  plainNumber,
-  readString,
 } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
+import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { Fields } from "./compile/fields.ts";
 import type { Source } from "./compile/frame.ts";
 import { evaluationError, expressionErrors } from "./errors.ts";
@@ -39,8 +36,6 @@ export class MessageSource implements Source {
   /** The located fields of the batch. */
   readonly located: BatchFields;
   readonly #readsPayload: boolean;
-  /** Each slot's index among the numeric slots, or -1. */
-  readonly #columns: readonly number[];
   #batch!: MessageBatch;
   #index = 0;
   #isValidUtf8: boolean | undefined;
@@ -50,7 +45,6 @@ export class MessageSource implements Source {
 
   constructor(fields: Fields) {
     this.located = compileBatchFields(fields.paths, { numbers: fields.numbers });
-    this.#columns = fields.paths.map((_, slot) => fields.numbers.indexOf(slot));
     this.#readsPayload = fields.paths.length > 0 || fields.readsRoot;
   }
 
@@ -78,7 +72,7 @@ export class MessageSource implements Source {
 
   /** Whether all payloads of the batch are UTF-8. Computed lazily; false if the check would be expensive. */
   get isValidUtf8(): boolean {
-    this.#isValidUtf8 ??= isValidUtf8(this.#batch);
+    this.#isValidUtf8 ??= isSlabUtf8(this.#batch.unsafeSlab);
     return this.#isValidUtf8;
   }
 
@@ -99,19 +93,17 @@ export class MessageSource implements Source {
 
   /** Returns the kind of a field without decoding it. */
   kind(slot: number): number {
-    return this.located.kinds[this.located.base + slot]!;
+    return this.located.kind(slot);
   }
 
   field(slot: number): Value {
-    const { bytes, starts, ends, base } = this.located;
-    const start = starts[base + slot]!;
-    const end = ends[base + slot]!;
-    switch (this.kind(slot)) {
+    const { located } = this;
+    switch (located.kind(slot)) {
       case FieldKind.number:
-        return this.plainNumber(slot) ?? readNumberText(numberText(bytes, start, end));
+        return this.plainNumber(slot) ?? readNumberText(located.literal(slot));
       case FieldKind.string: {
-        const text = readString(bytes, start, end);
-        if (text.includes("\ufffd")) checkUtf8(bytes.subarray(start, end));
+        const text = located.string(slot);
+        if (text.includes("\ufffd")) checkUtf8(located.json(slot));
         return text;
       }
       case FieldKind.true:
@@ -121,31 +113,21 @@ export class MessageSource implements Source {
       case FieldKind.object:
       case FieldKind.array:
         // Cached, because a loop may read it for each element.
-        return (this.#parsed[slot] ??= fromJson(parseJson(checkUtf8(bytes.subarray(start, end)))));
+        return (this.#parsed[slot] ??= fromJson(parseJson(checkUtf8(located.json(slot)))));
       default:
         return null;
     }
   }
 
   plainNumber(slot: number): number | undefined {
-    const { bytes, starts, ends, base, numbers, numberWidth } = this.located;
-    const column = this.#columns[slot]!;
-    if (column >= 0) {
-      const parsedNumber = numbers[this.#index * numberWidth + column]!;
-      return Number.isNaN(parsedNumber) ? undefined : parsedNumber;
-    }
-    const kind = this.kind(slot);
-    if (kind !== FieldKind.number && kind !== FieldKind.string) return undefined;
-    const quote = kind === FieldKind.string ? 1 : 0;
-    const number = plainNumber(bytes, starts[base + slot]! + quote, ends[base + slot]! - quote);
+    const number = this.located.plainNumber(slot);
     return Number.isNaN(number) ? undefined : number;
   }
 
   equalsString(slot: number, text: string, quoted: Buffer): boolean {
     if (this.kind(slot) !== FieldKind.string) return false;
-    const { bytes, starts, ends, base } = this.located;
-    const start = starts[base + slot]!;
-    const same = equalsQuoted(bytes, start, ends[base + slot]!, quoted);
+    const { located } = this;
+    const same = equalsQuoted(located.bytes, located.start(slot), located.end(slot), quoted);
     return same === undefined ? this.field(slot) === text : same;
   }
 
@@ -172,16 +154,4 @@ function parseObject(payload: Uint8Array): JsonObject {
   const value = isUtf8(payload) ? parseJson(payload) : undefined;
   if (isJsonObject(value)) return value;
   throw framingError(payload) ?? expressionErrors.NOT_AN_OBJECT({});
-}
-
-/** Checks the slab in one call; the separators between payloads are small and valid UTF-8. */
-function isValidUtf8({ unsafeSlab: slab }: MessageBatch): boolean {
-  if (!slab || slab.starts.length === 0) return false;
-  let first = slab.starts[0]!;
-  let last = 0;
-  for (let i = 0; i < slab.starts.length; i++) {
-    first = Math.min(first, slab.starts[i]!);
-    last = Math.max(last, slab.ends[i]!);
-  }
-  return isUtf8(slab.bytes.subarray(first, last));
 }

@@ -184,13 +184,9 @@ export class Converter {
 
   private payloadId(batch: MessageBatch, index: number): JsonValue | undefined {
     const { fields } = this;
-    fields.begin(batch);
-    if (fields.root(index) !== FieldKind.object) return undefined;
-    fields.at(index);
-    for (let at = fields.base; at < fields.base + fields.width; at++) {
-      if (fields.kinds[at] === FieldKind.absent) continue;
-      return tryParse(fields.bytes.subarray(fields.starts[at], fields.ends[at])) ?? undefined;
-    }
+    if (fields.select(batch, index) !== FieldKind.object) return undefined;
+    for (let field = 0; field < fields.width; field++)
+      if (fields.kind(field) !== FieldKind.absent) return tryParse(fields.json(field)) ?? undefined;
     return undefined;
   }
 

@@ -1,4 +1,4 @@
-import type { JsonPath } from "@mqb/json";
+import type { BatchFields, FieldPath } from "@mqb/json";
 import {
   ACCEPTED,
   type Clock,
@@ -11,7 +11,6 @@ import {
 } from "@mqb/sdk";
 import type { ResultCache } from "./cache.ts";
 import { errors } from "./errors.ts";
-import type { LocatedFields } from "./fields.ts";
 import type { CacheKey } from "./key.ts";
 import type { RequestBuilder } from "./request.ts";
 import { isFailure, NOT_FOUND, OutcomeParser, type ResultOrFailure } from "./result.ts";
@@ -35,7 +34,7 @@ export interface LookupBatch {
   readonly batch: MessageBatch;
   readonly positions: Uint32Array;
   /** The located payload fields. The key's fields start at `keyOffset`. */
-  readonly found: LocatedFields;
+  readonly found: BatchFields;
   readonly keyOffset: number;
 }
 
@@ -61,7 +60,7 @@ export class LookupClient {
   }
 
   /** The payload fields of the cache key. */
-  get keyPaths(): readonly JsonPath[] {
+  get keyPaths(): readonly FieldPath[] {
     return this.setup.cache?.keys.paths ?? [];
   }
 
@@ -95,7 +94,7 @@ export class LookupClient {
     const { pendingRequests, finish } = startRequests();
     const now = clock.monotonic();
     for (let i = 0; i < positions.length; i++) {
-      const key = keys.of(found, keyOffset, positions[i]!);
+      const key = keys.of(batch, positions[i]!, found, keyOffset);
       const cached = key === undefined ? undefined : cache.get(key, now);
       if (cached) {
         results[i] = cached;

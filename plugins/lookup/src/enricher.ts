@@ -1,10 +1,9 @@
-import { formatPath, type JsonPath } from "@mqb/json";
-import { codeOf, errors as commonErrors, describeError, kindOf, type MessageBatch } from "@mqb/sdk";
+import { type BatchFields, compileBatchFields, type FieldPath, formatPath, type JsonPath } from "@mqb/json";
+import { codeOf, errors as commonErrors, describeError, kindOf, type MessageBatch, type StageResult } from "@mqb/sdk";
 import type { LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
-import { type Enriched, EnrichedBatch } from "./enriched.ts";
+import { EnrichedBatch } from "./enriched.ts";
 import { errors } from "./errors.ts";
-import { Fields } from "./fields.ts";
 import { type Failure, isFailure, NULL, type ResultOrFailure } from "./result.ts";
 import { type LocatedTargets, TargetFields } from "./target-fields.ts";
 
@@ -26,7 +25,7 @@ export class Enricher {
   /** Undefined if the result replaces the payload. */
   private readonly targets: TargetFields | undefined;
   /** All fields to locate in payloads. */
-  private readonly fields: Fields;
+  private readonly fields: BatchFields;
   /** The index of each lookup's first key field in `fields`. */
   private readonly keyOffset: readonly number[];
   private readonly names: readonly string[];
@@ -40,19 +39,20 @@ export class Enricher {
     const replaces = paths.some((path) => path.length === 0);
     this.targets = replaces ? undefined : new TargetFields(paths);
     this.names = replaces ? [] : paths.map(formatPath);
-    const fields: JsonPath[] = [...(this.targets?.paths ?? [])];
+    const fields: FieldPath[] = [...(this.targets?.paths ?? [])];
     this.keyOffset = lookups.map(({ client }) => {
       const from = fields.length;
       fields.push(...client.keyPaths);
       return from;
     });
-    this.fields = new Fields(fields);
+    this.fields = compileBatchFields(fields);
   }
 
   /** Never rejects. When `signal` aborts, pending requests fail. */
-  async run(batch: MessageBatch, signal: AbortSignal): Promise<Enriched> {
+  async run(batch: MessageBatch, signal: AbortSignal): Promise<StageResult> {
     const enriched = new EnrichedBatch(batch, this.names, this.growth);
-    const found = this.fields.locate(batch);
+    const found = this.fields.fork();
+    if (found.width > 0) found.begin(batch);
     const targets = this.targets?.of(found);
     const positions = writableIndexes(batch, targets, (index, error) => this.fail(enriched, index, error));
     const lookupBatch = { batch, positions, found };

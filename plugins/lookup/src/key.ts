@@ -1,12 +1,18 @@
-import { isUtf8 } from "node:buffer";
-import { canonicalJson, FieldKind, JsonNumber, type JsonPath, numberText, parseJson, readString } from "@mqb/json";
-import type { Template } from "@mqb/sdk";
+import {
+  type BatchFields,
+  canonicalJson,
+  dottedPath,
+  FieldKind,
+  type FieldPath,
+  JsonNumber,
+  parseJson,
+} from "@mqb/json";
+import type { MessageBatch, Template } from "@mqb/sdk";
 import { errors } from "./errors.ts";
-import type { LocatedFields } from "./fields.ts";
-import type { Compile } from "./templates.ts";
+import type { Compile } from "./request.ts";
 
 /** A key part: a typed payload field or a template. */
-type Part = { readonly fields: readonly number[] } | { readonly template: Template };
+type Part = { readonly field: number } | { readonly template: Template };
 
 const SINGLE_FIELD = /^\$\{\s*payload\s*:([^|{}]+)\}$/;
 const SMALL_INTEGER = /^(?:0|[1-9]\d*|-[1-9]\d*)$/;
@@ -17,31 +23,26 @@ const SMALL_INTEGER = /^(?:0|[1-9]\d*|-[1-9]\d*)$/;
  */
 export class CacheKey {
   /** The payload fields that `of` needs. */
-  readonly paths: readonly JsonPath[];
+  readonly paths: readonly FieldPath[];
   private readonly parts: readonly Part[];
 
   /** Throws a `config` error for a template that is malformed or depends on more than the message. */
   constructor(key: string | readonly string[], compile: Compile) {
-    const paths: JsonPath[] = [];
+    const paths: FieldPath[] = [];
     this.parts = [key].flat().map((text): Part => {
       const steps = SINGLE_FIELD.exec(text)?.[1]?.trim().split(".");
       if (!steps || steps.includes("")) return { template: compileRepeatable(text, compile) };
-      const all = candidatePaths(steps);
-      paths.push(...all);
-      return { fields: all.map((_, i) => paths.length - all.length + i) };
+      return { field: paths.push(dottedPath(steps)) - 1 };
     });
     this.paths = paths;
   }
 
   /** Returns undefined if a value is missing. `first` is the index of this key's first field in `found`. */
-  of(found: LocatedFields, first: number, index: number): string | undefined {
+  of(batch: MessageBatch, index: number, found: BatchFields, first: number): string | undefined {
     const { parts } = this;
     let key = "";
     for (const part of parts) {
-      const value =
-        "fields" in part
-          ? fieldOf(part.fields, found, index * found.width + first, index)
-          : part.template.resolve(found.batch, index);
+      const value = "field" in part ? fieldOf(found, index, first + part.field) : part.template.resolve(batch, index);
       if (value === undefined) return undefined;
       key += parts.length === 1 ? value : `${value.length}:${value}`;
     }
@@ -49,32 +50,24 @@ export class CacheKey {
   }
 }
 
-function fieldOf(fields: readonly number[], found: LocatedFields, base: number, index: number): string | undefined {
-  const { kinds, starts, ends } = found;
-  const field = fields.find((item) => kinds[base + item] !== FieldKind.absent);
-  if (field === undefined) return undefined;
-  const bytes = found.bytesOf(index);
-  const start = starts[base + field]!;
-  const end = ends[base + field]!;
-  switch (kinds[base + field]) {
+function fieldOf(found: BatchFields, index: number, field: number): string | undefined {
+  found.at(index);
+  switch (found.kind(field)) {
+    case FieldKind.absent:
+      return undefined;
     case FieldKind.string:
-      return stringKey(bytes, start, end);
+      // Different invalid bytes would decode to the same string.
+      return found.isBinary(field) ? undefined : `"${found.string(field)}`;
     case FieldKind.number: {
-      const text = numberText(bytes, start, end);
+      const text = found.literal(field);
       return SMALL_INTEGER.test(text) ? text : new JsonNumber(text).canonical();
     }
     case FieldKind.object:
     case FieldKind.array:
-      return canonical(bytes.subarray(start, end));
+      return canonical(found.json(field));
     default:
-      return numberText(bytes, start, end);
+      return found.literal(field);
   }
-}
-
-/** Returns undefined for invalid UTF-8, because different bytes would decode to the same string. */
-function stringKey(bytes: Uint8Array, start: number, end: number): string | undefined {
-  const text = readString(bytes, start, end);
-  return text.includes("\ufffd") && !isUtf8(bytes.subarray(start, end)) ? undefined : `"${text}`;
 }
 
 /** A key that never repeats would only fill the cache. */
@@ -91,10 +84,4 @@ function canonical(json: Uint8Array): string | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** A numeric segment can be an object key or an array index. */
-function candidatePaths(steps: readonly string[]): JsonPath[] {
-  const positions = steps.map((step) => (/^\d{1,9}$/.test(step) ? Number(step) : step));
-  return positions.some((step) => typeof step === "number") ? [positions, steps] : [steps];
 }

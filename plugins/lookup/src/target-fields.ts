@@ -1,8 +1,7 @@
-import { FieldKind, formatPath, type JsonPath } from "@mqb/json";
+import { type BatchFields, FieldKind, formatPath, type JsonPath } from "@mqb/json";
 import type { MqbError } from "@mqb/sdk";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
-import type { LocatedFields } from "./fields.ts";
 
 /** A node in the tree of target fields. */
 interface TargetField {
@@ -35,40 +34,32 @@ export class TargetFields {
     this.paths = all.map(({ path }) => path);
   }
 
-  of(found: LocatedFields): LocatedTargets {
+  of(found: BatchFields): LocatedTargets {
     return new LocatedTargets(found, this.root, this.all);
   }
 }
 
 /** The target fields in one batch. */
 export class LocatedTargets {
-  private readonly found: LocatedFields;
+  private readonly found: BatchFields;
   private readonly root: TargetField;
   private readonly all: readonly TargetField[];
-  private readonly kinds: Uint8Array;
-  private readonly starts: Uint32Array;
-  private readonly ends: Uint32Array;
-  /** The payload being written. */
-  private bytes: Uint8Array = EMPTY;
-  private base = 0;
+  /** The offset up to which the payload being written was copied. */
   private copied = 0;
   private values: readonly (Uint8Array | undefined)[] = [];
 
-  constructor(found: LocatedFields, root: TargetField, all: readonly TargetField[]) {
+  constructor(found: BatchFields, root: TargetField, all: readonly TargetField[]) {
     this.found = found;
     this.root = root;
     this.all = all;
-    this.kinds = found.kinds;
-    this.starts = found.starts;
-    this.ends = found.ends;
   }
 
   /** Returns an error if a parent of a target field is not an object. */
   validate(index: number): MqbError | undefined {
-    const base = index * this.found.width;
+    this.found.at(index);
     for (let i = 0; i < this.all.length; i++) {
       const { path, lookup } = this.all[i]!;
-      const kind = this.kinds[base + i]!;
+      const kind = this.found.kind(i);
       if (kind === FieldKind.object || lookup >= 0 || (kind === FieldKind.absent && path.length > 0)) continue;
       const into = formatPath(firstLeaf(this.all[i]!).path);
       return kind === FieldKind.absent
@@ -81,12 +72,11 @@ export class LocatedTargets {
   /** Writes a payload with one value per lookup; `undefined` omits the field. */
   write(index: number, values: readonly (Uint8Array | undefined)[], out: GrowingBuffer): void {
     const { found } = this;
-    this.bytes = found.bytesOf(index);
-    this.base = index * found.width;
-    this.copied = found.startOf(index);
+    found.at(index);
+    this.copied = found.payloadStart;
     this.values = values;
     this.object(this.root, out);
-    out.copy(this.bytes, this.copied, found.endOf(index, this.bytes));
+    out.copy(found.bytes, this.copied, found.payloadEnd);
   }
 
   /** Rewrites an existing object. */
@@ -98,7 +88,7 @@ export class LocatedTargets {
     for (let n = 0; n < children.length; n++) {
       const next = this.nextChild(children, last);
       if (!next) break;
-      last = this.starts[this.base + next.field]!;
+      last = this.found.start(next.field);
       if (next.lookup < 0) this.object(next, out);
       else this.replace(next, out);
     }
@@ -111,7 +101,7 @@ export class LocatedTargets {
     let nearest = Number.POSITIVE_INFINITY;
     for (const child of children) {
       if (this.isMissing(child)) continue;
-      const start = this.starts[this.base + child.field]!;
+      const start = this.found.start(child.field);
       if (start <= after || start >= nearest) continue;
       next = child;
       nearest = start;
@@ -122,19 +112,19 @@ export class LocatedTargets {
   private replace({ field, lookup }: TargetField, out: GrowingBuffer): void {
     const value = this.values[lookup];
     if (!value) return;
-    out.copy(this.bytes, this.copied, this.starts[this.base + field]!);
+    out.copy(this.found.bytes, this.copied, this.found.start(field));
     out.put(value);
-    this.copied = this.ends[this.base + field]!;
+    this.copied = this.found.end(field);
   }
 
   /** Appends the missing members to an object. */
   private add(target: TargetField, out: GrowingBuffer): void {
-    const { bytes } = this;
-    let end = this.ends[this.base + target.field]! - 1;
+    const { bytes } = this.found;
+    let end = this.found.end(target.field) - 1;
     while (isBlank(bytes[end - 1]!)) end--;
     out.copy(bytes, this.copied, end);
     this.copied = end;
-    let first = bytes[end - 1] === OPEN_OBJECT && end - 1 === this.starts[this.base + target.field];
+    let first = bytes[end - 1] === OPEN_OBJECT && end - 1 === this.found.start(target.field);
     for (const child of target.children) {
       if (!this.isMissing(child) || !this.hasValue(child)) continue;
       if (!first) out.byte(COMMA);
@@ -161,15 +151,13 @@ export class LocatedTargets {
   }
 
   private isMissing({ field }: TargetField): boolean {
-    return this.kinds[this.base + field] === FieldKind.absent;
+    return this.found.kind(field) === FieldKind.absent;
   }
 
   private hasValue({ lookup, children }: TargetField): boolean {
     return lookup >= 0 ? this.values[lookup] !== undefined : children.some((child) => this.hasValue(child));
   }
 }
-
-const EMPTY = new Uint8Array(0);
 
 function isBlank(byte: number): boolean {
   return byte === 32 || byte === 10 || byte === 13 || byte === 9;

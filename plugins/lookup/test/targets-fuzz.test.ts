@@ -1,9 +1,8 @@
 import { batchOf, Message } from "@mqb/core/plugin";
-import { type JsonPath, spliceFields } from "@mqb/json";
+import { compileBatchFields, type JsonPath, spliceFields } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { randomFrom, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { Fields } from "../src/fields.ts";
 import { TargetFields } from "../src/target-fields.ts";
 
 const KEYS = ["a", "b", "c", "__proto__", 'q"', "ä"];
@@ -48,7 +47,9 @@ it("responses are written as by a slow per-document reference", () => {
     const payloads = Array.from({ length: 10 }, object);
     const list = payloads.map((payload) => new Message(payload));
     const targets = new TargetFields(into);
-    const found = targets.of(new Fields(targets.paths).locate(round % 2 ? batchOf(list) : slabOf(list)));
+    const fields = compileBatchFields(targets.paths);
+    fields.begin(round % 2 ? batchOf(list) : slabOf(list));
+    const found = targets.of(fields);
     const got: string[] = [];
     const expected: string[] = [];
     for (const [index, payload] of payloads.entries()) {

@@ -88,7 +88,7 @@ export class Mapping {
     located.at(index);
     for (let i = 0; i < this.requiredRules.length; i++) {
       const rule = this.requiredRules[i]!;
-      if (located.kinds[located.base + rule] === FieldKind.absent) return this.failMissing(this.rules[rule]!);
+      if (located.kind(rule) === FieldKind.absent) return this.failMissing(this.rules[rule]!);
     }
     if (this.isFlat) return this.writeFlat(out);
     const { scratch } = this;
@@ -100,17 +100,15 @@ export class Mapping {
 
   private writeFlat(out: ByteSink): boolean {
     const { outputFields, located, rules } = this;
-    const { bytes, base, kinds, starts, ends } = located;
     let count = 0;
     for (let i = 0; i < outputFields.length; i++) {
       const { rule, opening, next } = outputFields[i]!;
-      const at = base + rule;
-      const isPresent = kinds[at] !== FieldKind.absent;
+      const isPresent = located.kind(rule) !== FieldKind.absent;
       const fallback = isPresent ? undefined : rules[rule]!.default;
       if (!isPresent && !fallback) continue;
       out.constant(count++ === 0 ? opening : next);
       if (fallback) out.constant(fallback);
-      else out.copy(bytes, starts[at]!, ends[at]!);
+      else out.copy(located.bytes, located.start(rule), located.end(rule));
     }
     if (count === 0) out.byte(OPEN);
     out.byte(CLOSE);
@@ -138,7 +136,7 @@ export class Mapping {
 
   private hasOwn({ rule }: OutputField): boolean {
     if (rule === NO_RULE) return false;
-    return this.kind(rule) !== FieldKind.absent || this.rules[rule]!.default !== undefined;
+    return this.located.kind(rule) !== FieldKind.absent || this.rules[rule]!.default !== undefined;
   }
 
   private value(outputField: OutputField, path: string, out: GrowingBuffer): boolean {
@@ -151,13 +149,9 @@ export class Mapping {
   }
 
   private writeOwnValue(rule: number, out: GrowingBuffer): void {
-    const { bytes, base, starts, ends } = this.located;
-    if (this.kind(rule) === FieldKind.absent) out.put(this.rules[rule]!.default!);
-    else out.copy(bytes, starts[base + rule]!, ends[base + rule]!);
-  }
-
-  private kind(rule: number): number {
-    return this.located.kinds[this.located.base + rule]!;
+    const { located } = this;
+    if (located.kind(rule) === FieldKind.absent) out.put(this.rules[rule]!.default!);
+    else out.copy(located.bytes, located.start(rule), located.end(rule));
   }
 
   /** Slow path for a copied field that also has mapped children. */

@@ -1,6 +1,14 @@
 import { isUtf8 } from "node:buffer";
 import { Pieces } from "@mqb/kernel";
-import { type ByteSink, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
+import {
+  type ByteSink,
+  Message,
+  type MessageBatch,
+  type Metadata,
+  type Rejection,
+  type Stage,
+  type StageResult,
+} from "@mqb/sdk";
 import {
   BufferPool,
   fieldsFrom,
@@ -10,6 +18,7 @@ import {
   slabBatch,
   type SlabFields,
 } from "@mqb/sdk/unstable";
+import { errors } from "./errors.ts";
 import type { ExpressionStage } from "./expression.ts";
 import { type Failure, parseFailure } from "./failure.ts";
 import type { Mapping } from "./mapping.ts";
@@ -22,27 +31,13 @@ export interface Stages {
   readonly schema?: SchemaStage | undefined;
 }
 
-export interface Transformed {
-  readonly batch: MessageBatch;
-  /** The original indices of the messages in `batch`; undefined if all are present. */
-  readonly kept: Uint32Array | undefined;
-  /** The rejected messages, in index order. */
-  readonly rejected: readonly Rejected[];
-  /** Recycles the memory of `batch`, which must no longer be referenced. */
-  release(): void;
-}
-
-export interface Rejected {
-  readonly index: number;
-  readonly failure: Failure;
-}
-
 const ERROR_KEY = "mqb.transform_error";
 const LINE_BREAK = 10;
 const EMPTY = Buffer.alloc(0);
 
 /** Transforms each batch into one slab. Message objects are created only if an expression needs them. */
-export class Transformer {
+export class Transformer implements Stage {
+  readonly unsafeRunsEarly = true;
   private readonly stages: Stages;
   private readonly passThrough: boolean;
   private readonly scratch = new GrowingBuffer();
@@ -55,16 +50,16 @@ export class Transformer {
     this.passThrough = onError === "pass_through";
   }
 
-  run(batch: MessageBatch): Transformed {
+  process(batch: MessageBatch): StageResult {
     const { length, unsafeSlab: slab } = batch;
     const out = this.pieces;
     out.begin(slab ? slab.bytes : EMPTY);
     const terminated = endsInLineBreaks(slab);
-    const isKnownUtf8 = slab !== undefined && isSlabUtf8(slab);
+    const isKnownUtf8 = isSlabUtf8(slab);
     const starts = new Uint32Array(length);
     const ends = new Uint32Array(length);
     const indices = new Uint32Array(length);
-    const rejected: Rejected[] = [];
+    const rejected: Rejection[] = [];
     let reasons: Map<number, string> | undefined;
     const { mapping, expression, schema } = this.stages;
     (mapping ?? expression ?? schema)?.begin(batch);
@@ -78,7 +73,7 @@ export class Transformer {
         out.length = mark;
         const failure = this.failure!;
         if (!this.passThrough) {
-          rejected.push({ index, failure });
+          rejected.push({ index, error: errors.FAILED(failure) });
           continue;
         }
         out.copy(bytes, start, end);
@@ -96,8 +91,13 @@ export class Transformer {
       ends: kept ? ends.slice(0, count) : ends,
       ...(terminated ? { terminator: slab!.terminator! } : {}),
     };
-    const release = (): void => this.pool.release(written.bytes);
-    return { batch: slabBatch(written, fieldsOf(batch, kept, reasons), batch.shared), kept, rejected, release };
+    const unsafeRelease = (): void => this.pool.release(written.bytes);
+    return {
+      batch: slabBatch(written, fieldsOf(batch, kept, reasons), batch.shared),
+      origins: kept,
+      rejected,
+      unsafeRelease,
+    };
   }
 
   private transformMessage(

@@ -165,10 +165,12 @@ export function poisonRecycled(bytes: Uint8Array): void {
 }
 
 /**
- * Validates all payloads of a slab as UTF-8 in one call. False means only that each must be validated separately: the
- * bytes between the payloads may be invalid, or too many.
+ * Validates all payloads of a slab as UTF-8 in one call. False means only that each must be validated separately:
+ * there is no slab, or the bytes between the payloads are invalid or too many.
  */
-export function isSlabUtf8({ bytes, starts, ends }: Slab): boolean {
+export function isSlabUtf8(slab: Slab | undefined): boolean {
+  if (!slab) return false;
+  const { bytes, starts, ends } = slab;
   if (starts.length === 0) return true;
   let first = starts[0]!;
   let last = 0;

@@ -54,7 +54,7 @@ function compare(
       if (escaped) throw new Error(`an escape was not detected: ${JSON.stringify(context)}`);
     }
     for (let path = 0; path < paths.length; path++) {
-      const at = found.base + path;
+      const at = index * found.width + path;
       const kind = finder.kinds[path]!;
       const same =
         found.kinds[at] === kind &&

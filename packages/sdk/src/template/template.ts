@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { asBuffer, type Clock, freshId, type MessageBatch } from "@mqb/core/plugin";
+import { type BatchFields, compileBatchFields, dottedPath } from "@mqb/json";
 import { templateErrors } from "./errors.ts";
-import { PayloadFields } from "./payload-fields.ts";
 import { parseTemplate, type Segment, type Token } from "./token.ts";
 
 export interface TemplateOptions {
@@ -31,7 +31,7 @@ export interface TemplateOptions {
 export class Template {
   private readonly segments: readonly Segment[];
   private readonly options: TemplateOptions;
-  private readonly fields: PayloadFields | undefined;
+  private readonly fields: BatchFields | undefined;
   /** Payload field index of each segment, or -1. */
   private readonly fieldOf: readonly number[];
 
@@ -43,7 +43,7 @@ export class Template {
       const isField = typeof segment !== "string" && segment.source.from === "payload";
       return isField ? paths.push(segment.source.path) - 1 : -1;
     });
-    if (paths.length > 0) this.fields = new PayloadFields(paths);
+    if (paths.length > 0) this.fields = compileBatchFields(paths.map(dottedPath));
   }
 
   /** The rendered string if the template has no tokens, otherwise undefined. */
@@ -97,7 +97,7 @@ export class Template {
       const segment = this.segments[i]!;
       if (typeof segment === "string") continue;
       const { source } = segment;
-      if (source.from === "payload" && !this.fields!.has(this.fieldOf[i]!)) return false;
+      if (source.from === "payload" && !this.fields!.hasText(this.fieldOf[i]!)) return false;
       if (source.from === "body" && this.isBinary(segment, i, batch, index)) return false;
       if (source.from === "metadata" && !batch.metadata(index).has(source.key)) return false;
       const isEncoded = this.options.encode && (source.from === "payload" || source.from === "metadata");

@@ -1,10 +1,10 @@
 import { batchOf, Message } from "@mqb/core/plugin";
+import { compileBatchFields, dottedPath } from "@mqb/json";
 import { slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { PayloadFields } from "../../src/template/payload-fields.ts";
 
 const find = (document: string | Uint8Array, path: string) => {
-  const fields = new PayloadFields([path.split(".").filter((step) => step !== "")]);
+  const fields = compileBatchFields([path.split(".").filter((step) => step !== "")].map(dottedPath));
   fields.select(batchOf([new Message(document)]), 0);
   return fields.text(0);
 };
@@ -134,7 +134,7 @@ it("rejects a deeply nested document without a stack overflow", () => {
 });
 
 it("finds several fields of messages in one buffer, in any access order", () => {
-  const fields = new PayloadFields([["a"], ["b", "0"], ["a"], []]);
+  const fields = compileBatchFields([["a"], ["b", "0"], ["a"], []].map(dottedPath));
   const batch = slabOf([new Message('{"a":1,"b":["x"]}'), new Message("no JSON"), new Message('{"b":{"0":"é"}}')]);
   const read = (index: number) => {
     fields.select(batch, index);

@@ -1,10 +1,11 @@
 import type { MessageBatch } from "@mqb/sdk";
+import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { Bound, ColumnInfo, PreparedInsert, RowWriter } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { Mapping } from "./column-map.ts";
 import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
-import { type ByteGroup, isBatchUtf8, payloadAt, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
+import { type ByteGroup, payloadAt, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
 
 export interface ColumnSetup extends RecordSetup {
   /** Column names as the database spells them. */
@@ -46,7 +47,7 @@ export class ColumnRows implements RowBuilder {
   }
 
   build(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows> {
-    const isText = isBatchUtf8(batch);
+    const isText = isSlabUtf8(batch.unsafeSlab);
     const first = this.setup.key.length === 0 ? this.tryRead(batch, 0, isText) : undefined;
     const insert = first && this.cachedInsert(first);
     const buildGroups = (from: number): Promise<Rows> => this.buildGroups(batch, isText, from, verifySchema);

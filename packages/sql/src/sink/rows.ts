@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Bound, Duplicates, PreparedInsert } from "../contract.ts";
 
@@ -47,18 +46,4 @@ export function payloadAt(
   const payload = batch.payload(index);
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
   return { bytes, start: 0, end: bytes.length };
-}
-
-/**
- * Checks in one pass that all JSON payloads are UTF-8, which works because JSON starts and ends with an ASCII
- * character. If it returns false, each payload must be checked.
- */
-export function isBatchUtf8({ unsafeSlab: slab }: MessageBatch): boolean {
-  if (!slab || slab.starts.length === 0) return false;
-  let [from, to] = [slab.starts[0]!, 0];
-  for (let i = 0; i < slab.starts.length; i++) {
-    from = Math.min(from, slab.starts[i]!);
-    to = Math.max(to, slab.ends[i]!);
-  }
-  return isUtf8(slab.bytes.subarray(from, to));
 }

@@ -1,7 +1,8 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { PreparedInsert } from "../contract.ts";
 import type { ValueWriter } from "./encoded-row.ts";
-import { isBatchUtf8, type RowBuilder, type Rows, wholeBatch } from "./rows.ts";
+import { type RowBuilder, type Rows, wholeBatch } from "./rows.ts";
 import type { TokenValues } from "./token-values.ts";
 
 /** Binds the tokens of an `insert_query`. */
@@ -18,7 +19,7 @@ export class TemplateRows implements RowBuilder {
     if (this.insert.executeWhile) return this.streamed(batch);
     const writer = this.insert.writer?.();
     if (!writer) return this.asRows(batch);
-    const isText = isBatchUtf8(batch);
+    const isText = isSlabUtf8(batch.unsafeSlab);
     try {
       for (let i = 0; i < batch.length; i++) this.values.write(batch, i, isText, writer);
     } catch {
@@ -33,7 +34,7 @@ export class TemplateRows implements RowBuilder {
   }
 
   private streamed(batch: MessageBatch): Rows {
-    const isText = isBatchUtf8(batch);
+    const isText = isSlabUtf8(batch.unsafeSlab);
     let index = 0;
     const next = (writer: ValueWriter): boolean => {
       if (index === batch.length) return false;

@@ -1,13 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
-import { FieldKind, framingError } from "@mqb/json";
-import { PayloadFields } from "@mqb/sdk";
+import { type BatchFields, compileBatchFields, dottedPath, FieldKind, framingError } from "@mqb/json";
+import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { Bound, ColumnInfo, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { isJsonNull } from "../json-nulls.ts";
 import type { Statement } from "../statement/parse.ts";
 import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
-import { isBatchUtf8 } from "./rows.ts";
 import { adaptValue, type Field, JSON_NULL, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -25,7 +24,7 @@ export class TokenValues {
   private readonly binding: Binding;
   /** The tokens that must have a value, because a NULL key never conflicts. */
   private readonly keyTokens: readonly number[];
-  private readonly fields: PayloadFields;
+  private readonly fields: BatchFields;
   /** The field index of each token, or -1 for a metadata token. */
   private readonly fieldIndexes: readonly number[];
   private readonly encoded = new EncodedRow();
@@ -52,7 +51,7 @@ export class TokenValues {
     this.fieldIndexes = statement.sources.map((source) =>
       source.from === "payload" ? paths.push(source.path) - 1 : -1,
     );
-    this.fields = new PayloadFields(paths);
+    this.fields = compileBatchFields(paths.map(dottedPath));
   }
 
   /** Encodes one row per valid message. */
@@ -60,7 +59,7 @@ export class TokenValues {
     const positions: number[] = [];
     const rows: Bound[][] = [];
     const failed = new Map<number, unknown>();
-    const isText = isBatchUtf8(batch);
+    const isText = isSlabUtf8(batch.unsafeSlab);
     for (let i = 0; i < batch.length; i++) {
       try {
         const row = this.encoded.begin(this.binding.encoders);
@@ -77,12 +76,12 @@ export class TokenValues {
   /** Passes one value per token to `writer`; a missing value is NULL. Throws a permanent error for an invalid payload. */
   write(batch: MessageBatch, index: number, isText: boolean, writer: ValueWriter): void {
     const { sources, tokens } = this.statement;
-    this.fields.select(batch, index);
-    if (this.fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
+    const isJson = this.fields.width > 0 && this.fields.select(batch, index) !== FieldKind.absent;
+    if (isJson && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
     for (const i of this.keyTokens) {
       const source = sources[i]!;
       const isSet =
-        source.from === "metadata" ? batch.metadata(index).has(source.key) : this.fields.has(this.fieldIndexes[i]!);
+        source.from === "metadata" ? batch.metadata(index).has(source.key) : this.fields.hasText(this.fieldIndexes[i]!);
       if (!isSet) throw errors.KEY_TOKEN_MISSING({ token: tokens[i]! });
     }
     for (let i = 0; i < sources.length; i++) {
@@ -99,20 +98,20 @@ export class TokenValues {
 
   /** Returns false if the payload lacks the field. */
   private writeField(batch: MessageBatch, index: number, token: number, writer: ValueWriter): boolean {
-    const { json, spans } = this.fields;
-    if (!json && this.warnings) {
+    const { fields } = this;
+    if (fields.root(index) === FieldKind.absent && this.warnings) {
       this.warnings.warn("messages whose payload is not JSON are rejected, because the statement binds payload fields");
       throw framingError(batch.payload(index)) ?? errors.NOT_AN_OBJECT({ what: "not JSON" });
     }
-    const at = json ? this.fields.spanIndex(this.fieldIndexes[token]!) : -1;
-    if (at < 0) return false;
-    const kind = spans!.kinds[at] as Kind;
+    const field = this.fieldIndexes[token]!;
+    if (fields.kind(field) === FieldKind.absent) return false;
+    const kind = fields.kind(field) as Kind;
     const column = this.coerced[token];
     const adapted =
       kind === FieldKind.null
         ? this.adaptNull(batch, index, token)
         : column &&
-          adaptValue(column, kind, json!, spans!.starts[at]!, spans!.ends[at]!, {
+          adaptValue(column, kind, fields.bytes, fields.start(field), fields.end(field), {
             jsonStrings: () => undefined,
             decodesHex: false,
             report: (loss, message) => this.warnings?.report(loss, message, batch, index),
@@ -120,7 +119,7 @@ export class TokenValues {
           });
     if (adapted) writer.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
     else if (kind === FieldKind.null) writer.bound(token, null);
-    else writer.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);
+    else writer.field(token, kind, fields.bytes, fields.start(field), fields.end(field));
     return true;
   }
 

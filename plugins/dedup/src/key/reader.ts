@@ -1,6 +1,5 @@
-import { type BatchFields, compileBatchFields, FieldKind, type JsonPath, readString } from "@mqb/json";
-import type { Segment } from "@mqb/sdk";
-import { asBuffer, type MessageBatch } from "@mqb/sdk";
+import { type BatchFields, compileBatchFields, dottedPath, FieldKind, type FieldPath } from "@mqb/json";
+import type { MessageBatch, Segment } from "@mqb/sdk";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { KeyKind } from "./hash.ts";
 import { type Env, type KeyConfig, parseKey } from "./template.ts";
@@ -11,8 +10,7 @@ const ID_LENGTH = 36;
 /** The source of a key part. */
 type Part =
   | { readonly from: "literal"; readonly bytes: Uint8Array }
-  /** `fields` are the alternative interpretations of the path; at most one exists in a payload. */
-  | { readonly from: "payload"; readonly fields: readonly number[]; readonly base64: boolean }
+  | { readonly from: "payload"; readonly field: number; readonly base64: boolean }
   | { readonly from: "metadata"; readonly key: string; readonly base64: boolean }
   | { readonly from: "id" | "body"; readonly base64: boolean };
 
@@ -34,7 +32,7 @@ export class KeyReader {
 
   constructor(key: KeyConfig | undefined, hash: KeySink, env: Env) {
     this.hash = hash;
-    const paths: JsonPath[] = [];
+    const paths: FieldPath[] = [];
     this.templates = key === undefined ? undefined : parseKey(key, env).map((item) => partsOf(item, paths));
     this.keyKind = typeof key === "string" ? KeyKind.text : KeyKind.list;
     this.fields = paths.length > 0 ? compileBatchFields(paths) : undefined;
@@ -55,14 +53,10 @@ export class KeyReader {
       this.hashId(batch, index);
       return true;
     }
-    let bytes: Uint8Array | undefined;
-    if (fields && fields.root(index) !== FieldKind.absent) {
-      fields.at(index);
-      bytes = fields.bytes;
-      if (this.singleField >= 0 && this.hashField(bytes, this.singleField)) return true;
-    }
+    fields?.at(index);
+    if (this.singleField >= 0 && this.hashField(this.singleField)) return true;
     scratch.length = 0;
-    if (this.templates.every((parts) => this.add(parts, bytes, batch, index))) {
+    if (this.templates.every((parts) => this.add(parts, batch, index))) {
       this.hash.hash(scratch.bytes, 0, scratch.length, this.keyKind);
       return true;
     }
@@ -71,12 +65,13 @@ export class KeyReader {
   }
 
   /** Fast path for a single field, without copying. */
-  private hashField(bytes: Uint8Array, field: number): boolean {
-    const { kinds, starts, ends, base } = this.fields!;
-    const kind = kinds[base + field]!;
+  private hashField(field: number): boolean {
+    const fields = this.fields!;
+    const { bytes } = fields;
+    const kind = fields.kind(field);
     if (kind === FieldKind.absent || kind === FieldKind.null) return false;
-    let start = starts[base + field]!;
-    let end = ends[base + field]!;
+    let start = fields.start(field);
+    let end = fields.end(field);
     if (kind === FieldKind.string) {
       start++;
       end--;
@@ -87,7 +82,7 @@ export class KeyReader {
   }
 
   /** Appends one template's value. In a list it is length-prefixed, to keep lists distinct. */
-  private add(parts: readonly Part[], bytes: Uint8Array | undefined, batch: MessageBatch, index: number): boolean {
+  private add(parts: readonly Part[], batch: MessageBatch, index: number): boolean {
     const { scratch, keyKind } = this;
     const isList = keyKind === KeyKind.list;
     const start = scratch.length;
@@ -95,12 +90,12 @@ export class KeyReader {
       scratch.reserve(4);
       scratch.length += 4;
     }
-    for (const part of parts) if (!this.addPart(part, bytes, batch, index)) return false;
+    for (const part of parts) if (!this.addPart(part, batch, index)) return false;
     if (isList) scratch.bytes.writeUInt32LE(scratch.length - start - 4, start);
     return true;
   }
 
-  private addPart(part: Part, bytes: Uint8Array | undefined, batch: MessageBatch, index: number): boolean {
+  private addPart(part: Part, batch: MessageBatch, index: number): boolean {
     const { scratch } = this;
     if (part.from === "literal") {
       scratch.put(part.bytes);
@@ -108,7 +103,7 @@ export class KeyReader {
     }
     const start = scratch.length;
     if (part.from === "payload") {
-      if (!bytes || !this.addField(bytes, part.fields)) return false;
+      if (!this.addField(part.field)) return false;
     } else if (part.from === "metadata") {
       const value = batch.metadata(index).get(part.key);
       if (value === undefined) return false;
@@ -126,19 +121,13 @@ export class KeyReader {
     return true;
   }
 
-  private addField(bytes: Uint8Array, candidates: readonly number[]): boolean {
-    const { kinds, starts, ends, base } = this.fields!;
-    const isPresent = (field: number): boolean => {
-      const kind = kinds[base + field];
-      return kind !== FieldKind.absent && kind !== FieldKind.null;
-    };
-    const field = candidates.find(isPresent);
-    if (field === undefined) return false;
-    const start = starts[base + field]!;
-    const end = ends[base + field]!;
-    if (kinds[base + field] !== FieldKind.string) this.scratch.copy(bytes, start, end);
-    else if (asBuffer(bytes).subarray(start, end).includes(BACKSLASH)) this.scratch.text(readString(bytes, start, end));
-    else this.scratch.copy(bytes, start + 1, end - 1);
+  private addField(field: number): boolean {
+    const fields = this.fields!;
+    const kind = fields.kind(field);
+    if (kind === FieldKind.absent || kind === FieldKind.null) return false;
+    if (kind !== FieldKind.string) this.scratch.copy(fields.bytes, fields.start(field), fields.end(field));
+    else if (fields.json(field).includes(BACKSLASH)) this.scratch.text(fields.string(field));
+    else this.scratch.copy(fields.bytes, fields.start(field) + 1, fields.end(field) - 1);
     return true;
   }
 
@@ -161,44 +150,20 @@ export class KeyReader {
   }
 }
 
-function partsOf(segments: readonly Segment[], paths: JsonPath[]): readonly Part[] {
+function partsOf(segments: readonly Segment[], paths: FieldPath[]): readonly Part[] {
   return segments.map((segment): Part => {
     if (typeof segment === "string") return { from: "literal", bytes: Buffer.from(segment) };
     const { source, filter } = segment;
     const base64 = filter === "base64";
-    if (source.from === "payload") {
-      const candidates = pathsOf(source.path);
-      const fields = candidates.map((_, i) => paths.length + i);
-      paths.push(...candidates);
-      return { from: "payload", fields, base64 };
-    }
+    if (source.from === "payload") return { from: "payload", field: paths.push(dottedPath(source.path)) - 1, base64 };
     if (source.from === "metadata") return { from: "metadata", key: source.key, base64 };
     return { from: source.from === "id" ? "id" : "body", base64 };
   });
 }
 
-/** A numeric segment can be an object key or an array index. */
-function pathsOf(steps: readonly string[]): JsonPath[] {
-  let paths: JsonPath[] = [[]];
-  for (const [depth, step] of steps.entries()) {
-    const position = /^\d{1,9}$/.test(step) && depth < MAX_POSITIONS;
-    paths = paths.flatMap((path) =>
-      position
-        ? [
-            [...path, step],
-            [...path, Number(step)],
-          ]
-        : [[...path, step]],
-    );
-  }
-  return paths;
-}
-
-const MAX_POSITIONS = 6;
-
 /** The field that is the whole key, or -1. */
 function onlyField(templates: readonly (readonly Part[])[] | undefined, keyKind: number): number {
   const [part, more] = templates?.[0] ?? [];
   if (keyKind !== KeyKind.text || !part || more || part.from !== "payload") return -1;
-  return part.base64 || part.fields.length > 1 ? -1 : part.fields[0]!;
+  return part.base64 ? -1 : part.field;
 }

@@ -29,10 +29,11 @@ export function valueWriter(code: Code): Writer {
 export function fieldWriter(slot: number): Writer {
   const digits = numberScratch();
   return (_, source, into) => {
-    const { bytes, starts, ends, base, kinds } = source.located;
-    const start = starts[base + slot]!;
-    const end = ends[base + slot]!;
-    switch (kinds[base + slot]) {
+    const { located } = source;
+    const { bytes } = located;
+    const start = located.start(slot);
+    const end = located.end(slot);
+    switch (located.kind(slot)) {
       case FieldKind.string:
         if (!source.isValidUtf8 || (!source.isPlain && hasEscape(bytes, start, end)))
           writeValue(source.field(slot), into, digits);
@@ -46,7 +47,7 @@ export function fieldWriter(slot: number): Writer {
         into.ascii("null");
         return true;
       default:
-        if (kinds[base + slot]! >= FieldKind.object) writeValue(source.field(slot), into, digits);
+        if (located.kind(slot)! >= FieldKind.object) writeValue(source.field(slot), into, digits);
         else into.copy(bytes, start, end);
         return true;
     }

@@ -1,4 +1,12 @@
-import { errors, isTemplate, type MessageBatch, type OpenContext, PayloadFields, Template } from "@mqb/sdk";
+import {
+  compileBatchFields,
+  dottedPath,
+  errors,
+  isTemplate,
+  type MessageBatch,
+  type OpenContext,
+  Template,
+} from "@mqb/sdk";
 import { RECORD } from "../wire/names.ts";
 
 const WARNED = "kafka partition_key warned";
@@ -29,7 +37,7 @@ function templateKeys(text: string, { clock }: OpenContext): KeyReader {
 
 /** A message without the metadata entry or the payload field is keyed by its id, as in mq-bridge. */
 function namedKeys(name: string, { log, route, session }: OpenContext): KeyReader {
-  const fields = new PayloadFields([[name]]);
+  const fields = compileBatchFields([dottedPath([name])]);
   return (batch, index) => {
     const entry = batch.metadata(index).get(name);
     if (entry !== undefined) return entry;

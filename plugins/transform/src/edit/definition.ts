@@ -1,7 +1,10 @@
 import { createHash, createHmac } from "node:crypto";
 import {
   canonicalJson,
+  compileBatchFields,
+  dottedPath,
   type FieldEdit,
+  FieldKind,
   formatPath,
   isJsonArray,
   isJsonObject,
@@ -14,18 +17,20 @@ import {
 } from "@mqb/json";
 import {
   batchOf,
+  batchStage,
   defineMiddleware,
+  eachMessage,
   type Message,
   type MessageBatch,
   type MessageEffects,
   type MessagePart,
-  mapBatch,
   type OpenContext,
-  PayloadFields,
   parseTemplate,
   payloadPart,
-  SOURCE_PREFIX,
+  Session,
+  sessionKey,
   silentLogger,
+  SOURCE_PREFIX,
   systemClock,
   Template,
   type TemplateOptions,
@@ -40,6 +45,7 @@ type Context = Pick<OpenContext, "clock" | "log" | "session">;
 /** Computes JSON from a batch of one message. */
 type Value = (batch: MessageBatch) => Uint8Array;
 
+const COUNTER = sessionKey<{ next: number }>("counter");
 const NULL = Buffer.from("null");
 
 export const edit = defineMiddleware<EditSettings>({
@@ -48,9 +54,9 @@ export const edit = defineMiddleware<EditSettings>({
   schema: editSchema,
   readOnly: true,
   effects,
-  ...mapBatch(createEditor),
+  ...batchStage((settings: EditSettings, context) => eachMessage(createEditor(settings, context))),
   check(settings) {
-    createEditor(settings, { clock: systemClock, log: silentLogger, session: new Map() });
+    createEditor(settings, { clock: systemClock, log: silentLogger, session: new Session() });
     return [];
   },
 });
@@ -68,8 +74,7 @@ function effects({ set, metadata }: EditSettings): MessageEffects {
 }
 
 function createEditor(settings: EditSettings, { clock, log, session }: Context): (message: Message) => Message {
-  if (!session.has("counter")) session.set("counter", { next: 0 });
-  const options = { clock, env: process.env, counter: session.get("counter") as TemplateOptions["counter"] };
+  const options = { clock, env: process.env, counter: session.ensure(COUNTER, () => ({ next: 0 })) };
   const setters = Object.entries(settings.set).map(([text, value]) => ({
     path: exactPath(text),
     value: compileValue(value, options),
@@ -154,11 +159,10 @@ function compileValue(value: unknown, options: TemplateOptions): Value {
   }
   const [only, second] = parseTemplate(value, options.env);
   if (second === undefined && typeof only === "object" && only.source.from === "payload" && !only.filter) {
-    const fields = new PayloadFields([only.source.path]);
+    const fields = compileBatchFields([dottedPath(only.source.path)]);
     return (batch) => {
       fields.select(batch, 0);
-      const at = fields.spanIndex(0);
-      return at < 0 ? NULL : Buffer.from(fields.json!.subarray(fields.spans!.starts[at], fields.spans!.ends[at]));
+      return fields.kind(0) === FieldKind.absent ? NULL : Buffer.from(fields.json(0));
     };
   }
   const template = new Template(value, options);

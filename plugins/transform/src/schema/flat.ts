@@ -10,8 +10,6 @@ const POWERS = Float64Array.from({ length: 15 }, (_, exponent) => 10 ** exponent
 /** Fast path for flat objects in which each field is either unchanged or a numeric string that loses its quotes. */
 export class FlatSchema {
   private readonly located: BatchFields;
-  /** Each field's index among the numeric fields, or -1. */
-  private readonly columns: Int32Array;
   private readonly nodes: readonly (SchemaNode | undefined)[];
   /** For each field, a bit mask of the value kinds that are always valid. */
   private readonly validKinds: Uint32Array;
@@ -33,7 +31,6 @@ export class FlatSchema {
       keys.map((key) => [key]),
       { numbers: options.coerce ? numbers : [] },
     );
-    this.columns = Int32Array.from(keys.keys(), (field) => (options.coerce ? numbers.indexOf(field) : -1));
     this.nodes = nodes;
     this.validKinds = Uint32Array.from(keys.keys(), (field) => alwaysValidKinds(nodes[field], options.emptyAsNull));
     this.expected = expected;
@@ -77,7 +74,7 @@ export class FlatSchema {
       if ((validKinds[field]! >>> kind) & 1) continue;
       const node = nodes[field]!;
       if (this.isValidUnchanged(node, kind, bytes, last, ends[at]!)) continue;
-      const column = this.columns[field]!;
+      const column = located.numberColumns[field]!;
       const isPlain =
         column >= 0 &&
         kind === FieldKind.string &&
