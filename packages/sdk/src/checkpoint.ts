@@ -1,5 +1,5 @@
 import type { Checkpoint, StateStore } from "@mqb/core/plugin";
-import { CheckpointLease, type LeasedRecord, type LeaseHolder } from "./checkpoint-lease.ts";
+import { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 import { checkpointErrors } from "./errors.ts";
 
 /** String values by key: a state store, or a table in the source's own database. */
@@ -82,7 +82,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
   const { key, source } = options;
   const parse = (value: string): string => options.parse?.(value) ?? value;
   let opening: Promise<CheckpointStorage> | undefined;
-  let lease: CheckpointLease | undefined;
+  let lease: Lease | undefined;
   let isDryRun = false;
   const storage = (): Promise<CheckpointStorage> => (opening ??= options.open());
   const decode = (text: string | undefined): Partial<Envelope> => {
@@ -131,7 +131,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     async acquire(context) {
       // A dry run in the process of the running route would otherwise take its lease.
       isDryRun = context.readOnly === true;
-      if (!isDryRun) lease = await CheckpointLease.acquire(record, context);
+      if (!isDryRun) lease = await Lease.acquire(record, context);
     },
     async renew() {
       await lease?.renew();

@@ -23,6 +23,7 @@ export * from "./middleware.ts";
 export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reconnecting-publisher.ts";
 export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";
+export { type Bisection, bisect } from "./sink/bisect.ts";
 export { Destination, type NameValidator } from "./sink/destination.ts";
 export * from "./sink/encode-until-failure.ts";
 export * from "./sink/templated-publisher.ts";

@@ -92,10 +92,10 @@ describe("checkpoint lease", () => {
 
   it("takes over at once from a process that has exited", async () => {
     const { contender, state } = sharedStorage();
-    const lease = { ...(await currentProcess()), pid: UNUSED_PID, route: "a", id: "x", revision: 1 };
+    const lease = { ...currentProcess(), pid: UNUSED_PID, route: "a", id: "x", revision: 1 };
     state.text = JSON.stringify({ mqb_checkpoint: 1, source: "s", value: "1", lease });
     await contender("a").acquire();
-    expect(await hasExited({ ...lease, pidNamespace: "pid:[1]" })).toBe(false);
+    expect(hasExited({ ...lease, pidNamespace: "pid:[1]" })).toBe(false);
   });
 
   it("fails a drain if the holder is alive", async () => {

@@ -1,8 +1,14 @@
 import { describe, expect, it, vi } from "vitest";
-import { type ProvisionContext, provision, type Resource } from "../src/index.ts";
+import { type ProvisionContext, provision, type Resource, Session } from "../src/index.ts";
 
 function setup(overrides: Partial<ProvisionContext> = {}) {
-  const context: ProvisionContext = { session: new Map(), side: "output", draining: false, target: "q", ...overrides };
+  const context: ProvisionContext = {
+    session: new Session(),
+    side: "output",
+    draining: false,
+    target: "q",
+    ...overrides,
+  };
   const create = vi.fn(async (): Promise<string | undefined> => "created");
   const open = (found?: string, more: Partial<Resource<string | undefined>> = {}) =>
     provision(context, { name: "the queue", find: async () => found, create, ...more });

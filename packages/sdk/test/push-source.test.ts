@@ -1,4 +1,4 @@
-import { isPending, texts } from "@mqb/testkit";
+import { disposeSession, isPending, texts } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import {
   ACK,
@@ -83,7 +83,7 @@ describe("pushSource", () => {
     expect(texts((await second.receive(10, never)).batch)).toEqual(["a", "b"]);
     await second.close();
     expect([inboxes.length, close.mock.calls.length, clients[0]!.closed]).toEqual([1, 0, false]);
-    for (const value of context.session.values()) await (value as AsyncDisposable)[Symbol.asyncDispose]();
+    await disposeSession(context.session);
     expect(close.mock.calls).toEqual([[["a", "b"]]]);
     expect(clients[0]!.closed).toBe(true);
   });

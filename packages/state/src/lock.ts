@@ -3,6 +3,7 @@ import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { backoffDelay } from "@mqb/core/plugin";
 
 /** An acquired lock, whose `release` is idempotent, or a description of the process that holds it. */
 export type FileLockResult = { release(): Promise<void> } | { readonly holder: string };
@@ -11,6 +12,7 @@ type TryLock = (fd: number) => boolean;
 
 /** A fallback lock expires this long after its last heartbeat. */
 const STALE_MS = 10_000;
+const BACKOFF = { initialMs: 2, maxMs: 50, jitter: 1 };
 const UNKNOWN_HOLDER = { holder: "another process" };
 
 let native: { tryLock?: TryLock } | undefined;
@@ -27,14 +29,14 @@ export async function acquireFileLock(path: string, waitMs: number): Promise<Fil
   const { tryLock } = native;
   const lockPath = `${path}.lock`;
   const deadline = performance.now() + waitMs + (tryLock ? 0 : STALE_MS);
-  for (let backoffMs = 2; ; backoffMs = Math.min(backoffMs * 2, 50)) {
+  for (let retries = 0; ; retries++) {
     const result = await (tryLock ? tryNativeLock(lockPath, tryLock) : tryFallbackLock(lockPath));
     if ("release" in result) {
       let released: Promise<void> | undefined;
       return { release: () => (released ??= result.release()) };
     }
     if (performance.now() >= deadline) return result;
-    await sleep(1 + Math.random() * backoffMs);
+    await sleep(1 + backoffDelay(BACKOFF, retries));
   }
 }
 

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { sleep, systemClock } from "@mqb/core/plugin";
 import { freePort } from "./free-port.ts";
 
 export interface Address {
@@ -174,7 +175,7 @@ export class FaultProxy implements AsyncDisposable {
           at += slice.length;
           count(slice.length);
           if (!to.write(slice)) await once(to, "drain");
-          if (rate) await this.pause((slice.length / rate) * 1000);
+          if (rate) await sleep(systemClock, (slice.length / rate) * 1000, this.closing.signal);
         }
       }
       await this.stalled;
@@ -184,18 +185,5 @@ export class FaultProxy implements AsyncDisposable {
     } catch {
       // The sockets' own error handlers have ended the link.
     }
-  }
-
-  private pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const { signal } = this.closing;
-      const timer = setTimeout(done, ms);
-      function done(): void {
-        clearTimeout(timer);
-        signal.removeEventListener("abort", done);
-        resolve();
-      }
-      signal.addEventListener("abort", done, { once: true });
-    });
   }
 }

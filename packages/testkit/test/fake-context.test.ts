@@ -1,3 +1,4 @@
+import type { Session } from "@mqb/core/plugin";
 import { systemClock } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import {
@@ -67,7 +68,7 @@ describe("fakeContext", () => {
   });
 
   it("gives a nested endpoint its own path and a persistent session", async () => {
-    const seen: { path: string; side: string; session: Map<string, unknown> }[] = [];
+    const seen: { path: string; side: string; session: Session }[] = [];
     const publisher = (_: unknown, { path, side, session }: (typeof seen)[number]) => {
       seen.push({ path, side, session });
       return new CollectingPublisher();

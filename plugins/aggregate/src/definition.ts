@@ -2,28 +2,31 @@ import {
   type CheckContext,
   type Diagnostic,
   defineMiddleware,
+  inputStage,
+  outputStage,
+  sessionKey,
   type MqbError,
   type OpenContext,
-  type StateStore,
 } from "@mqb/sdk";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
-import { AggregateConsumer, requeuesInvalid } from "./consumer.ts";
+import { AggregateInput, aggregateOutput, requeuesInvalid } from "./stages.ts";
 import { compileEntries } from "./entries.ts";
 import { errors } from "./errors.ts";
 import { FieldReader } from "./field-reader.ts";
 import { leaseKey } from "./key.ts";
 import { InMemoryMode } from "./modes/in-memory.ts";
-import { Lease } from "./modes/lease.ts";
+import { acquireWriterLease } from "./modes/lease.ts";
 import type { Mode } from "./modes/mode.ts";
 import { SharedMode } from "./modes/shared.ts";
 import { WriteBehindMode } from "./modes/write-behind.ts";
-import { aggregatePublisher } from "./publisher.ts";
 import { ResultWriter } from "./result.ts";
 import { StateCache } from "./states/cache.ts";
 
 const MAX_KEYS = 1_000_000;
+const LEASE_ID = sessionKey<string>("lease id");
+const CACHES = sessionKey<readonly StateCache[]>("states");
 
 export const aggregate = defineMiddleware({
   description: "Keeps a running state per key (sums, counts, averages) and writes it into each message",
@@ -39,19 +42,16 @@ export const aggregate = defineMiddleware({
       ? undefined
       : { reason: "counts a replayed message again", remedy: "aggregate in the target instead" },
   }),
-  async input(inner, settings, context) {
+  input: inputStage(async (settings: AggregateSettings, context) => {
     const skips = settings.on_error === "skip";
     const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);
     const stops = !skips && !requeuesInvalid(onError, context) && context.accounting.policy.action(onError) === "stop";
-    return new AggregateConsumer(inner, await open(settings, context, stops), onError, context);
-  },
-  async output(inner, settings, context) {
-    return aggregatePublisher(
-      inner,
-      await open(settings, context, context.stopsAtFailure && settings.on_error !== "skip"),
-      context,
-    );
-  },
+    return new AggregateInput(await open(settings, context, stops), onError, context);
+  }),
+  output: outputStage(async (settings: AggregateSettings, context) => {
+    const stops = context.stopsAtFailure && settings.on_error !== "skip";
+    return aggregateOutput(await open(settings, context, stops), context);
+  }),
   check,
 });
 
@@ -75,40 +75,19 @@ async function open(settings: AggregateSettings, context: OpenContext, stopsAtIn
   const prefix = isLocalStore(store) ? `${table}/` : "";
   const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
   if (consistency === "single_writer" && !readOnly && !context.readOnly) {
-    const lease = await acquireLease(
-      opened,
-      entries.map(({ into }) => leaseKey(prefix, into)),
-      context,
-    );
+    const keys = entries.map(({ into }) => leaseKey(prefix, into));
+    const lease = await acquireWriterLease(opened, keys, context).catch(async (error: unknown) => {
+      await opened.close();
+      throw error;
+    });
     return new WriteBehindMode(aggregator, writer, opened, lease, prefix, max);
   }
   return new SharedMode(aggregator, writer, opened, prefix, readOnly);
 }
 
-/** Reuses the lease id across reconnects, in case the lease could not be released. */
-async function acquireLease(
-  store: StateStore,
-  keys: readonly string[],
-  { clock, session }: OpenContext,
-): Promise<Lease> {
-  const previousId = session.get("lease") as string | undefined;
-  try {
-    const lease = await Lease.acquire({ store, keys, clock, ...(previousId === undefined ? {} : { id: previousId }) });
-    session.set("lease", lease.id);
-    return lease;
-  } catch (error) {
-    await store.close();
-    throw error;
-  }
-}
-
 /** The in-memory states, which survive reconnects. */
 function getCaches({ session }: OpenContext, count: number, max: number): readonly StateCache[] {
-  const existing = session.get("states") as readonly StateCache[] | undefined;
-  if (existing) return existing;
-  const caches = Array.from({ length: count }, () => new StateCache(max));
-  session.set("states", caches);
-  return caches;
+  return session.ensure(CACHES, () => Array.from({ length: count }, () => new StateCache(max)));
 }
 
 /** Validates without opening the store. */

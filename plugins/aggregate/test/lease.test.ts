@@ -125,7 +125,10 @@ describe("a single writer with a store", () => {
     const { publisher } = await openOutput(config, context);
     await writeLease(storeOf(context), { pid: 1, host: "elsewhere.example", until: context.clock.now() + 60_000 });
     await context.clock.advance(5_000);
-    await expect(publisher.send(batchFrom(['{"k":1}']), never)).rejects.toMatchObject(LEASED);
+    await expect(publisher.send(batchFrom(['{"k":1}']), never)).rejects.toMatchObject({
+      code: "MQB_AGGREGATE_LEASE_LOST",
+      kind: "connection",
+    });
     await publisher.close();
     expect(await readLease(storeOf(context))).toMatchObject({ id: "other" });
   });

@@ -1,5 +1,4 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
-import { hostname } from "node:os";
 import { type ConnectorContext, errors, once } from "@mqb/sdk";
 import { hasExited } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
@@ -80,6 +79,6 @@ export async function readHolder(path: string): Promise<Holder | undefined> {
   if (text === undefined) return undefined;
   if (!/^[1-9]\d{0,9}$/.test(text.trim())) return { pid: undefined, isAlive: true, description: "an unknown process" };
   const pid = Number(text);
-  const isAlive = !(await hasExited({ pid, host: hostname(), started: undefined }));
+  const isAlive = !hasExited({ pid });
   return { pid, isAlive, description: `process ${pid}` };
 }

@@ -1,35 +1,15 @@
-import { readFileSync } from "node:fs";
+import { hasExited } from "@mqb/sdk";
 
-/** Identifies a process despite pid reuse. */
+/** Names the process that wrote a temporary file. */
 export interface ProcessStamp {
   readonly pid: number;
   /** Start time in Unix milliseconds. */
   readonly began: number;
 }
 
-export function currentProcessStamp(): ProcessStamp {
-  return { pid: process.pid, began: Math.round(performance.timeOrigin) };
-}
+export const OWN_STAMP: ProcessStamp = { pid: process.pid, began: Math.round(performance.timeOrigin) };
 
-/** Whether the process is still running. A process in another pid namespace counts as exited. */
-export function isAlive({ pid, began }: ProcessStamp): boolean {
-  const own = currentProcessStamp();
-  if (pid === own.pid) return began === own.began;
-  try {
-    process.kill(pid, 0);
-    return !isZombie(pid);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EPERM";
-  }
-}
-
-/** A killed process remains a zombie indefinitely in a container whose init process does not reap it. */
-function isZombie(pid: number): boolean {
-  try {
-    const fields = readFileSync(`/proc/${pid}/stat`, "latin1");
-    // The state follows the parenthesized name, which may contain spaces.
-    return /^[ZX]/.test(fields.slice(fields.lastIndexOf(")") + 2));
-  } catch {
-    return false;
-  }
+/** Whether the writer has exited. A restarted container reuses the pid, so this process compares start times. */
+export function isAbandoned({ pid, began }: ProcessStamp): boolean {
+  return pid === OWN_STAMP.pid ? began !== OWN_STAMP.began : hasExited({ pid });
 }

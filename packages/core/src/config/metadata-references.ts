@@ -20,28 +20,33 @@ export function referencesSourceMetadata({ config, middlewares, children }: Reso
 /** Returns a visitor that reports each destination or key that needs metadata which no message can have. */
 export function checkMetadataReferences(input: string, problems: Problems): FlowVisitor {
   return (component, flow, isSink) => {
-    const { config, definition, effects } = component;
     const [name, at] = "type" in component ? [component.type, component.configPath] : [component.name, component.path];
-    const missing = new Map<string, Path>();
-    const idempotence = isSink && "type" in component ? component.output?.idempotent : undefined;
-    const keyParts = idempotence ? idempotence.key : undefined;
-    for (const part of [...(effects?.requires ?? []), ...(keyParts ?? [])]) {
-      const key = metadataKeyOf(part);
-      if (key !== undefined && !flow.mayHave(key)) missing.set(key, []);
-    }
-    for (const { path, text } of stringsIn(config, [])) {
-      for (const [, selector] of text.matchAll(METADATA_TOKEN)) {
-        const key = selector!.trim();
-        if (flow.mayHave(key)) continue;
-        // Generating a JSON Schema costs startup time, so it comes last.
-        if (missing.has(key) || isRequiredTemplate(jsonSchemaOf(definition.schema), path)) missing.set(key, path);
-      }
-    }
-    for (const [key, path] of missing) {
+    for (const [key, path] of missingKeys(component, flow, isSink)) {
       const message = `"${name}" needs the metadata "${key}", which neither the input "${input}" nor an earlier middleware sets`;
       problems.at(...at, ...path).error("MQB_CONFIG_NO_METADATA", message, hintFor(key, flow));
     }
   };
+}
+
+/** The keys that a component needs and no message can have, each with the path of the option that refers to it. */
+function missingKeys(...[component, flow, isSink]: Parameters<FlowVisitor>): Map<string, Path> {
+  const { config, definition, effects } = component;
+  const missing = new Map<string, Path>();
+  const idempotence = isSink && "type" in component ? component.output?.idempotent : undefined;
+  const keyParts = idempotence ? idempotence.key : undefined;
+  for (const part of [...(effects?.requires ?? []), ...(keyParts ?? [])]) {
+    const key = metadataKeyOf(part);
+    if (key !== undefined && !flow.mayHave(key)) missing.set(key, []);
+  }
+  for (const { path, text } of stringsIn(config, [])) {
+    for (const [, selector] of text.matchAll(METADATA_TOKEN)) {
+      const key = selector!.trim();
+      if (flow.mayHave(key)) continue;
+      // Generating a JSON Schema costs startup time, so it comes last.
+      if (missing.has(key) || isRequiredTemplate(jsonSchemaOf(definition.schema), path)) missing.set(key, path);
+    }
+  }
+  return missing;
 }
 
 function hintFor(key: string, flow: MessageFlow): string {

@@ -24,17 +24,17 @@ export function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<
   });
 }
 
-/** Resolves with `true` after `ms` milliseconds, or with `false` as soon as `signal` aborts. Never rejects. */
-export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<boolean> {
-  if (signal?.aborted) return Promise.resolve(false);
+/** Resolves with `true` after `ms` milliseconds, or with `false` as soon as one of the signals aborts. Never rejects. */
+export function sleep(clock: Clock, ms: number, ...signals: readonly (AbortSignal | undefined)[]): Promise<boolean> {
+  if (signals.some((signal) => signal?.aborted)) return Promise.resolve(false);
   return new Promise((resolve) => {
     const settle = (full: boolean): void => {
       cancelTimer();
-      removeListener();
+      for (const removeListener of listeners) removeListener();
       resolve(full);
     };
     const cancelTimer = clock.timer(ms, () => settle(true));
-    const removeListener = onAbort(signal, () => settle(false));
+    const listeners = signals.map((signal) => onAbort(signal, () => settle(false)));
   });
 }
 

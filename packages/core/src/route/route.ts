@@ -263,19 +263,30 @@ export class Route {
         end = { reason: "failed", error: final };
         break;
       }
-      this.lastError = error;
-      if (this.wasConnected) this.reconnects += 1;
-      const pause = starting ? Math.max(0, Math.min(startPause, deadline - clock.monotonic())) : this.backoff.next();
-      this.current = this.wasConnected ? "reconnecting" : "connecting";
-      log.warn(`route ${this.name}: ${describeError(error)}; retrying in ${Math.round(pause)} ms`);
-      await sleep(clock, pause, this.stopping.signal);
+      const delayMs = starting ? Math.max(0, Math.min(startPause, deadline - clock.monotonic())) : this.backoff.next();
+      await this.waitToReconnect(error, delayMs);
     }
     await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
     this.finish(end, reportStart);
     // A startup failure is reported to the caller of `start` instead.
-    if (end.reason !== "failed" || starting) return;
-    const hint = findMqbError(end.error, (link) => link.hint !== undefined)?.hint;
-    log.error(`route ${this.name} failed: ${describeError(end.error)}`, hint === undefined ? undefined : { hint });
+    if (end.reason === "failed" && !starting) this.logFailure(end.error);
+  }
+
+  private async waitToReconnect(error: unknown, delayMs: number): Promise<void> {
+    const { clock, log } = this.bridge;
+    this.lastError = error;
+    if (this.wasConnected) this.reconnects += 1;
+    this.current = this.wasConnected ? "reconnecting" : "connecting";
+    log.warn(`route ${this.name}: ${describeError(error)}; retrying in ${Math.round(delayMs)} ms`);
+    await sleep(clock, delayMs, this.stopping.signal);
+  }
+
+  private logFailure(error: unknown): void {
+    const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
+    this.bridge.log.error(
+      `route ${this.name} failed: ${describeError(error)}`,
+      hint === undefined ? undefined : { hint },
+    );
   }
 
   /** One connection: opens both ends, pumps, closes both. */

@@ -3,6 +3,7 @@ import { createBridge } from "../../src/bridge/bridge.ts";
 import type { OpenContext } from "../../src/contract/context.ts";
 import type { ExpressionCompiler } from "../../src/contract/expression.ts";
 import type { StateStore } from "../../src/contract/store.ts";
+import { sessionKey } from "../../src/index.ts";
 import { createRegistry } from "../../src/plugin/registry.ts";
 import { FakeClock } from "../fakes/clock.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
@@ -119,8 +120,9 @@ describe("the context of an open endpoint", () => {
 
   it("has a separate session per path", async () => {
     const { seen } = await contexts({ sink: {}, middlewares: ["m"] });
-    seen.get("output")!.session.set("k", 1);
-    expect(seen.get("output.middlewares[0]")!.session.size).toBe(0);
+    const flag = sessionKey("flag");
+    expect([1, 2].map(() => seen.get("output")!.session.first(flag))).toEqual([true, false]);
+    expect(seen.get("output.middlewares[0]")!.session.has(flag)).toBe(false);
   });
 
   it("resolves the host's named endpoints", async () => {

@@ -1,8 +1,11 @@
 import { describe, expect, it } from "vitest";
+import { sessionKey } from "../../src/index.ts";
 import { batchOf } from "../../src/message/batch.ts";
 import { Message } from "../../src/message/message.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
+
+const STREAM = sessionKey<AsyncDisposable>("stream");
 
 const { signal } = new AbortController();
 
@@ -28,7 +31,7 @@ describe("an endpoint opened without a route", () => {
     const disposed: string[] = [];
     const { bridge } = harness({
       consumer: ({ session }) => {
-        session.set("stream", { [Symbol.asyncDispose]: async () => void disposed.push("stream") });
+        session.set(STREAM, { [Symbol.asyncDispose]: async () => void disposed.push("stream") });
         return new FakeConsumer();
       },
     });
@@ -43,11 +46,11 @@ describe("an endpoint opened without a route", () => {
     const held = (name: string): AsyncDisposable => ({ [Symbol.asyncDispose]: async () => void disposed.push(name) });
     const { bridge } = harness({
       consumer: ({ session }) => {
-        session.set("stream", held("closed"));
+        session.set(STREAM, held("closed"));
         return Object.assign(new FakeConsumer(), { close: () => Promise.reject(new Error("stuck")) });
       },
       publisher: ({ session }) => {
-        session.set("stream", held("opened"));
+        session.set(STREAM, held("opened"));
         throw new Error("refused");
       },
     });

@@ -1,14 +1,18 @@
 import { expect, it } from "vitest";
+import { type Session, sessionKey } from "../../src/index.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
 import { middleware } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 
+const VISITS = sessionKey<number>("visits");
+const HELD = sessionKey<AsyncDisposable>("held");
+
 it("a session is kept per config path across reconnects", async () => {
   const seen: string[] = [];
-  const note = (name: string, session: Map<string, unknown>): void => {
-    const visits = ((session.get("visits") as number | undefined) ?? 0) + 1;
-    session.set("visits", visits);
+  const note = (name: string, session: Session): void => {
+    const visits = (session.get(VISITS) ?? 0) + 1;
+    session.set(VISITS, visits);
     seen.push(`${name} ${visits}`);
   };
   let connections = 0;
@@ -46,12 +50,12 @@ it("a session's values are disposed of once, when the route ends", async () => {
   const { route, clock } = harness({
     consumer: ({ session }) => {
       connections += 1;
-      session.set("stream", session.get("stream") ?? holder("input"));
+      session.ensure(HELD, () => holder("input"));
       return connections < 3 ? new FakeConsumer([new Error("away")]) : input;
     },
     publisher: ({ session }) => {
-      session.set("plain", "value");
-      session.set("held", session.get("held") ?? holder("output"));
+      session.set(sessionKey<string>("plain"), "value");
+      session.ensure(HELD, () => holder("output"));
       return new FakePublisher();
     },
   });
@@ -65,8 +69,10 @@ it("a session's values are disposed of once, when the route ends", async () => {
 it("a hanging session disposal delays the end of the route by at most two seconds", async () => {
   const { route, clock, log } = harness({
     consumer: ({ session }) => {
-      session.set("stuck", { [Symbol.asyncDispose]: () => new Promise(() => {}) });
-      session.set("broken", { [Symbol.asyncDispose]: () => Promise.reject(new Error("no")) });
+      session.set(HELD, { [Symbol.asyncDispose]: () => new Promise(() => {}) });
+      session.set(sessionKey<AsyncDisposable>("broken"), {
+        [Symbol.asyncDispose]: () => Promise.reject(new Error("no")),
+      });
       return new FakeConsumer();
     },
   });

@@ -10,7 +10,7 @@ import {
   unlinkSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { hasExited } from "./liveness.ts";
+import { hasExited } from "@mqb/sdk";
 import { EXPIRES_MS, type InstanceRecord, instanceSchema, isFresh, MAX_RECORD_BYTES } from "./record.ts";
 
 /** The directory of this user's status files, if the system has a private location for it. */
@@ -55,7 +55,7 @@ export function checkPrivate(folder: string, forbidden: number): void {
  * running in another container.
  * @throws If the directory is not private.
  */
-export function listInstances(folder: string, now: number, exited = hasExited): InstanceRecord[] {
+export function listInstances(folder: string, now: number, exited = ownerHasExited): InstanceRecord[] {
   if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return [];
   checkFolder(folder);
   const found: InstanceRecord[] = [];
@@ -69,6 +69,10 @@ export function listInstances(folder: string, now: number, exited = hasExited): 
     } else if (TEMPORARY.test(name) && isOld(path, now)) remove(path);
   }
   return found.sort((a, b) => (a.instance_id < b.instance_id ? -1 : 1));
+}
+
+function ownerHasExited({ pid, started_at_ms: runningAt }: InstanceRecord): boolean {
+  return pid !== process.pid && hasExited({ pid, runningAt });
 }
 
 /** The file that a process leaves if it is killed between writing and renaming. */

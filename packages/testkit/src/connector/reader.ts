@@ -150,6 +150,18 @@ export class Reader {
     const { waitTimeoutMs } = this.lab;
     const timer = setTimeout(() => deadline.abort(), waitTimeoutMs);
     const seen = new Set<number>();
+    const timeoutError = (failure: unknown): Error => {
+      const cause = failure === undefined || failure === deadline.signal.reason ? "" : `; ${describeError(failure)}`;
+      const message = `${what} did not arrive within ${waitTimeoutMs} ms; received: ${summary([...seen])}${cause}`;
+      return new AssertionError({ message });
+    };
+    const track = async ({ batch }: Delivery): Promise<void> => {
+      const before = seen.size;
+      for (const message of batch) seen.add(this.lab.numberOf(message));
+      // The timeout limits the time without progress, not the time for all messages.
+      if (seen.size > before) timer.refresh();
+      if (batch.length === 0) await backOff();
+    };
     const receive = async (max: number): Promise<Delivery> => {
       for (;;) {
         const consumer = await this.open();
@@ -158,23 +170,13 @@ export class Reader {
           // A source that ignores the signal must not hang the test.
           const delivery = await within(consumer.receive(max, deadline.signal), "a receive", waitTimeoutMs + 1000);
           if (!deadline.signal.aborted || delivery.batch.length > 0) {
-            const before = seen.size;
-            for (const message of delivery.batch) seen.add(this.lab.numberOf(message));
-            // The timeout limits the time without progress, not the time for all messages.
-            if (seen.size > before) timer.refresh();
-            if (delivery.batch.length === 0) await backOff();
+            await track(delivery);
             return delivery;
           }
         } catch (error) {
           failure = error;
         }
-        if (deadline.signal.aborted) {
-          const cause =
-            failure === undefined || failure === deadline.signal.reason ? "" : `; ${describeError(failure)}`;
-          throw new AssertionError({
-            message: `${what} did not arrive within ${waitTimeoutMs} ms; received: ${summary([...seen])}${cause}`,
-          });
-        }
+        if (deadline.signal.aborted) throw timeoutError(failure);
         if (!this.canReopen(failure)) throw failure as Error;
         await this.close();
         await backOff();

@@ -5,6 +5,7 @@ import {
   type Message,
   type MessageBatch,
   type Outcome,
+  orAborted,
   type Publisher,
   replied,
 } from "@mqb/core/plugin";
@@ -90,7 +91,7 @@ export class CollectingPublisher implements Publisher {
     this.maxInFlight = Math.max(this.maxInFlight, ++this.inFlight);
     this.wake();
     try {
-      if (this.gate) await untilAborted(this.gate, signal);
+      if (this.gate) await orAborted(this.gate, signal);
       if (this.rejections.length > 0) throw this.rejections.shift() as Error;
       return this.accept(batch);
     } finally {
@@ -132,16 +133,4 @@ export class CollectingPublisher implements Publisher {
       waiter.resolve();
     }
   }
-}
-
-function untilAborted(gate: Promise<void>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const stop = (): void => reject(signal.reason as Error);
-    if (signal.aborted) return stop();
-    signal.addEventListener("abort", stop, { once: true });
-    void gate.then(() => {
-      signal.removeEventListener("abort", stop);
-      resolve();
-    });
-  });
 }

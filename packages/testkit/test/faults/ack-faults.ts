@@ -1,5 +1,7 @@
-import { batchOf, type Delivery, type Message } from "@mqb/core/plugin";
+import { batchOf, type Delivery, type Message, sessionKey } from "@mqb/core/plugin";
 import { type Faults, mapCommit, mapMessages, source } from "./helpers.ts";
+
+const UNCOMMITTED = sessionKey<Message[]>("uncommitted");
 
 /** Delivers a copy of another message instead of the one that the scenario rejects. */
 const skipsInvalid = mapMessages((message) =>
@@ -146,12 +148,12 @@ export const ackFaults: Faults = {
       consumer: (inner, { session }) => ({
         ...source(inner),
         async receive(max, signal) {
-          const retained = (session.get("uncommitted") ?? []) as Message[];
+          const retained = session.get(UNCOMMITTED) ?? [];
           if (retained.length > 0) return { batch: batchOf(retained.splice(0)), commit: async () => {} };
           const { batch, commit } = await inner.receive(max, signal);
           await commit();
-          session.set("uncommitted", [...retained, ...batch]);
-          return { batch, commit: async () => void session.delete("uncommitted") };
+          session.set(UNCOMMITTED, [...retained, ...batch]);
+          return { batch, commit: async () => void session.delete(UNCOMMITTED) };
         },
       }),
     },

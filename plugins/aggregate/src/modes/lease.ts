@@ -1,130 +1,73 @@
 import { randomUUID } from "node:crypto";
-import type { Clock, StateStore, WriteResult } from "@mqb/sdk";
-import { currentProcess, hasExited, type ProcessIdentity } from "@mqb/sdk";
+import {
+  Lease,
+  type LeasedRecord,
+  type LeaseHolder,
+  type OpenContext,
+  type StateStore,
+  sessionKey,
+  stateStorage,
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
-/** The lease duration. A holder on another host is only known to have exited when its lease expires. */
-const LEASE_MS = 15_000;
-const RENEW_MS = 5_000;
+/** Reused across reconnects, in case the leases could not be released. */
+const LEASE_ID = sessionKey<string>("lease id");
 
-/** The stored lease. */
-interface Holder extends ProcessIdentity {
-  readonly id: string;
-  /** Unix milliseconds. */
-  readonly until: number;
-}
-
-export interface LeaseSetup {
-  readonly store: StateStore;
-  /** One store key per entry. */
-  readonly keys: readonly string[];
-  readonly clock: Clock;
-  /** The id used before a reconnect, whose lease can be taken over. */
-  readonly id?: string;
+/** The leases of a single writer. They are advisory: the versions of the states still guard each write. */
+export interface WriterLease {
+  /** Throws if a lease was lost or may have expired, for example while the process was paused. */
+  check(): void;
+  /** Never rejects, because the leases expire anyway. */
+  release(): Promise<void>;
 }
 
 /**
- * Rejects a second single writer at startup. The lease is advisory: the versions of the states still guard each write.
+ * Takes the lease stored under each key.
+ * @throws `LEASED` if another writer holds one of them, or the store's error.
  */
-export class Lease {
-  readonly id: string;
-  private readonly setup: LeaseSetup;
-  private readonly identity: ProcessIdentity;
-  private versions: (string | null)[];
-  /** When the lease expires. */
-  private until = 0;
-  private cancel: () => void = () => {};
-  private renewing: Promise<void> | undefined;
-  private lost: Error | undefined;
-  private closed = false;
-
-  private constructor(setup: LeaseSetup, id: string, identity: ProcessIdentity, versions: (string | null)[]) {
-    this.setup = setup;
-    this.id = id;
-    this.identity = identity;
-    this.versions = versions;
-  }
-
-  /** Rejects with LEASED if another process holds it, or with the store's error. */
-  static async acquire(setup: LeaseSetup): Promise<Lease> {
-    const { store, keys, clock, id = randomUUID() } = setup;
-    const entries = await store.getMany(keys);
-    for (const entry of entries) {
-      const holder = entry && parse(entry.value);
-      if (!holder || holder.id === id || holder.until <= clock.now() || (await hasExited(holder))) continue;
-      throw leasedBy(holder);
-    }
-    const lease = new Lease(
-      setup,
-      id,
-      await currentProcess(),
-      entries.map((entry) => entry?.version ?? null),
-    );
-    await lease.write();
-    if (lease.lost) throw lease.lost;
-    lease.scheduleRenewal();
-    return lease;
-  }
-
-  /** Throws if the lease was lost or may have expired, for example while the process was paused. */
-  check(): void {
-    if (this.lost) throw this.lost;
-    if (this.until <= this.setup.clock.now()) throw errors.LEASE_LOST({});
-  }
-
-  /**
-   * Releases the lease if it is still held. Never rejects, because it expires anyway. The entry is kept, so that its
-   * versions never repeat.
-   */
-  async release(): Promise<void> {
-    if (this.closed) return;
-    this.closed = true;
-    this.cancel();
-    await this.renewing;
-    await this.put(0).catch(() => {});
-  }
-
-  private scheduleRenewal(): void {
-    this.cancel = this.setup.clock.timer(RENEW_MS, () => {
-      // An unreachable store is retried. State writes report the outage.
-      this.renewing = this.write()
-        .catch(() => {})
-        .finally(() => {
-          if (!this.closed && !this.lost) this.scheduleRenewal();
-        });
-    });
-  }
-
-  private async write(): Promise<void> {
-    const until = this.setup.clock.now() + LEASE_MS;
-    const results = await this.put(until);
-    this.versions = results.map((result, i) => {
-      if (result.type === "written") return result.version;
-      const other = result.current && parse(result.current.value);
-      this.lost ??= other ? leasedBy(other) : errors.LEASE_LOST({});
-      return this.versions[i]!;
-    });
-    if (!this.lost) this.until = until;
-  }
-
-  private put(until: number): Promise<readonly WriteResult[]> {
-    const { store, keys } = this.setup;
-    const holder: Holder = { ...this.identity, id: this.id, until };
-    const value = Buffer.from(JSON.stringify(holder));
-    return store.putMany(keys.map((key, i) => ({ key, value, expectedVersion: this.versions[i]! })));
-  }
-}
-
-function leasedBy({ pid, host }: ProcessIdentity): Error {
-  return errors.LEASED({ holder: `process ${pid} on ${host}` });
-}
-
-/** Returns undefined for a value that is not a lease. */
-function parse(value: Uint8Array): Holder | undefined {
+export async function acquireWriterLease(
+  store: StateStore,
+  keys: readonly string[],
+  { route, clock, session }: OpenContext,
+): Promise<WriterLease> {
+  const id = session.ensure(LEASE_ID, randomUUID);
+  const leases: Lease[] = [];
+  const release = async (): Promise<void> => void (await Promise.allSettled(leases.map((lease) => lease.release())));
   try {
-    const holder = JSON.parse(Buffer.from(value).toString()) as Partial<Holder> | null;
-    const isValid = typeof holder?.id === "string" && typeof holder.pid === "number" && typeof holder.host === "string";
-    return isValid && typeof holder.until === "number" ? (holder as Holder) : undefined;
+    for (const key of new Set(keys)) {
+      const result = await Lease.tryAcquire(leasedRecord(store, key), { route, clock }, id);
+      if (!(result instanceof Lease)) throw errors.LEASED({ holder: `process ${result.pid} on ${result.host}` });
+      leases.push(result);
+    }
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  return {
+    check() {
+      if (!leases.every((lease) => lease.isValid)) throw errors.LEASE_LOST({});
+    },
+    release,
+  };
+}
+
+/** A record that holds only the lease. It is not deleted on release, so that its versions never repeat. */
+function leasedRecord(store: StateStore, key: string): LeasedRecord {
+  const storage = stateStorage(store);
+  return {
+    key,
+    read: () => storage.read(key),
+    compareAndSet: (expected, value) => storage.compareAndSet(key, expected, value),
+    holderOf: parseHolder,
+    withHolder: (_, holder) => JSON.stringify(holder ?? { until: 0 }),
+  };
+}
+
+/** Returns `undefined` for a value that is not a lease. */
+function parseHolder(text: string | undefined): LeaseHolder | undefined {
+  try {
+    const holder = JSON.parse(text ?? "null") as LeaseHolder | null;
+    return typeof holder?.pid === "number" && typeof holder.until === "number" ? holder : undefined;
   } catch {
     return undefined;
   }

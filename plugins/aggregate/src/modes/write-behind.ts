@@ -6,7 +6,7 @@ import { toStoreKey } from "../key.ts";
 import type { ResultWriter } from "../result.ts";
 import { StateCache } from "../states/cache.ts";
 import { type CachedState, createCachedState, loadStates, type States } from "../states/cached-state.ts";
-import type { Lease } from "./lease.ts";
+import type { WriterLease } from "./lease.ts";
 import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
 
 /**
@@ -18,7 +18,7 @@ export class WriteBehindMode implements Mode, States {
   private readonly writer: ResultWriter;
   private readonly store: StateStore;
   private readonly prefix: string;
-  private readonly lease: Lease;
+  private readonly lease: WriterLease;
   private readonly caches: readonly StateCache[];
   private readonly mutex = new Mutex();
   /** States changed since the last write began, with their entry index. */
@@ -35,7 +35,7 @@ export class WriteBehindMode implements Mode, States {
     aggregator: Aggregator,
     writer: ResultWriter,
     store: StateStore,
-    lease: Lease,
+    lease: WriterLease,
     prefix: string,
     maxKeys: number,
   ) {

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { close, endOfLast, fstat, open, truncate } from "../fs-calls.ts";
-import { isAlive, type ProcessStamp, currentProcessStamp } from "../process-stamp.ts";
+import { isAbandoned, type ProcessStamp, OWN_STAMP } from "../process-stamp.ts";
 
 /** An append in progress: the process, the inode, the previous size and the length. */
 interface Append extends ProcessStamp {
@@ -36,7 +36,7 @@ export class TailMark {
     if (this.unusable) return;
     try {
       this.fd ??= fs.openSync(this.path, MARK_FLAGS, 0o600);
-      const { pid, began } = currentProcessStamp();
+      const { pid, began } = OWN_STAMP;
       const append: Append = { pid, began, ino: String(ino), size, length };
       fs.writeSync(this.fd, JSON.stringify(append).padEnd(MARK_LENGTH), 0);
     } catch {
@@ -75,7 +75,7 @@ function findTornWrite(
   mark: Append | undefined,
   stats: fs.BigIntStats,
 ): (Append & { readonly writtenBytes: number }) | undefined {
-  if (!mark || mark.ino !== String(stats.ino) || isAlive(mark)) return undefined;
+  if (!mark || mark.ino !== String(stats.ino) || !isAbandoned(mark)) return undefined;
   const writtenBytes = Number(stats.size) - mark.size;
   return writtenBytes > 0 && writtenBytes < mark.length ? { ...mark, writtenBytes } : undefined;
 }

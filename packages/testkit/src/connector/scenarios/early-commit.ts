@@ -1,5 +1,6 @@
 import { ok } from "node:assert/strict";
 import type { Message, MessageBatch, Publisher } from "@mqb/core/plugin";
+import { orAborted } from "@mqb/core/plugin";
 import type { ConnectorScenario } from "../lab.ts";
 import { acknowledges, requires, stored } from "../requirements.ts";
 
@@ -49,10 +50,7 @@ class StuckSink implements Publisher {
     else this.passed++;
     if (this.held.length > 0 && this.passed >= OTHERS) this.reach();
     if (!stuck) return;
-    await new Promise((_, reject) => {
-      if (signal.aborted) reject(signal.reason as Error);
-      signal.addEventListener("abort", () => reject(signal.reason as Error), { once: true });
-    });
+    await orAborted(new Promise(() => {}), signal);
   }
 
   async close(): Promise<void> {}

@@ -16,12 +16,10 @@ export const concurrentWriters: readonly StoreScenario[] = [
   },
   {
     name: "writers with separate handles lose no update",
-    skipReason: ({ durable, exclusive }) =>
-      exclusive
-        ? "one handle at a time"
-        : durable
-          ? undefined
-          : "the store is not durable, so that handles need not share entries",
+    skipReason: ({ durable, exclusive }) => {
+      if (exclusive) return "one handle at a time";
+      return durable ? undefined : "the store is not durable, so that handles need not share entries";
+    },
     async run(lab) {
       const handles = await Promise.all([lab.open(), lab.open(), lab.open()]);
       await Promise.all(handles.map(increment));

@@ -8,16 +8,19 @@ const LEASE_MS = 15_000;
 const RENEW_MS = 5000;
 const POLL_MS = 1000;
 
-/** The `lease` member of a checkpoint record. */
+/** A lease as it is stored. */
 export interface LeaseHolder extends ProcessIdentity {
+  readonly host: string;
   readonly route: string;
   /** Unique to one acquisition. */
   readonly id: string;
   /** Makes each write different from the previous one. */
   readonly revision: number;
+  /** When the lease expires on the clock of its holder, in Unix milliseconds. */
+  readonly until: number;
 }
 
-/** One stored string that holds both a position and its lease. */
+/** One stored string that holds a lease, and usually the position that it protects. */
 export interface LeasedRecord {
   readonly key: string;
   read(): Promise<string | undefined>;
@@ -28,14 +31,19 @@ export interface LeasedRecord {
   withHolder(text: string | undefined, holder: LeaseHolder | undefined): string | undefined;
 }
 
+type HolderContext = Pick<LeaseContext, "route" | "clock"> & Partial<Pick<LeaseContext, "onLost">>;
+
 /**
- * The exclusive right to write a checkpoint. The lease is part of the checkpoint's record and every write is a
- * compare-and-set, so a former holder cannot move the position after a takeover, however long it was paused. Expiry is
- * measured on the standby's monotonic clock, so hosts need not agree on the time.
+ * The exclusive right to write a record. The lease is part of that record and every write is a compare-and-set, so a
+ * former holder cannot change it after a takeover, however long it was paused.
+ *
+ * A lease is `held` until a write finds another holder (`lost`) or `release` is called (`released`); both are final. Writes
+ * run one at a time, each against the text of the previous one. While the lease is held, a renewal is scheduled.
  */
-export class CheckpointLease {
+export class Lease {
   private readonly record: LeasedRecord;
-  private readonly context: LeaseContext;
+  private readonly context: HolderContext;
+  /** As last written, except that `revision` also counts failed writes. */
   private holder: LeaseHolder;
   /** The record as last written by this process. */
   private text: string | undefined;
@@ -45,7 +53,7 @@ export class CheckpointLease {
   private cancelRenewal: (() => void) | undefined;
   private state: "held" | "lost" | "released" = "held";
 
-  private constructor(record: LeasedRecord, context: LeaseContext, holder: LeaseHolder, text: string | undefined) {
+  private constructor(record: LeasedRecord, context: HolderContext, holder: LeaseHolder, text: string | undefined) {
     this.record = record;
     this.context = context;
     this.holder = holder;
@@ -54,12 +62,13 @@ export class CheckpointLease {
   }
 
   /**
-   * Waits as a standby until the lease is free, has expired or belongs to a process that has exited.
+   * Waits as a standby until the lease is free, has expired or belongs to a process that has exited. Expiry is measured
+   * on the standby's monotonic clock, so hosts need not agree on the time.
    * @throws `MQB_CHECKPOINT_IN_USE` in a drain if the holder is alive, or the reason of `context.signal`.
    */
-  static async acquire(record: LeasedRecord, context: LeaseContext): Promise<CheckpointLease> {
-    const { clock, route, signal } = context;
-    const own: LeaseHolder = { ...(await currentProcess()), route, id: randomUUID(), revision: 0 };
+  static async acquire(record: LeasedRecord, context: LeaseContext): Promise<Lease> {
+    const { clock, signal } = context;
+    const id = randomUUID();
     let seen: { readonly text: string | undefined; readonly at: number } | undefined;
     let endStandby: (() => void) | undefined;
     try {
@@ -69,18 +78,9 @@ export class CheckpointLease {
         const holder = record.holderOf(text);
         const wasRenewed = seen !== undefined && seen.text !== text;
         if (seen === undefined || wasRenewed) seen = { text, at: clock.monotonic() };
-        if (
-          !holder ||
-          isSameRoute(holder, own) ||
-          clock.monotonic() - seen.at >= LEASE_MS ||
-          (await hasExited(holder))
-        ) {
-          const leased = record.withHolder(text, own);
-          if (await record.compareAndSet(text, leased)) {
-            const lease = new CheckpointLease(record, context, own, leased);
-            if (!holder) lease.original = text;
-            return lease;
-          }
+        if (!holder || isSameRoute(holder, context) || clock.monotonic() - seen.at >= LEASE_MS || hasExited(holder)) {
+          const lease = await Lease.take(record, context, id, text);
+          if (lease) return lease;
         } else {
           const inUse = checkpointErrors.IN_USE({ ...holder, id: record.key });
           if (context.draining && wasRenewed) throw inUse;
@@ -91,6 +91,37 @@ export class CheckpointLease {
     } finally {
       endStandby?.();
     }
+  }
+
+  /**
+   * Acquires the lease without waiting. It judges expiry by the holder's `until`, so it suits only a lease that is advisory.
+   * @param id Identifies the caller, which takes over a lease with the same id at once.
+   * @returns The lease, or its current holder.
+   */
+  static async tryAcquire(record: LeasedRecord, context: HolderContext, id: string): Promise<Lease | LeaseHolder> {
+    for (;;) {
+      const text = await record.read();
+      const holder = record.holderOf(text);
+      if (holder && holder.id !== id && holder.until > context.clock.now() && !hasExited(holder)) return holder;
+      const lease = await Lease.take(record, context, id, text);
+      if (lease) return lease;
+    }
+  }
+
+  /** Returns `undefined` if the record is no longer `text`. */
+  private static async take(record: LeasedRecord, context: HolderContext, id: string, text: string | undefined) {
+    const { route, clock } = context;
+    const holder: LeaseHolder = { ...currentProcess(), route, id, revision: 0, until: clock.now() + LEASE_MS };
+    const leased = record.withHolder(text, holder);
+    if (!(await record.compareAndSet(text, leased))) return undefined;
+    const lease = new Lease(record, context, holder, leased);
+    if (!record.holderOf(text)) lease.original = text;
+    return lease;
+  }
+
+  /** Whether the lease is held and was renewed recently enough that no other process can have taken it. */
+  get isValid(): boolean {
+    return this.state === "held" && this.context.clock.now() < this.holder.until;
   }
 
   /**
@@ -120,11 +151,13 @@ export class CheckpointLease {
       const { record } = this;
       this.holder = { ...this.holder, revision: this.holder.revision + 1 };
       while (this.state === "held" || !keepLease) {
+        const renewed = { ...this.holder, until: this.context.clock.now() + LEASE_MS };
         const next = keepLease
-          ? record.withHolder(position(), this.holder)
+          ? record.withHolder(position(), renewed)
           : (this.original ?? record.withHolder(position(), undefined));
         if (await record.compareAndSet(this.text, next)) {
           this.text = next;
+          this.holder = renewed;
           if (this.state === "held") this.scheduleRenewal();
           return;
         }
@@ -136,7 +169,7 @@ export class CheckpointLease {
       const error = checkpointErrors.LEASE_LOST({ id: record.key });
       if (this.state === "held") {
         this.state = "lost";
-        this.context.onLost(error);
+        this.context.onLost?.(error);
       }
       throw error;
     });
@@ -154,6 +187,7 @@ export class CheckpointLease {
 }
 
 /** True after a reconnect that could not release the lease. */
-function isSameRoute(a: LeaseHolder, b: LeaseHolder): boolean {
-  return (["host", "pidNamespace", "pid", "started", "route"] as const).every((field) => a[field] === b[field]);
+function isSameRoute(holder: LeaseHolder, { route }: HolderContext): boolean {
+  const own = { ...currentProcess(), route };
+  return (["host", "pidNamespace", "pid", "started", "route"] as const).every((field) => holder[field] === own[field]);
 }
