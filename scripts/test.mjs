@@ -1,19 +1,18 @@
 // Runs one test tier on a fresh or an existing clone. The last line is `N passed, N failed, N skipped`.
 import { parseArgs } from "node:util";
-import { bootstrap, run } from "./bootstrap.mjs";
+import { bootstrap } from "./bootstrap.mjs";
 import { runNightly } from "./testing/nightly.mjs";
+import { runIntegrationTests, runLocalTests, selectPackages } from "./testing/packages.mjs";
 import { Results } from "./testing/results.mjs";
 import { withServices } from "./testing/services.mjs";
-import { runTask, selectPackages } from "./testing/turbo.mjs";
 
-const USAGE = `usage: npm test [PACKAGE…] [-- --affected --force]
-       npm run test:integration [PACKAGE…] [-- --affected --force]
+const USAGE = `usage: npm test [PACKAGE…] [-- --affected]
+       npm run test:integration [PACKAGE…] [-- --affected]
        npm run test:nightly [PATTERN…]
 
   PACKAGE     kafka, @mqb/kafka or plugins/kafka
   PATTERN     part of a test file's path, or one of: node24, packages, release, fuzz, chaos, soak
-  --affected  only packages affected by changes since the main branch
-  --force     ignore cached test results
+  --affected  only packages that changed since the main branch, and their dependents
 `;
 
 const { values: options, positionals } = parseArgs({
@@ -21,7 +20,6 @@ const { values: options, positionals } = parseArgs({
   options: {
     tier: { type: "string" },
     affected: { type: "boolean", default: false },
-    force: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
   },
 });
@@ -40,15 +38,10 @@ process.stdout.write(`\n${results.format()}\n`);
 process.exitCode = results.failed === 0 ? 0 : 1;
 
 function main() {
-  // Part of the cache key: results depend on the Node.js version, and some tests on the user.
-  const platform = [process.version, process.platform, process.arch, process.getuid?.()].join(" ");
-  const env = { ...bootstrap({ build: false }), MQB_TEST_PLATFORM: platform };
-  // The CLI loads plugins that it does not depend on, so every package is built before any test starts.
-  run("turbo", ["run", "build", "--concurrency=100%", "--output-logs=errors-only"], env);
-  const built = { ...env, MQB_NO_BUILD: "1" };
+  const built = { ...bootstrap(), MQB_NO_BUILD: "1" };
   if (options.tier === "nightly") runNightly(positionals, built, results);
   else if (options.tier === "integration") runIntegration(built);
-  else runTask("test", selectPackages("test", positionals, options, built), options, built, results);
+  else runLocalTests(selectPackages("test", positionals, options, built), built, results);
 }
 
 /** @param {NodeJS.ProcessEnv} env */
@@ -63,6 +56,6 @@ function runIntegration(env) {
       results[required ? "fail" : "skip"](`${name}: could not install or start ${missing.join(", ")}`);
       return false;
     });
-    runTask("test:integration", runnable, options, serviceEnv, results);
+    runIntegrationTests(runnable, serviceEnv, results);
   });
 }

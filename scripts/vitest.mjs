@@ -1,5 +1,5 @@
 // The `test` and `test:integration` scripts of every package: runs Vitest on the package in the working directory.
-// Arguments are passed to Vitest. The counts are saved to a file that Turborepo restores on a cache hit.
+// Arguments are passed to Vitest. The counts are saved to a file, which scripts/test.mjs adds up.
 import { relative } from "node:path";
 import { Results, resultsFile, runVitest } from "./testing/results.mjs";
 import { root } from "./workspace.mjs";

@@ -17,7 +17,7 @@ function checkLayers(files: Record<string, string>) {
     writeFileSync(join(workspace, path), content);
   };
   mkdirSync(join(workspace, "node_modules/@mqb"), { recursive: true });
-  for (const folder of ["packages/lib", "plugins/a", "plugins/ab", "apps/app", "templates/template"]) {
+  for (const folder of ["packages/core", "packages/lib", "plugins/a", "plugins/ab", "apps/app", "templates/template"]) {
     const name = `@mqb/${folder.split("/")[1]}`;
     write(`${folder}/package.json`, JSON.stringify({ name, exports: { "@mqb/source": "./src/index.ts" } }));
     write(`${folder}/src/index.ts`, "export class Value {}");
@@ -49,6 +49,20 @@ it("fails when a plugin imports another plugin, in any form", async () => {
   const { code, output } = await checkLayers(files);
   expect(code).not.toBe(0);
   for (const file of Object.keys(files)) expect(output).toContain(`plugin-imports-plugin-or-app: ${file}`);
+});
+
+it("fails when a plugin or a template imports core, in any form", async () => {
+  const files = {
+    "plugins/a/src/static.ts": 'import { Value } from "@mqb/core";',
+    "plugins/a/src/type.ts": 'import type { Value } from "@mqb/core";',
+    "plugins/a/src/dynamic.ts": 'await import("@mqb/core");',
+    "plugins/a/src/relative.ts": 'export * from "../../../packages/core/src/index.ts";',
+    "templates/template/src/empty.ts": 'import type {} from "@mqb/core";',
+  };
+  const { code, output } = await checkLayers({ ...files, "packages/lib/src/core.ts": 'import "@mqb/core";' });
+  expect(code).not.toBe(0);
+  for (const file of Object.keys(files)) expect(output).toContain(`plugin-imports-core: ${file}`);
+  expect(output).not.toContain("packages/lib/src/core.ts");
 });
 
 it("fails on a library that imports a plugin or an app, an undeclared package, and a cycle", async () => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { loadServers } from "../services-lib/servers.mjs";
 import { Results } from "../testing/results.mjs";
-import { groupByServers } from "../testing/turbo.mjs";
+import { groupByServers } from "../testing/packages.mjs";
 import { workspacePackages } from "../workspace.mjs";
 
 const folder = mkdtempSync(join(tmpdir(), "mqb-results-"));

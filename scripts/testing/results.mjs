@@ -58,7 +58,7 @@ export class Results {
 }
 
 /**
- * The file that holds a package's counts for a task. turbo.json lists it as the task's output.
+ * The file that holds a package's counts for a task.
  * @param {string} folder
  * @param {string} task
  */

@@ -5,13 +5,11 @@ import { basename, join } from "node:path";
 import { tryRun } from "../bootstrap.mjs";
 import { expectedScripts } from "../generate/package-scripts.mjs";
 import { root, testFiles, workspacePackages } from "../workspace.mjs";
-import { resultsFile } from "./results.mjs";
+import { resultsFile, runVitest } from "./results.mjs";
 
 /** @import { WorkspacePackage } from "../workspace.mjs" */
 
-/** Packages tested at the same time. Each runs several test files at once (vitest.config.ts). */
-const UNIT_CONCURRENCY = 3;
-/** Higher, because integration tests spend much of their time waiting for servers. */
+/** Packages tested at the same time. More than there are cores, because the tests mostly wait for servers. */
 const INTEGRATION_CONCURRENCY = 4;
 
 /**
@@ -33,39 +31,46 @@ export function selectPackages(task, names, { affected }, env) {
   });
   const selected = names.length > 0 ? [...new Set(named)] : all;
   if (!affected) return selected;
-  const plan = execFileSync("turbo", ["run", task, "--affected", "--dry=json"], { cwd: root, env, maxBuffer: 1 << 28 });
-  /** @type {{ tasks: { taskId: string }[] }} */
-  const { tasks } = JSON.parse(plan.toString());
-  return selected.filter(({ name }) => tasks.some(({ taskId }) => taskId === `${name}#${task}`));
+  const list = execFileSync("pnpm", ["--filter=...[main]", "list", "--depth=-1", "--json"], { cwd: root, env });
+  /** @type {{ name: string }[]} */
+  const changed = JSON.parse(list.toString() || "[]");
+  return selected.filter(({ name }) => changed.some((found) => found.name === name));
 }
 
 /**
- * Runs a test task in these packages, continuing after failures, and adds the counts to `results`.
- * @param {string} task
+ * Runs the unit and end-to-end tests of these packages in one Vitest process, which loads shared modules only once.
  * @param {WorkspacePackage[]} packages
- * @param {{ force: boolean }} options
  * @param {NodeJS.ProcessEnv} env
  * @param {import("./results.mjs").Results} results
  */
-export function runTask(task, packages, { force }, env, results) {
+export function runLocalTests(packages, env, results) {
   if (packages.length === 0) return;
+  const folders = packages.map(({ folder }) => `${folder}/test/`);
+  runVitest(["--project=unit", "--project=e2e", ...folders], resultsFile(".", "test"), env, results);
+}
+
+/**
+ * Runs the `test:integration` script of these packages, continuing after failures. Each has its own Vitest process, so
+ * that the serial tests of packages with different servers can overlap.
+ * @param {WorkspacePackage[]} packages
+ * @param {NodeJS.ProcessEnv} env
+ * @param {import("./results.mjs").Results} results
+ */
+export function runIntegrationTests(packages, env, results) {
+  const task = "test:integration";
   for (const found of packages) {
     if (found.manifest.scripts?.[task] === expectedScripts(found)[task]) continue;
     results.fail(`the "${task}" script of ${found.name} is missing or outdated: run \`npm run generate\``);
   }
-  // Turborepo's own --force would also rebuild packages while the tests of others are running.
-  const cacheKey = force ? { MQB_TEST_RUN: crypto.randomUUID() } : {};
   // Shared by the Vitest processes of this run, which would otherwise each transform core and the test kit again.
   const moduleCache = mkdtempSync(join(tmpdir(), "mqb-vitest-"));
-  const taskEnv = { ...env, ...cacheKey, MQB_VITEST_CACHE: moduleCache };
-  const integration = task === "test:integration";
-  const concurrency = integration ? INTEGRATION_CONCURRENCY : UNIT_CONCURRENCY;
+  const options = ["--no-bail", "--no-sort", "--aggregate-output", "--reporter=append-only"];
   try {
-    for (const group of integration ? groupByServers(packages) : [packages]) {
+    for (const group of groupByServers(packages)) {
       const filters = group.map(({ name }) => `--filter=${name}`);
-      const args = ["run", task, "--continue=dependencies-successful", `--concurrency=${concurrency}`, ...filters];
+      const args = [...filters, ...options, `--workspace-concurrency=${INTEGRATION_CONCURRENCY}`, "run", task];
       const files = group.map(({ folder }) => resultsFile(folder, task));
-      results.collect(files, () => tryRun("turbo", args, taskEnv));
+      results.collect(files, () => tryRun("pnpm", args, { ...env, MQB_VITEST_CACHE: moduleCache }));
     }
   } finally {
     rmSync(moduleCache, { recursive: true, force: true });
