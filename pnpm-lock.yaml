@@ -860,6 +860,9 @@ importers:
       aws4:
         specifier: 'catalog:'
         version: 1.13.2
+      eventsource-parser:
+        specifier: 'catalog:'
+        version: 3.0.6
       http-proxy-agent:
         specifier: 'catalog:'
         version: 7.0.2
@@ -1124,6 +1127,9 @@ importers:
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -1251,6 +1257,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       re2js:
         specifier: 'catalog:'
         version: 2.10.0
@@ -1402,9 +1411,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      eventsource-parser:
-        specifier: 'catalog:'
-        version: 3.0.6
       undici:
         specifier: 'catalog:'
         version: 7.30.2
@@ -1467,6 +1473,9 @@ importers:
       snappy:
         specifier: 'catalog:'
         version: 7.4.3
+      undici:
+        specifier: 'catalog:'
+        version: 7.30.2
       zod:
         specifier: 'catalog:'
         version: 4.6.7

@@ -1,7 +1,6 @@
 import type { JsonValue } from "@mqb/json";
-import type { HttpClient, HttpStream } from "@mqb/net/http-client";
+import { createSplitter, type HttpClient, type HttpStream, type Splitter, type StreamItem } from "@mqb/net/http-client";
 import { batchOf, type ConnectorContext, type CursorReader, errors, Message, type Page } from "@mqb/sdk";
-import { createParser } from "eventsource-parser";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
 import { advance, cursorOf, formatPosition, readRequest } from "./cursor.ts";
@@ -10,13 +9,10 @@ import { textOf, tryParse } from "./json.ts";
 
 const MAX_ITEM_BYTES = 64 * 1024 * 1024;
 
-/** Converts the next chunk of a response to messages. `undefined` marks the end of the response. */
-type Parser = (chunk: Buffer | undefined) => Message[];
-
 interface Connection {
   readonly body: HttpStream["body"];
   readonly chunks: AsyncIterator<Buffer, undefined>;
-  readonly parse: Parser;
+  readonly splitter: Splitter;
   pending: Message[];
   ended: boolean;
 }
@@ -35,23 +31,17 @@ export class StreamReader implements CursorReader {
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
-    const { client, target } = this.context;
+    const { client } = this.context;
     const { rewinds } = this;
     const cursor = cursorOf(after, this.rules);
     const connection = (this.connection ??= await this.connect(cursor, signal));
     if (rewinds !== this.rewinds) return void this.close();
-    for (let size = 0; connection.pending.length === 0 && !connection.ended; ) {
-      if (size > MAX_ITEM_BYTES)
-        throw readErrors.INVALID_RESPONSE({ target, reason: "a line or event exceeds 64 MiB" });
+    while (connection.pending.length === 0 && !connection.ended) {
       const { value } = await connection.chunks.next().catch((error: unknown) => {
         throw client.classify(error);
       });
       connection.ended = value === undefined;
-      connection.pending = connection.parse(value);
-      // A chunk of keep-alive comments or blank lines is not part of an item.
-      const isKeepAlive =
-        size === 0 && value?.at(-1) === 0x0a && /^(?:(?::[^\n]*|\r?)\n)+$/.test(value.toString("latin1"));
-      if (!isKeepAlive) size += value?.length ?? 0;
+      connection.pending = this.split(connection.splitter, value).map(toMessage);
     }
     const messages = connection.pending.splice(0, max);
     if (messages.length === 0) return void this.close();
@@ -70,6 +60,17 @@ export class StreamReader implements CursorReader {
 
   private get usesEventIds(): boolean {
     return this.rules.stream === "sse" && this.rules.cursor?.item == null;
+  }
+
+  /** `chunk` is `undefined` at the end of the response. */
+  private split(splitter: Splitter, chunk: Buffer | undefined): StreamItem[] {
+    try {
+      if (chunk) return splitter.push(chunk);
+      // An unterminated event may be truncated. The server sends it again after the reconnect.
+      return this.rules.stream === "sse" ? [] : splitter.end();
+    } catch {
+      throw readErrors.INVALID_RESPONSE({ target: this.context.target, reason: "a line or event exceeds 64 MiB" });
+    }
   }
 
   private cursorAfter(cursor: JsonValue, messages: readonly Message[]): JsonValue {
@@ -103,41 +104,17 @@ export class StreamReader implements CursorReader {
     return {
       body,
       chunks: body[Symbol.asyncIterator](),
-      parse: isSse ? eventParser() : lineParser(),
+      splitter: createSplitter(isSse ? "sse" : "ndjson", MAX_ITEM_BYTES, { inheritsId: false }),
       pending: [],
       ended: false,
     };
   }
 }
 
-function eventParser(): Parser {
-  const decoder = new TextDecoder();
-  const messages: Message[] = [];
-  const parser = createParser({
-    onEvent({ id, event, data }) {
-      const metadata = { ...(id && { sse_id: id }), ...(event && { sse_event: event }) };
-      messages.push(new Message(data, new Map(Object.entries(metadata))));
-    },
-  });
-  return (chunk) => {
-    if (chunk) parser.feed(decoder.decode(chunk, { stream: true }));
-    return messages.splice(0);
-  };
-}
-
-function lineParser(): Parser {
-  let partial: Buffer[] = [];
-  return (chunk = Buffer.from("\n")) => {
-    const messages: Message[] = [];
-    let start = 0;
-    for (let end = chunk.indexOf(0x0a); end >= 0; end = chunk.indexOf(0x0a, start)) {
-      const line = Buffer.concat([...partial, chunk.subarray(start, end)]);
-      const payload = line.at(-1) === 0x0d ? line.subarray(0, -1) : line;
-      if (payload.length > 0) messages.push(new Message(payload));
-      partial = [];
-      start = end + 1;
-    }
-    if (start < chunk.length) partial.push(chunk.subarray(start));
-    return messages;
-  };
+function toMessage({ payload, id, event }: StreamItem): Message {
+  if (!id && !event) return new Message(payload);
+  return new Message(
+    payload,
+    new Map(Object.entries({ ...(id && { sse_id: id }), ...(event && { sse_event: event }) })),
+  );
 }

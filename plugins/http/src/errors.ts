@@ -1,4 +1,4 @@
-import { defineErrors, errorRow, type Failure } from "@mqb/sdk";
+import { defineErrors, errorRow, type Failure, findMqbError, isMqbError } from "@mqb/sdk";
 
 /** Errors that the SDK does not provide. As in mq-bridge, the transport errors of an output are retryable. */
 export const httpErrors = defineErrors("MQB_HTTP", {
@@ -51,7 +51,13 @@ export function reasonOf(error: unknown): string {
   return typeof code === "string" ? code : error.name;
 }
 
-export function systemCodeOf(error: unknown): string | undefined {
-  const code = (error as { code?: unknown } | null)?.code;
-  return typeof code === "string" ? code : undefined;
+const BAD_GATEWAY = Symbol.for("mqb.http.badGateway");
+
+/** Marks a failure of an output with `pass_through_status`, so that an HTTP input responds with 502. */
+export function markBadGateway(error: unknown): void {
+  if (isMqbError(error)) Object.defineProperty(error, BAD_GATEWAY, { value: true });
+}
+
+export function isBadGateway(error: unknown): boolean {
+  return findMqbError(error, (link) => BAD_GATEWAY in link) !== undefined;
 }

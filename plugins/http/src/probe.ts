@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { type Address, formatAddress, readTls } from "@mqb/net";
-import { HttpClient } from "@mqb/net/http-client";
+import { basicAuthorization, HttpClient } from "@mqb/net/http-client";
 import { parseListenAddress } from "@mqb/net/http-listener";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk";
 import { codeOf, describeError, errors } from "@mqb/sdk";
@@ -82,6 +82,6 @@ function toResults(target: Target, status: number, date: unknown, identity: stri
 
 function credentials(config: HttpConfig, { login }: Target): Record<string, string> {
   const pair = config.basic_auth ?? login;
-  const basic = pair && { authorization: `Basic ${Buffer.from(pair.join(":"), "utf8").toString("base64")}` };
+  const basic = pair && { authorization: basicAuthorization(pair) };
   return { ...basic, ...config.custom_headers };
 }

@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/sdk";
+import { defineErrors, errorRow, errors, type MqbError } from "@mqb/sdk";
 
 interface TopicParams {
   readonly topic: string;
@@ -9,7 +9,10 @@ interface PartitionParams extends TopicParams {
   readonly reason: string;
 }
 
-/** Errors of the kafka endpoint. `target` is a host and port. */
+/**
+ * Errors of the kafka endpoint. `target` is a host and port. Unlike their common counterparts, `AUTH_FAILED`, `NO_TOPIC` and
+ * `NOT_AUTHORIZED` fail the start of a route; see `asEnvironmentFault`.
+ */
 export const kafkaErrors = defineErrors("MQB_KAFKA", {
   REQUEST_FAILED: errorRow<{ target: string; request: string; reason: string }>({
     kind: "connection",
@@ -19,11 +22,6 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     kind: "config",
     message: (p) => `Kafka at ${p.target} rejected ${p.mechanism} authentication: ${p.reason}`,
     hint: "check the credentials, and the mechanism (`sasl.mechanism` in the options)",
-  }),
-  UNSUPPORTED_VERSION: errorRow<{ target: string; request: string; needed: number }>({
-    kind: "config",
-    message: (p) => `Kafka at ${p.target} does not support ${p.request} version ${p.needed}`,
-    hint: "use Kafka 0.11 or newer; transactions require 2.5",
   }),
   NO_TOPIC: errorRow<TopicParams & { side: "input" | "output" | "reply" }>({
     kind: "config",
@@ -38,32 +36,14 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     message: (p) => `"${p.topic}" is not a valid Kafka topic name`,
     hint: "at most 249 letters, digits, dots, underscores and hyphens",
   }),
-  NOT_CREATED: errorRow<TopicParams & { reason: string }>({
-    kind: "config",
-    message: (p) => `the topic "${p.topic}" could not be created: ${p.reason}`,
-    hint: "create it manually, and set `create_topic: false`",
-  }),
   NOT_AUTHORIZED: errorRow<{ resource: string; reason: string }>({
     kind: "config",
     message: (p) => `Kafka does not allow ${p.resource}: ${p.reason}`,
     hint: "grant the permission in the cluster's ACLs",
   }),
-  GROUP_FAILED: errorRow<{ group: string; reason: string; action: string }>({
-    kind: "connection",
-    message: (p) => `the consumer group "${p.group}" could not ${p.action}: ${p.reason}`,
-  }),
-  JOIN_REJECTED: errorRow<{ group: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the consumer group "${p.group}" rejected this member: ${p.reason}`,
-    hint: "use the same assignment strategy as the other members (range, roundrobin), and timeouts within the broker's limits",
-  }),
   NO_LEADER: errorRow<PartitionParams>({
     kind: "connection",
     message: (p) => `partition ${p.partition} of "${p.topic}" has no reachable leader: ${p.reason}`,
-  }),
-  FETCH_FAILED: errorRow<PartitionParams>({
-    kind: "connection",
-    message: (p) => `partition ${p.partition} of "${p.topic}" cannot be read: ${p.reason}`,
   }),
   OFFSET_OUT_OF_RANGE: errorRow<TopicParams & { partition: number; offset: number }>({
     kind: "permanent",
@@ -81,28 +61,15 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
       `the record batch at offset ${p.offset} of partition ${p.partition} of "${p.topic}" cannot be read: ${p.reason}`,
     hint: "if the batch is permanently corrupt, move the group's offset past it",
   }),
-  WRITE_REJECTED: errorRow<PartitionParams>({
-    kind: "connection",
-    message: (p) => `partition ${p.partition} of "${p.topic}" rejects writes: ${p.reason}`,
-    hint: "check that the topic is not internal and that the broker supports the `producer_options`",
-  }),
-  TOKEN_UNAVAILABLE: errorRow<{ source: string; reason: string }>({
-    kind: "connection",
-    message: (p) => `failed to get an OAuth token from ${p.source}: ${p.reason}`,
-  }),
   TOKEN_DENIED: errorRow<{ source: string; status: number }>({
     kind: "config",
     message: (p) => `${p.source} denied the OAuth token request with HTTP ${p.status}`,
     hint: "check `token_url`, `client_id`, `client_secret` and `scope` in `oauth2`",
   }),
-  CLOCK: errorRow<TopicParams>({
+  WRITE_REJECTED: errorRow<PartitionParams>({
     kind: "connection",
-    message: (p) => `the topic "${p.topic}" rejects records with this machine's current time`,
-    hint: "synchronize the clocks of this machine and the broker; the topic's message.timestamp.after.max.ms and message.timestamp.before.max.ms limit the difference",
-  }),
-  NOT_STORED: errorRow<PartitionParams>({
-    kind: "connection",
-    message: (p) => `partition ${p.partition} of "${p.topic}" did not confirm the records: ${p.reason}`,
+    message: (p) => `partition ${p.partition} of "${p.topic}" rejects writes: ${p.reason}`,
+    hint: "check that the topic is not internal and that the broker supports the `producer_options`",
   }),
   FENCED: errorRow<{ id: string }>({
     kind: "connection",
@@ -114,11 +81,6 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     kind: "retryable",
     message: (p) => `the transaction of "${p.id}" could not ${p.action}: ${p.reason}`,
   }),
-  TRANSACTION_REJECTED: errorRow<{ id: string; action: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the transaction of "${p.id}" could not ${p.action}: ${p.reason}`,
-    hint: '"transaction.timeout.ms" in producer_options must not exceed transaction.max.timeout.ms of the broker',
-  }),
   TRANSACTION_LOST: errorRow<{ id: string; action: string; reason: string }>({
     kind: "connection",
     message: (p) => `the transaction of "${p.id}" could not ${p.action}: ${p.reason}`,
@@ -129,3 +91,15 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     hint: "transactions work on routes from kafka with a group_id to kafka on the same cluster",
   }),
 });
+
+export function unsupportedVersion(broker: { readonly target: string }, request: string, needed: number): MqbError {
+  return errors.INVALID_CONFIG(
+    { target: `Kafka at ${broker.target}`, reason: `it does not support ${request} version ${needed}` },
+    { hint: "use Kafka 0.11 or newer; transactions require 2.5" },
+  );
+}
+
+/** @param action Completes "it could not", such as `be joined`. */
+export function groupFailed(group: string, action: string, reason: string): MqbError {
+  return errors.UNAVAILABLE({ target: `the consumer group "${group}"`, reason: `it could not ${action}: ${reason}` });
+}

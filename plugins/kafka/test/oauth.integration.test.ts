@@ -1,3 +1,4 @@
+import { Session } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { jwt, SECURED, tokenEndpoint } from "./oauth.ts";
 import { openOutput, sendAll } from "./open.ts";
@@ -40,12 +41,12 @@ await withKafka(() => {
       });
       state.isDown = true;
       for (const options of [{ oauth2 }, { token_provider: () => Promise.reject(new Error("down")) }])
-        await failure(options).toMatchObject({ code: "MQB_KAFKA_TOKEN_UNAVAILABLE", kind: "connection" });
+        await failure(options).toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
     });
 
     it("treats expired credentials as an environment fault once the output has opened", async () => {
       const options = { ...SECURED, topic: await topicWith([]) };
-      const session = new Map<string, unknown>();
+      const session = new Session();
       await (await openOutput({ ...options, token_provider: () => jwt(3600) }, { session })).close();
       await expect(openOutput({ ...options, token_provider: () => jwt(-60) }, { session })).rejects.toMatchObject({
         code: "MQB_KAFKA_AUTH_FAILED",

@@ -1,4 +1,4 @@
-import { HttpClient, type HttpResponse } from "@mqb/net/http-client";
+import { basicAuthorization, HttpClient, type HttpResponse } from "@mqb/net/http-client";
 import { asBuffer, displayUrl, errors, type OpenContext } from "@mqb/sdk";
 import * as z from "zod";
 import { type Config, parseUrl } from "./config.ts";
@@ -109,7 +109,7 @@ export async function openClient(config: Config, context: OpenContext): Promise<
 
 function authorization({ bearer_token, username, password }: Config): { authorization?: string } {
   if (bearer_token) return { authorization: `Bearer ${bearer_token}` };
-  return username ? { authorization: `Basic ${Buffer.from(`${username}:${password ?? ""}`).toString("base64")}` } : {};
+  return username ? { authorization: basicAuthorization([username, password ?? ""]) } : {};
 }
 
 function bodyOf({ body }: HttpResponse): { error_code?: unknown } | null {

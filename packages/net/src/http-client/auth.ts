@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
-import { type Clock, errors } from "@mqb/sdk";
+import { type Clock, errors, type MqbError } from "@mqb/sdk";
 import type { AuthConfig } from "./config.ts";
 import { resolvePointer } from "./pointer.ts";
+import { basicAuthorization } from "./proxy.ts";
 import type { HttpResponse } from "./status.ts";
 
 type Headers = Readonly<Record<string, string>>;
@@ -28,7 +29,7 @@ export function tokenGrant({ oauth2, login }: AuthConfig): TokenGrant | undefine
   if (!oauth2) return undefined;
   const { client_id, client_secret, scope, audience } = oauth2;
   const isBasic = oauth2.client_auth === "basic";
-  const basic = Buffer.from([client_id, client_secret].map(encodeURIComponent).join(":")).toString("base64");
+  const authorization = basicAuthorization([client_id, client_secret].map(encodeURIComponent));
   const form = new URLSearchParams({
     grant_type: "client_credentials",
     ...(!isBasic && { client_id, client_secret }),
@@ -39,7 +40,7 @@ export function tokenGrant({ oauth2, login }: AuthConfig): TokenGrant | undefine
     url: oauth2.token_url,
     headers: {
       "content-type": "application/x-www-form-urlencoded",
-      ...(isBasic && { authorization: `Basic ${basic}` }),
+      ...(isBasic && { authorization }),
     },
     body: form.toString(),
     token: "/access_token",
@@ -47,41 +48,62 @@ export function tokenGrant({ oauth2, login }: AuthConfig): TokenGrant | undefine
   };
 }
 
-/** Caches a bearer token and renews it a minute before it expires, or after half of a shorter lifetime. */
-export class TokenSource {
+/** Provides the bearer tokens of requests. */
+export interface TokenProvider {
+  token(): Promise<string>;
+  /** Discards a token that the server rejected, unless it was already replaced. */
+  invalidate(token: string): void;
+}
+
+export interface TokenPolicy {
+  /**
+   * How long to use a token. `lifetimeMs` is `undefined` if the response does not state it. Default: until a minute before
+   * it expires, or half of a shorter lifetime; without a lifetime, until a server rejects it.
+   */
+  readonly cacheMs?: (lifetimeMs: number | undefined) => number;
+  /** The error for a status with which the token endpoint denies the request. Default: `AUTH_FAILED`. */
+  readonly denied?: (status: number) => MqbError;
+}
+
+const RENEWAL_MARGIN_MS = 60_000;
+
+function defaultCacheMs(lifetimeMs = Infinity): number {
+  return Math.max(lifetimeMs - RENEWAL_MARGIN_MS, lifetimeMs / 2);
+}
+
+/** Caches a bearer token and renews it before it expires. At most one request is in flight, and a failure is not cached. */
+export class TokenSource implements TokenProvider {
   private readonly grant: TokenGrant;
   private readonly endpoint: TokenEndpoint;
   private readonly clock: Clock;
-  private current: { readonly header: string; readonly renewAt: number } | undefined;
-  private fetching: Promise<string> | undefined;
+  private readonly policy: TokenPolicy;
+  private current: { readonly token: string; readonly renewAt: number } | undefined;
+  private requesting: Promise<string> | undefined;
 
-  constructor(grant: TokenGrant, endpoint: TokenEndpoint, clock: Clock) {
+  constructor(grant: TokenGrant, endpoint: TokenEndpoint, clock: Clock, policy: TokenPolicy) {
     this.grant = grant;
     this.endpoint = endpoint;
     this.clock = clock;
+    this.policy = policy;
   }
 
-  /**
-   * Returns the value of the `Authorization` header. Concurrent callers share one token request.
-   * @throws An environment fault, never a `permanent` error.
-   */
-  async authorization(): Promise<string> {
-    if (this.current && this.clock.now() < this.current.renewAt) return this.current.header;
-    return (this.fetching ??= this.fetch().finally(() => {
-      this.fetching = undefined;
+  /** @throws An environment fault or the error of `TokenPolicy.denied`, never a `permanent` error. */
+  async token(): Promise<string> {
+    if (this.current && this.clock.now() < this.current.renewAt) return this.current.token;
+    return (this.requesting ??= this.request().finally(() => {
+      this.requesting = undefined;
     }));
   }
 
-  /** Discards a token that the server rejected, unless it was already replaced. */
-  invalidate(header: string): void {
-    if (this.current?.header === header) this.current = undefined;
+  invalidate(token: string): void {
+    if (this.current?.token === token) this.current = undefined;
   }
 
   close(): Promise<void> {
     return this.endpoint.close();
   }
 
-  private async fetch(): Promise<string> {
+  private async request(): Promise<string> {
     const { grant, endpoint } = this;
     const now = this.clock.now();
     const headers = { accept: "application/json", ...grant.headers };
@@ -93,14 +115,45 @@ export class TokenSource {
       const code = /^(?:invalid|unauthorized|unsupported|access)_[a-z_]{1,20}$/.exec(String(field("/error")))?.[0];
       const reason =
         status < 300 ? `the response has no token at ${grant.token}` : `HTTP ${status} ${code ?? ""}`.trim();
-      const error = status === 429 || status >= 500 ? errors.UNAVAILABLE : errors.AUTH_FAILED;
-      throw error({ target: endpoint.target, reason });
+      const failure = { target: endpoint.target, reason };
+      if (status === 408 || status === 429 || status >= 500) throw errors.UNAVAILABLE(failure);
+      throw (status >= 300 && this.policy.denied?.(status)) || errors.AUTH_FAILED(failure);
     }
     const milliseconds = (pointer: TokenGrant["expires_in"]) => Number(field(pointer) ?? Infinity) * 1000;
     const lifetime = Math.min(milliseconds(grant.expires_in), milliseconds(grant.expires_at) - now);
-    const renewAt = Number.isFinite(lifetime) ? now + Math.max(lifetime - 60_000, lifetime / 2) : Infinity;
-    this.current = { header: `Bearer ${token}`, renewAt };
-    return this.current.header;
+    const { cacheMs = defaultCacheMs } = this.policy;
+    this.current = { token, renewAt: now + cacheMs(Number.isFinite(lifetime) ? lifetime : undefined) };
+    return token;
+  }
+}
+
+/**
+ * Limits the token requests that the requests of one batch cause: it renews the token at most once, in case the server rejects
+ * every token, and after a failure it requests none.
+ */
+export class BatchTokens implements TokenProvider {
+  /** The error of the token request that failed. */
+  failure: unknown;
+  private readonly source: TokenProvider;
+  private hasRenewed = false;
+
+  constructor(source: TokenProvider) {
+    this.source = source;
+  }
+
+  async token(): Promise<string> {
+    if (this.failure !== undefined) throw this.failure;
+    try {
+      return await this.source.token();
+    } catch (error) {
+      this.failure = error;
+      throw error;
+    }
+  }
+
+  invalidate(token: string): void {
+    if (!this.hasRenewed) this.source.invalidate(token);
+    this.hasRenewed = true;
   }
 }
 

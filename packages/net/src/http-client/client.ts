@@ -15,13 +15,23 @@ import {
 import type { Dispatcher } from "undici";
 import { Body } from "../body.ts";
 import { tlsFailure } from "../failure.ts";
-import { awsSigner, type RequestSigner, TokenSource, tokenGrant } from "./auth.ts";
+import {
+  awsSigner,
+  type RequestSigner,
+  tokenGrant,
+  type TokenPolicy,
+  type TokenProvider,
+  TokenSource,
+} from "./auth.ts";
 import type { AuthConfig } from "./config.ts";
-import { createPool, type PoolOptions } from "./pool.ts";
-import { basicAuthorization } from "./proxy.ts";
+import { Exchange, type ExchangeOptions, type ExchangeResult } from "./exchange.ts";
+import { createPool, type PoolOptions, sharePool } from "./pool.ts";
+import { urlAuthorization } from "./proxy.ts";
 import { type HttpResponse, responseError } from "./status.ts";
 
 const MAX_RESPONSE_BYTES = 500 * 1024 * 1024;
+const TIMEOUT_MS = 300_000;
+const TOKEN_TIMEOUT_MS = 30_000;
 
 const TRANSPORT_ERRORS: ReadonlyMap<unknown, ErrorCode> = new Map([
   ["ECONNRESET", "CONNECTION_LOST"],
@@ -32,7 +42,7 @@ const TRANSPORT_ERRORS: ReadonlyMap<unknown, ErrorCode> = new Map([
   ["UND_ERR_BODY_TIMEOUT", "TIMEOUT"],
 ]);
 
-type Context = Pick<OpenContext, "baseDir" | "clock">;
+type Context = Pick<OpenContext, "baseDir" | "clock"> & Partial<Pick<OpenContext, "share">>;
 
 export interface HttpClientOptions extends Omit<PoolOptions, "origin"> {
   /** The base URL. Credentials in it are sent as Basic authentication, unless `headers` or `auth` provide others. */
@@ -44,6 +54,8 @@ export interface HttpClientOptions extends Omit<PoolOptions, "origin"> {
   readonly auth?: AuthConfig | null | undefined;
   /** The longest wait for the response headers or the next part of the body; 0 disables it. Default: 300,000. */
   readonly timeoutMs?: number | null | undefined;
+  /** Shares the connections with other clients that have the same settings, through `context.share`. Default: false. */
+  readonly shared?: boolean;
 }
 
 export interface HttpRequest {
@@ -60,6 +72,29 @@ export interface HttpRequest {
   /** Overrides `HttpClientOptions.timeoutMs`. */
   readonly timeoutMs?: number;
 }
+
+/** A request that is sent as it is, except that a bearer token is added. */
+interface PreparedRequest {
+  readonly method: string;
+  /** The complete encoded path and query. */
+  readonly path: string;
+  /** Alternating names and values. Must not include `authorization` if the client uses tokens. */
+  readonly headers: string[];
+  readonly body: Uint8Array | string | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** The longest wait for the response headers or the next part of the body. Default: unlimited. */
+  readonly timeoutMs?: number;
+  /** Whether the request may be repeated if its connection closes before the response. */
+  readonly isRepeatable: boolean;
+  /** Replaces `HttpClient.tokens`. */
+  readonly tokens?: TokenProvider | undefined;
+}
+
+/** The argument of `HttpClient.exchange`. */
+export type ExchangeRequest = PreparedRequest & ExchangeOptions;
+
+/** Sends a request once. With `renewsToken`, it resolves with `undefined` for a complete 401 response. */
+type Attempt<Response> = (options: Dispatcher.DispatchOptions, renewsToken: boolean) => Promise<Response | undefined>;
 
 /** A response whose body is still arriving. Read or destroy `body`, and pass its errors to `HttpClient.classify`. */
 export interface HttpStream {
@@ -80,19 +115,22 @@ export interface HttpStream {
 export class HttpClient {
   readonly target: string;
   readonly url: URL;
+  /** Set for `auth.oauth2` and `auth.login`. */
+  tokens: TokenSource | undefined;
+  private readonly origin: string;
   private readonly options: HttpClientOptions;
   private readonly context: Context;
   private readonly headers: Readonly<Record<string, string>>;
   private pool!: Shared<Dispatcher>;
-  private tokens: TokenSource | undefined;
   private sign: RequestSigner | undefined;
 
   private constructor(options: HttpClientOptions, context: Context) {
     this.target = options.target;
     this.url = new URL(options.url);
+    this.origin = this.url.origin;
     this.options = options;
     this.context = context;
-    const authorization = options.auth ? undefined : basicAuthorization(this.url);
+    const authorization = options.auth ? undefined : urlAuthorization(this.url);
     const original = Object.entries(options.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]);
     this.headers = { ...(authorization && { authorization }), ...Object.fromEntries(original) };
   }
@@ -106,7 +144,9 @@ export class HttpClient {
     const aws = options.auth?.aws_sigv4;
     client.sign = aws ? await awsSigner(aws, options.target) : undefined;
     client.tokens = await openTokenSource(options, context);
-    client.pool = await createPool({ ...options, origin: client.url.origin }, context.baseDir);
+    const { baseDir, share } = context;
+    const pool = { ...options, origin: client.origin };
+    client.pool = await (options.shared && share ? sharePool(pool, { baseDir, share }) : createPool(pool, baseDir));
     return client;
   }
 
@@ -115,23 +155,48 @@ export class HttpClient {
    * @throws An environment fault if there is no complete response.
    */
   async request(request: HttpRequest): Promise<HttpResponse> {
-    return this.read(await this.stream({ ...request, headers: { "accept-encoding": "gzip", ...request.headers } }));
+    try {
+      const prepared = await this.prepare({ ...request, headers: { "accept-encoding": "gzip", ...request.headers } });
+      const { error, ...response } = await this.exchange({ ...prepared, maxResponseBytes: MAX_RESPONSE_BYTES });
+      if (error !== undefined) throw error;
+      return await decompress(response);
+    } catch (error) {
+      throw this.classify(error);
+    }
   }
 
   /** Like `request`, but resolves when the headers have arrived. */
   async stream(request: HttpRequest): Promise<HttpStream> {
-    const { tokens } = this;
-    const { signal = new AbortController().signal } = request;
+    const { signal } = request;
     try {
-      const authorization = tokens && (await orAborted(tokens.authorization(), signal));
-      const response = await this.send(request, authorization);
-      if (response.status !== 401 || !tokens || !authorization) return response;
-      await this.read(response);
-      tokens.invalidate(authorization);
-      return await this.send(request, await orAborted(tokens.authorization(), signal));
+      return await this.send(await this.prepare(request), async (options, renewsToken) => {
+        const pending = this.pool.value.request({ ...options, signal });
+        // undici applies the signal only once the request has a connection.
+        const { statusCode: status, headers, body } = await (signal ? orAborted(pending, signal) : pending);
+        // An abort between two reads must not become an unhandled error event.
+        const response = { status, headers, body: body.on("error", () => {}) };
+        if (status !== 401 || !renewsToken) return response;
+        await this.read(response);
+        return undefined;
+      });
     } catch (error) {
       throw this.classify(error);
     }
+  }
+
+  /**
+   * The basis of `request`, for a caller that forwards requests: it applies neither the base URL nor default headers or a
+   * signature, and does not decompress the response.
+   * @throws An unclassified error, the signal's reason or the deadline's error if no response headers arrive.
+   */
+  exchange(request: ExchangeRequest): Promise<ExchangeResult> {
+    const { clock } = this.context;
+    return this.send(request, (options, renewsToken) => {
+      if (!renewsToken) return new Exchange(this.pool.value, options, request, clock).result;
+      const consume: ExchangeOptions["consume"] = (head) => (head.status === 401 ? undefined : request.consume?.(head));
+      const { result } = new Exchange(this.pool.value, options, { ...request, consume }, clock);
+      return result.then((response) => (response.status === 401 && !response.error ? undefined : response));
+    });
   }
 
   /** Reads the rest of a streamed response. */
@@ -142,9 +207,7 @@ export class HttpClient {
         received.add(chunk as Buffer);
         if (received.size > MAX_RESPONSE_BYTES) throw new Error(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`);
       }
-      const body = received.toBuffer();
-      if (headers["content-encoding"] !== "gzip" || body.length === 0) return { status, headers, body };
-      return { status, headers, body: await promisify(gunzip)(body, { maxOutputLength: MAX_RESPONSE_BYTES }) };
+      return await decompress({ status, headers, body: received.toBuffer() });
     } catch (error) {
       throw this.classify(error);
     }
@@ -157,47 +220,70 @@ export class HttpClient {
 
   /** Converts a transport error to an environment fault. */
   classify(error: unknown): MqbError {
-    const tls = isMqbError(error) ? undefined : tlsFailure(error, this.url.host, this.options.tls);
-    // A certificate can expire or be replaced while the route runs, so the route retries instead of failing.
-    if (tls)
-      return new MqbError(tls.code, "connection", tls.message, { cause: error, ...(tls.hint && { hint: tls.hint }) });
+    const tls = this.tlsFault(error);
+    if (tls) return tls;
     if (error instanceof Error && error.name === "AbortError") return errors.ABORTED(this, { cause: error });
     return classifyError(error, this.target, transportCode);
+  }
+
+  /** Converts a failed TLS handshake to an environment fault. Returns `undefined` for other errors. */
+  tlsFault(error: unknown): MqbError | undefined {
+    const tls = isMqbError(error) ? undefined : tlsFailure(error, this.url.host, this.options.tls);
+    if (!tls) return undefined;
+    // A certificate can expire or be replaced while the route runs, so the route retries instead of failing.
+    return new MqbError(tls.code, "connection", tls.message, { cause: error, ...(tls.hint && { hint: tls.hint }) });
   }
 
   async close(): Promise<void> {
     await Promise.all([this.pool.release(), this.tokens?.close()]);
   }
 
-  private async send(request: HttpRequest, authorization: string | undefined): Promise<HttpStream> {
-    const { pathname, search, origin, host } = this.url;
-    const { method = "GET", body, signal = null, timeoutMs = this.options.timeoutMs ?? 300_000 } = request;
+  private async prepare(request: HttpRequest): Promise<PreparedRequest> {
+    const { pathname, search, host } = this.url;
+    const { method = "GET", body, signal, timeoutMs = this.options.timeoutMs ?? TIMEOUT_MS } = request;
     const prefix = request.isAbsolute ? "" : pathname.replace(/\/+$/, "");
     const path = request.path === undefined ? pathname + search : prefix + request.path;
-    const unsigned = { accept: "*/*", ...request.headers, ...this.headers, ...(authorization && { authorization }) };
+    const unsigned: Record<string, string> = { accept: "*/*", ...request.headers, ...this.headers };
+    if (this.tokens) delete unsigned["authorization"];
     const headers = (await this.sign?.({ host, method, path, headers: unsigned, body })) ?? unsigned;
-    const timeouts = { headersTimeout: timeoutMs, bodyTimeout: timeoutMs };
-    const attempt = () => {
-      const pending = this.pool.value.request({
-        origin,
-        method,
-        path,
-        headers,
-        body: body ?? null,
-        signal,
-        ...timeouts,
-      });
-      // undici applies the signal only once the request has a connection.
-      return signal ? orAborted(pending, signal) : pending;
-    };
-    const response = await attempt().catch((error: unknown) => {
-      // The server may have closed an idle connection just as it was reused.
-      if (transportCode(error) === "CONNECTION_LOST") return attempt();
-      throw error;
-    });
-    // An abort between two reads must not become an unhandled error event.
-    return { status: response.statusCode, headers: response.headers, body: response.body.on("error", () => {}) };
+    return { method, path, headers: Object.entries(headers).flat(), body, signal, timeoutMs, isRepeatable: true };
   }
+
+  /** Adds the token, and repeats the request once after a 401 and once after a disconnect. */
+  private async send<Response>(request: PreparedRequest, attempt: Attempt<Response>): Promise<Response> {
+    const { method, path, body = null, signal, timeoutMs = 0, tokens = this.tokens } = request;
+    const options = {
+      origin: this.origin,
+      method,
+      path,
+      headers: request.headers,
+      body,
+      headersTimeout: timeoutMs,
+      bodyTimeout: timeoutMs,
+    };
+    let mayRepeat = request.isRepeatable;
+    let renewsToken = tokens !== undefined;
+    for (;;) {
+      const token = tokens && (await (signal ? orAborted(tokens.token(), signal) : tokens.token()));
+      const headers = token && [...request.headers, "authorization", `Bearer ${token}`];
+      try {
+        const response = await attempt(headers ? { ...options, headers } : options, renewsToken);
+        if (response) return response;
+        tokens!.invalidate(token!);
+        renewsToken = false;
+      } catch (error) {
+        // The server may have closed an idle connection just as it was reused.
+        if (!mayRepeat || transportCode(error) !== "CONNECTION_LOST") throw error;
+        mayRepeat = false;
+      }
+    }
+  }
+}
+
+async function decompress(response: HttpResponse): Promise<HttpResponse> {
+  const { headers, body } = response;
+  if (headers["content-encoding"] !== "gzip" || body.length === 0) return response;
+  return { ...response, body: await promisify(gunzip)(body, { maxOutputLength: MAX_RESPONSE_BYTES }) };
 }
 
 function transportCode(error: unknown): ErrorCode | undefined {
@@ -208,10 +294,11 @@ function transportCode(error: unknown): ErrorCode | undefined {
 export async function openTokenSource(
   { auth, path, tls, proxy }: Pick<HttpClientOptions, "auth" | "path" | "tls" | "proxy">,
   context: Context,
+  { timeoutMs = TOKEN_TIMEOUT_MS, ...policy }: TokenPolicy & { readonly timeoutMs?: number } = {},
 ): Promise<TokenSource | undefined> {
   const grant = auth && tokenGrant(auth);
   if (!grant) return undefined;
   const { origin, pathname } = new URL(grant.url);
-  const options = { url: grant.url, target: `the token endpoint ${origin}${pathname}`, timeoutMs: 30_000 };
-  return new TokenSource(grant, await HttpClient.open({ ...options, path, tls, proxy }, context), context.clock);
+  const options = { url: grant.url, target: `the token endpoint ${origin}${pathname}`, timeoutMs, path, tls, proxy };
+  return new TokenSource(grant, await HttpClient.open(options, context), context.clock, policy);
 }

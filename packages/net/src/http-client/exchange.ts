@@ -1,66 +1,73 @@
 import type { IncomingHttpHeaders } from "node:http";
+import { type Clock, onAbort } from "@mqb/sdk";
 import type { Dispatcher } from "undici";
 import { Body } from "../body.ts";
+import type { HttpResponse } from "./status.ts";
 
-/** Callbacks of a request. Exactly one of `ended` and `failed` is called. */
-export interface ExchangeEvents {
-  /** Called with the response headers. Return a sink to stream the body instead of buffering it. */
-  started(exchange: ClientExchange): BodySink | undefined;
-  ended(exchange: ClientExchange): void;
-  failed(exchange: ClientExchange, error: unknown): void;
+export type ResponseHead = Pick<HttpResponse, "status" | "headers">;
+
+/**
+ * Receives the chunks of a response body. While a returned promise is pending, reading and the deadline are suspended. An
+ * error ends the response.
+ */
+export type BodyConsumer = (chunk: Buffer) => Promise<void> | undefined;
+
+export interface ExchangeOptions {
+  /** The largest body that is buffered, in bytes. */
+  readonly maxResponseBytes: number;
+  /** Limits the time for the request and its whole response. It starts again whenever a `BodyConsumer` has waited. */
+  readonly deadline?: { readonly ms: number; error(): Error };
+  /** Called with the response headers. Return a consumer to stream the body instead of buffering it. */
+  readonly consume?: ((head: ResponseHead) => BodyConsumer | undefined) | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
-/** Consumes a streamed response body. */
-export interface BodySink {
-  /** True while the sink applies backpressure, during which the server must not be timed out. */
-  readonly isBusy: boolean;
-  data(chunk: Buffer): void;
+/** A response whose headers have arrived. */
+export interface ExchangeResult extends HttpResponse {
+  /** Why the body is incomplete, or `undefined` if it is complete. */
+  readonly error: unknown;
 }
 
-/** A handler for `Dispatcher.dispatch` that buffers at most `maxBytes` of the response, or streams it. */
-export class ClientExchange implements Dispatcher.DispatchHandler {
-  readonly index: number;
-  readonly method: string;
-  readonly path: string;
-  /** Monotonic time of the last activity, in milliseconds. */
-  since: number;
-  /** Whether this is a second attempt. */
-  retried = false;
-  /** The bearer token that was sent, as a header value. */
-  authorization: string | undefined;
-  status = 0;
-  headers: IncomingHttpHeaders = {};
-  controller: Dispatcher.DispatchController | undefined;
-  sink: BodySink | undefined;
-  private readonly events: ExchangeEvents;
-  private readonly maxBytes: number;
+/** The response body exceeded `maxResponseBytes`. */
+export class ResponseTooLarge extends Error {}
+
+const NO_BODY = Buffer.alloc(0);
+
+/**
+ * One attempt at a request, as a handler for `Dispatcher.dispatch`. Unlike `Dispatcher.request`, it creates no stream.
+ *
+ * It first waits for the response headers, and a failure then rejects `result`. Once they have arrived, `result` resolves,
+ * with an `error` if the body is incomplete. Settling releases the timer and the signal, and later events are ignored.
+ */
+export class Exchange implements Dispatcher.DispatchHandler {
+  readonly result: Promise<ExchangeResult>;
+  private readonly options: ExchangeOptions;
+  private readonly clock: Clock;
   private readonly received = new Body();
+  private resolve!: (result: ExchangeResult) => void;
+  private reject!: (error: unknown) => void;
+  private controller: Dispatcher.DispatchController | undefined;
+  private head: ResponseHead | undefined;
+  private consumer: BodyConsumer | undefined;
+  private cancelDeadline: (() => void) | undefined;
+  private removeListener: (() => void) | undefined;
   private settled = false;
 
-  constructor(
-    request: { readonly index: number; readonly method: string; readonly path: string; readonly since: number },
-    maxBytes: number,
-    events: ExchangeEvents,
-  ) {
-    this.index = request.index;
-    this.method = request.method;
-    this.path = request.path;
-    this.since = request.since;
-    this.maxBytes = maxBytes;
-    this.events = events;
-  }
-
-  get body(): Buffer {
-    return this.received.toBuffer();
-  }
-
-  /** Fails the request with `error`, unless it has settled. */
-  abort(error: Error): void {
-    if (this.settled) return;
-    const { controller } = this;
-    this.settled = true;
-    this.events.failed(this, error);
-    controller?.abort(error);
+  constructor(pool: Dispatcher, request: Dispatcher.DispatchOptions, options: ExchangeOptions, clock: Clock) {
+    this.options = options;
+    this.clock = clock;
+    this.result = new Promise((resolve, reject) => {
+      this.resolve = resolve;
+      this.reject = reject;
+    });
+    const { signal } = options;
+    this.startDeadline();
+    this.removeListener = onAbort(signal, () => this.abort(signal?.reason));
+    try {
+      if (!this.settled) pool.dispatch(request, this);
+    } catch (error) {
+      this.settle(error);
+    }
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {
@@ -71,36 +78,71 @@ export class ClientExchange implements Dispatcher.DispatchHandler {
   onResponseStart(_: Dispatcher.DispatchController, status: number, headers: IncomingHttpHeaders): void {
     // Skip informational responses such as 103.
     if (status < 200) return;
-    this.status = status;
-    this.headers = headers;
-    this.sink = this.events.started(this);
+    this.head = { status, headers };
+    try {
+      this.consumer = this.options.consume?.(this.head);
+    } catch (error) {
+      this.abort(error);
+    }
   }
 
-  onResponseData(_: Dispatcher.DispatchController, chunk: Buffer): void {
+  onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
     if (this.settled) return;
-    if (this.sink) {
-      this.sink.data(chunk);
-      return;
-    }
-    if (this.received.size + chunk.length > this.maxBytes) {
-      this.abort(new ResponseTooLarge(`it is larger than ${this.maxBytes} bytes`));
-      return;
-    }
-    this.received.add(chunk);
+    const { maxResponseBytes } = this.options;
+    if (this.consumer) void this.forward(this.consumer, chunk, controller);
+    else if (this.received.size + chunk.length <= maxResponseBytes) this.received.add(chunk);
+    else this.abort(new ResponseTooLarge(`it is larger than ${maxResponseBytes} bytes`));
   }
 
   onResponseEnd(): void {
-    if (this.settled) return;
-    this.settled = true;
-    this.events.ended(this);
+    this.settle(undefined);
   }
 
   onResponseError(_: Dispatcher.DispatchController, error: Error): void {
+    this.settle(error);
+  }
+
+  private async forward(
+    consumer: BodyConsumer,
+    chunk: Buffer,
+    controller: Dispatcher.DispatchController,
+  ): Promise<void> {
+    try {
+      const consuming = consumer(chunk);
+      if (!consuming) return;
+      controller.pause();
+      this.cancelDeadline?.();
+      await consuming;
+      if (this.settled) return;
+      this.startDeadline();
+      controller.resume();
+    } catch (error) {
+      this.abort(error);
+    }
+  }
+
+  private startDeadline(): void {
+    const { deadline } = this.options;
+    this.cancelDeadline?.();
+    this.cancelDeadline = deadline && this.clock.timer(deadline.ms, () => this.abort(deadline.error()));
+  }
+
+  private abort(error: unknown): void {
+    if (this.settled) return;
+    this.settle(error);
+    this.controller?.abort(error as Error);
+  }
+
+  private settle(error: unknown): void {
     if (this.settled) return;
     this.settled = true;
-    this.events.failed(this, error);
+    this.cancelDeadline?.();
+    this.removeListener?.();
+    const { head } = this;
+    if (!head) this.reject(error);
+    else {
+      const body = error === undefined ? this.received.toBuffer() : NO_BODY;
+      this.resolve({ status: head.status, headers: head.headers, body, error });
+    }
   }
 }
-
-/** The response body exceeded the limit of its exchange. */
-export class ResponseTooLarge extends Error {}

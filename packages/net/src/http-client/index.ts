@@ -1,10 +1,24 @@
 export { createAgent } from "./agent.ts";
-export type { TokenSource } from "./auth.ts";
+export { BatchTokens, type TokenSource } from "./auth.ts";
 export { apiSchemes, checkBaseUrl, toHttpUrl } from "./base-url.ts";
-export { HttpClient, type HttpClientOptions, type HttpRequest, type HttpStream, openTokenSource } from "./client.ts";
+export {
+  type ExchangeRequest,
+  HttpClient,
+  type HttpClientOptions,
+  type HttpRequest,
+  type HttpStream,
+  openTokenSource,
+} from "./client.ts";
 export { type AuthConfig, authSchema, oauth2Schema, orJsonText, pointerSchema, proxySchema } from "./config.ts";
-export { type BodySink, ClientExchange, type ExchangeEvents, ResponseTooLarge } from "./exchange.ts";
+export { type ExchangeResult, type ResponseHead, ResponseTooLarge } from "./exchange.ts";
 export { resolvePointer } from "./pointer.ts";
-export { createPool, type PoolOptions, sharePool } from "./pool.ts";
-export { retryAfterMs } from "./retry-after.ts";
-export { errorForStatus, type HttpResponse } from "./status.ts";
+export { basicAuthorization } from "./proxy.ts";
+export {
+  createSplitter,
+  formatOfStream,
+  ItemTooLarge,
+  type Splitter,
+  type StreamFormat,
+  type StreamItem,
+} from "./splitter.ts";
+export { errorForStatus, type HttpResponse, retryAfterMs } from "./status.ts";

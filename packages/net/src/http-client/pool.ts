@@ -55,7 +55,8 @@ export async function sharePool(
   options: PoolOptions,
   context: Pick<OpenContext, "baseDir" | "share">,
 ): Promise<Shared<Dispatcher>> {
-  const settings = JSON.stringify({ ...options, path: undefined });
+  const { tls, proxy, keepAliveMs, idleTimeoutMs, connectTimeoutMs } = options;
+  const settings = JSON.stringify([tls, proxy, keepAliveMs, idleTimeoutMs, connectTimeoutMs]);
   const key = `http client ${options.origin} ${createHash("sha256").update(settings).digest("hex").slice(0, 16)}`;
   const create = () => createPool(options, context.baseDir);
   const shared = await context.share(key, create, (pool) => pool.release());

@@ -45,15 +45,20 @@ function portOf({ port, protocol }: URL): string {
   return port || (protocol === "https:" ? "443" : "80");
 }
 
-/** The `Basic` credentials of a URL, if it has any. */
-export function basicAuthorization({ username, password }: URL): string | undefined {
+/** The `Authorization` header for `[user, password]`. */
+export function basicAuthorization(credentials: readonly string[]): string {
+  return `Basic ${Buffer.from(credentials.join(":")).toString("base64")}`;
+}
+
+/** The `Authorization` header for the credentials of a URL, if it has any. */
+export function urlAuthorization({ username, password }: URL): string | undefined {
   if (username === "" && password === "") return undefined;
-  return `Basic ${Buffer.from(`${percentDecode(username)}:${percentDecode(password)}`).toString("base64")}`;
+  return basicAuthorization([percentDecode(username), percentDecode(password)]);
 }
 
 /** Rewrites plain HTTP requests for a pool that connects to the proxy. Many proxies deny CONNECT to port 80. */
 export function forwardThrough(proxy: URL, origin: URL): Dispatcher.DispatcherComposeInterceptor {
-  const authorization = basicAuthorization(proxy);
+  const authorization = urlAuthorization(proxy);
   return (dispatch) => (request, handler) => {
     const original = request.headers ?? {};
     const flat = (Array.isArray(original) ? original : Object.entries(original).flat()) as string[];
@@ -74,7 +79,7 @@ export function tunnelThrough(
 ): buildConnector.connector {
   const target = `the proxy ${proxy.url.host}`;
   const path = `${origin.hostname}:${portOf(origin)}`;
-  const authorization = basicAuthorization(proxy.url);
+  const authorization = urlAuthorization(proxy.url);
   const headers = { host: path, ...(authorization && { "proxy-authorization": authorization }) };
   return (options, callback) => {
     const request = { origin: proxy.url.origin, path, headers, signal: AbortSignal.timeout(proxy.timeoutMs) };

@@ -1,99 +1,295 @@
-import type { ClientExchange } from "@mqb/net/http-client";
-import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher, Shared } from "@mqb/sdk";
-import { errors } from "@mqb/sdk";
-import type { Dispatcher } from "undici";
-import { httpErrors } from "../errors.ts";
+import type { CodecName } from "@mqb/codecs";
+import { CODINGS, type Codings, codingsOf, TooLarge } from "@mqb/codecs/content-encoding";
+import {
+  BatchTokens,
+  type ExchangeRequest,
+  type ExchangeResult,
+  type HttpClient,
+  type ResponseHead,
+  ResponseTooLarge,
+} from "@mqb/net/http-client";
+import {
+  ACCEPTED,
+  AbortScope,
+  type Clock,
+  type EndpointStatus,
+  errors,
+  failed,
+  isMqbError,
+  kindOf,
+  type MessageBatch,
+  type Metadata,
+  type MqbError,
+  type Outcome,
+  onAbort,
+  once,
+  type Publisher,
+  replied,
+} from "@mqb/sdk";
+import { httpErrors, markBadGateway, reasonOf } from "../errors.ts";
+import type { Signer } from "../webhook/check.ts";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
-import { BatchSend } from "./batch-send.ts";
-import type { SinkSettings } from "./settings.ts";
+import { classifyStatus } from "./classify.ts";
+import type { OverridePolicy } from "./overrides.ts";
+import type { RequestHeaders } from "./request-headers.ts";
+import { ReplySource } from "./response.ts";
+import { StreamedResponse } from "./streamed-response.ts";
+import { methodOf, pathOf, type Target } from "./target.ts";
 
-const TIMEOUT_CHECK_MS = 500;
-
-/** Sends one request per message, concurrently, and replies with the responses. */
-export class HttpPublisher implements Publisher {
-  readonly settings: SinkSettings;
+/** Sink settings derived from the configuration. */
+export interface SinkSettings {
+  readonly client: HttpClient;
   readonly clock: Clock;
-  private readonly pool: Shared<Dispatcher>;
+  readonly target: Target;
+  readonly method: string;
+  readonly headers: RequestHeaders;
   readonly dropped: DroppedHeaders;
-  private readonly inFlight = new Set<ClientExchange>();
+  readonly overrides: OverridePolicy;
+  readonly deadline: NonNullable<ExchangeRequest["deadline"]>;
+  readonly concurrency: number;
+  readonly passThroughStatus: boolean;
+  readonly trustsMetadata: boolean;
+  /** See `OpenContext.stopsAtFailure`. Requests that are in flight still complete. */
+  readonly stopsAtFailure: boolean;
+  /** The route reads from an HTTP input whose callers wait for the outcome. */
+  readonly hasWaitingCallers: () => boolean;
+  /** The codec of request bodies, and the minimum size to compress. */
+  readonly compress: { readonly codec: CodecName; readonly from: number } | undefined;
+  readonly codings: Codings;
+  readonly maxResponseBytes: number;
+  readonly sign: Signer | undefined;
+  /** Requests have an idempotency key, so they can be repeated safely. */
+  readonly repeatable: boolean;
+  /** Receives the items of streamed responses. */
+  readonly stream: Publisher | undefined;
+}
+
+const IDEMPOTENT_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"]);
+/** undici's codes for a request that it rejects itself, so that a retry cannot succeed. */
+const INVALID_REQUEST: ReadonlySet<unknown> = new Set(["UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"]);
+const NO_BODY = Buffer.alloc(0);
+
+/**
+ * Sends one request per message, concurrently, and replies with the responses. It is unhealthy while the last batch that
+ * finished had a failure of the server. `close` fails the messages that have no outcome yet.
+ */
+export class HttpPublisher implements Publisher {
+  private readonly settings: SinkSettings;
+  private readonly closed = new AbortScope();
   private readonly sends = new Set<BatchSend>();
-  private readonly checkIntervalMs: number;
-  private cancelCheck: (() => void) | undefined;
   private lastError: string | undefined;
-  private closing: Promise<void> | undefined;
 
-  constructor(settings: SinkSettings, pool: Shared<Dispatcher>, dropped: DroppedHeaders, clock: Clock) {
+  constructor(settings: SinkSettings) {
     this.settings = settings;
-    this.pool = pool;
-    this.dropped = dropped;
-    this.clock = clock;
-    this.checkIntervalMs = Math.max(5, Math.min(TIMEOUT_CHECK_MS, settings.timeoutMs / 10));
   }
 
-  send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closing) return Promise.reject(errors.CLOSED({ target: this.settings.target.display }));
-    if (batch.length === 0) return Promise.resolve(undefined);
-    const send = new BatchSend(batch, signal, this);
+  async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    this.closed.signal.throwIfAborted();
+    if (batch.length === 0) return undefined;
+    const target = this.settings.target.display;
+    const scope = new AbortScope(this.closed.signal);
+    const removeListener = onAbort(signal, () => scope.abort(errors.ABORTED({ target }, { cause: signal.reason })));
+    const send = new BatchSend(batch, scope.signal, this.settings);
     this.sends.add(send);
-    return send.run();
+    try {
+      return await send.run();
+    } finally {
+      removeListener();
+      scope.release();
+      this.sends.delete(send);
+      this.lastError = send.lastError;
+    }
   }
 
-  close(): Promise<void> {
-    return (this.closing ??= this.shutdown());
-  }
+  readonly close = once(async () => {
+    const { target, stream, client } = this.settings;
+    this.closed.abort(errors.CLOSED({ target: target.display }));
+    await stream?.close();
+    await client.close();
+  });
 
   status(): EndpointStatus {
     const { lastError } = this;
-    const { details } = this.dropped;
+    const { details } = this.settings.dropped;
     return {
-      healthy: !this.closing && lastError === undefined,
+      healthy: !this.closed.signal.aborted && lastError === undefined,
       target: this.settings.target.display,
-      pending: this.inFlight.size,
+      pending: [...this.sends].reduce((sum, { inFlight }) => sum + inFlight, 0),
       ...(lastError === undefined ? {} : { error: lastError }),
       ...(details.dropped_headers ? { details } : {}),
     };
   }
+}
 
-  /** Sends a request and reports its progress to `exchange`. Throws if undici rejects the arguments. */
-  dispatch(exchange: ClientExchange, headers: string[], body: Uint8Array): void {
-    this.inFlight.add(exchange);
-    this.cancelCheck ??= this.clock.timer(this.checkIntervalMs, this.checkTimeouts);
-    const { method, path } = exchange;
-    const request = { method: method as Dispatcher.HttpMethod, path, headers, body: body.length > 0 ? body : null };
-    this.pool.value.dispatch(request, exchange);
+/** The request for one message. */
+interface Call {
+  readonly index: number;
+  readonly method: string;
+  readonly path: string;
+  /** The metadata that may become headers. */
+  readonly metadata: Metadata;
+}
+
+/**
+ * Converts the messages of one batch to requests, and their responses to outcomes. Requests start in the order of the batch:
+ * each message before `next` is in flight or has its outcome.
+ */
+class BatchSend {
+  inFlight = 0;
+  /** The latest failure that was not the fault of its message. */
+  lastError: string | undefined;
+  private readonly batch: MessageBatch;
+  private readonly signal: AbortSignal;
+  private readonly settings: SinkSettings;
+  private readonly tokens: BatchTokens | undefined;
+  private readonly outcomes: Outcome[];
+  private next = 0;
+
+  constructor(batch: MessageBatch, signal: AbortSignal, settings: SinkSettings) {
+    this.batch = batch;
+    this.signal = signal;
+    this.settings = settings;
+    this.tokens = settings.client.tokens && new BatchTokens(settings.client.tokens);
+    this.outcomes = new Array<Outcome>(batch.length);
   }
 
-  untrack(exchange: ClientExchange): void {
-    this.inFlight.delete(exchange);
+  async run(): Promise<readonly Outcome[]> {
+    const length = Math.min(this.settings.concurrency, this.batch.length);
+    await Promise.all(Array.from({ length }, () => this.work()));
+    if (this.tokens?.failure !== undefined) this.lastError = reasonOf(this.tokens.failure);
+    return this.outcomes;
   }
 
-  finished(send: BatchSend, lastError: string | undefined): void {
-    this.sends.delete(send);
-    this.lastError = lastError;
-    if (this.sends.size > 0) return;
-    this.cancelCheck?.();
-    this.cancelCheck = undefined;
-  }
-
-  private async shutdown(): Promise<void> {
-    const { display } = this.settings.target;
-    for (const send of [...this.sends]) send.cancel(errors.CLOSED({ target: display }));
-    this.cancelCheck?.();
-    this.cancelCheck = undefined;
-    await this.settings.stream?.close();
-    await this.settings.tokens?.close();
-    await this.pool.release();
-  }
-
-  private readonly checkTimeouts = (): void => {
-    this.cancelCheck = undefined;
-    const { timeoutMs, target } = this.settings;
-    const now = this.clock.monotonic();
-    for (const exchange of [...this.inFlight]) {
-      if (now - exchange.since > timeoutMs && !exchange.sink?.isBusy)
-        exchange.abort(httpErrors.TIMEOUT({ target: target.display, ms: timeoutMs }));
+  private async work(): Promise<void> {
+    while (this.next < this.batch.length) {
+      const index = this.next++;
+      this.inFlight += 1;
+      try {
+        // `callOf` throws synchronously, so that an invalid message can stop the requests after it.
+        this.outcomes[index] = await this.request(this.callOf(index));
+      } catch (error) {
+        this.fail(index, error);
+      }
+      this.inFlight -= 1;
     }
-    if (this.inFlight.size > 0 || this.sends.size > 0)
-      this.cancelCheck ??= this.clock.timer(this.checkIntervalMs, this.checkTimeouts);
-  };
+  }
+
+  private fail(index: number, error: unknown): void {
+    const { passThroughStatus, stopsAtFailure, target } = this.settings;
+    if (passThroughStatus) markBadGateway(error);
+    this.outcomes[index] = failed(error);
+    if (!stopsAtFailure || kindOf(error, "retryable") !== "permanent") return;
+    this.outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: target.display })), this.next);
+    this.next = this.batch.length;
+  }
+
+  private callOf(index: number): Call {
+    this.signal.throwIfAborted();
+    const { overrides, method, target } = this.settings;
+    const metadata = overrides.apply(this.batch.metadata(index));
+    return { index, method: methodOf(metadata, method, target), path: pathOf(metadata, target), metadata };
+  }
+
+  private async request(call: Call): Promise<Outcome> {
+    const { batch, settings, signal, tokens } = this;
+    const { compress, deadline, maxResponseBytes, stream } = settings;
+    const { index, method, path } = call;
+    const payload = batch.payload(index);
+    const codec = compress && payload.length >= compress.from ? compress.codec : undefined;
+    const body = codec ? await settings.codings.encode(payload, codec) : payload;
+    const extra = settings.sign?.(body, batch.id(index), settings.clock.now()) ?? [];
+    if (codec) extra.unshift(["content-encoding", codec]);
+    const headers = settings.headers.of(batch, index, call.metadata, extra);
+    let streamed: StreamedResponse | undefined;
+    const consume = (head: ResponseHead) => {
+      if (!stream || !this.isSuccess(head)) return undefined;
+      streamed = new StreamedResponse(head, { ...settings, batch, index, stream, signal });
+      return streamed.push;
+    };
+    let response: ExchangeResult;
+    try {
+      response = await settings.client.exchange({
+        method,
+        path,
+        headers,
+        body: body.length > 0 ? body : undefined,
+        isRepeatable: settings.repeatable || IDEMPOTENT_METHODS.has(method),
+        signal,
+        tokens,
+        deadline,
+        maxResponseBytes,
+        consume,
+      });
+    } catch (error) {
+      throw this.classify(call, error, undefined);
+    }
+    if (streamed) {
+      await streamed.flush();
+      await streamed.end(response.error && this.classify(call, response.error, response));
+      return ACCEPTED;
+    }
+    if (response.error !== undefined) throw this.classify(call, response.error, response);
+    const decoding = compress && this.decode(call, response);
+    return this.toOutcome(call, response, decoding ? await decoding : undefined);
+  }
+
+  /** Returns `undefined` if the body is not compressed with supported codings. */
+  private decode(call: Call, response: ExchangeResult): Promise<Uint8Array> | undefined {
+    const encoding = response.headers["content-encoding"];
+    const codings = encoding === undefined ? [] : codingsOf(encoding);
+    if (codings.length === 0 || response.body.length === 0 || codings.some((coding) => !CODINGS.has(coding)))
+      return undefined;
+    const { codings: codecs, maxResponseBytes } = this.settings;
+    return codecs.decode(response.body, codings, maxResponseBytes).catch((cause: unknown) => {
+      const reason = cause instanceof TooLarge ? cause.message : `it cannot be decompressed: ${reasonOf(cause)}`;
+      throw this.invalidResponse(call, response, reason, cause);
+    });
+  }
+
+  private toOutcome(call: Call, response: ExchangeResult, decoded: Uint8Array | undefined): Outcome {
+    const body = decoded ?? response.body;
+    if (!this.isSuccess(response)) throw this.statusError(call, response, body);
+    const { dropped, trustsMetadata } = this.settings;
+    const request = { batch: this.batch, index: call.index, dropped, trustsMetadata };
+    return replied(new ReplySource(request, response.status, response.headers, body, decoded !== undefined).message());
+  }
+
+  private isSuccess({ status }: ResponseHead): boolean {
+    return status < 300 || this.settings.passThroughStatus;
+  }
+
+  private statusError({ index, method, path }: Call, { status, headers }: ResponseHead, body: Uint8Array): MqbError {
+    const { settings } = this;
+    const { target } = settings;
+    const metadata = this.batch.metadata(index);
+    const overrides = {
+      path: path !== target.path,
+      method: method !== settings.method,
+      accept: settings.headers.comesFrom(metadata, "accept"),
+      contentType: settings.headers.comesFrom(metadata, "content-type"),
+    };
+    const response = { method, target: target.origin + path.replace(/\?.*$/s, ""), status, headers, body };
+    const error = classifyStatus(response, overrides, settings.hasWaitingCallers(), settings.clock.now());
+    // An invalid message says nothing about the server, and any sender could otherwise make the route unhealthy.
+    if (error.kind !== "permanent") this.lastError = `${target.display} responded with ${status}`;
+    return error;
+  }
+
+  /** The status of a failed response takes precedence over its unusable body. */
+  private invalidResponse(call: Call, head: ResponseHead, reason: string, cause: unknown): MqbError {
+    if (!this.isSuccess(head)) return this.statusError(call, head, NO_BODY);
+    return httpErrors.INVALID_RESPONSE({ target: this.settings.target.display, reason }, { cause });
+  }
+
+  /** Classifies the failure of a request. `head` is set if its response had begun. */
+  private classify(call: Call, cause: unknown, head: ResponseHead | undefined): MqbError {
+    if (isMqbError(cause)) return cause;
+    const { client, target } = this.settings;
+    const failure = { target: target.display, reason: reasonOf(cause) };
+    if (cause instanceof ResponseTooLarge) return this.invalidResponse(call, head!, failure.reason, cause);
+    if (INVALID_REQUEST.has((cause as { code?: unknown }).code)) return errors.REJECTED(failure, { cause });
+    this.lastError = `${failure.target}: ${failure.reason}`;
+    const tlsFault = target.secure ? client.tlsFault(cause) : undefined;
+    return tlsFault ?? (head ? httpErrors.INTERRUPTED : httpErrors.UNREACHABLE)(failure, { cause });
+  }
 }

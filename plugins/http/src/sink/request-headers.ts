@@ -1,6 +1,12 @@
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import type { MessageBatch, Metadata } from "@mqb/sdk";
-import { type HeaderEncoder, type HeaderRules, PACKED_METADATA } from "@mqb/sdk";
+import {
+  type HeaderEncoder,
+  type HeaderRules,
+  type MessageBatch,
+  type Metadata,
+  PACKED_METADATA,
+  SOURCE_PREFIX,
+} from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
   encodeValue,
@@ -10,7 +16,6 @@ import {
   METHOD,
   PATH,
   QUERY,
-  SOURCE_PREFIX,
   STATUS,
   TRAILER_PREFIX,
   VERSION,
@@ -35,6 +40,8 @@ const EXCLUDED: ReadonlySet<string> = new Set([
 const PER_REQUEST: ReadonlySet<string> = new Set([...FRAMING, "accept-encoding", "content-encoding", "host"]);
 /** Many servers reject a larger header. */
 const MAX_HEADER_BYTES = 8000;
+const OPEN_BRACE = 0x7b;
+const OPEN_BRACKET = 0x5b;
 
 const RULES: HeaderRules = {
   lowercases: true,
@@ -50,6 +57,8 @@ export interface HeaderSettings {
   /** Sent with every request, overriding metadata. Names are in lower case. */
   readonly fixed: readonly (readonly [string, string])[];
   readonly idempotencyHeader: string | undefined;
+  /** The client adds a bearer token, which overrides metadata too. */
+  readonly hasToken: boolean;
 }
 
 /** Builds request headers as a flat list of names and values. */
@@ -61,9 +70,9 @@ export class RequestHeaders {
   private readonly encoder: HeaderEncoder;
   private readonly jsonStack = new Uint8Array(MAX_JSON_DEPTH);
 
-  constructor({ fixed, idempotencyHeader }: HeaderSettings, dropped: DroppedHeaders, encoder: HeaderEncoder) {
+  constructor({ fixed, idempotencyHeader, hasToken }: HeaderSettings, dropped: DroppedHeaders, encoder: HeaderEncoder) {
     this.fixed = fixed.flat();
-    this.names = new Set(fixed.map(([name]) => canonicalName(name)));
+    this.names = new Set([...fixed.map(([name]) => canonicalName(name)), ...(hasToken ? ["authorization"] : [])]);
     this.idempotencyHeader = idempotencyHeader;
     this.dropped = dropped;
     this.encoder = encoder;
@@ -117,7 +126,7 @@ export class RequestHeaders {
 /** Whether a payload is a JSON object or array. Scalars are more likely plain text. */
 function isJsonDocument(payload: Uint8Array, stack: Uint8Array): boolean {
   const start = skipJsonWhitespace(payload, 0, payload.length);
-  if (payload[start] !== 0x7b && payload[start] !== 0x5b) return false;
+  if (payload[start] !== OPEN_BRACE && payload[start] !== OPEN_BRACKET) return false;
   const end = scanJsonValue(payload, start, payload.length, stack);
   return end >= 0 && skipJsonWhitespace(payload, end, payload.length) === payload.length;
 }

@@ -1,7 +1,7 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import type { Request } from "@mqb/net/http-listener";
-import type { Message } from "@mqb/sdk";
-import { encodeValue, FRAMING, isHeaderName, SOURCE_PREFIX, STATUS, TRAILER_PREFIX } from "../wire/headers.ts";
+import { type Message, SOURCE_PREFIX } from "@mqb/sdk";
+import { encodeValue, FRAMING, isHeaderName, STATUS, TRAILER_PREFIX } from "../wire/headers.ts";
 
 export interface ReplyHead {
   readonly status: number;

@@ -1,17 +1,7 @@
 import type { Request } from "@mqb/net/http-listener";
-import { acceptMetadata, unpackMetadata } from "@mqb/sdk";
+import { acceptMetadata, SOURCE_PREFIX, unpackMetadata } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
-import {
-  decodeValue,
-  isSensitive,
-  METHOD,
-  OWN_KEYS,
-  PATH,
-  QUERY,
-  SOURCE_PREFIX,
-  TRAILER_PREFIX,
-  VERSION,
-} from "../wire/headers.ts";
+import { decodeValue, isSensitive, METHOD, OWN_KEYS, PATH, QUERY, TRAILER_PREFIX, VERSION } from "../wire/headers.ts";
 import type { SourceContext } from "./context.ts";
 import type { TlsInfo } from "./tls-info.ts";
 

@@ -3,7 +3,7 @@ import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
 import { asBuffer, kindOf, type Message, rejectionText } from "@mqb/sdk";
-import { isBadGateway } from "../wire/bad-gateway.ts";
+import { isBadGateway } from "../errors.ts";
 import { negotiateEncoding } from "./accept-encoding.ts";
 import { type HeadOptions, replyHead } from "./reply-head.ts";
 import type { SourceSettings } from "./settings.ts";

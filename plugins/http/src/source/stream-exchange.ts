@@ -1,5 +1,12 @@
 import { REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
 import {
+  createSplitter,
+  formatOfStream,
+  type Splitter,
+  type StreamFormat,
+  type StreamItem,
+} from "@mqb/net/http-client";
+import {
   closeEmitter,
   isDisconnected,
   needsDrain,
@@ -9,13 +16,7 @@ import {
   setIdleTimeout,
 } from "@mqb/net/http-listener";
 import { type Disposition, freshId, Message, type Metadata } from "@mqb/sdk";
-import {
-  createSplitter,
-  formatOfStream,
-  type Splitter,
-  type StreamFormat,
-  type StreamItem,
-} from "../stream/splitter.ts";
+import { itemMetadata } from "../wire/headers.ts";
 import type { SourceContext } from "./context.ts";
 import { type Entry, type OpenRequest, OUT_OF_MEMORY, type Owner } from "./entry.ts";
 import { requestMetadata } from "./request-metadata.ts";
@@ -253,15 +254,10 @@ export class StreamEntry implements Entry {
   private readonly exchange: StreamExchange;
 
   constructor(exchange: StreamExchange, index: number, item: StreamItem) {
-    const { payload, event, id } = item;
     this.bytes = sizeOf(item);
     this.exchange = exchange;
     this.index = index;
-    const metadata = new Map(exchange.metadata);
-    metadata.set("http_stream_index", String(index));
-    if (event !== undefined) metadata.set("sse_event", event);
-    if (id !== undefined) metadata.set("sse_id", id);
-    this.message = new Message(payload, metadata);
+    this.message = new Message(item.payload, itemMetadata(exchange.metadata, index, item));
   }
 
   /** A streamed request is never acknowledged early. */

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
+import type { StreamFormat } from "@mqb/net/http-client";
 import { isDisconnected, type Request, type Response } from "@mqb/net/http-listener";
 import type { Disposition, Message } from "@mqb/sdk";
-import type { StreamFormat } from "../stream/splitter.ts";
 import { replyHead } from "./reply-head.ts";
 import { FAILED, type Failure, type Responder } from "./responder.ts";
 

@@ -1,12 +1,12 @@
 import { isUtf8 } from "node:buffer";
+import type { StreamItem } from "@mqb/net/http-client";
+import type { Metadata } from "@mqb/sdk";
 
 const TOKEN = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
 /** Control characters other than tab, which could terminate a header. */
 const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/;
 const BEYOND_ASCII = /[^\u0000-\u007f]/;
 
-/** Reserved metadata: sinks never write it, and sources never accept it from a client. */
-export const SOURCE_PREFIX = "mqb.src.";
 /** Metadata with this prefix becomes a response trailer. */
 export const TRAILER_PREFIX = "http_trailer.";
 
@@ -90,4 +90,16 @@ export function decodeValue(value: string): string | undefined {
   if (!BEYOND_ASCII.test(value)) return value;
   const bytes = Buffer.from(value, "latin1");
   return isUtf8(bytes) ? bytes.toString("utf8") : undefined;
+}
+
+/** The metadata of one item of a streamed body. `shared` is that of all its items. */
+export function itemMetadata(
+  shared: Metadata,
+  index: number,
+  { event, id }: Pick<StreamItem, "event" | "id">,
+): Map<string, string> {
+  const metadata = new Map(shared).set("http_stream_index", String(index));
+  if (event !== undefined) metadata.set("sse_event", event);
+  if (id !== undefined) metadata.set("sse_id", id);
+  return metadata;
 }

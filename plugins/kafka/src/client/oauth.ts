@@ -1,7 +1,10 @@
-import { type Clock, describeError, isMqbError } from "@mqb/sdk";
+import type { TokenSource } from "@mqb/net/http-client";
+import { errors, isMqbError, type OpenContext, orAborted } from "@mqb/sdk";
 import type { Mechanism } from "kafkajs";
 import type { KafkaConfig, KafkaToken, KafkaTokenProvider } from "../config.ts";
 import { kafkaErrors } from "../errors.ts";
+
+type Context = Pick<OpenContext, "baseDir" | "path" | "clock">;
 
 /** kafkajs re-authenticates 10 seconds before a session ends, and must get a new token then. */
 const REFRESH_MARGIN_MS = 30_000;
@@ -11,14 +14,17 @@ export function usesOAuth({ oauth2, token_provider }: KafkaConfig): boolean {
 }
 
 /** SASL OAUTHBEARER (RFC 7628). The mechanism built into kafkajs mistakes the broker's error challenge for success. */
-export function oauthBearer(config: KafkaConfig, timeoutMs: number, clock: Clock): Mechanism {
-  const credentials = config.oauth2 ? new ClientCredentials(config.oauth2, clock) : undefined;
-  const provider = config.token_provider ?? ((signal) => credentials!.token(signal));
+export async function oauthBearer(config: KafkaConfig, timeoutMs: number, context: Context): Promise<Mechanism> {
+  const { oauth2 } = config;
+  const tokens = oauth2 ? await openTokens(oauth2, timeoutMs, context) : undefined;
+  const provider =
+    config.token_provider ?? (async () => ({ token: await tokens!.token(), extensions: oauth2?.extensions ?? {} }));
+  const target = oauth2 ? `the token endpoint ${new URL(oauth2.token_url).origin}` : "the `token_provider`";
   return {
     mechanism: "OAUTHBEARER",
     authenticationProvider: ({ host, port, saslAuthenticate }) => ({
       async authenticate() {
-        const { token, extensions } = await getToken(provider, credentials?.source ?? "`token_provider`", timeoutMs);
+        const { token, extensions } = await getToken(provider, target, timeoutMs);
         const pairs = Object.entries({ auth: `Bearer ${token}`, ...extensions }).map((pair) => pair.join("="));
         // Request and response begin with a 32-bit length.
         const request = Buffer.from(["\0\0\0\0n,,", ...pairs, "", ""].join("\x01"));
@@ -28,7 +34,7 @@ export function oauthBearer(config: KafkaConfig, timeoutMs: number, clock: Clock
           response: { decode: (bytes) => bytes, parse: (bytes) => bytes.toString("utf8", 4) },
         });
         if (!challenge) return;
-        credentials?.invalidate();
+        tokens?.invalidate(token);
         const reason = challenge.replaceAll(token, "***");
         throw kafkaErrors.AUTH_FAILED({ target: `${host}:${port}`, mechanism: "OAUTHBEARER", reason });
       },
@@ -36,71 +42,32 @@ export function oauthBearer(config: KafkaConfig, timeoutMs: number, clock: Clock
   };
 }
 
-async function getToken(provider: KafkaTokenProvider, source: string, timeoutMs: number): Promise<KafkaToken> {
+async function getToken(provider: KafkaTokenProvider, target: string, timeoutMs: number): Promise<KafkaToken> {
   const signal = AbortSignal.timeout(timeoutMs);
-  const timeout = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
   try {
-    const result = await Promise.race([Promise.resolve(signal).then(provider), timeout]);
+    const result = await orAborted(Promise.resolve(signal).then(provider), signal);
     const token = typeof result === "string" ? { token: result } : result;
     if (typeof token?.token !== "string" || token.token === "") throw new Error("the result contains no token");
     return token;
   } catch (cause) {
-    throw isMqbError(cause)
-      ? cause
-      : kafkaErrors.TOKEN_UNAVAILABLE({ source, reason: describeError(cause) }, { cause });
+    throw isMqbError(cause) ? cause : errors.UNAVAILABLE({ target }, { cause });
   }
 }
 
-/** The client credentials grant (RFC 6749, section 4.4). All connections of a client share one token. */
-class ClientCredentials {
-  readonly source: string;
-  private readonly config: NonNullable<KafkaConfig["oauth2"]>;
-  private readonly clock: Clock;
-  private cached: Promise<KafkaToken> | undefined;
-  private refreshAt = Number.POSITIVE_INFINITY;
-
-  constructor(config: NonNullable<KafkaConfig["oauth2"]>, clock: Clock) {
-    this.config = config;
-    this.clock = clock;
-    this.source = new URL(config.token_url).origin;
-  }
-
-  token(signal: AbortSignal): Promise<KafkaToken> {
-    if (this.clock.monotonic() >= this.refreshAt) this.invalidate();
-    return (this.cached ??= this.request(signal).catch((error: unknown) => {
-      this.invalidate();
-      throw error;
-    }));
-  }
-
-  invalidate(): void {
-    this.cached = undefined;
-    this.refreshAt = Number.POSITIVE_INFINITY;
-  }
-
-  private async request(signal: AbortSignal): Promise<KafkaToken> {
-    const { token_url, client_id, client_secret, scope, audience, extensions } = this.config;
-    const response = await fetch(token_url, {
-      method: "POST",
-      headers: { authorization: `Basic ${btoa([client_id, client_secret].map(encodeURIComponent).join(":"))}` },
-      body: new URLSearchParams({
-        grant_type: "client_credentials",
-        ...(scope && { scope }),
-        ...(audience && { audience }),
-      }),
-      redirect: "manual",
-      signal,
-    });
-    const { status } = response;
-    if (!response.ok) {
-      await response.body?.cancel();
-      if (status >= 500 || status === 408 || status === 429) throw new Error(`HTTP ${status}`);
-      throw kafkaErrors.TOKEN_DENIED({ source: this.source, status });
-    }
-    // A parse error would quote the body, which may hold the token.
-    const body = (await response.json().catch(() => null)) as { access_token?: unknown; expires_in?: unknown } | null;
-    if (typeof body?.access_token !== "string") throw new Error("the response is not JSON with an `access_token`");
-    this.refreshAt = this.clock.monotonic() + 1000 * (Number(body.expires_in) || 0) - REFRESH_MARGIN_MS;
-    return { token: body.access_token, extensions: extensions ?? {} };
-  }
+/**
+ * The tokens that all connections of a client share. The source is never closed: its connection closes after a few idle seconds,
+ * and does not keep the process alive.
+ */
+async function openTokens(
+  oauth2: NonNullable<KafkaConfig["oauth2"]>,
+  timeoutMs: number,
+  context: Context,
+): Promise<TokenSource | undefined> {
+  const { openTokenSource } = await import("@mqb/net/http-client");
+  const auth = { oauth2: { ...oauth2, client_auth: "basic" } } as const;
+  return openTokenSource({ auth, path: `${context.path}.kafka`, proxy: "none" }, context, {
+    timeoutMs,
+    cacheMs: (lifetimeMs = 0) => lifetimeMs - REFRESH_MARGIN_MS,
+    denied: (status) => kafkaErrors.TOKEN_DENIED({ source: new URL(oauth2.token_url).origin, status }),
+  });
 }

@@ -43,7 +43,7 @@ export async function createClient(
     ...(verifiesHostname ? {} : { checkServerIdentity: () => undefined }),
   };
   const login = usesOAuth(config)
-    ? oauthBearer(config, options.connectTimeoutMs, context.clock)
+    ? await oauthBearer(config, options.connectTimeoutMs, context)
     : { mechanism: options.mechanism ?? "PLAIN", username: config.username ?? "", password: config.password ?? "" };
   const settings: ConnectionSettings = {
     brokers: parseBrokers(config.url)!,

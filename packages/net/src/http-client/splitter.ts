@@ -1,4 +1,5 @@
-import { GrowingBuffer } from "@mqb/sdk/unstable";
+import { createParser, type EventSourceMessage } from "eventsource-parser";
+import { Body } from "../body.ts";
 
 /** How a streamed body is split into items. */
 export type StreamFormat = "ndjson" | "sse" | "raw_chunks";
@@ -39,35 +40,43 @@ export interface Splitter {
   end(): StreamItem[];
 }
 
-export function createSplitter(format: StreamFormat, limit: number): Splitter {
-  if (format === "raw_chunks") return { buffered: 0, push: (payload) => [{ payload }], end: () => [] };
-  return format === "ndjson" ? new LineSplitter(limit) : new EventSplitter(limit);
+export interface SplitOptions {
+  /** An event without an `id` field gets the last id of the stream, as in a browser. Default: true. */
+  readonly inheritsId?: boolean;
 }
 
-const LF = 10;
-const CR = 13;
-/** The approximate memory of a `data` line without its text. */
+export function createSplitter(format: StreamFormat, limit: number, options: SplitOptions = {}): Splitter {
+  if (format === "raw_chunks") return { buffered: 0, push: (payload) => [{ payload }], end: () => [] };
+  return format === "ndjson" ? new LineSplitter(limit) : new EventSplitter(limit, options.inheritsId ?? true);
+}
+
+const LF = 0x0a;
+const CR = 0x0d;
+const COLON = 0x3a;
+/** The approximate memory of a line of an event without its text. */
 const LINE_OVERHEAD_BYTES = 32;
 
-/** An incomplete item. It is copied into one buffer, because a body may arrive byte by byte. */
-class PartialItem {
-  private buffer: GrowingBuffer | undefined;
+/** The start of a line whose end has not arrived. */
+class PartialLine {
+  private parts: Body | undefined;
 
   get length(): number {
-    return this.buffer?.length ?? 0;
+    return this.parts?.size ?? 0;
   }
 
   add(part: Buffer): void {
-    (this.buffer ??= new GrowingBuffer(2 * part.length)).put(part);
+    // The first part is copied, because it would retain the rest of its chunk.
+    const owned = this.parts ? part : Buffer.from(part);
+    (this.parts ??= new Body()).add(owned);
   }
 
-  /** Appends `end`, returns the complete item and resets the buffer. */
+  /** Appends `end`, returns the complete line and resets the buffer. */
   take(end: Buffer): Buffer {
-    if (!this.buffer) return end;
-    this.buffer.put(end);
-    const item = this.buffer.written();
-    this.buffer = undefined;
-    return item;
+    const { parts } = this;
+    if (!parts) return end;
+    this.parts = undefined;
+    parts.add(end);
+    return parts.toBuffer();
   }
 }
 
@@ -76,7 +85,7 @@ const EMPTY = Buffer.alloc(0);
 /** Splits lines, and skips empty ones. */
 class LineSplitter implements Splitter {
   private readonly limit: number;
-  private readonly rest = new PartialItem();
+  private readonly rest = new PartialLine();
 
   constructor(limit: number) {
     this.limit = limit;
@@ -116,24 +125,31 @@ class LineSplitter implements Splitter {
   }
 }
 
-/** Parses server-sent events. Unlike the standard, it also delivers an unterminated final event. */
+/**
+ * Parses server-sent events. Unlike the standard, `end` delivers an unterminated final event. The library gets only complete
+ * lines, because it neither limits nor reports what it buffers, and scans an incomplete line again for every chunk.
+ */
 class EventSplitter implements Splitter {
   private readonly limit: number;
-  private readonly rest = new PartialItem();
-  private data: string[] = [];
+  private readonly inheritsId: boolean;
+  private readonly rest = new PartialLine();
+  private readonly parser = createParser({ onEvent: (event) => (this.parsed = event) });
+  private parsed: EventSourceMessage | undefined;
+  /** The length of the data of the current event. */
   private size = 0;
-  private event = "";
+  /** The approximate memory of the lines of the current event. */
+  private heldBytes = 0;
   private id: string | undefined;
   private hasStarted = false;
   private afterCr = false;
 
-  constructor(limit: number) {
+  constructor(limit: number, inheritsId: boolean) {
     this.limit = limit;
+    this.inheritsId = inheritsId;
   }
 
   get buffered(): number {
-    const fields = this.event.length + (this.id?.length ?? 0);
-    return this.rest.length + this.size + fields + this.data.length * LINE_OVERHEAD_BYTES;
+    return this.rest.length + this.heldBytes + (this.id?.length ?? 0);
   }
 
   push(chunk: Buffer): StreamItem[] {
@@ -165,32 +181,31 @@ class EventSplitter implements Splitter {
       this.dispatch(items);
       return;
     }
-    let text = bytes.toString("utf8");
-    if (!this.hasStarted) text = text.replace(/^\ufeff/, "");
+    const text = this.hasStarted ? bytes.toString() : bytes.toString().replace(/^\ufeff/, "");
     this.hasStarted = true;
-    const colon = text.indexOf(":");
-    if (colon === 0) return;
-    const field = colon < 0 ? text : text.slice(0, colon);
-    const value = colon < 0 ? "" : text.slice(colon + (text[colon + 1] === " " ? 2 : 1));
-    if (field === "data") {
-      this.data.push(value);
-      this.size += value.length + 1;
-      if (this.size > this.limit) throw this.tooLarge(items);
-    } else if (field === "event") this.event = value;
-    else if (field === "id" && !value.includes("\0")) this.id = value;
+    // Keep-alive comments never count toward the memory of an event.
+    if (bytes[0] === COLON) return;
+    if (text.startsWith("data")) this.size += Math.max(1, text.length - "data:".length);
+    if (this.size > this.limit) throw this.tooLarge(items);
+    this.heldBytes += text.length + LINE_OVERHEAD_BYTES;
+    this.parser.feed(`${text}\n`);
   }
 
   private dispatch(items: StreamItem[]): void {
-    if (this.data.length > 0) {
+    // An added empty data line makes the library report the id of a block without data, too.
+    this.parser.feed("data\n\n");
+    const { data, event, id } = this.parsed!;
+    this.id = this.inheritsId ? (id ?? this.id) : id;
+    if (data !== "") {
       items.push({
-        payload: Buffer.from(this.data.join("\n")),
-        ...(this.event !== "" && { event: this.event }),
+        payload: Buffer.from(data.slice(0, -1)),
+        ...(event !== undefined && { event }),
         ...(this.id !== undefined && { id: this.id }),
       });
     }
-    this.data = [];
+    this.parsed = undefined;
     this.size = 0;
-    this.event = "";
+    this.heldBytes = 0;
   }
 
   private tooLarge(before: StreamItem[]): ItemTooLarge {

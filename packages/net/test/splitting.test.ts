@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { createSplitter, formatOfStream, ItemTooLarge, type StreamFormat } from "../src/stream/splitter.ts";
+import { createSplitter, formatOfStream, ItemTooLarge, type StreamFormat } from "../src/http-client/splitter.ts";
 
 /** Splits the body at each offset, and byte by byte. */
 function items(format: StreamFormat, body: string): string[][] {
@@ -30,6 +30,7 @@ describe("a fragmented body", () => {
   it.each([
     ["data: x\n\ndata: y\ndata: z\n\n", ["x", "y\nz"]],
     ["event: e\nid: 1\ndata: x\n\ndata: y\n\n", ["x|e|1", "y|1"]],
+    ["id: 1\n\ndata: x\ndata\n\n", ["x\n|1"]],
     ["data:x\r\ndata:  y\r\n\r\n", ["x\n y"]],
     ["data: x\rdata: y\r\r", ["x\ny"]],
     [": comment\nretry: 10\n\n\n", []],
