@@ -94,7 +94,7 @@ describe("mqb check", () => {
   it("exits with 5 for warnings only with --strict", async () => {
     folder.write("config.yml", ROUTE.replace("path: in.jsonl", "path: in.jsonl, group_id: g"));
     const lenient = await folder.mqb(["check"]);
-    expect([lenient.code, lenient.stdout]).toEqual([0, expect.stringContaining("warning[MQB_FILE_MODE_MISSING]")]);
+    expect([lenient.code, lenient.stdout]).toEqual([0, expect.stringContaining("warning[MQB_CONFIG_NO_EFFECT]")]);
     expect((await folder.mqb(["check", "--strict"])).code).toBe(5);
   });
 

@@ -62,7 +62,7 @@ describe("mqb checkpoint", () => {
       await copied();
       const { code, stderr } = await folder.mqb(["checkpoint", "set", SOURCE, "--value", value]);
       expect(code).toBe(1);
-      expect(stderr).toContain("MQB_FILE_POSITION_VALUE");
+      expect(stderr).toContain("MQB_INVALID_CONFIG");
       expect((await folder.mqb(["checkpoint", "show", SOURCE])).stdout).toContain("int:8");
     },
   );

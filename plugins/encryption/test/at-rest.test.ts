@@ -126,7 +126,7 @@ describe("an encrypted file", () => {
     await using dir = await TempDir.create();
     const before = await write(dir, settings);
     const copying = copy(dir, { path: "rows", format: "raw" }, { ...settings, encryption: { key: OTHER_KEY } });
-    await expect(copying).rejects.toMatchObject({ code: "MQB_FILE_KEY_MISMATCH" });
+    await expect(copying).rejects.toMatchObject({ code: "MQB_FILE_CANNOT_APPEND" });
     expect(await readFile(dir.file(settings.path))).toEqual(before);
   });
 
@@ -173,7 +173,7 @@ describe("an encrypted file", () => {
       { path: "f.enc", compression: "zstd" },
       { ...settings, path: "plain" },
     ])
-      await expect(copy(dir, input, output)).rejects.toMatchObject({ code: "MQB_FILE_CODEC_MISMATCH", kind: "config" });
+      await expect(copy(dir, input, output)).rejects.toMatchObject({ code: "MQB_FILE_CANNOT_APPEND", kind: "config" });
   });
 
   it("recovers from a partial frame after a crash", async () => {

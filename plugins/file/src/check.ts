@@ -1,8 +1,13 @@
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
-import type { CheckContext, Diagnostic, Side } from "@mqb/sdk";
-import { checkDestination, isTemplate, literalsOf } from "@mqb/sdk";
+import { type CheckContext, checkDestination, type Diagnostic, isTemplate, literalsOf, type Side } from "@mqb/sdk";
 import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, modeOf, writesParts } from "./config.ts";
-import type { problemCodes } from "./problem-codes.ts";
+
+type Problem = Pick<Diagnostic, "level" | "code">;
+type AddDiagnostic = (problem: Problem, field: string, message: string, hint?: string) => void;
+
+const INVALID: Problem = { level: "error", code: "MQB_FILE_OPTION" };
+const TEMPLATE: Problem = { level: "error", code: "MQB_FILE_TEMPLATE" };
+const NO_EFFECT: Problem = { level: "warning", code: "MQB_CONFIG_NO_EFFECT" };
 
 /** A message template token, such as `${payload:id}` or `${env:X}`. */
 const MESSAGE_TOKEN = /\$\{[A-Za-z_][\w.]*:[^}]*\}/;
@@ -10,34 +15,28 @@ const MESSAGE_TOKEN = /\$\{[A-Za-z_][\w.]*:[^}]*\}/;
 /** Validates constraints that the schema cannot express, without accessing the file system. */
 export function checkFile(config: FileConfig, context: Pick<CheckContext, "side" | "service">): Diagnostic[] {
   const diagnostics: Diagnostic[] = [];
-  const add: AddDiagnostic = (level, path, code, message, hint) => {
-    diagnostics.push({ level, path, code: `MQB_FILE_${code}`, message, ...(hint ? { hint } : {}) });
+  const add: AddDiagnostic = (problem, field, message, hint) => {
+    diagnostics.push({ ...problem, path: [field], message, ...(hint ? { hint } : {}) });
   };
   if (config.encryption != null) diagnostics.push(...checkEncryption(config.encryption, context));
   for (const field of ["path", "group_id"] as const) {
     const token = MESSAGE_TOKEN.exec(field === "path" ? literalsOf(config.path).join("") : (config[field] ?? ""))?.[0];
     if (token === undefined) continue;
     const message = `file.${field} contains ${token}, which is not supported here and would become part of the file name`;
-    add("error", [field], "TEMPLATE", message, "a variable is written ${NAME}, without a colon");
+    add(TEMPLATE, field, message, "a variable is written ${NAME}, without a colon");
   }
   diagnostics.push(...checkDestination(config.path, "path", context.side));
   if (isTemplate(config.path) && context.side === "output") checkTemplatedSink(config, add);
   if (parseDelimiter(config.delimiter) === undefined)
-    add("error", ["delimiter"], "DELIMITER", "file.delimiter must have 1 to 16 bytes");
+    add(INVALID, "delimiter", "file.delimiter must have 1 to 16 bytes");
   if (config.format === "csv") diagnostics.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
   else if (config.csv != null && !config.infer_format)
-    add(
-      "warning",
-      ["csv"],
-      "CSV_UNUSED",
-      `the csv block has no effect with format: ${config.format}`,
-      "set format: csv",
-    );
+    add(NO_EFFECT, "csv", `the csv block has no effect with format: ${config.format}`, "set format: csv");
   for (const { field, side, unset } of SINGLE_SIDE_FIELDS) {
     const value = config[field];
     if (side === context.side || value == null || value === unset) continue;
     const message = `file.${field} has no effect on an ${context.side}, only on an ${side}`;
-    add("warning", [field], "UNUSED", message, "remove it");
+    add(NO_EFFECT, field, message, "remove it");
   }
   if (config.format === "json_array") checkJsonArray(config, context.side, add);
   if (config.infer_format && context.side === "input") checkInferred(config, add);
@@ -63,15 +62,12 @@ const SINGLE_SIDE_FIELDS: readonly { field: keyof FileConfig; side: Side; unset?
   { field: "fsync_interval_ms", side: "output" },
 ];
 
-type Code = keyof typeof problemCodes extends `MQB_FILE_${infer Code}` ? Code : never;
-type AddDiagnostic = (level: Diagnostic["level"], path: string[], code: Code, message: string, hint?: string) => void;
-
 function checkTemplatedSink(config: FileConfig, add: AddDiagnostic): void {
   // A part's name covers a range of positions, so parts can only be written to one directory.
-  if (writesParts(config)) add("error", ["path"], "TEMPLATE", "name_by: source_position requires a constant path");
+  if (writesParts(config)) add(TEMPLATE, "path", "name_by: source_position requires a constant path");
   // A file that is reopened must get the same columns.
   if (config.format === "csv" && config.csv?.header === false && config.csv.columns == null)
-    add("error", ["path"], "TEMPLATE", "a templated path requires csv.header or csv.columns");
+    add(TEMPLATE, "path", "a templated path requires csv.header or csv.columns");
 }
 
 /** Options that need delimited records, and whether each is set. */
@@ -93,7 +89,7 @@ function checkJsonArray(config: FileConfig, side: Side, add: AddDiagnostic): voi
   };
   const hint = "remove it, or use JSON Lines with format: raw";
   for (const [field, isSet] of Object.entries(unsupported))
-    if (isSet) add("error", [field], "JSON_ARRAY", `this file.${field} is not supported with format: json_array`, hint);
+    if (isSet) add(INVALID, field, `this file.${field} is not supported with format: json_array`, hint);
 }
 
 function checkInferred(config: FileConfig, add: AddDiagnostic): void {
@@ -105,13 +101,7 @@ function checkInferred(config: FileConfig, add: AddDiagnostic): void {
   };
   for (const [field, isSet] of Object.entries(unsupported))
     if (isSet)
-      add(
-        "error",
-        [field],
-        "INFER_FORMAT",
-        `this file.${field} requires an explicit format`,
-        "set format, without infer_format",
-      );
+      add(INVALID, field, `this file.${field} requires an explicit format`, "set format, without infer_format");
 }
 
 function checkParquet(config: FileConfig, add: AddDiagnostic): void {
@@ -127,48 +117,47 @@ function checkParquet(config: FileConfig, add: AddDiagnostic): void {
   };
   const hint = "remove it; the object_store endpoint handles directories of Parquet files and can encrypt them";
   for (const [field, isSet] of Object.entries(unsupported))
-    if (isSet) add("error", [field], "PARQUET", `this file.${field} is not supported with format: parquet`, hint);
+    if (isSet) add(INVALID, field, `this file.${field} is not supported with format: parquet`, hint);
 }
 
 function checkSource(config: FileConfig, add: AddDiagnostic): void {
   const mode = modeOf(config);
   if (mode === "group_subscribe" && config.group_id == null)
-    add("error", ["group_id"], "GROUP", "file.mode: group_subscribe needs file.group_id");
+    add(INVALID, "group_id", "file.mode: group_subscribe needs file.group_id");
   if (config.group_id != null && /[/\\\0]/.test(config.group_id))
-    add("error", ["group_id"], "GROUP", "file.group_id becomes part of a file name and must not hold / or \\");
-  if (config.mode === undefined) {
-    for (const field of ["delete", "group_id", "read_from_tail"] as const) {
-      if (config[field] == null || config[field] === false) continue;
-      // Reported below, regardless of the mode.
-      if (field === "delete" && (config.compression !== "none" || config.encryption != null)) continue;
-      add(
-        "warning",
-        [field],
-        "MODE_MISSING",
-        `file.${field} has no effect without an explicit file.mode`,
-        modeHint(field),
-      );
-    }
-  } else {
-    if (mode === "group_subscribe" && config.delete === true)
-      add("error", ["delete"], "MODE_FIELD", "file.delete works with mode: consume or subscribe");
-    if (mode !== "group_subscribe" && config.group_id != null)
-      add("error", ["group_id"], "MODE_FIELD", "file.group_id belongs to mode: group_subscribe");
-    if (mode !== "group_subscribe" && config.read_from_tail === true)
-      add("error", ["read_from_tail"], "MODE_FIELD", "file.read_from_tail belongs to mode: group_subscribe");
-  }
+    add(INVALID, "group_id", "file.group_id becomes part of a file name and must not hold / or \\");
+  if (config.mode === undefined) checkWithoutMode(config, add);
+  else checkModeFields(config, add);
   if (config.compression !== "none") checkPacked("compression", "compressed", config, add);
   if (config.encryption != null) checkPacked("encryption", "encrypted", config, add);
   if (config.format === "csv" && mode === "subscribe" && deletes(config))
-    add("error", ["delete"], "CSV_DELETE", "file.format: csv cannot be combined with mode: subscribe and delete: true");
+    add(INVALID, "delete", "file.format: csv cannot be combined with mode: subscribe and delete: true");
   if (config.format === "csv" && config.on_oversize === "skip")
     add(
-      "error",
-      ["on_oversize"],
-      "OVERSIZE_CSV",
+      INVALID,
+      "on_oversize",
       "file.on_oversize: skip cannot be combined with format: csv",
       "an oversized row is usually caused by an unclosed quote",
     );
+}
+
+function checkWithoutMode(config: FileConfig, add: AddDiagnostic): void {
+  for (const field of ["delete", "group_id", "read_from_tail"] as const) {
+    if (config[field] == null || config[field] === false) continue;
+    // `checkPacked` reports it, regardless of the mode.
+    if (field === "delete" && (config.compression !== "none" || config.encryption != null)) continue;
+    add(NO_EFFECT, field, `file.${field} has no effect without an explicit file.mode`, modeHint(field));
+  }
+}
+
+function checkModeFields(config: FileConfig, add: AddDiagnostic): void {
+  const { mode } = config;
+  if (mode === "group_subscribe" && config.delete === true)
+    add(INVALID, "delete", "file.delete works with mode: consume or subscribe");
+  if (mode !== "group_subscribe" && config.group_id != null)
+    add(INVALID, "group_id", "file.group_id belongs to mode: group_subscribe");
+  if (mode !== "group_subscribe" && config.read_from_tail === true)
+    add(INVALID, "read_from_tail", "file.read_from_tail belongs to mode: group_subscribe");
 }
 
 function checkPacked(
@@ -178,14 +167,11 @@ function checkPacked(
   add: AddDiagnostic,
 ): void {
   const mode = modeOf(config);
-  const code = field === "compression" ? "COMPRESSED_MODE" : "ENCRYPTED_MODE";
-  if (mode !== "consume")
-    add("error", [field], code, `file.${field} works with mode: consume only, not with mode: ${mode}`);
+  if (mode !== "consume") add(INVALID, field, `file.${field} works with mode: consume only, not with mode: ${mode}`);
   if (config.delete === true)
     add(
-      "error",
-      [field],
-      code,
+      INVALID,
+      field,
       `file.${field} cannot be combined with delete: true: records cannot be removed from ${adjective} data`,
     );
 }
@@ -197,25 +183,18 @@ function modeHint(field: string): string {
 function checkSink(config: FileConfig, add: AddDiagnostic): void {
   if (config.idempotency != null) {
     add(
-      "warning",
-      ["idempotency"],
-      "DEPRECATED",
+      NO_EFFECT,
+      "idempotency",
       "file.idempotency is a deprecated alias of file.name_by",
       config.idempotency ? "write name_by: source_position" : "write name_by: write_time",
     );
   }
   if (writesParts(config) && config.format === "csv")
     add(
-      "error",
-      ["format"],
-      "CSV_PARTS",
+      INVALID,
+      "format",
       "file.format: csv cannot be combined with name_by: source_position: each part would need its own header",
     );
   if (config.fsync_interval_ms != null && config.fsync !== "periodic")
-    add(
-      "warning",
-      ["fsync_interval_ms"],
-      "FSYNC_INTERVAL",
-      "file.fsync_interval_ms has no effect without fsync: periodic",
-    );
+    add(NO_EFFECT, "fsync_interval_ms", "file.fsync_interval_ms has no effect without fsync: periodic");
 }

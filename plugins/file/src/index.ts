@@ -1,10 +1,9 @@
 import { FORMAT_CONTROL_KEYS, formatOf, isEnvelope } from "@mqb/formats";
-import { defineEndpoint, definePlugin } from "@mqb/sdk";
+import { defineEndpoint, definePlugin, findMqbError, isTemplate, type RetainedLog } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
 import { probeFile } from "./probe.ts";
-import { retainedLog } from "./retained-log.ts";
 import { openSink } from "./sink/open.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
 import { groupCheckpoint } from "./source/checkpoint.ts";
@@ -20,6 +19,9 @@ declare module "@mqb/sdk" {
     file: FileOptions;
   }
 }
+
+/** The largest `max_message_bytes`: the sink has no limit, and an envelope is larger than its payload. */
+const MAX_RECORD_BYTES = 1024 * 1024 * 1024;
 
 export const file = defineEndpoint<FileConfig>({
   description: "Reads, follows or appends to a file, pipe or standard stream, and reads directories and glob patterns.",
@@ -63,6 +65,20 @@ export const file = defineEndpoint<FileConfig>({
 
 function hasEnvelopes({ format }: FileConfig): boolean {
   return format !== "parquet" && isEnvelope(formatOf(format));
+}
+
+function retainedLog(config: FileConfig, suffix: string): RetainedLog | string {
+  const { path, format, delimiter, compression, encryption } = config;
+  if (isStdout(path) || path.startsWith("/dev/")) return "a stream cannot be read again";
+  if (isTemplate(path) || writesParts(config)) return "it writes more than one file";
+  if (format === "parquet" || !isEnvelope(formatOf(format))) return `format: ${format} does not store ids and metadata`;
+  const options = { path: path + suffix, format, delimiter, compression, encryption };
+  return {
+    input: { ...options, max_message_bytes: MAX_RECORD_BYTES },
+    output: { ...options, fsync: "batch" },
+    isMissing: (error) =>
+      findMqbError(error, ({ cause }) => (cause as NodeJS.ErrnoException | undefined)?.code === "ENOENT") !== undefined,
+  };
 }
 
 export default definePlugin({

@@ -1,5 +1,8 @@
 import type { OnLoss } from "@mqb/formats";
-import type { OpenContext } from "@mqb/sdk";
+import { type OpenContext, sessionKey } from "@mqb/sdk";
+
+/** The counts of `Losses`. The files of a directory share them. */
+export const LOSS_COUNTS = sessionKey<Record<string, number>>("file losses");
 
 /** Counts records that a format could not represent exactly. The counts survive reconnects. */
 export class Losses {
@@ -9,8 +12,7 @@ export class Losses {
   private readonly log: OpenContext["log"];
 
   constructor(path: string, { session, log }: Pick<OpenContext, "session" | "log">) {
-    if (!session.has("losses")) session.set("losses", {});
-    this.counts = session.get("losses") as Record<string, number>;
+    this.counts = session.ensure(LOSS_COUNTS, () => ({}));
     this.path = path;
     this.log = log;
   }

@@ -1,20 +1,5 @@
 /** Descriptions of this plugin's diagnostic codes, for the reference documentation. */
 export const problemCodes = {
   MQB_FILE_TEMPLATE: "an unsupported template token in `path` or `group_id`, or an option that needs a constant `path`",
-  MQB_FILE_DELIMITER: "a `delimiter` that is empty or longer than 16 bytes",
-  MQB_FILE_CSV_UNUSED: "a `csv` block with another `format`; it has no effect",
-  MQB_FILE_GROUP: "`mode: group_subscribe` without a `group_id`, or one that cannot be part of a file name",
-  MQB_FILE_MODE_MISSING: "`delete`, `group_id` or `read_from_tail` without an explicit `mode`; it has no effect",
-  MQB_FILE_MODE_FIELD: "a field that belongs to another `mode`",
-  MQB_FILE_COMPRESSED_MODE: "`compression` on a source that does not read the whole file, or deletes records",
-  MQB_FILE_ENCRYPTED_MODE: "`encryption` on a source that does not read the whole file, or deletes records",
-  MQB_FILE_CSV_DELETE: "`format: csv` with `mode: subscribe` and `delete: true`",
-  MQB_FILE_OVERSIZE_CSV: "`on_oversize: skip` with `format: csv`",
-  MQB_FILE_DEPRECATED: "a deprecated option that still works",
-  MQB_FILE_CSV_PARTS: "`format: csv` with `name_by: source_position`",
-  MQB_FILE_PARQUET: "an option that `format: parquet` does not support",
-  MQB_FILE_JSON_ARRAY: "an option that `format: json_array` does not support",
-  MQB_FILE_INFER_FORMAT: "an option that conflicts with `infer_format`",
-  MQB_FILE_UNUSED: "a field of the other side of a route; it has no effect",
-  MQB_FILE_FSYNC_INTERVAL: "`fsync_interval_ms` without `fsync: periodic`; it has no effect",
+  MQB_FILE_OPTION: "an option that is invalid, or that the `format`, the `mode` or another option does not support",
 };

@@ -152,7 +152,7 @@ describe("a sink that appends", () => {
   it("rejects a directory or an impossible path", async () => {
     await using workspace = await Workspace.create();
     await expect(workspace.sink({ path: "." })).rejects.toMatchObject({
-      code: "MQB_FILE_IS_DIRECTORY",
+      code: "MQB_FILE_WRONG_TYPE",
       kind: "config",
     });
     await workspace.dir.write("plain", "");

@@ -107,7 +107,7 @@ describe("two readers of one group", () => {
     const { scope } = workspace.context();
     const first = await workspace.source(group, workspace.context({ scope }));
     const second = workspace.source(group, workspace.context({ scope }));
-    await expect(second).rejects.toMatchObject({ code: "MQB_FILE_GROUP_IN_USE", kind: "config" });
+    await expect(second).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
     expect(await first.take()).toHaveLength(4);
     await workspace.source({ ...group, group_id: "other" }, workspace.context({ scope }));
     await first.close();

@@ -105,7 +105,7 @@ it("leaks no buffer when reads fail", async () => {
   await readIntoKernel(source);
   {
     using _ = new FsFaults().read("EIO");
-    await expect(readToEnd(source)).rejects.toMatchObject({ code: "MQB_FILE_READ_FAILED" });
+    await expect(readToEnd(source)).rejects.toMatchObject({ code: "MQB_FILE_NOT_READABLE" });
   }
   await source.close();
   expect(freeKernelBuffers()).toBe(free);

@@ -15,7 +15,7 @@ describe("an output to a file with different settings", () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("out", content);
     const opening = workspace.sink({ path: "out", format: "raw", ...options });
-    await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_CODEC_MISMATCH", kind: "config" });
+    await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_CANNOT_APPEND", kind: "config" });
     expect(await workspace.dir.read("out")).toBe(content.toString());
   });
 
@@ -42,7 +42,7 @@ describe("an output to a file with different settings", () => {
     const { scope } = workspace.context();
     const first = await workspace.sink(one, workspace.context({ scope, side: "output" }));
     await expect(workspace.sink(other, workspace.context({ scope, side: "output" }))).rejects.toMatchObject({
-      code: "MQB_FILE_SETTINGS_CONFLICT",
+      code: "MQB_INVALID_CONFIG",
       kind: "config",
     });
     await workspace.sink(one, workspace.context({ scope, side: "output" }));

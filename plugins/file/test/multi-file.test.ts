@@ -110,7 +110,7 @@ describe("a JSON array sink", () => {
     await using workspace = await Workspace.create();
     await workspace.append("out", "{}\n");
     const sink = await workspace.sink({ path: "out", format: "json_array" });
-    await expect(sink.send(new Message("2"))).rejects.toMatchObject({ code: "MQB_FILE_NOT_JSON_ARRAY" });
+    await expect(sink.send(new Message("2"))).rejects.toMatchObject({ code: "MQB_FILE_CANNOT_APPEND" });
     expect(await workspace.dir.read("out")).toBe("{}\n");
   });
 });

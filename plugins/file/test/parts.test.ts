@@ -69,7 +69,7 @@ describe("a sink of part files", () => {
     const [outcome] = (await sink.send(new Message("a", metadata)))!;
     expect(outcome).toMatchObject({
       type: "failed",
-      error: { code: "MQB_FILE_PART_NAME_TOO_LONG", kind: "config" },
+      error: { code: "MQB_FILE_NOT_WRITABLE", kind: "config" },
     });
   });
 

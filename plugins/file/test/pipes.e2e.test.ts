@@ -3,7 +3,7 @@ import { createReadStream, readdirSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { Message, NACK } from "@mqb/core/plugin";
-import { eventually } from "@mqb/testkit";
+import { disposeSession, eventually } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { Workspace } from "./support.ts";
 
@@ -93,7 +93,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     const after = await workspace.source(raw, context);
     expect(await after.take()).toEqual(["written meanwhile"]);
     await after.close();
-    for (const held of context.session.values()) await (held as Partial<AsyncDisposable>)[Symbol.asyncDispose]?.();
+    await disposeSession(context.session);
     const broken = (): Promise<boolean> =>
       writer.write("too late\n").then(
         () => false,
@@ -107,7 +107,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await using workspace = await withPipe();
     const group = { ...raw, mode: "group_subscribe", group_id: "g" } as const;
     await expect(workspace.source(group)).rejects.toMatchObject({
-      code: "MQB_FILE_NEEDS_REGULAR_FILE",
+      code: "MQB_FILE_WRONG_TYPE",
       kind: "config",
     });
     await expect(workspace.source({ ...raw, mode: "consume", delete: true })).rejects.toMatchObject({ kind: "config" });
@@ -144,7 +144,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
     const opening = workspace.sink(raw, context);
     await context.clock.waiting();
     context.abort();
-    await expect(opening).rejects.toMatchObject({ code: "MQB_FILE_NO_READER", kind: "connection" });
+    await expect(opening).rejects.toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
   });
 
   it("ends the route cleanly when its reader has gone", async () => {

@@ -19,7 +19,7 @@ describe("a group whose position cannot be stored", () => {
     const path = name === "." ? workspace.dir.file("a.log").replace(/.a\.log$/, "") : workspace.dir.file(name);
     using _ = new FsFaults().access(code, path);
     await expect(workspace.source(group)).rejects.toMatchObject({
-      code: "MQB_FILE_POSITION_UNUSABLE",
+      code: "MQB_FILE_NOT_WRITABLE",
       kind: "config",
       message: expect.stringContaining(code) as string,
     });
@@ -29,14 +29,14 @@ describe("a group whose position cannot be stored", () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await mkdir(workspace.dir.file(name));
-    await expect(workspace.source(group)).rejects.toMatchObject({ code: "MQB_FILE_POSITION_UNUSABLE" });
+    await expect(workspace.source(group)).rejects.toMatchObject({ code: "MQB_FILE_NOT_WRITABLE" });
   });
 
   it("is rejected where its name is too long", async () => {
     await using workspace = await Workspace.create();
     await workspace.dir.write("a.log", "a\n");
     await expect(workspace.source({ ...group, group_id: "g".repeat(250) })).rejects.toMatchObject({
-      code: "MQB_FILE_POSITION_UNUSABLE",
+      code: "MQB_FILE_NOT_WRITABLE",
       message: expect.stringContaining("ENAMETOOLONG") as string,
     });
   });

@@ -3,6 +3,7 @@ import { checkFile } from "../src/check.ts";
 import { type FileOptions, fileConfig } from "../src/config.ts";
 
 const service = () => undefined;
+const isAboutSide = ({ message }: { readonly message: string }) => message.includes("only on an");
 
 describe("a field of the other side", () => {
   it.each<[Partial<FileOptions>, "input" | "output"]>([
@@ -19,14 +20,14 @@ describe("a field of the other side", () => {
     [{ on_oversize: "skip" }, "output"],
   ])("is warned about: %j on an %s", (options, side) => {
     const results = checkFile(fileConfig.parse({ path: "f", ...options }), { side, service });
-    expect(results.filter(({ code }) => code === "MQB_FILE_UNUSED")).toEqual([
-      expect.objectContaining({ level: "warning", path: Object.keys(options) }),
+    expect(results.filter(isAboutSide)).toEqual([
+      expect.objectContaining({ level: "warning", code: "MQB_CONFIG_NO_EFFECT", path: Object.keys(options) }),
     ]);
     const other = checkFile(fileConfig.parse({ path: "f", ...options }), {
       side: side === "input" ? "output" : "input",
       service,
     });
-    expect(other.filter(({ code }) => code === "MQB_FILE_UNUSED")).toEqual([]);
+    expect(other.filter(isAboutSide)).toEqual([]);
   });
 
   it("causes no warning if it has its default value", () => {

@@ -21,7 +21,7 @@ import {
 } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
-import { fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import {
   close,
   copyOwnership,
@@ -34,7 +34,7 @@ import {
   truncate,
   writeAll,
 } from "../fs-calls.ts";
-import { PathLock } from "../path-lock.ts";
+import { PathLock } from "../paths.ts";
 import { isStdout } from "../sink/stream-publisher.ts";
 import { journalOf, openParquetFile } from "./source.ts";
 
@@ -47,9 +47,8 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
   const configured = pathOf(config, context);
   const path = await realpath(configured).catch(() => configured);
   const stats = await statIfExists(path).catch(() => undefined);
-  if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
-  if (isStdout(configured) || (stats && !stats.isFile()))
-    throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "format: parquet" });
+  if (stats?.isDirectory()) throw isDirectoryError(config.path);
+  if (isStdout(configured) || (stats && !stats.isFile())) throw notRegularError(config.path, "format: parquet");
   const create = () => JournaledParquet.open(path, config, context);
   const { value: file, release } = await context.share(`file:parquet:${path}`, create, (opened) => opened.close());
   let sending = 0;
@@ -130,14 +129,13 @@ class JournaledParquet {
     const writer = await ParquetWriter.load(config.compression === "none" ? undefined : config.compression);
     let columns: readonly ColumnDescription[] = [];
     if (await sizeOf(path)) {
+      const foreign = { path: config.path, reason: "it is not a Parquet file that mqb wrote" };
       // Rewriting another tool's file would change column types, such as timestamps.
       const existing = await openParquetFile(path, config.path).catch((cause: unknown) => {
-        throw isMqbError(cause) && cause.kind === "permanent"
-          ? fileErrors.FOREIGN_PARQUET({ path: config.path }, { cause })
-          : cause;
+        throw isMqbError(cause) && cause.kind === "permanent" ? fileErrors.CANNOT_APPEND(foreign, { cause }) : cause;
       });
       await existing.close();
-      if (existing.reader.createdBy !== CREATED_BY) throw fileErrors.FOREIGN_PARQUET({ path: config.path });
+      if (existing.reader.createdBy !== CREATED_BY) throw fileErrors.CANNOT_APPEND(foreign);
       // The other types are inferred again, so that an appended "1" does not become a number or a boolean.
       columns = existing.reader.description.columns.filter(
         ({ type }) => !/^(?:integer|float|boolean|array)$/.test(type.kind),

@@ -1,7 +1,7 @@
 import { ParquetReader } from "@mqb/parquet";
 import { acquireClient, batchOf, type Consumer, cursorSource, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import { type FileConfig, pathOf } from "../config.ts";
-import { fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import { close, fstat, open, readAt, statIfExists } from "../fs-calls.ts";
 import { createStamp } from "../source/stamp.ts";
 import { isStdin } from "../source/stream-input.ts";
@@ -72,9 +72,8 @@ const source = cursorSource<FileConfig, ParquetFile>({
 export async function openParquetConsumer(config: FileConfig, context: OpenContext): Promise<Consumer> {
   const path = pathOf(config, context);
   const stats = await statIfExists(path).catch(() => undefined);
-  if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
-  if (isStdin(path) || (stats && !stats.isFile()))
-    throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "format: parquet" });
+  if (stats?.isDirectory()) throw isDirectoryError(config.path);
+  if (isStdin(path) || (stats && !stats.isFile())) throw notRegularError(config.path, "format: parquet");
   if (await statIfExists(journalOf(path)).catch(() => undefined))
     context.log.warn(`${config.path} is unfinished: the rows in ${journalOf(config.path)} are not read`);
   const client = { connect: () => openParquetFile(path, config.path), close: (file: ParquetFile) => file.close() };

@@ -3,9 +3,9 @@ import { mkdir, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { OpenContext, Shared } from "@mqb/sdk";
 import { errors, type FileModes, fileModes } from "@mqb/sdk";
-import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
+import { fileErrors, isDirectoryError, reasonOf, settingsConflictError, systemCodeOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
-import { type PathLock, pathLock } from "../path-lock.ts";
+import { type PathLock, pathLock } from "../paths.ts";
 import { TailMark, truncateTornTail } from "./torn-tail.ts";
 
 /** The state of a file when its next records are encoded. */
@@ -74,7 +74,7 @@ export class AppendFile {
       );
       if (shared.value.signature === format.signature) return shared;
       await shared.release();
-      throw fileErrors.SETTINGS_CONFLICT({ path });
+      throw settingsConflictError(path);
     } finally {
       if (unused) await close(fd);
     }
@@ -158,7 +158,7 @@ export class AppendFile {
       await this.adopt(await openToAppend(this.path, this.modes));
     } catch (cause) {
       // Retryable, because another process may be in the middle of rotating the file.
-      throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause), partial: false }, { cause });
+      throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
     }
   }
 
@@ -194,7 +194,11 @@ export class AppendFile {
       }
     } catch (cause) {
       const partial = await this.rollBack(fd, written);
-      throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause), partial }, { cause });
+      const remainder = "; part of the batch remains in the file, because another program has appended to it since";
+      throw fileErrors.WRITE_FAILED(
+        { path: this.path, reason: reasonOf(cause) + (partial ? remainder : "") },
+        { cause },
+      );
     }
     this.size += written;
   }
@@ -235,7 +239,7 @@ async function openToAppend(path: string, modes: FileModes): Promise<number> {
     });
   } catch (cause) {
     const code = systemCodeOf(cause);
-    if (code === "EISDIR") throw fileErrors.IS_DIRECTORY({ path });
+    if (code === "EISDIR") throw isDirectoryError(path);
     if (RESOURCE_ERRORS.has(code ?? "")) throw errors.UNAVAILABLE({ target: path, reason: reasonOf(cause) }, { cause });
     throw fileErrors.NOT_WRITABLE({ path, reason: reasonOf(cause) }, { cause });
   }

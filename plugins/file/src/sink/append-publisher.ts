@@ -11,6 +11,7 @@ import {
   SNIFF_BYTES,
 } from "@mqb/formats";
 import {
+  type Clock,
   codeOf,
   type EndpointStatus,
   encodeUntilFailure,
@@ -27,8 +28,7 @@ import { close, fstat, open, readAt } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { AppendFile, type FileState } from "./append-file.ts";
 import { readHead, readHeader } from "./csv-header.ts";
-import { compressChunks, outcomesOf } from "./encode.ts";
-import { PeriodicSync } from "./periodic-sync.ts";
+import { compressChunks, outcomesOf, WRITTEN_COLUMNS } from "./encode.ts";
 import { endsTruncated } from "./truncated-member.ts";
 
 /** Opens a regular file to append to. */
@@ -161,7 +161,7 @@ class AppendPublisher implements Publisher {
         state.columns = encoded.columns ?? state.columns;
         return compressChunks(encoded.chunks, this.compressor);
       });
-      if (encoded?.columns) this.context.session.set("columns", encoded.columns);
+      if (encoded?.columns) this.context.session.set(WRITTEN_COLUMNS, encoded.columns);
       return encoded?.rejected ?? [];
     } finally {
       if (encoded) rows.release(encoded.chunks);
@@ -205,7 +205,54 @@ class AppendPublisher implements Publisher {
     // A file without a header keeps the columns that this route used before it reconnected.
     state.columns = this.settings.csv.header
       ? await readHeader(this.path, this.settings)
-      : (this.context.session.get("columns") as readonly string[] | undefined);
+      : this.context.session.get(WRITTEN_COLUMNS);
+  }
+}
+
+/** Syncs at an interval after writes. A failed sync is reported to the next writer. */
+class PeriodicSync {
+  private readonly clock: Clock;
+  private readonly intervalMs: number;
+  private readonly sync: () => Promise<void>;
+  private cancel: (() => void) | undefined;
+  private running: Promise<void> | undefined;
+  private failure: unknown;
+
+  constructor(clock: Clock, intervalMs: number, sync: () => Promise<void>) {
+    this.clock = clock;
+    this.intervalMs = intervalMs;
+    this.sync = sync;
+  }
+
+  /** Schedules a sync. Throws the error of the last sync, once. */
+  written(): void {
+    this.cancel ??= this.clock.timer(this.intervalMs, () => {
+      this.cancel = undefined;
+      this.running = this.sync().catch((error: unknown) => {
+        this.failure = error;
+      });
+    });
+    this.throwFailure();
+  }
+
+  /** Syncs pending writes immediately. */
+  async flush(): Promise<void> {
+    await this.running;
+    const due = this.cancel !== undefined;
+    this.stop();
+    if (due) await this.sync();
+    this.throwFailure();
+  }
+
+  stop(): void {
+    this.cancel?.();
+    this.cancel = undefined;
+  }
+
+  private throwFailure(): void {
+    const { failure } = this;
+    this.failure = undefined;
+    if (failure !== undefined) throw failure;
   }
 }
 
@@ -228,21 +275,24 @@ async function checkCodec(config: FileConfig, path: string, settings: RecordSett
   if (cipher || isSealed) {
     if (cipher && isSealed) return;
     const [found, configured] = isSealed ? ["", "not "] : ["not ", ""];
-    throw fileErrors.CODEC_MISMATCH({
-      path: config.path,
-      found: `data that is ${found}encrypted`,
-      configured: `data that is ${configured}encrypted`,
-    });
+    throw codecMismatch(config, `data that is ${found}encrypted`, `data that is ${configured}encrypted`);
   }
   const found = sniffCodec(head);
   if (found === compression) return;
   // A raw payload may start with any bytes, and compressed data may start with padding or a skippable frame.
   if (compression ? found === undefined && isPadding(head) : format === "raw") return;
-  throw fileErrors.CODEC_MISMATCH({
-    path: config.path,
-    found: found ? `${found} data` : "data that is not compressed",
-    configured: compression ? `${compression} data` : `${format} records`,
-  });
+  throw codecMismatch(
+    config,
+    found ? `${found} data` : "data that is not compressed",
+    compression ? `${compression} data` : `${format} records`,
+  );
+}
+
+function codecMismatch({ path }: FileConfig, found: string, configured: string): Error {
+  return fileErrors.CANNOT_APPEND(
+    { path, reason: `it holds ${found}, and ${configured} would be appended, which would make the file unreadable` },
+    { hint: "set compression and encryption to what the file was written with, or write to another file" },
+  );
 }
 
 /** Two keys under one `key_id` would make the file unreadable as a whole. A different `key_id` is a rotation. */
@@ -250,8 +300,11 @@ async function checkKey(config: FileConfig, path: string, settings: RecordSettin
   const { cipher } = settings.packing;
   if (!cipher) return;
   await readHead(path, { cipher, compression: undefined }).catch((cause: unknown) => {
-    if (codeOf(cause) === "MQB_ENCRYPTION_NOT_AUTHENTIC")
-      throw fileErrors.KEY_MISMATCH({ path: config.path }, { cause });
+    if (codeOf(cause) !== "MQB_ENCRYPTION_NOT_AUTHENTIC") return;
+    throw fileErrors.CANNOT_APPEND(
+      { path: config.path, reason: "it was encrypted with a different key under the same key_id" },
+      { cause, hint: "correct encryption.key, or give the new key its own key_id" },
+    );
   });
 }
 

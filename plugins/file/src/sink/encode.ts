@@ -1,6 +1,9 @@
 import type { Compressor } from "@mqb/codecs";
 import type { RejectedRecord } from "@mqb/formats";
-import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome } from "@mqb/sdk";
+import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome, sessionKey } from "@mqb/sdk";
+
+/** The CSV columns that a sink has written, for a target whose header cannot be read after a reconnect. */
+export const WRITTEN_COLUMNS = sessionKey<readonly string[]>("CSV columns");
 
 /** Returns one outcome per message, or undefined if none was rejected. */
 export function outcomesOf(

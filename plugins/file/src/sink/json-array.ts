@@ -11,15 +11,17 @@ import {
   type OpenContext,
   once,
   type Publisher,
+  sessionKey,
 } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, recordSettings } from "../config.ts";
-import { fileErrors, reasonOf } from "../errors.ts";
+import { fileErrors, reasonOf, settingsConflictError } from "../errors.ts";
 import { close, fstat, open, readAt, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
-import { PathLock } from "../path-lock.ts";
+import { PathLock } from "../paths.ts";
 import { compressChunks, outcomesOf } from "./encode.ts";
 import { openStreamTarget } from "./stream-publisher.ts";
 
+const IS_ARRAY_OPEN = sessionKey("JSON array is open");
 const COMMA = Buffer.from(",");
 /** How much of the end of an existing file is searched for the closing bracket. */
 const SEARCH_BYTES = 4096;
@@ -74,14 +76,14 @@ async function openStream(
   const writeChunks = async (...chunks: Buffer[]) => target.write(await compressChunks(chunks, compressor));
   return {
     async append(items) {
-      const isOpen = session.has("array is open");
+      const isOpen = session.has(IS_ARRAY_OPEN);
       if (items) await writeChunks(isOpen ? COMMA : JSON_ARRAY.head, items);
       else if (!isOpen) await writeChunks(JSON_ARRAY.head);
-      session.set("array is open", true);
+      session.set(IS_ARRAY_OPEN, true);
     },
     async close() {
       try {
-        if (session.has("array is open") && !context.willReconnect()) await writeChunks(JSON_ARRAY.tail);
+        if (session.has(IS_ARRAY_OPEN) && !context.willReconnect()) await writeChunks(JSON_ARRAY.tail);
       } finally {
         await target.close();
       }
@@ -101,7 +103,7 @@ async function openFile(
   const { value: file, release } = await context.share(`file:json:${path}`, create, (opened) => opened.close());
   if (file.compression !== config.compression) {
     await release();
-    throw fileErrors.SETTINGS_CONFLICT({ path: config.path });
+    throw settingsConflictError(config.path);
   }
   return { append: (items) => file.append(items, config.fsync === "batch"), close: release };
 }
@@ -154,7 +156,7 @@ class ArrayFile {
   append(items: Buffer | undefined, isDurable: boolean): Promise<void> {
     return this.mutex.run(async () => {
       const failure = (cause: unknown): never => {
-        throw fileErrors.WRITE_FAILED({ path: this.name, reason: reasonOf(cause), partial: false }, { cause });
+        throw fileErrors.WRITE_FAILED({ path: this.name, reason: reasonOf(cause) }, { cause });
       };
       const fd = await open(this.path, constants.O_RDWR | constants.O_CREAT, this.mode).catch(failure);
       try {
@@ -202,7 +204,12 @@ class ArrayFile {
       const items = text.slice(0, -1).trimEnd();
       if (text.endsWith("]") && items !== "") return { position: from + items.length, hasItems: !items.endsWith("[") };
     }
-    throw fileErrors.NOT_JSON_ARRAY({ path: this.name });
+    throw fileErrors.CANNOT_APPEND(
+      { path: this.name, reason: "it does not end with the closing bracket of a JSON array" },
+      {
+        hint: "write to another file, or replace it with mqb copy --overwrite; a compressed array must be one that mqb wrote",
+      },
+    );
   }
 }
 

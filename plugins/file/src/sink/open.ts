@@ -1,8 +1,8 @@
 import { describeError, isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
 import { type FileConfig, pathOf, writesParts } from "../config.ts";
-import { fileErrors } from "../errors.ts";
+import { isDirectoryError } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
-import { outputPaths } from "../output-paths.ts";
+import { outputPaths } from "../paths.ts";
 import { openParquetPublisher } from "../parquet/sink.ts";
 import { openAppendPublisher } from "./append-publisher.ts";
 import { openJsonArrayPublisher } from "./json-array.ts";
@@ -29,7 +29,7 @@ async function openPublisher(config: FileConfig, context: OpenContext): Promise<
   if (config.format === "parquet") return openParquetPublisher(config, context);
   if (writesParts(config)) return openPartPublisher(config, path, context);
   const stats = isStdout(path) ? undefined : await statIfExists(path).catch(() => undefined);
-  if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
+  if (stats?.isDirectory()) throw isDirectoryError(config.path);
   const isStream = isStdout(path) || (stats !== undefined && !stats.isFile());
   if (config.format === "json_array") return openJsonArrayPublisher(config, path, isStream, context);
   return (isStream ? openStreamPublisher : openAppendPublisher)(config, path, context);

@@ -156,10 +156,11 @@ class PartPublisher implements Publisher {
       this.encoder.release(chunks);
       return true;
     } catch (cause) {
+      const path = join(this.target, name);
       const error =
         systemCodeOf(cause) === "ENAMETOOLONG"
-          ? fileErrors.PART_NAME_TOO_LONG({ path: this.target, part: name }, { cause })
-          : fileErrors.PART_FAILED({ path: this.target, part: name, reason: reasonOf(cause) }, { cause });
+          ? fileErrors.NOT_WRITABLE({ path, reason: "the name of the part is too long for the file system" }, { cause })
+          : fileErrors.WRITE_FAILED({ path, reason: reasonOf(cause) }, { cause });
       fail(outcomes, part, error);
       return false;
     }

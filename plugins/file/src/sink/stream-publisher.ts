@@ -14,10 +14,10 @@ import {
   sleep,
 } from "@mqb/sdk";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
-import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
+import { fileErrors, notRegularError, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, statIfExists, writeAll } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
-import { compressChunks, outcomesOf } from "./encode.ts";
+import { compressChunks, outcomesOf, WRITTEN_COLUMNS } from "./encode.ts";
 
 const STDOUT = new Set(["/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"]);
 const WAIT_FOR_READER_MS = 100;
@@ -35,7 +35,7 @@ export async function openStreamPublisher(config: FileConfig, path: string, cont
 
 export async function openStreamTarget(config: FileConfig, path: string, context: OpenContext): Promise<Target> {
   if (config.fsync === "batch" || config.fsync === "periodic")
-    throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: `fsync: ${config.fsync}` });
+    throw notRegularError(config.path, `fsync: ${config.fsync}`);
   return isStdout(path) ? stdoutTarget(config.path) : await openTarget(config, path, context);
 }
 
@@ -69,7 +69,7 @@ class StreamPublisher implements Publisher {
     this.context = context;
     this.losses = new Losses(config.path, context);
     // Standard output keeps its reader when the route reconnects, so the header is not repeated.
-    if (isStdout(config.path)) this.columns = context.session.get("columns") as readonly string[] | undefined;
+    if (isStdout(config.path)) this.columns = context.session.get(WRITTEN_COLUMNS);
     const { format, delimiter, csv } = settings;
     if (format === "csv") {
       this.rows = new CsvEncoder({ csv, delimiter, onLoss: this.losses.add });
@@ -87,7 +87,7 @@ class StreamPublisher implements Publisher {
       if (chunks.length > 0) await this.target.write(chunks);
       if (rows?.columns) {
         this.columns = rows.columns;
-        this.context.session.set("columns", rows.columns);
+        this.context.session.set(WRITTEN_COLUMNS, rows.columns);
       }
       return outcomesOf(batch, encoded.rejected, this.context.draining);
     } finally {
@@ -144,7 +144,7 @@ async function openFifo(config: FileConfig, path: string, context: OpenContext):
       if (systemCodeOf(cause) !== "ENXIO")
         throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
       if (!(await sleep(context.clock, WAIT_FOR_READER_MS, context.signal)))
-        throw fileErrors.NO_READER({ path: config.path });
+        throw errors.UNAVAILABLE({ target: config.path, reason: "no process has opened the pipe for reading" });
     }
   }
 }
@@ -171,7 +171,7 @@ function writeError(cause: unknown, path: string): Error {
   const code = systemCodeOf(cause);
   if (code === "EPIPE" || code === "ERR_STREAM_DESTROYED" || code === "ECONNRESET")
     return fileErrors.PIPE_CLOSED({ path }, { cause });
-  return fileErrors.WRITE_FAILED({ path, reason: reasonOf(cause), partial: false }, { cause });
+  return fileErrors.WRITE_FAILED({ path, reason: reasonOf(cause) }, { cause });
 }
 
 function ignore(): void {}

@@ -1,7 +1,6 @@
 import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
-import { PRIVATE_MODES } from "@mqb/sdk";
+import { type Checkpoint, type CheckpointContext, errors, PRIVATE_MODES } from "@mqb/sdk";
 import { type FileConfig, modeOf } from "../config.ts";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 
@@ -21,17 +20,16 @@ export function groupCheckpoint(
       const text = await textOf(position);
       if (text === undefined) return undefined;
       if (!/^\s*\d{1,20}\s*$/.test(text)) {
-        throw fileErrors.POSITION_UNREADABLE({ path: position, reason: "it holds no offset" });
+        throw fileErrors.NOT_READABLE({ path: position, reason: "it holds no offset of a stored position" });
       }
       return { value: `int:${BigInt(text.trim())}`, updatedAt: Math.floor((await stat(position)).mtimeMs) };
     },
     async write(value) {
       const [, digits] = /^(?:int:)?(\d{1,20})$/.exec(value) ?? [];
-      if (digits === undefined)
-        throw fileErrors.POSITION_VALUE({ value, reason: "it is a number of bytes, e.g. int:0" });
+      if (digits === undefined) throw invalidPosition(config, value, "it is a number of bytes, e.g. int:0");
       const size = (await statOf(path))?.size;
       if (size !== undefined && BigInt(digits) > BigInt(size)) {
-        throw fileErrors.POSITION_VALUE({ value, reason: `the file has ${size} bytes` });
+        throw invalidPosition(config, value, `the file has ${size} bytes`);
       }
       assertWritable?.(position);
       // Without the identity file, the offset applies to the current file.
@@ -45,12 +43,19 @@ export function groupCheckpoint(
   };
 }
 
+function invalidPosition({ path }: FileConfig, value: string, reason: string): Error {
+  return errors.INVALID_CONFIG(
+    { target: path, reason: `"${value}" cannot be the position: ${reason}` },
+    { hint: "a position must be the start of a record; mqb checkpoint reset reads from the beginning" },
+  );
+}
+
 async function textOf(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (cause) {
     if (systemCodeOf(cause) === "ENOENT") return undefined;
-    throw fileErrors.POSITION_UNREADABLE({ path, reason: reasonOf(cause) }, { cause });
+    throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
   }
 }
 

@@ -1,8 +1,8 @@
 import { setTimeout as wait } from "node:timers/promises";
-import type { Clock, Logger } from "@mqb/sdk";
+import { Backoff, type Clock, type Logger } from "@mqb/sdk";
 import { reasonOf } from "../errors.ts";
 import { fstat, statIfExists } from "../fs-calls.ts";
-import type { PathLock } from "../path-lock.ts";
+import type { PathLock } from "../paths.ts";
 import { type FileRange, FileSwap, IDLE_MS } from "./file-swap.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
 
@@ -42,7 +42,7 @@ export class FileCompactor {
   /** Replaced files that are still watched for late writes. */
   private retired: FileSwap[] = [];
   private cancelCheck: (() => void) | undefined;
-  private recheckMs = IDLE_MS;
+  private readonly recheck = new Backoff({ initialMs: IDLE_MS, maxMs: MAX_RECHECK_MS });
 
   /** `path` must be the real path, so that the rename does not replace a symbolic link. */
   constructor(path: string, lock: PathLock, clock: Clock, log: Logger) {
@@ -138,7 +138,7 @@ export class FileCompactor {
     if (!files) return;
     this.lock.version += 1;
     this.swap = { files, from, to };
-    this.recheckMs = IDLE_MS;
+    this.recheck.reset();
     for (const { input } of this.readers)
       if (input.ino === String(files.ino)) input.finishCompaction = () => this.finishEarly();
   }
@@ -256,8 +256,7 @@ export class FileCompactor {
 
   private scheduleCheck(): void {
     if (this.cancelCheck || (!this.swap && this.retired.length === 0)) return;
-    const delayMs = this.swap ? this.recheckMs : LATE_WRITE_MS;
-    if (this.swap) this.recheckMs = Math.min(MAX_RECHECK_MS, delayMs * 2);
+    const delayMs = this.swap ? this.recheck.next() : LATE_WRITE_MS;
     this.cancelCheck = this.clock.timer(delayMs, () => {
       this.cancelCheck = undefined;
       if (this.readers.size > 0) void this.advanced();

@@ -8,22 +8,21 @@ import {
 } from "@mqb/formats";
 import {
   type Accounting,
-  batchOf,
   type Clock,
   type Consumer,
   type Delivery,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   endOfInput,
   errors,
   freshId,
   type Logger,
+  Notifier,
 } from "@mqb/sdk";
-import { fileErrors } from "../errors.ts";
 import type { Losses } from "../losses.ts";
-import { type Acked, AckTracker } from "./ack-tracker.ts";
 import type { ByteInput, Chunk } from "./input.ts";
+import { type Acked, RecordQueue } from "./record-queue.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
-import { RetainedChunk } from "./retained-chunk.ts";
 
 /** An open input and the position at which decoding starts. */
 export interface OpenInput {
@@ -53,17 +52,31 @@ export interface ConsumerOptions {
   /** Creates the byte stream for a new generation, restarting decompression. */
   reopen(regular: RegularInput): Promise<ByteInput>;
   /** Called when the acked position advances. Resolves when it is stored. */
-  acked(acked: Acked<Generation | undefined>, header: CsvStreamHeader | undefined): Promise<void>;
+  acked(acked: Acked, header: CsvStreamHeader | undefined): Promise<void>;
   /** Releases resources other than the input. */
   closed(): Promise<void>;
 }
 
 const UNTERMINATED_MS = 10_000;
-const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
-/** Reads records from a file or a stream, one chunk ahead. */
+/**
+ * Reads records from a file or a stream, one chunk ahead: `input` → `prefetched` → `decoder` → `queue` → the route.
+ *
+ * States: waiting for the file (`opened` is unset) → reading → `ended`, when a stream or a drain has no more bytes. A file
+ * that was replaced passes through `replaced`, while the decoder returns the old file's last records, and a truncated one
+ * restarts at once; both then have a new `generation` and decoder. `failure` is final. So is `isClosed`, except that
+ * `resume` reopens a stream.
+ *
+ * Invariants:
+ * - At most one read is pending, and the decoder is fed only after it has returned all of its records.
+ * - A decoded record stays in the queue until it is acked, so a nack never moves the input back.
+ * - The stored position is the end of the acked prefix, in the generation that those records came from.
+ * - A chunk is recycled at most once, after the decoder and every batch have released it.
+ */
 export class FileConsumer implements Consumer {
-  readonly acks: AckTracker<Generation | undefined>;
+  private readonly queue: RecordQueue;
+  /** Ends the wait of a pending `receive`. */
+  private readonly interrupted: Notifier;
   private readonly options: ConsumerOptions;
   private opened: OpenInput | undefined;
   private input: ByteInput | undefined;
@@ -90,23 +103,24 @@ export class FileConsumer implements Consumer {
   private ackedOffset = 0;
   /** Whether `records` is the number of records before the decoder's position in the current file. */
   private countsFromStart = false;
-  /** Interrupts the current wait. */
-  private interrupt: (() => void) | undefined;
 
   constructor(options: ConsumerOptions, opened: OpenInput | undefined) {
     this.options = options;
     this.records = options.records;
-    this.acks = new AckTracker((acked) => {
-      if (acked.generation === this.generation) this.ackedOffset = acked.offset;
-      return this.options.acked(acked, this.header());
+    this.interrupted = new Notifier(options.clock);
+    this.queue = new RecordQueue({
+      onAdvance: (acked) => {
+        if (acked.generation === this.generation) this.ackedOffset = acked.offset;
+        return options.acked(acked, this.header());
+      },
+      onSettled: () => this.settled(),
     });
-    this.acks.onSettled = () => this.settled();
     if (opened) this.begin(opened);
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     while (!this.isClosed && !signal.aborted) {
-      const delivery = this.acks.next(max);
+      const delivery = this.queue.next(max);
       if (delivery) {
         this.prepareNext(max);
         return delivery;
@@ -122,21 +136,21 @@ export class FileConsumer implements Consumer {
   async close(): Promise<void> {
     if (this.isClosed) return;
     this.isClosed = true;
-    this.interrupt?.();
+    this.interrupted.notify();
     this.opened?.regular?.wake();
     await this.options.closed();
     const { currentChunk, input, opened } = this;
     this.currentChunk = undefined;
     currentChunk?.markConsumed();
     // A stream retains its buffered records for `resume`.
-    if (opened?.regular) this.acks.releasePending();
+    if (opened?.regular) this.queue.releaseQueued();
     await input?.close();
     if (input?.recycle) await this.recyclePrefetched(input);
   }
 
   /** Reopens a closed stream consumer. Unacked records are redelivered first. */
   resume(): void {
-    this.acks.requeueInFlight();
+    this.queue.requeueInFlight();
     this.isClosed = false;
   }
 
@@ -204,7 +218,7 @@ export class FileConsumer implements Consumer {
 
   private fail(error: unknown): void {
     this.failure ??= error;
-    this.interrupt?.();
+    this.interrupted.notify();
   }
 
   private stampFrom(first: number): Stamp | undefined {
@@ -216,11 +230,11 @@ export class FileConsumer implements Consumer {
   private prepareNext(max: number): void {
     const steady = max === this.lastMax;
     this.lastMax = max;
-    if (!steady || this.preparing || this.acks.hasQueued) return;
+    if (!steady || this.preparing || this.queue.hasQueued) return;
     this.preparing = true;
     setImmediate(() => {
       this.preparing = false;
-      if (this.isClosed || this.acks.hasQueued) return;
+      if (this.isClosed || this.queue.hasQueued) return;
       try {
         const decoded = this.take(max);
         if (decoded) this.accept(decoded).catch((error: unknown) => this.fail(error));
@@ -235,18 +249,21 @@ export class FileConsumer implements Consumer {
     if (oversize) {
       const { offset, size } = oversize;
       const { accounting, log, path } = this.options;
-      const error = fileErrors.OVERSIZE_SKIPPED({ path, offset, size });
+      const error = errors.MESSAGE_TOO_LARGE(
+        { target: path, reason: `skipped a record of ${size} bytes at byte ${offset}` },
+        { hint: "raise max_message_bytes" },
+      );
       log.warn(error.message, { offset, size });
       accounting.receive(1);
       accounting.reject(1, freshId(), error, { log: false, onError: "drop" });
       this.records += 1;
-      await this.acks.skip(decoded.offset, this.generation, this.records);
+      await this.queue.skip(decoded, this.generation, this.records);
       return;
     }
     if (!this.isHeaderChecked) this.checkHeader();
     this.addLocations(decoded);
     this.records += decoded.batch.length;
-    this.acks.add(decoded, this.generation, this.records);
+    this.queue.add(decoded, this.generation, this.records);
   }
 
   private addLocations({ batch, offsetAfter }: DecodedBatch): void {
@@ -276,7 +293,7 @@ export class FileConsumer implements Consumer {
   private async fill(signal: AbortSignal): Promise<boolean> {
     if (this.ended) return this.afterEnd(signal);
     if (!this.opened) return this.openLater(signal);
-    const chunk = await this.wait(this.readAhead(), signal);
+    const chunk = await this.orInterrupted(this.readAhead(), signal);
     // A chunk that arrives during `close` stays prefetched, to be recycled or used by a resumed stream.
     if (chunk === undefined || this.isClosed) return this.shouldContinue(signal);
     this.prefetched = undefined;
@@ -353,9 +370,9 @@ export class FileConsumer implements Consumer {
   private async afterEnd(signal: AbortSignal): Promise<boolean> {
     if (this.options.draining) throw endOfInput();
     if (this.opened!.regular) return false;
-    if (this.acks.empty) throw errors.FINISHED({ target: this.options.path });
+    if (this.queue.isEmpty) throw errors.FINISHED({ target: this.options.path });
     // Any commit ends the wait.
-    await this.wait(new Promise<never>(() => {}), signal);
+    await this.interrupted.wait(signal);
     return this.shouldContinue(signal);
   }
 
@@ -374,8 +391,8 @@ export class FileConsumer implements Consumer {
 
   /** Wakes a waiting receive after each commit, for redeliveries and for the end of a stream. */
   private settled(): void {
-    if (!this.ended && !this.acks.hasQueued) return;
-    this.interrupt?.();
+    if (!this.ended && !this.queue.hasQueued) return;
+    this.interrupted.notify();
     this.opened?.regular?.wake();
   }
 
@@ -390,7 +407,7 @@ export class FileConsumer implements Consumer {
       else this.begin(opened);
       return true;
     }
-    await this.wait(this.options.waitForFile(signal), signal);
+    await this.orInterrupted(this.options.waitForFile(signal), signal);
     return this.shouldContinue(signal);
   }
 
@@ -410,19 +427,13 @@ export class FileConsumer implements Consumer {
     return createDecoder({ ...this.options.decoder, offset, ...(header ? { header } : {}) });
   }
 
-  /** Resolves to the value, or to undefined on abort or close. Always removes its listener. */
-  private async wait<T>(value: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-    let cancel: (() => void) | undefined;
-    const canceled = new Promise<undefined>((resolve) => {
-      cancel = () => resolve(undefined);
-      signal.addEventListener("abort", cancel, { once: true });
-      this.interrupt = cancel;
-    });
+  /** Resolves to the value, or to undefined on abort, close, failure or a nack. */
+  private async orInterrupted<T>(value: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
     try {
-      return await Promise.race([value, canceled]);
+      return await Promise.race([value, this.interrupted.wait(signal) as Promise<undefined>]);
     } finally {
-      signal.removeEventListener("abort", cancel!);
-      this.interrupt = undefined;
+      // Removes the waiter if it lost the race.
+      this.interrupted.notify();
     }
   }
 
@@ -433,5 +444,48 @@ export class FileConsumer implements Consumer {
       this.prefetched.catch(() => {});
     }
     return this.prefetched;
+  }
+}
+
+/** A chunk passed to the decoder. Its buffer is recycled exactly once, when nothing references it. */
+class RetainedChunk {
+  private readonly bytes: Buffer;
+  /** The input that recycles the buffer. */
+  private readonly input: ByteInput;
+  /** Whether the decoder has consumed the chunk. */
+  private isConsumed = false;
+  /** Number of unreleased batches that reference the chunk. */
+  private references = 0;
+  private isRecycled = false;
+
+  constructor(bytes: Buffer, input: ByteInput) {
+    this.bytes = bytes;
+    this.input = input;
+  }
+
+  /** Retains the chunk until the batch is released. */
+  retainFor(decoded: DecodedBatch): DecodedBatch {
+    this.references += 1;
+    let isReleased = false;
+    return {
+      ...decoded,
+      release: () => {
+        if (isReleased) return;
+        isReleased = true;
+        this.references -= 1;
+        this.recycle();
+      },
+    };
+  }
+
+  markConsumed(): void {
+    this.isConsumed = true;
+    this.recycle();
+  }
+
+  private recycle(): void {
+    if (!this.isConsumed || this.references > 0 || this.isRecycled) return;
+    this.isRecycled = true;
+    this.input.recycle?.(this.bytes);
   }
 }

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Clock, Logger } from "@mqb/sdk";
 import { reasonOf } from "../errors.ts";
 import { close, copyOwnership, fstat, open, readAt, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
-import { currentProcessStamp, isAlive } from "../process-stamp.ts";
+import { OWN_STAMP, isAbandoned } from "../process-stamp.ts";
 
 /** The bytes `[from, to)` of an open file; to its end if `to` is omitted. */
 export interface FileRange {
@@ -155,7 +155,7 @@ export async function recover(path: string, clock: Clock, log: Logger): Promise<
   for (const name of await readdir(directory).catch(() => [])) {
     const [, pid, startedAt, recoveredTo, base, newIno] =
       (name.startsWith(prefix) && HIDDEN_NAME.exec(name.slice(prefix.length))) || [];
-    if (pid === undefined || isAlive({ pid: Number(pid), began: Number(startedAt) })) continue;
+    if (pid === undefined || !isAbandoned({ pid: Number(pid), began: Number(startedAt) })) continue;
     const leftover = join(directory, name);
     if (recoveredTo !== undefined) {
       const fd = await open(leftover, "r");
@@ -272,7 +272,7 @@ function hiddenPrefix(path: string): string {
 }
 
 function processTag(): string {
-  const { pid, began: startedAt } = currentProcessStamp();
+  const { pid, began: startedAt } = OWN_STAMP;
   return `${pid}-${startedAt}`;
 }
 

@@ -3,25 +3,28 @@ import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { codecOfPath, csvConfig, formatExtension } from "@mqb/formats";
 import {
-  batchOf,
   type ColumnDescription,
   type Consumer,
   type Delivery,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   endOfInput,
   errors,
+  firstNack,
   isEndOfInput,
   Notifier,
   type OpenContext,
   once,
+  Session,
+  sessionKey,
   type TableDescription,
 } from "@mqb/sdk";
 import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { formatOfPath, LOSSLESS_CSV } from "../extensions.ts";
-import { Losses } from "../losses.ts";
-import { outputPaths } from "../output-paths.ts";
+import { LOSS_COUNTS, Losses } from "../losses.ts";
 import { openParquetConsumer, openParquetFile } from "../parquet/source.ts";
+import { outputPaths } from "../paths.ts";
 import { listFiles } from "./file-list.ts";
 import { openConsumer } from "./open.ts";
 
@@ -30,7 +33,7 @@ interface Member {
   readonly config: FileConfig;
   readonly size: number;
   /** Created when the file is opened, and removed when all of it is acked. */
-  session?: Map<string, unknown> | undefined;
+  session?: Session | undefined;
   isDone: boolean;
 }
 
@@ -43,11 +46,11 @@ interface Reader {
   endedAt: number | undefined;
 }
 
-const EMPTY: Delivery = { batch: batchOf([]), commit: async () => {} };
+const MEMBERS = sessionKey<Member[]>("listed files");
 
 /** Opens a file, a stream, a directory or a glob pattern. */
 export async function openSource(config: FileConfig, context: OpenContext): Promise<Consumer> {
-  const members = (context.session.get("files") as Member[] | undefined) ?? (await membersOf(config, context));
+  const members = context.session.get(MEMBERS) ?? (await membersOf(config, context));
   if (!members) {
     // A misspelled directory is reported as missing, not as a file of unknown format.
     if (config.infer_format && formatExtension(config.path) === "")
@@ -56,7 +59,7 @@ export async function openSource(config: FileConfig, context: OpenContext): Prom
       });
     return openFile(configOf(config, config.path), context);
   }
-  context.session.set("files", members);
+  context.session.set(MEMBERS, members);
   return new MultiFileConsumer(config.path, members, context);
 }
 
@@ -97,8 +100,13 @@ async function membersOf(config: FileConfig, context: OpenContext): Promise<Memb
   const files = await listFiles(config, context);
   if (!files) return undefined;
   const { path } = config;
-  if (modeOf(config) !== "consume" || deletes(config))
-    throw fileErrors.NEEDS_SINGLE_FILE({ path, field: deletes(config) ? "delete" : `mode: ${config.mode}` });
+  if (modeOf(config) !== "consume" || deletes(config)) {
+    const field = deletes(config) ? "delete" : `mode: ${config.mode}`;
+    throw fileErrors.WRONG_TYPE(
+      { path, found: "a directory or a pattern", reason: `${field} requires a single file` },
+      { hint: "use the dir_spool endpoint to process and remove files as they arrive" },
+    );
+  }
   const outputs = outputPaths(context);
   const inputs = files.filter((file) => !outputs.has(resolve(context.baseDir, file.path)));
   if (inputs.length === 0) throw fileErrors.NO_FILES({ path });
@@ -109,7 +117,10 @@ async function membersOf(config: FileConfig, context: OpenContext): Promise<Memb
     .map((file) => ({ config: configOf(config, file.path), size: file.size, isDone: false }));
 }
 
-/** Reads files one after another. A file stays open until its records are acked, so that it can redeliver them. */
+/**
+ * Reads files one after another. A file is unopened, has a reader, or is done. It keeps its reader until it has reported
+ * its end, with no nack since and no delivery uncommitted, so that it can redeliver its records. Earlier files are read first.
+ */
 class MultiFileConsumer implements Consumer {
   private readonly target: string;
   private readonly members: readonly Member[];
@@ -152,7 +163,7 @@ class MultiFileConsumer implements Consumer {
       else if (this.readers.size === 0) throw errors.FINISHED({ target: this.target });
       else await this.committed.wait(signal);
     }
-    return EMPTY;
+    return EMPTY_DELIVERY;
   }
 
   readonly close = once(async () => {
@@ -177,7 +188,8 @@ class MultiFileConsumer implements Consumer {
   private async openNext(): Promise<void> {
     const member = this.members[this.next]!;
     if (!member.isDone) {
-      const session = (member.session ??= new Map([["losses", this.losses.counts]]));
+      const session = (member.session ??= new Session());
+      session.set(LOSS_COUNTS, this.losses.counts);
       const consumer = await openFile(member.config, { ...this.context, draining: true, session });
       if (this.closed) await consumer.close();
       else this.readers.add({ member, consumer, uncommitted: 0, nacks: 0, endedAt: undefined });
@@ -192,7 +204,7 @@ class MultiFileConsumer implements Consumer {
       commit: async (dispositions) => {
         await delivery.commit(dispositions);
         reader.uncommitted -= 1;
-        if (dispositions?.some(({ type }) => type === "nack")) reader.nacks += 1;
+        if (firstNack(dispositions) !== undefined) reader.nacks += 1;
         await this.closeIfDone(reader);
         this.committed.notify();
       },

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { access, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { isMqbError, type Logger, PRIVATE_MODES } from "@mqb/sdk";
+import { type Logger, PRIVATE_MODES } from "@mqb/sdk";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, truncate, write } from "../fs-calls.ts";
 import type { FileIdentity } from "./identity.ts";
@@ -48,7 +48,7 @@ export class OffsetFile {
   async checkUsable(): Promise<void> {
     for (const path of [this.path, this.idPath]) {
       try {
-        if ((await stat(path)).isDirectory()) throw fileErrors.POSITION_UNUSABLE({ path, reason: "it is a directory" });
+        if ((await stat(path)).isDirectory()) throw new Error("it is a directory");
         await access(path, constants.R_OK | constants.W_OK);
       } catch (cause) {
         if (systemCodeOf(cause) !== "ENOENT") throw unusable(path, cause);
@@ -104,7 +104,7 @@ export class OffsetFile {
         await this.write(this.pending!);
         for (const waiter of waiters) waiter.resolve();
       } catch (cause) {
-        const error = fileErrors.POSITION_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
+        const error = fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
         for (const waiter of waiters) waiter.reject(error);
       }
     }
@@ -146,13 +146,15 @@ export class OffsetFile {
       return await readFile(path, "utf8");
     } catch (cause) {
       if (systemCodeOf(cause) === "ENOENT") return undefined;
-      throw fileErrors.POSITION_UNREADABLE({ path, reason: reasonOf(cause) }, { cause });
+      throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
     }
   }
 }
 
-function unusable(path: string, cause: unknown): unknown {
-  return isMqbError(cause) ? cause : fileErrors.POSITION_UNUSABLE({ path, reason: reasonOf(cause) }, { cause });
+function unusable(path: string, cause: unknown): Error {
+  const hint =
+    "the position of the group is stored next to the input file, so this user needs write permission for that directory";
+  return fileErrors.NOT_WRITABLE({ path, reason: reasonOf(cause) }, { cause, hint });
 }
 
 function parseIdentity(text: string | undefined): FileIdentity | undefined {

@@ -2,7 +2,7 @@ import { sniffCodec } from "@mqb/codecs";
 import { type CsvStreamHeader, formatErrors, looksSealed, readStreamHeader, SNIFF_BYTES } from "@mqb/formats";
 import type { Logger } from "@mqb/sdk";
 import { MAX_HEADER_BYTES, type RecordSettings } from "../config.ts";
-import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
+import { fileErrors, isDirectoryError, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, endOfLast, fstat, open, readAt } from "../fs-calls.ts";
 import { compareIdentity, type FileIdentity, identityOf } from "./identity.ts";
 import { findRenamed } from "./siblings.ts";
@@ -37,7 +37,7 @@ export async function openRegular(
   let openFd = fd;
   try {
     const stats = await fstat(fd);
-    if (stats.isDirectory()) throw fileErrors.IS_DIRECTORY({ path });
+    if (stats.isDirectory()) throw isDirectoryError(path);
     const size = Number(stats.size);
     await checkUnpacked(fd, path, size, settings);
     if (start.at === "start") return { fd, identity: await identityOf(fd), offset: 0 };
@@ -82,7 +82,7 @@ async function openToRead(path: string): Promise<number> {
   try {
     return await open(path, "r");
   } catch (cause) {
-    if (systemCodeOf(cause) === "EISDIR") throw fileErrors.IS_DIRECTORY({ path });
+    if (systemCodeOf(cause) === "EISDIR") throw isDirectoryError(path);
     throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
   }
 }

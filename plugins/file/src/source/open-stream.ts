@@ -1,7 +1,7 @@
 import { openUnpacker, SNIFF_BYTES } from "@mqb/formats";
-import type { Consumer, OpenContext } from "@mqb/sdk";
+import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { deletes, type FileConfig, modeOf, recordSettings } from "../config.ts";
-import { fileErrors } from "../errors.ts";
+import { notRegularError } from "../errors.ts";
 import { Losses } from "../losses.ts";
 import { FileConsumer } from "./consumer.ts";
 import { decoderOptions } from "./decoder-options.ts";
@@ -17,22 +17,23 @@ interface StreamSession extends AsyncDisposable {
   readonly consumer: FileConsumer;
 }
 
+const STREAM = sessionKey<StreamSession>("file stream");
+
 /** Opens a pipe, a FIFO, a terminal or standard input. */
 export async function openStream(config: FileConfig, path: string, context: OpenContext): Promise<Consumer> {
-  if (modeOf(config) === "group_subscribe")
-    throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "mode: group_subscribe" });
-  if (deletes(config)) throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "delete: true" });
-  const existing = context.session.get("stream") as StreamSession | undefined;
+  if (modeOf(config) === "group_subscribe") throw notRegularError(config.path, "mode: group_subscribe");
+  if (deletes(config)) throw notRegularError(config.path, "delete: true");
+  const existing = context.session.get(STREAM);
   if (existing) {
     await existing.input.resume();
     existing.consumer.resume();
     return existing.consumer;
   }
-  const input = new StreamInput(path);
+  const input = new StreamInput(path, context.clock);
   await input.resume();
   const consumer = await createConsumer(config, input, context);
   const dispose = async (): Promise<void> => input.dispose();
-  context.session.set("stream", { input, consumer, [Symbol.asyncDispose]: dispose } satisfies StreamSession);
+  context.session.set(STREAM, { input, consumer, [Symbol.asyncDispose]: dispose });
   return consumer;
 }
 

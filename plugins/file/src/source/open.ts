@@ -1,6 +1,6 @@
 import { realpath } from "node:fs/promises";
 import { CHUNK_HEADROOM, type CsvStreamHeader, headerEnd, openUnpacker } from "@mqb/formats";
-import { type Consumer, type OpenContext, type Shared, sleep } from "@mqb/sdk";
+import { type Consumer, errors, type OpenContext, type Shared, sessionKey, sleep } from "@mqb/sdk";
 import {
   deletes,
   type FileConfig,
@@ -11,11 +11,10 @@ import {
   recordSettings,
   type SourceMode,
 } from "../config.ts";
-import { fileErrors, systemCodeOf } from "../errors.ts";
+import { fileErrors, isDirectoryError, systemCodeOf } from "../errors.ts";
 import { readAt, statIfExists } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
-import { pathLock } from "../path-lock.ts";
-import type { Acked } from "./ack-tracker.ts";
+import { pathLock } from "../paths.ts";
 import { type CompactingReader, FileCompactor } from "./compactor.ts";
 import { FileConsumer, type OpenInput } from "./consumer.ts";
 import { decoderOptions } from "./decoder-options.ts";
@@ -25,18 +24,20 @@ import type { ByteInput } from "./input.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { headerOf, openRegular, type Resume, type Start } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
-import { type Generation, type KernelBuffers, MAX_KERNEL_BUFFERS, RegularInput } from "./regular-input.ts";
+import type { Acked } from "./record-queue.ts";
+import { type KernelBuffers, MAX_KERNEL_BUFFERS, RegularInput } from "./regular-input.ts";
 import { createStamp, epochOf } from "./stamp.ts";
 import { isStdin } from "./stream-input.ts";
 
 /** Source state that survives reconnects. */
-interface Session {
-  acked: Acked<Generation | undefined> | undefined;
+interface SourceState {
+  acked: Acked | undefined;
   header: CsvStreamHeader | undefined;
   epoch: number;
   readonly kernelBuffers: KernelBuffers;
 }
 
+const STATE = sessionKey<SourceState>("file source");
 const WAIT_FOR_FILE_MS = 250;
 
 export async function openConsumer(config: FileConfig, context: OpenContext): Promise<Consumer> {
@@ -44,7 +45,7 @@ export async function openConsumer(config: FileConfig, context: OpenContext): Pr
   // Also applies to a redirected file, which is read from its current position.
   if (isStdin(path)) return openStream(config, path, context);
   const stats = await statIfExists(path).catch(() => undefined);
-  if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
+  if (stats?.isDirectory()) throw isDirectoryError(config.path);
   if (stats && !stats.isFile()) {
     if (context.readOnly)
       throw fileErrors.NOT_READABLE({ path: config.path, reason: "a dry run would consume the pipe" });
@@ -56,14 +57,18 @@ export async function openConsumer(config: FileConfig, context: OpenContext): Pr
   return new FileSource(config, path, context).open();
 }
 
-/** The state of one open file source. */
+/**
+ * Connects a `FileConsumer` to what its mode needs: the group's offset file, or the compactor. The file may be opened
+ * later than the source. An acked position reaches the session before it is stored or compacted, so a reconnect resumes
+ * there even if that fails.
+ */
 class FileSource {
   private readonly config: FileConfig;
   private readonly path: string;
   private readonly context: OpenContext;
   private readonly settings: RecordSettings;
   private readonly mode: SourceMode;
-  private readonly session: Session;
+  private readonly state: SourceState;
   private readonly offsets: OffsetFile | undefined;
   private compactor: Shared<FileCompactor> | undefined;
   private compactingReader: CompactingReader | undefined;
@@ -78,13 +83,18 @@ class FileSource {
     this.context = context;
     this.settings = recordSettings(config, context);
     this.mode = modeOf(config);
-    this.session = sessionOf(context);
+    this.state = context.session.ensure(STATE, () => ({
+      acked: undefined,
+      header: undefined,
+      epoch: epochOf(context),
+      kernelBuffers: { left: MAX_KERNEL_BUFFERS },
+    }));
     if (this.mode === "group_subscribe")
       this.offsets = new OffsetFile(`${path}.${config.group_id}.offset`, context.log);
   }
 
   async open(): Promise<Consumer> {
-    const { config, context, settings, session } = this;
+    const { config, context, settings, state } = this;
     this.acquireGroup();
     let opened: OpenInput | undefined;
     try {
@@ -103,11 +113,11 @@ class FileSource {
         accounting: context.accounting,
         losses: new Losses(config.path, context),
         decoder: decoderOptions(config, settings, context),
-        records: session.acked?.records ?? 0,
+        records: state.acked?.records ?? 0,
         stamp: createStamp({
           path: config.path,
           positions: config.source_metadata === true || context.positions,
-          epoch: startsAtZero ? undefined : session.epoch,
+          epoch: startsAtZero ? undefined : state.epoch,
           offsets: this.offsets !== undefined,
         }),
         open: () => this.openInput(),
@@ -130,7 +140,10 @@ class FileSource {
     const group = context.local<{ holder: FileSource | undefined }>(`file:group:${config.group_id}:${path}`, () => ({
       holder: undefined,
     }));
-    if (group.holder) throw fileErrors.GROUP_IN_USE({ path: config.path, group: config.group_id! });
+    if (group.holder) {
+      const reason = `the group "${config.group_id}" already reads it, and two readers would overwrite each other's position`;
+      throw errors.INVALID_CONFIG({ target: config.path, reason }, { hint: "give each its own group_id" });
+    }
     group.holder = this;
     this.group = group;
   }
@@ -160,7 +173,7 @@ class FileSource {
       clock: context.clock,
       log: context.log,
       headroom: CHUNK_HEADROOM,
-      kernelBuffers: this.session.kernelBuffers,
+      kernelBuffers: this.state.kernelBuffers,
     });
     try {
       const header = await this.headerAt(file.fd, file.offset);
@@ -180,7 +193,7 @@ class FileSource {
   }
 
   private async start(): Promise<Start> {
-    const { acked } = this.session;
+    const { acked } = this.state;
     if (acked?.generation) {
       const { generation, offset } = acked;
       return { at: "offset", offset: offset - generation.shift, identity: generation.identity };
@@ -198,14 +211,14 @@ class FileSource {
   /** Stores the start position, so that a restart before the first ack does not skip unacked records. */
   private async storeStart(regular: RegularInput, offset: number): Promise<void> {
     const { generation } = regular;
-    this.session.acked ??= { generation, offset, records: 0 };
+    this.state.acked ??= { generation, offset, records: 0 };
     if (this.offsets && offset > 0 && !this.context.readOnly) await this.offsets.store(offset, generation);
   }
 
   private async headerAt(fd: number, offset: number): Promise<CsvStreamHeader | undefined> {
     const { settings } = this;
     if (settings.format !== "csv" || offset === 0) return undefined;
-    return settings.isPacked ? this.session.header : headerOf(fd, this.config.path, settings);
+    return settings.isPacked ? this.state.header : headerOf(fd, this.config.path, settings);
   }
 
   private async wrap(regular: RegularInput, skip: number): Promise<ByteInput> {
@@ -237,7 +250,7 @@ class FileSource {
   private async headerLength(fd: number): Promise<number | undefined> {
     const { csv, delimiter, format } = this.settings;
     if (format !== "csv") return 0;
-    const separator = this.session.header?.separator;
+    const separator = this.state.header?.separator;
     const head = await readAt(fd, 0, MAX_HEADER_BYTES);
     const end = separator === undefined ? undefined : headerEnd({ ...csv, separator }, delimiter, head);
     if (end !== undefined || this.warnedAboutHeader) return end;
@@ -249,9 +262,9 @@ class FileSource {
     return undefined;
   }
 
-  private async acked(acked: Acked<Generation | undefined>, header: CsvStreamHeader | undefined): Promise<void> {
-    this.session.acked = acked;
-    this.session.header = header;
+  private async acked(acked: Acked, header: CsvStreamHeader | undefined): Promise<void> {
+    this.state.acked = acked;
+    this.state.header = header;
     const { generation, offset } = acked;
     if (this.offsets) await this.offsets.store(offset, generation!);
     if (!this.compactingReader) return;
@@ -268,17 +281,4 @@ class FileSource {
       this.releaseGroup();
     }
   }
-}
-
-function sessionOf(context: OpenContext): Session {
-  const existing = context.session.get("file");
-  if (existing) return existing as Session;
-  const session: Session = {
-    acked: undefined,
-    header: undefined,
-    epoch: epochOf(context),
-    kernelBuffers: { left: MAX_KERNEL_BUFFERS },
-  };
-  context.session.set("file", session);
-  return session;
 }

@@ -219,7 +219,7 @@ export class RegularInput implements ByteInput {
       this.tail = Buffer.concat([this.tail, last]).subarray(-HEAD_BYTES);
       return { bytes, start: headroom, end: headroom + count };
     } catch (cause) {
-      throw fileErrors.READ_FAILED({ path: this.options.path, reason: reasonOf(cause) }, { cause });
+      throw fileErrors.NOT_READABLE({ path: this.options.path, reason: reasonOf(cause) }, { cause });
     }
   }
 

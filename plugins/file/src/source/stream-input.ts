@@ -2,6 +2,7 @@ import { constants, createReadStream } from "node:fs";
 import { Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { isatty, ReadStream } from "node:tty";
+import { type Clock, Notifier } from "@mqb/sdk";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open } from "../fs-calls.ts";
 import type { ByteInput, Chunk } from "./input.ts";
@@ -20,14 +21,15 @@ export function isStdin(path: string): boolean {
  */
 export class StreamInput implements ByteInput {
   private readonly path: string;
+  private readonly changed: Notifier;
   private stream: Readable | undefined;
   private paused: Readable | undefined;
   private failure: Error | undefined;
   private ended = false;
-  private wake: (() => void) | undefined;
 
-  constructor(path: string) {
+  constructor(path: string, clock: Clock) {
     this.path = path;
+    this.changed = new Notifier(clock);
   }
 
   /** Opens or resumes the stream, without waiting for a FIFO's writer. */
@@ -38,13 +40,13 @@ export class StreamInput implements ByteInput {
     this.paused = undefined;
     this.failure = stream.errored ?? undefined;
     if (stream.readableEnded || stream.destroyed) this.ended = true;
-    stream.on("readable", this.signal);
+    stream.on("readable", this.notify);
     stream.on("end", this.onEnd);
     stream.on("close", this.onEnd);
     stream.on("error", this.onError);
     stream.off("error", ignore);
     (stream as Partial<Socket>).ref?.();
-    this.signal();
+    this.notify();
   }
 
   async next(): Promise<Chunk | "end"> {
@@ -52,11 +54,9 @@ export class StreamInput implements ByteInput {
       const bytes = this.stream?.read() as Buffer | null | undefined;
       if (bytes) return { bytes, start: 0, end: bytes.length };
       if (this.failure)
-        throw fileErrors.READ_FAILED({ path: this.path, reason: reasonOf(this.failure) }, { cause: this.failure });
+        throw fileErrors.NOT_READABLE({ path: this.path, reason: reasonOf(this.failure) }, { cause: this.failure });
       if (this.ended) return "end";
-      await new Promise<void>((resolve) => {
-        this.wake = resolve;
-      });
+      await this.changed.wait();
     }
   }
 
@@ -64,7 +64,7 @@ export class StreamInput implements ByteInput {
     const stream = this.stream;
     if (!stream) return;
     this.stream = undefined;
-    stream.off("readable", this.signal);
+    stream.off("readable", this.notify);
     stream.off("end", this.onEnd);
     stream.off("close", this.onEnd);
     stream.off("error", this.onError);
@@ -81,20 +81,16 @@ export class StreamInput implements ByteInput {
     if (stream && stream !== process.stdin) stream.destroy();
   }
 
-  private readonly signal = (): void => {
-    const wake = this.wake;
-    this.wake = undefined;
-    wake?.();
-  };
+  private readonly notify = (): void => this.changed.notify();
 
   private readonly onEnd = (): void => {
     this.ended = true;
-    this.signal();
+    this.notify();
   };
 
   private readonly onError = (error: Error): void => {
     this.failure = error;
-    this.signal();
+    this.notify();
   };
 }
 

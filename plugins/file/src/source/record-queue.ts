@@ -1,0 +1,122 @@
+import type { DecodedBatch } from "@mqb/formats";
+import { AckTracker, type Delivery, firstNack, type MessageBatch, type Span } from "@mqb/sdk";
+import type {} from "@mqb/sdk/unstable";
+import type { Generation } from "./regular-input.ts";
+
+/** The end of the contiguous acknowledged prefix of a source. */
+export interface Acked {
+  /** The file that the offset refers to; undefined for a stream. */
+  readonly generation: Generation | undefined;
+  /** Offset in the decoded stream after the last acked record. */
+  readonly offset: number;
+  /** Number of records up to the offset, in this run. */
+  readonly records: number;
+}
+
+interface Entry {
+  readonly decoded: DecodedBatch;
+  readonly generation: Generation | undefined;
+  /** Index of the first record after the entry. */
+  readonly records: number;
+  /** Number of records whose deliveries have not been recycled. */
+  retained: number;
+  /** Releases the batch's memory. Cleared if an earlier delivery may still reference it. */
+  release: (() => void) | undefined;
+}
+
+export interface QueueHandlers {
+  /** Called when the acked position advances. The commit resolves when this does. */
+  onAdvance(acked: Acked): Promise<void>;
+  /** Called after each commit. */
+  onSettled(): void;
+}
+
+/**
+ * Holds decoded batches until they are acked, because a pipe or a replaced file cannot be read again. It maps the
+ * tracker's spans to file offsets, and releases a batch's memory when all of its deliveries are recycled.
+ */
+export class RecordQueue {
+  private readonly tracker = new AckTracker<Entry>("requeue");
+  private readonly handlers: QueueHandlers;
+
+  constructor(handlers: QueueHandlers) {
+    this.handlers = handlers;
+  }
+
+  /** Whether every record is acked. */
+  get isEmpty(): boolean {
+    return this.tracker.isEmpty;
+  }
+
+  /** Whether a record awaits delivery. */
+  get hasQueued(): boolean {
+    return this.tracker.hasQueued;
+  }
+
+  /** Enqueues a decoded batch. `records` is the total record count at its end. */
+  add(decoded: DecodedBatch, generation: Generation | undefined, records: number): void {
+    const { length } = decoded.batch;
+    this.tracker.enqueue({ decoded, generation, records, retained: length, release: decoded.release }, length);
+  }
+
+  /** Advances past a skipped record, whose batch is empty. */
+  skip(decoded: DecodedBatch, generation: Generation | undefined, records: number): Promise<void> {
+    return this.advanceTo(this.tracker.skip({ decoded, generation, records, retained: 0, release: undefined }));
+  }
+
+  /** Delivers up to `max` of the oldest queued records. */
+  next(max: number): Delivery | undefined {
+    const span = this.tracker.take(max);
+    if (!span) return undefined;
+    let isRecycled = false;
+    return {
+      batch: batchIn(span),
+      commit: (dispositions) => this.commit(span, firstNack(dispositions)),
+      unsafeRecycle: () => {
+        if (!isRecycled) release(span);
+        isRecycled = true;
+      },
+    };
+  }
+
+  /** Releases the records that will never be delivered. */
+  releaseQueued(): void {
+    for (const span of this.tracker.queued) release(span);
+  }
+
+  /** Requeues the records in flight, whose deliveries will not be committed. */
+  requeueInFlight(): void {
+    // The sink may still be writing them.
+    for (const { item } of this.tracker.inFlight) item.release = undefined;
+    this.tracker.requeueInFlight();
+  }
+
+  private async commit(span: Span<Entry>, nacked: number | undefined): Promise<void> {
+    // The sink may still reference nacked records, even after their redelivery.
+    if (nacked !== undefined) span.item.release = undefined;
+    try {
+      await this.advanceTo(this.tracker.settle(span, nacked));
+    } finally {
+      this.handlers.onSettled();
+    }
+  }
+
+  private async advanceTo(acked: Span<Entry> | undefined): Promise<void> {
+    if (!acked) return;
+    const { decoded, generation, records } = acked.item;
+    const unacked = decoded.batch.length - acked.to;
+    const offset = unacked === 0 ? decoded.offset : decoded.offsetAfter(acked.to - 1);
+    await this.handlers.onAdvance({ generation, offset, records: records - unacked });
+  }
+}
+
+function batchIn({ item, from, to }: Span<Entry>): MessageBatch {
+  const { batch } = item.decoded;
+  if (to - from === batch.length) return batch;
+  return batch.select(Uint32Array.from({ length: to - from }, (_, index) => from + index));
+}
+
+function release({ item, from, to }: Span<Entry>): void {
+  item.retained -= to - from;
+  if (item.retained === 0) item.release?.();
+}
