@@ -137,6 +137,17 @@ export function authorizationError(code: number, resource: string): MqbError | u
   return known.includes(code) ? kafkaErrors.NOT_AUTHORIZED({ resource, reason: errorName(code) }) : undefined;
 }
 
+/** The error for a partition that a broker does not let this client read. */
+export function readError(topic: string, partition: number, code: number): MqbError {
+  return (
+    authorizationError(code, `to read the topic "${topic}"`) ??
+    errors.UNAVAILABLE({
+      target: `partition ${partition} of "${topic}"`,
+      reason: `it cannot be read: ${errorName(code)}`,
+    })
+  );
+}
+
 /**
  * Reclassifies a `config` error of an endpoint that has opened before. A missing topic, permission or certificate fails
  * the start of a route, but a running route keeps its messages and retries until the environment is repaired.

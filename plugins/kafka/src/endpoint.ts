@@ -1,15 +1,27 @@
-import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCapabilities } from "@mqb/sdk";
+import {
+  codeOf,
+  defineEndpoint,
+  type InputCapabilities,
+  isTemplate,
+  type OpenContext,
+  type OutputCapabilities,
+  type RetainedLog,
+  sessionKey,
+} from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { checkKafka, readsConsumerGroup } from "./check.ts";
 import { asEnvironmentFault } from "./classify.ts";
 import { type KafkaConfig, kafkaSchema } from "./config.ts";
+import { kafkaErrors } from "./errors.ts";
 import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
-import { retainedLog } from "./retained-log.ts";
 import { openPublisher } from "./sink/open.ts";
 import { openConsumer } from "./source/open.ts";
+import { SOURCE } from "./wire/names.ts";
 
-const OPENED = "kafka opened";
+const OPENED = sessionKey("kafka opened");
+/** Client properties that a consumer needs in order to connect like the producer. */
+const CONNECTION_PROPERTY = /^(?:security\.|sasl\.|ssl\.|enable\.ssl\.)/;
 
 export const kafka = defineEndpoint<KafkaConfig>({
   description: "Reads Apache Kafka topics as a consumer group member or a subscriber, or writes to a topic.",
@@ -30,7 +42,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
       replies: config.group_id != null,
       stableIds: true,
       positions: "replayable",
-      originKeys: ["mqb.src.kafka_topic", "mqb.src.kafka_partition", "mqb.src.kafka_offset"],
+      originKeys: Object.values(SOURCE),
       metadataKeys: ["*"],
       system: { name: "kafka" },
       bounded: true,
@@ -65,5 +77,23 @@ function reopening<T>(open: (config: KafkaConfig, context: OpenContext, isReopen
     } catch (error) {
       throw isReopened ? asEnvironmentFault(error) : error;
     }
+  };
+}
+
+function retainedLog(config: KafkaConfig, suffix: string): RetainedLog | string {
+  const { url, topic, username, password, oauth2, token_provider, tls, replication_factor } = config;
+  if (typeof topic !== "string" || isTemplate(topic)) return "it writes to more than one topic";
+  const shared = { url, topic: topic + suffix, username, password, oauth2, token_provider, tls };
+  const properties = config.producer_options?.filter(([name]) => CONNECTION_PROPERTY.test(name));
+  return {
+    input: { ...shared, start_from: "earliest", consumer_options: properties },
+    output: {
+      ...shared,
+      partitions: 1,
+      replication_factor,
+      create_topic: config.create_topic,
+      producer_options: properties,
+    },
+    isMissing: (error) => codeOf(error) === kafkaErrors.NO_TOPIC.code,
   };
 }

@@ -1,4 +1,12 @@
-import { describeError, isMqbError, isTemplate, type ProbeContext, type ProbeResult, templateProbe } from "@mqb/sdk";
+import {
+  describeError,
+  isMqbError,
+  isTemplate,
+  onAbort,
+  type ProbeContext,
+  type ProbeResult,
+  templateProbe,
+} from "@mqb/sdk";
 import type { KafkaClient } from "./client/client.ts";
 import { usesOAuth } from "./client/oauth.ts";
 import { createClient } from "./client/open.ts";
@@ -16,8 +24,7 @@ export async function probeKafka(config: KafkaConfig, context: ProbeContext): Pr
     side === "input" ? consumerOptions(config.consumer_options) : producerOptions(config.producer_options);
   const limited = { ...options, connectTimeoutMs: Math.min(options.connectTimeoutMs, 5000) };
   let client: KafkaClient | undefined;
-  const onAbort = (): void => client?.close();
-  signal.addEventListener("abort", onAbort, { once: true });
+  const removeListener = onAbort(signal, () => client?.close());
   try {
     client = await createClient(config, limited, context);
     const broker = await client.anyBroker();
@@ -32,7 +39,7 @@ export async function probeKafka(config: KafkaConfig, context: ProbeContext): Pr
       isMqbError(error) && [kafkaErrors.AUTH_FAILED, kafkaErrors.TOKEN_DENIED].some(({ code }) => code === error.code);
     return [failedProbe(isAuthFailure ? "credentials" : "reachable", error)];
   } finally {
-    signal.removeEventListener("abort", onAbort);
+    removeListener();
     client?.close();
   }
 }

@@ -123,7 +123,7 @@ describe("an output with a transactional_id", () => {
 
   it("is rejected with a middleware that removes messages", () => {
     const [problem] = check([{ filter: "true" }]);
-    expect(problem).toMatch(/^MQB_KAFKA_TRANSACTION_CONFLICT "filter" removes messages/);
+    expect(problem).toMatch(/^MQB_KAFKA_OPTION "filter" removes messages/);
   });
 
   it("is valid with other middlewares", () => {

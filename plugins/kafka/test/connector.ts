@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { batchOf, Message, type OpenContext } from "@mqb/core/plugin";
+import { batchOf, Message, type OpenContext, Session } from "@mqb/core/plugin";
 import type { ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { kafkaSchema } from "../src/config.ts";
@@ -102,7 +102,7 @@ async function sendRequest(
   await createTopic(replies, {}, output.url);
   const { input, output: sink } = plugin.endpoints!["kafka"]!;
   const topic = { url: output.url, topic: replies, group_id: replies, consumer_options: FAST_OPTIONS };
-  const consumer = await input!.open(kafkaSchema.parse(topic), { ...context, side: "input", session: new Map() });
+  const consumer = await input!.open(kafkaSchema.parse(topic), { ...context, side: "input", session: new Session() });
   const publisher = await sink!.open(kafkaSchema.parse(output), context);
   try {
     const metadata = { reply_to: replies, correlation_id: message.id };

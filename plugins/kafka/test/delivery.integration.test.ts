@@ -61,7 +61,7 @@ await withKafka(() => {
       const batch = batchOf([new Message("a"), new Message("b")]);
       const outcomes = await publisher.send(batch, signal());
       for (const outcome of outcomes!) {
-        expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_KAFKA_CLOCK", kind: "connection" } });
+        expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_UNAVAILABLE", kind: "connection" } });
       }
       ahead = 0;
       expect(await publisher.send(batch, signal())).toBeUndefined();

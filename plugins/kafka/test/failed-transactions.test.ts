@@ -1,7 +1,6 @@
 import { batchOf, Message, type MessageBatch, type MqbError, systemClock } from "@mqb/core/plugin";
 import { errors } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
-import { kafkaErrors } from "../src/errors.ts";
 import { producerOptions } from "../src/options/producer.ts";
 import type { Outcomes } from "../src/sink/outcomes.ts";
 import { Producer, type Transaction } from "../src/sink/producer.ts";
@@ -60,10 +59,10 @@ function outputOn(failure: MqbError | "never", codes: Record<string, number> = {
 
 describe("a failed transaction", () => {
   it("is aborted at once, so that it blocks no readers", async () => {
-    const { output, calls } = outputOn(kafkaErrors.NOT_STORED({ topic: "t", partition: 0, reason: "r" }));
+    const { output, calls } = outputOn(errors.UNAVAILABLE({ target: "t", reason: "r" }));
     const outcomes = await output.send(BATCH, forever());
     expect(outcomes!.map((outcome) => outcome.type === "failed" && (outcome.error as MqbError).code)).toEqual([
-      "MQB_KAFKA_NOT_STORED",
+      "MQB_UNAVAILABLE",
       "MQB_KAFKA_TRANSACTION",
     ]);
     expect(calls).toEqual(["InitProducerId", "AddPartitionsToTxn", "EndTxn false"]);
@@ -115,7 +114,7 @@ describe("a failed transaction", () => {
 
   it("is a configuration error if the broker can never accept it", async () => {
     const { output } = outputOn("never", { InitProducerId: 50 });
-    await expect(output.begin()).rejects.toMatchObject({ code: "MQB_KAFKA_TRANSACTION_REJECTED", kind: "config" });
+    await expect(output.begin()).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
   });
 });
 

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { batchOf, codeOf, Message } from "@mqb/core/plugin";
+import { batchOf, codeOf, Message, Session } from "@mqb/core/plugin";
 import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { committedTotal, withAdmin } from "./admin.ts";
@@ -75,7 +75,7 @@ await withKafka(() => {
 
   it("an output does not create a topic again that was deleted while its route was running", async () => {
     const topic = await topicWith([]);
-    const context = { session: new Map<string, unknown>() };
+    const context = { session: new Session() };
     await (await openOutput({ url: KAFKA_URL, topic }, context)).close();
     await withAdmin(async (admin) => {
       await admin.deleteTopics({ topics: [topic] });

@@ -50,7 +50,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
     },
     assigned,
     commits: NOTHING_TO_COMMIT,
-    subscriberPositions: { positions: new Map([["0 t", 5]]), store() {} },
+    subscriberPositions: new Map([["0 t", 5]]),
     signal: new AbortController().signal,
     isStopped: () => stopped,
     onAssigned() {},

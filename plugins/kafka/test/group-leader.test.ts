@@ -1,4 +1,4 @@
-import { systemClock } from "@mqb/core/plugin";
+import { Session, systemClock } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import type { KafkaClient } from "../src/client/client.ts";
 import { decodeAssignment, encodeSubscription } from "../src/source/assignment.ts";
@@ -35,7 +35,7 @@ it("assigns the topics of all members, and keeps the previous count of a topic t
     subscription: { topics: ["mine"], refresh: async () => {} },
     groupId: "g",
     options: consumerOptions(null).options,
-    session: new Map(),
+    session: new Session(),
     signal: new AbortController().signal,
     failed: () => {},
     onGenerationEnd: () => {},

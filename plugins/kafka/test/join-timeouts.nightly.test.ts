@@ -61,7 +61,7 @@ await withKafka(() => {
         const consumer = await openInput(input, { draining: true });
         const received = consumer.receive(1, AbortSignal.timeout(20_000));
         await expect(received).rejects.toMatchObject({
-          code: "MQB_KAFKA_GROUP_FAILED",
+          code: "MQB_UNAVAILABLE",
           message: expect.stringContaining("not within 300 ms"),
         });
         await consumer.close();

@@ -19,10 +19,9 @@ function partitionWith(...deliveries: readonly (readonly number[])[]) {
   const open = deliveries.map((offsets) => {
     const next = offsets.at(-1)! + 1;
     const batch = messages(...offsets);
-    const delivery = { batch, partition, epoch: 0, runs: [], offsets: [...offsets], next, transacted: 0 };
-    partition.open.push(delivery);
-    positions.register(batch, [delivery]);
-    return delivery;
+    const segment = { partition, runs: [], offsets: [...offsets], next, transacted: 0 };
+    positions.register(batch, [segment]);
+    return { batch, span: partition.acks.deliver(segment, offsets.length) };
   });
   const commit = (batch = messages()) => {
     const result = positions.of(batch, "id");
@@ -47,9 +46,7 @@ describe("the position that a transaction commits", () => {
 
   it.each(["unchanged", "copied"])("never passes nacked messages: later ones fail %s", (mode) => {
     const { partition, open, commit } = partitionWith([0, 1], [2, 3]);
-    partition.open.shift();
-    partition.settled = 0;
-    partition.rewind(0);
+    partition.settle(open[0]!.span, 0);
     const later = mode === "copied" ? messages(2, 3) : open[1]!.batch;
     expect(() => commit(later)).toThrow(expect.objectContaining({ code: "MQB_KAFKA_TRANSACTION" }));
   });
@@ -64,7 +61,7 @@ describe("the position that a transaction commits", () => {
   it("is unavailable for settled messages", () => {
     const { open, partition, commit } = partitionWith([0, 1]);
     const [delivery] = open;
-    partition.open.shift();
+    partition.settle(delivery!.span, undefined);
     expect(() => commit(delivery!.batch)).toThrow("already acked");
   });
 

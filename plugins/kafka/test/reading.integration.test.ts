@@ -1,4 +1,4 @@
-import { ACK, NACK } from "@mqb/core/plugin";
+import { ACK, NACK, Session } from "@mqb/core/plugin";
 import { CollectingPublisher, emptyAtEnd, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { committedTotal, produce, withAdmin } from "./admin.ts";
@@ -94,7 +94,7 @@ await withKafka(() => {
 
     it("is the beginning in a partition added after a subscriber started", async () => {
       const topic = await topicWith(records);
-      const session = new Map<string, unknown>();
+      const session = new Session();
       await (await openInput({ url: KAFKA_URL, topic }, { session })).close();
       await withAdmin(async (admin) => {
         await admin.createPartitions({ topicPartitions: [{ topic, count: 2 }] });

@@ -1,3 +1,4 @@
+import { Session } from "@mqb/core/plugin";
 import { createBridge, createRegistry, type Route } from "@mqb/core";
 import type { Consumer, Delivery, Message } from "@mqb/core/plugin";
 import { CollectingPublisher, eventually, fakePlugin } from "@mqb/testkit";
@@ -191,7 +192,7 @@ await withKafka(() => {
   describe("a subscriber", () => {
     it("receives new records, and unsettled ones after a reconnect", LONG, async () => {
       const { group_id: _, ...input } = await topicWithRecords(1, 3);
-      const session = new Map<string, unknown>();
+      const session = new Session();
       const first = await openInput(input, { session });
       await produce(input.topic, [{ value: "3" }, { value: "4" }]);
       const delivery = await first.receive(10, AbortSignal.timeout(60_000));

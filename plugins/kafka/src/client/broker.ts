@@ -1,7 +1,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import type { TlsConfig } from "@mqb/net";
-import { describeError, errors, isMqbError } from "@mqb/sdk";
+import { describeError, errors, isMqbError, onAbort } from "@mqb/sdk";
 import { connectFailure, type Peer } from "../classify.ts";
 import {
   type ApiName,
@@ -90,8 +90,7 @@ export class BrokerConnection {
   /** Connects and authenticates. Rejects with a classified error; `signal` aborts the attempt. */
   static async open(address: BrokerAddress, options: BrokerOptions, signal: AbortSignal): Promise<BrokerConnection> {
     const broker = new BrokerConnection(address, options);
-    const onAbort = (): void => broker.close();
-    signal.addEventListener("abort", onAbort, { once: true });
+    const removeListener = onAbort(signal, () => broker.close());
     try {
       if (signal.aborted) throw errors.CLOSED({ target: "the Kafka client" });
       await Promise.race([broker.connect(options.settings.sasl !== undefined), broker.lost]);
@@ -100,7 +99,7 @@ export class BrokerConnection {
       broker.close();
       throw connectFailure(broker.socketError ?? error, broker.peer);
     } finally {
-      signal.removeEventListener("abort", onAbort);
+      removeListener();
     }
   }
 
@@ -164,7 +163,8 @@ export class BrokerConnection {
     try {
       const { payload } = await responded;
       await flush?.done;
-      return payload === null ? EMPTY : flexible ? payload.subarray(1) : payload;
+      if (payload === null) return EMPTY;
+      return flexible ? payload.subarray(1) : payload;
     } catch (error) {
       throw this.classifyFailure(error, name);
     } finally {

@@ -63,8 +63,7 @@ export async function ensureTopic(
     if (!isMissing && code !== CODE.LEADER_NOT_AVAILABLE && code !== 0) return findTopic(client, topic, "output");
     if (found && code === 0 && found.leaders.every((leader) => leader >= 0)) return found;
     if (attempt >= ATTEMPTS) {
-      if (isMissing)
-        throw kafkaErrors.NOT_CREATED({ topic, reason: "it was created but does not appear in the metadata" });
+      if (isMissing) throw notCreated(topic, "it does not appear in the metadata");
       throw kafkaErrors.NO_LEADER({ topic, partition: found?.leaders.indexOf(-1) ?? 0, reason: "it has none yet" });
     }
     if (isMissing) await create(client, topic, layout);
@@ -86,5 +85,12 @@ async function create(client: KafkaClient, topic: string, { partitions, replicas
   if (ignored.includes(errorCode)) return;
   if (errorCode === CODE.INVALID_TOPIC) throw kafkaErrors.INVALID_TOPIC({ topic });
   const rejected = authorizationError(errorCode, `to create the topic "${topic}"`);
-  throw rejected ?? kafkaErrors.NOT_CREATED({ topic, reason: errorMessage || errorName(errorCode) });
+  throw rejected ?? notCreated(topic, errorMessage || errorName(errorCode));
+}
+
+function notCreated(topic: string, reason: string): Error {
+  return errors.INVALID_CONFIG(
+    { target: `the topic "${topic}"`, reason: `it could not be created: ${reason}` },
+    { hint: "create it manually, and set `create_topic: false`" },
+  );
 }

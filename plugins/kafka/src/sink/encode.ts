@@ -68,8 +68,7 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
       draft.writer.length + payload.length + OVERHEAD > maxBytes ||
       (draft.timestamps === undefined) !== (timestamp === undefined)
     ) {
-      const timestamps = timestamp === undefined ? undefined : { first: timestamp, max: timestamp };
-      draft = { partition, writer: new RecordWriter(), positions: [], timestamps, isKeyed: false };
+      draft = createDraft(partition, timestamp);
       open.set(partition, draft);
       drafts.push(draft);
     }
@@ -95,6 +94,11 @@ interface Draft {
   readonly positions: number[];
   readonly timestamps: { readonly first: number; max: number } | undefined;
   isKeyed: boolean;
+}
+
+function createDraft(partition: number, timestamp: number | undefined): Draft {
+  const timestamps = timestamp === undefined ? undefined : { first: timestamp, max: timestamp };
+  return { partition, writer: new RecordWriter(), positions: [], timestamps, isKeyed: false };
 }
 
 function toKey(value: string | undefined): Buffer | undefined {
@@ -124,4 +128,16 @@ function timestampOf(metadata: Metadata, { preservesTimestamp }: EncodeOptions):
 export function halves(positions: readonly number[]): (readonly number[])[] {
   const middle = positions.length >> 1;
   return [positions.slice(0, middle), positions.slice(middle)];
+}
+
+/** Groups chunks into requests, each of which holds at most one batch per partition. */
+export function layers(chunks: readonly Chunk[]): Chunk[][] {
+  const result: Chunk[][] = [];
+  const counts = new Map<number, number>();
+  for (const chunk of chunks) {
+    const layer = counts.get(chunk.partition) ?? 0;
+    counts.set(chunk.partition, layer + 1);
+    (result[layer] ??= []).push(chunk);
+  }
+  return result;
 }

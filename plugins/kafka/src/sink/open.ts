@@ -1,6 +1,15 @@
 import { createHash } from "node:crypto";
 import type { OpenContext, Publisher, Shared } from "@mqb/sdk";
-import { codeOf, isTemplate, OmittedMetadata, once, provision, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
+import {
+  codeOf,
+  isTemplate,
+  OmittedMetadata,
+  onAbort,
+  once,
+  provision,
+  TemplatedPublisher,
+  wrapPublisher,
+} from "@mqb/sdk";
 import { createClient } from "../client/open.ts";
 import { ensureTopic, findTopic } from "../client/topic.ts";
 import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../config.ts";
@@ -32,8 +41,7 @@ export async function openPublisher(
   const topic = topicsOf(config, context.route)[0]!;
   const shared = await producerFor(config, context);
   const { value: producer } = shared;
-  const onAbort = (): void => void shared.release();
-  context.signal.addEventListener("abort", onAbort, { once: true });
+  const removeListener = onAbort(context.signal, () => void shared.release());
   try {
     if (isTemplate(topic)) await producer.client.topics([]);
     else await prepareTopic(producer, topic, config, context);
@@ -41,7 +49,7 @@ export async function openPublisher(
     await shared.release();
     throw error;
   } finally {
-    context.signal.removeEventListener("abort", onAbort);
+    removeListener();
   }
   outputTopics(context).set(context.path, { clusterId: producer.client.clusterId, topic });
   const release = (): Promise<void> => {
@@ -124,7 +132,6 @@ function topicProblem(name: string): string | undefined {
   return TOPIC.test(name) ? undefined : "a topic has 1 to 249 letters, digits, dots, underscores and hyphens";
 }
 
-/** Returns the producer for these connection settings, which is shared unless `shared` is false. */
 function readsKafka({ routeInput }: OpenContext): boolean {
   return routeInput?.system?.name === "kafka";
 }
@@ -141,6 +148,7 @@ function timestampFilter(config: KafkaConfig, context: OpenContext): EncodeOptio
   };
 }
 
+/** Returns the producer for these connection settings, which is shared unless `shared` is false. */
 async function producerFor(config: KafkaConfig, context: OpenContext): Promise<Shared<Producer>> {
   const { options } = producerOptions(config.producer_options);
   const create = async (): Promise<Producer> => new Producer(await createClient(config, options, context), options);

@@ -1,4 +1,4 @@
-import { type Clock, type MqbError, sleep } from "@mqb/sdk";
+import { type Clock, errors, type MqbError, sleep } from "@mqb/sdk";
 import {
   authorizationError,
   CODE,
@@ -13,7 +13,8 @@ import {
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { findTopic, findTopicWithRetry } from "../client/topic.ts";
-import { kafkaErrors } from "../errors.ts";
+import { kafkaErrors, unsupportedVersion } from "../errors.ts";
+import { groupBy } from "../group-by.ts";
 import type { ProducerOptions } from "../options/producer.ts";
 import { CODECS, Codecs } from "../wire/codecs.ts";
 import {
@@ -25,10 +26,8 @@ import {
   produceRequest,
 } from "../wire/produce.ts";
 import { batchHead, NO_PRODUCER } from "../wire/record-batch.ts";
-import type { Chunk } from "./encode.ts";
+import { type Chunk, layers } from "./encode.ts";
 import { Identity } from "./identity.ts";
-import { layers } from "./layers.ts";
-import { type Cause, RetryBudget } from "./retry-budget.ts";
 import { type QueuedWrite, WriteQueue } from "./write-queue.ts";
 
 /** The result of writing one chunk. */
@@ -45,6 +44,11 @@ const REJECTED: ReadonlySet<number> = new Set([
   CODE.RECORD_LIST_TOO_LARGE,
   CODE.INVALID_RECORD,
 ]);
+
+/** The cause of a retry: the broker's error code, or the connection error. */
+type Cause = number | MqbError;
+
+const MAX_SEQUENCE_ERRORS = 5;
 
 /** One call of `write`. */
 interface Write {
@@ -134,7 +138,7 @@ export class Producer {
     transaction?: Transaction,
   ): Promise<void> {
     if (transaction || !this.options.idempotent) return this.writeWithRetries({ topic, chunks, settled, transaction });
-    const queue = this.queues.get(topic) ?? new WriteQueue();
+    const queue = this.queues.get(topic) ?? new WriteQueue(this.clock);
     this.queues.set(topic, queue);
     const entry = queue.join();
     try {
@@ -226,13 +230,7 @@ export class Producer {
     const info = await this.topic(topic, round.isRetry);
     const identity = transaction?.identity ?? (this.options.idempotent ? await this.currentIdentity() : undefined);
     if (transaction) await transaction.addPartitions(topic, [...new Set(chunks.map(({ partition }) => partition))]);
-    const byLeader = new Map<number, Chunk[]>();
-    for (const chunk of chunks) {
-      const leader = info.leaders[chunk.partition] ?? -1;
-      const known = byLeader.get(leader);
-      if (known) known.push(chunk);
-      else byLeader.set(leader, [chunk]);
-    }
+    const byLeader = groupBy(chunks, ({ partition }) => info.leaders[partition] ?? -1);
     let unsentLeaders = byLeader.size;
     const onSent = (): void => {
       unsentLeaders -= 1;
@@ -360,16 +358,8 @@ export class Producer {
     if (isLeaderChange(code)) return undefined;
     if (chunk.sequencing && isAmbiguous(code)) return undefined;
     if (REJECTED.has(code) || (code === CODE.INVALID_TIMESTAMP && chunk.timestamps)) return { type: "rejected", code };
-    // The timestamp came from this machine's clock, so the messages are not at fault.
-    if (code === CODE.INVALID_TIMESTAMP) return { type: "failed", error: kafkaErrors.CLOCK({ topic }) };
     if (transaction && isFenced(code)) return { type: "failed", error: kafkaErrors.FENCED({ id: transaction.id }) };
-    const { partition } = chunk;
-    const error =
-      authorizationError(code, `to write to the topic "${topic}"`) ??
-      (isFatal(code)
-        ? kafkaErrors.WRITE_REJECTED({ topic, partition, reason: errorName(code) })
-        : notStored(topic, chunk, code));
-    return { type: "failed", error };
+    return { type: "failed", error: writeError(topic, chunk, code) };
   }
 
   private currentIdentity(): Promise<Identity> {
@@ -402,10 +392,54 @@ export class Producer {
   }
 }
 
-function notStored(topic: string, { partition }: Chunk, code: number): MqbError {
-  return kafkaErrors.NOT_STORED({ topic, partition, reason: errorName(code) });
+/** Limits the retries of one write. */
+class RetryBudget {
+  private readonly options: ProducerOptions;
+  private readonly clock: Clock;
+  private readonly startedAt: number;
+  /** When the brokers stopped responding. */
+  private unreachableSince: number | undefined;
+  private sequenceErrors = 0;
+
+  constructor(options: ProducerOptions, clock: Clock) {
+    this.options = options;
+    this.clock = clock;
+    this.startedAt = clock.monotonic();
+  }
+
+  /** Returns the backoff in milliseconds, or undefined if the budget is exhausted. */
+  nextBackoff(causes: readonly Cause[]): number | undefined {
+    const { deliveryTimeoutMs, retryTimeoutMs, retryBackoffMs } = this.options;
+    const now = this.clock.monotonic();
+    if (causes.some((cause) => typeof cause !== "number")) {
+      this.unreachableSince ??= now;
+      return now - this.unreachableSince > retryTimeoutMs ? undefined : retryBackoffMs;
+    }
+    this.unreachableSince = undefined;
+    if (now - this.startedAt > deliveryTimeoutMs) return undefined;
+    const hasSequenceError = causes.some((cause) => typeof cause === "number" && isSequenceError(cause));
+    if (!hasSequenceError) return retryBackoffMs;
+    this.sequenceErrors += 1;
+    return this.sequenceErrors > MAX_SEQUENCE_ERRORS ? undefined : 0;
+  }
 }
 
-export function unsupportedVersion(broker: BrokerConnection, request: string, needed: number): MqbError {
-  return kafkaErrors.UNSUPPORTED_VERSION({ target: broker.target, request, needed });
+/** The error for a response that no retry follows and that does not blame the messages. */
+function writeError(topic: string, chunk: Chunk, code: number): MqbError {
+  // The timestamp came from this machine's clock, so the messages are not at fault.
+  if (code === CODE.INVALID_TIMESTAMP) {
+    return errors.UNAVAILABLE(
+      { target: `the topic "${topic}"`, reason: "it rejects records with this machine's current time" },
+      {
+        hint: "synchronize the clocks of this machine and the broker; the topic's message.timestamp.after.max.ms and message.timestamp.before.max.ms limit the difference",
+      },
+    );
+  }
+  if (isFatal(code)) return kafkaErrors.WRITE_REJECTED({ topic, partition: chunk.partition, reason: errorName(code) });
+  return authorizationError(code, `to write to the topic "${topic}"`) ?? notStored(topic, chunk, code);
+}
+
+function notStored(topic: string, { partition }: Chunk, code: number): MqbError {
+  const reason = `it did not confirm the records: ${errorName(code)}`;
+  return errors.UNAVAILABLE({ target: `partition ${partition} of "${topic}"`, reason });
 }

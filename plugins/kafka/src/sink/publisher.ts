@@ -7,6 +7,7 @@ import {
   kindOf,
   type Logger,
   type MessageBatch,
+  Notifier,
   type Outcome,
   type Publisher,
 } from "@mqb/sdk";
@@ -48,13 +49,15 @@ export class KafkaPublisher implements Publisher {
   private lost = 0;
   private lastError: string | undefined;
   private closing: Promise<void> | undefined;
-  /** Ends the wait of each pending `send`. */
-  private readonly cancels = new Set<() => void>();
+  /** Set once `close` no longer waits for the pending writes. */
+  private isAbandoned = false;
+  private readonly changed: Notifier;
   /** Suspends `delayed_ack` until a write succeeds, so that an outage does not consume the source. */
   private isFailing: boolean;
 
   constructor(writer: BatchWriter, settings: PublisherSettings) {
     this.writer = writer;
+    this.changed = new Notifier(writer.clock);
     this.settings = settings;
     this.isFailing = settings.isReopened;
   }
@@ -108,18 +111,8 @@ export class KafkaPublisher implements Publisher {
   }
 
   /** Resolves when `work` settles, `signal` aborts or the output closes. */
-  private wait(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.cancels.delete(done);
-        signal.removeEventListener("abort", done);
-        resolve();
-      };
-      this.cancels.add(done);
-      signal.addEventListener("abort", done);
-      work.then(done, done);
-      if (signal.aborted) done();
-    });
+  private wait(work: Promise<unknown>, signal: AbortSignal): Promise<unknown> {
+    return this.changed.until(() => !this.pending.has(work) || this.isAbandoned, signal);
   }
 
   private async waitForCapacity(bytes: number, signal: AbortSignal): Promise<void> {
@@ -160,6 +153,7 @@ export class KafkaPublisher implements Publisher {
     this.pending.set(work, count);
     const done = (): void => {
       this.pending.delete(work);
+      this.changed.notify();
     };
     work.then(done, done);
   }
@@ -168,7 +162,8 @@ export class KafkaPublisher implements Publisher {
     // With `delayed_ack`, accepted messages may still be unwritten.
     if (this.settings.delayedAck && this.pending.size > 0)
       await bestEffort(this.writer.clock, CLOSE_TIMEOUT_MS, () => this.flush());
-    for (const cancel of this.cancels) cancel();
+    this.isAbandoned = true;
+    this.changed.notify();
     await this.settings.release();
   }
 }

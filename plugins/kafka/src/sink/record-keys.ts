@@ -5,11 +5,12 @@ import {
   isTemplate,
   type MessageBatch,
   type OpenContext,
+  sessionKey,
   Template,
 } from "@mqb/sdk";
 import { RECORD } from "../wire/names.ts";
 
-const WARNED = "kafka partition_key warned";
+const WARNED = sessionKey("kafka partition_key warning");
 
 /**
  * Returns the key of a message, or `undefined` for its id.
@@ -43,8 +44,7 @@ function namedKeys(name: string, { log, route, session }: OpenContext): KeyReade
     if (entry !== undefined) return entry;
     fields.select(batch, index);
     const value = fields.text(0) ?? undefined;
-    if (value !== undefined || session.has(WARNED)) return value;
-    session.set(WARNED, true);
+    if (value !== undefined || !session.first(WARNED)) return value;
     const record = batch.locate?.(index) ?? `message ${batch.id(index)}`;
     log.warn(
       `partition_key: ${record} has no metadata entry or payload field "${name}", so it and others like it are keyed by their id; use \${payload:${name}} or \${metadata:${name}} to fail them instead`,

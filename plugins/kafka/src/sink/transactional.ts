@@ -22,14 +22,13 @@ import {
   isNetworkFailure,
 } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
-import { kafkaErrors } from "../errors.ts";
+import { kafkaErrors, unsupportedVersion } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
 import type { CommittedOffset } from "../source/group.ts";
 import type { TransactionLink, TransactionOffsets, TransactionSink, TransactionSource } from "../transaction-source.ts";
 import { parseTxnOffsets, TXN_OFFSET_COMMIT, TXN_OFFSETS_VERSION, txnOffsetsRequest } from "../wire/txn-offsets.ts";
 import { Identity } from "./identity.ts";
 import { Outcomes } from "./outcomes.ts";
-import { unsupportedVersion } from "./producer.ts";
 import type { KafkaPublisher } from "./publisher.ts";
 import type { RecordBatches } from "./record-batches.ts";
 
@@ -341,7 +340,14 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     const rejected = authorizationError(code, `the transaction of "${this.id}" to ${action}`);
     if (rejected) return rejected;
     if (isFenced(code)) return kafkaErrors.FENCED({ id: this.id });
-    if (isFatal(code)) return kafkaErrors.TRANSACTION_REJECTED({ id: this.id, action, reason: errorName(code) });
+    if (isFatal(code)) {
+      return errors.INVALID_CONFIG(
+        { target: `the transaction of "${this.id}"`, reason: `it could not ${action}: ${errorName(code)}` },
+        {
+          hint: '"transaction.timeout.ms" in producer_options must not exceed transaction.max.timeout.ms of the broker',
+        },
+      );
+    }
     return kafkaErrors.TRANSACTION({ id: this.id, action, reason: errorName(code) });
   }
 

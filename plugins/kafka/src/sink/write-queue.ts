@@ -1,3 +1,5 @@
+import { type Clock, Notifier } from "@mqb/sdk";
+
 /** A write in the queue. */
 export interface QueuedWrite {
   /** All its chunks have been sent. */
@@ -12,7 +14,11 @@ export interface QueuedWrite {
  */
 export class WriteQueue {
   private readonly entries: QueuedWrite[] = [];
-  private waiters: (() => void)[] = [];
+  private readonly changed: Notifier;
+
+  constructor(clock: Clock) {
+    this.changed = new Notifier(clock);
+  }
 
   join(): QueuedWrite {
     const entry = { isSent: false, isAmbiguous: false };
@@ -22,12 +28,12 @@ export class WriteQueue {
 
   leave(entry: QueuedWrite): void {
     this.entries.splice(this.entries.indexOf(entry), 1);
-    this.wake();
+    this.changed.notify();
   }
 
   markSent(entry: QueuedWrite): void {
     entry.isSent = true;
-    this.wake();
+    this.changed.notify();
   }
 
   get isEmpty(): boolean {
@@ -35,13 +41,13 @@ export class WriteQueue {
   }
 
   /** Waits before a first attempt. Returns undefined if no wait is needed. */
-  waitToSend(entry: QueuedWrite): Promise<void> | undefined {
-    return this.isBlocked(entry) ? this.until(() => !this.isBlocked(entry)) : undefined;
+  waitToSend(entry: QueuedWrite): Promise<unknown> | undefined {
+    return this.isBlocked(entry) ? this.changed.until(() => !this.isBlocked(entry)) : undefined;
   }
 
   /** Waits before a retry, until all earlier writes are settled. */
   async waitToRetry(entry: QueuedWrite): Promise<void> {
-    await this.until(() => this.entries[0] === entry);
+    await this.changed.until(() => this.entries[0] === entry);
   }
 
   private isBlocked(entry: QueuedWrite): boolean {
@@ -50,13 +56,5 @@ export class WriteQueue {
       if (earlier.isAmbiguous || !earlier.isSent) return true;
     }
     return false;
-  }
-
-  private wake(): void {
-    for (const wake of this.waiters.splice(0)) wake();
-  }
-
-  private async until(condition: () => boolean): Promise<void> {
-    while (!condition()) await new Promise<void>((resolve) => this.waiters.push(resolve));
   }
 }

@@ -1,5 +1,8 @@
+import type { MessageBatch, Span } from "@mqb/sdk";
+import { type Slab, slabBatch } from "@mqb/sdk/unstable";
+import { type FieldOptions, RecordFields } from "../wire/fields.ts";
 import { toCorruptError } from "./fetcher.ts";
-import type { Partition, Segment } from "./partition.ts";
+import type { Partition, RecordRun, Segment } from "./partition.ts";
 
 /** A batch is not filled further once its records exceed this uncompressed size. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
@@ -44,9 +47,9 @@ export class AssignedPartitions {
   }
 
   /** Takes up to `max` queued records, one segment per partition. The next call begins with the next partition. */
-  take(max: number): Segment[] {
+  take(max: number): Span<Segment>[] {
     const { order } = this;
-    const segments: Segment[] = [];
+    const spans: Span<Segment>[] = [];
     const budget = { records: max, bytes: MAX_BATCH_BYTES };
     for (
       let remaining = order.length;
@@ -55,13 +58,13 @@ export class AssignedPartitions {
     ) {
       const partition = order[this.cursor++ % order.length]!;
       try {
-        takeFrom(partition, budget, segments);
+        if (partition.hasRecords) takeFrom(partition, budget, spans);
       } catch (cause) {
         this.failure = toCorruptError(cause, partition);
       }
     }
-    if (this.failure && segments.length === 0) throw this.failure;
-    return segments;
+    if (this.failure && spans.length === 0) throw this.failure;
+    return spans;
   }
 
   get isDrained(): boolean {
@@ -85,21 +88,66 @@ export class AssignedPartitions {
   }
 }
 
-function takeFrom(partition: Partition, budget: { records: number; bytes: number }, segments: Segment[]): void {
-  let segment: Segment | undefined;
-  while (partition.hasRecords && budget.records > 0 && budget.bytes > 0) {
-    const run = partition.take(budget.records);
-    if (!run) continue;
-    const { chunk, from, to, next } = run;
-    if (!segment) {
-      segment = { partition, epoch: partition.epoch, runs: [], offsets: [], next, transacted: 0 };
-      partition.open.push(segment);
-      segments.push(segment);
+function takeFrom(partition: Partition, budget: { records: number; bytes: number }, spans: Span<Segment>[]): void {
+  const segment: Segment = { partition, runs: [], offsets: [], next: 0, transacted: 0 };
+  try {
+    while (partition.hasRecords && budget.records > 0 && budget.bytes > 0) {
+      const run = partition.take(budget.records, segment.runs.length > 0);
+      if (!run) continue;
+      const { chunk, from, to, next } = run;
+      segment.runs.push(run);
+      segment.next = next;
+      for (let i = from; i < to; i++) segment.offsets.push(chunk.offsets[i]!);
+      budget.records -= to - from;
+      budget.bytes -= (chunk.size * (to - from)) / chunk.count;
     }
-    segment.runs.push(run);
-    segment.next = next;
-    for (let i = from; i < to; i++) segment.offsets.push(chunk.offsets[i]!);
-    budget.records -= to - from;
-    budget.bytes -= (chunk.size * (to - from)) / chunk.count;
+  } finally {
+    // The records before a corrupt batch are still delivered.
+    if (segment.runs.length > 0) spans.push(partition.acks.deliver(segment, segment.offsets.length));
   }
+}
+
+/** One batch of the segments' records, in order. Ids and metadata are decoded on demand. */
+export function toBatch(segments: readonly Segment[], options: FieldOptions): MessageBatch {
+  const sources: { readonly fields: RecordFields; readonly chunk: RecordRun["chunk"]; readonly shift: number }[] = [];
+  for (const { partition, runs } of segments) {
+    const fields = new RecordFields(partition.topic, partition.number, options);
+    for (const { chunk, from, to } of runs) {
+      const source = { fields, chunk, shift: from - sources.length };
+      for (let i = from; i < to; i++) sources.push(source);
+    }
+  }
+  const runs = segments.flatMap((segment) => segment.runs);
+  return slabBatch(toSlab(runs, sources.length), {
+    id(index) {
+      const { fields, chunk, shift } = sources[index]!;
+      return fields.id(chunk, index + shift);
+    },
+    locate(index) {
+      const { fields, chunk, shift } = sources[index]!;
+      return fields.locate(chunk.offsets[index + shift]!);
+    },
+    metadata(index) {
+      const { fields, chunk, shift } = sources[index]!;
+      return fields.metadata(chunk, index + shift);
+    },
+  });
+}
+
+/** Copies only if there are several runs. */
+function toSlab(runs: readonly RecordRun[], count: number): Slab {
+  const starts = new Uint32Array(count);
+  const ends = new Uint32Array(count);
+  let index = 0;
+  let length = 0;
+  const parts = runs.map(({ chunk, from, to }) => {
+    const shift = length - chunk.starts[from]!;
+    for (let i = from; i < to; i++, index++) {
+      starts[index] = chunk.starts[i]! + shift;
+      ends[index] = chunk.ends[i]! + shift;
+    }
+    length = ends[index - 1]!;
+    return chunk.bytes.subarray(chunk.starts[from], chunk.ends[to - 1]);
+  });
+  return { bytes: parts.length === 1 ? parts[0]! : Buffer.concat(parts), starts, ends };
 }

@@ -1,11 +1,13 @@
 import {
-  batchOf,
   type Consumer,
   type Delivery,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   endOfInput,
   errors,
+  Notifier,
   type OpenContext,
+  sessionKey,
 } from "@mqb/sdk";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
@@ -15,30 +17,30 @@ import { type TransactionLink, transactionLink } from "../transaction-source.ts"
 import { Codecs } from "../wire/codecs.ts";
 import type { FieldOptions } from "../wire/fields.ts";
 import { TOMBSTONE } from "../wire/names.ts";
-import { AssignedPartitions } from "./assigned.ts";
+import { AssignedPartitions, toBatch } from "./assigned.ts";
 import { type Commits, MemberCommits } from "./commits.ts";
-import { toBatch } from "./delivery.ts";
-import { Fetcher, type FetchHost } from "./fetcher.ts";
-import { Generations } from "./generations.ts";
+import { Fetcher, type FetchHost, pollHighWatermarks } from "./fetcher.ts";
+import { type ConsumerSettings, Generations } from "./generations.ts";
 import { Membership } from "./membership.ts";
 import type { Partition, Segment } from "./partition.ts";
-import { TransactionPositions } from "./positions.ts";
-import type { ConsumerSettings } from "./settings.ts";
+import { TransactionInput, TransactionPositions } from "./positions.ts";
 import { Settler } from "./settler.ts";
 import { resetOffset } from "./start-offsets.ts";
-import { SubscriberPositions } from "./subscriber-positions.ts";
 import { Subscription } from "./subscription.ts";
 import { TransactionCommits } from "./transaction-commits.ts";
-import { TransactionInput } from "./transaction-input.ts";
-import { pollHighWatermarks } from "./watermarks.ts";
 
-const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: () => Promise.resolve() };
+/** A subscriber's positions across reconnects. Its group stores no offsets. */
+const SUBSCRIBER_POSITIONS = sessionKey<Map<string, number>>("kafka subscriber positions");
+const WARNED_ABOUT_TOMBSTONES = sessionKey("kafka tombstone warning");
 const LEAVE_TIMEOUT_MS = 1000;
 const FLUSH_TIMEOUT_MS = 800;
 
 /**
  * Reads topics as a member of a consumer group. A delivery holds the queued records of any partitions. Offsets are
  * committed in the background, so a crash can repeat slightly more than was in flight, but loses nothing.
+ *
+ * It is `paused` until the first assignment and during each rebalance, and otherwise has one running `fetcher`. `failure`
+ * and `closed` are final, and nothing is delivered after either. `Generations` describes the states of the group.
  */
 export class KafkaConsumer implements Consumer, FetchHost {
   readonly client: KafkaClient;
@@ -62,9 +64,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
   private failure: { readonly error: unknown } | undefined;
   /** Nothing is delivered while there is no assignment. */
   private paused = true;
-  private joined: () => void = () => {};
-  private readonly joining: Promise<void>;
-  private wakeReceive: (() => void) | undefined;
+  /** Notified when records arrive, partitions are assigned, or the input stops. */
+  private readonly changed: Notifier;
   private closed: Promise<void> | undefined;
 
   constructor(client: KafkaClient, settings: ConsumerSettings, context: OpenContext) {
@@ -75,9 +76,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     const { assigned, stopping } = this;
     const { isSubscriber, groupId, topics, options } = settings;
     const failed = (error: unknown): void => this.failed(error);
-    this.joining = new Promise((resolve) => {
-      this.joined = resolve;
-    });
+    this.changed = new Notifier(client.clock);
     this.fieldOptions = {
       addsSourceMetadata: settings.addsSourceMetadata,
       exposesPositions: settings.exposesPositions,
@@ -113,7 +112,9 @@ export class KafkaConsumer implements Consumer, FetchHost {
       this.link = link;
       link.source = this.source;
     }
-    const subscriberPositions = isSubscriber ? new SubscriberPositions(context.session) : undefined;
+    const subscriberPositions = isSubscriber
+      ? context.session.ensure(SUBSCRIBER_POSITIONS, () => new Map())
+      : undefined;
     const parts = { client, settings, assigned, subscriberPositions, commits: this.commits };
     this.settler = new Settler({
       ...parts,
@@ -148,11 +149,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     const staleAfterMs = 2 * this.options.maxWaitMs;
     void pollHighWatermarks(this.client, this.assigned.partitions, staleAfterMs, this.stopping.signal);
     if (!this.settings.isSubscriber) return;
-    const aborted = new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    });
-    await Promise.race([this.joining, aborted]);
+    await this.changed.until(() => this.generations.hasJoined || this.isStopped, signal);
     if (this.failure) throw this.failure.error;
   }
 
@@ -164,7 +161,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       if (delivery) return delivery;
       if (signal.aborted) return EMPTY_DELIVERY;
       if (this.isDrained()) throw endOfInput();
-      await this.waitForRecords(signal);
+      await this.changed.wait(signal);
     }
   }
 
@@ -196,16 +193,13 @@ export class KafkaConsumer implements Consumer, FetchHost {
   }
 
   notifyReceiver(): void {
-    const wake = this.wakeReceive;
-    this.wakeReceive = undefined;
-    wake?.();
+    this.changed.notify();
   }
 
   failed(error: unknown): void {
     if (this.failure || this.closed) return;
     this.failure = { error: asEnvironmentFault(error) };
     this.fetcher?.stop();
-    this.joined();
     this.notifyReceiver();
     this.membership.end("rebalance");
   }
@@ -225,25 +219,24 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.fetcher = new Fetcher(this.assigned.updateOrder(), this);
     this.fetcher.start();
     this.paused = false;
-    this.joined();
     this.notifyReceiver();
   }
 
   private take(max: number): Delivery | undefined {
-    const segments = this.assigned.take(max);
+    const spans = this.assigned.take(max);
     this.fetcher?.wake();
-    if (segments.length === 0) return undefined;
+    if (spans.length === 0) return undefined;
+    const segments = spans.map(({ item }) => item);
     const batch = toBatch(segments, this.fieldOptions);
     if (this.settings.addsSourceMetadata) this.positions.register(batch, segments);
     this.warnAboutTombstones(segments);
-    return { batch, commit: (dispositions) => this.settler.settle(batch, segments, dispositions) };
+    return { batch, commit: (dispositions) => this.settler.settle(batch, spans, dispositions) };
   }
 
   private warnAboutTombstones(segments: readonly Segment[]): void {
     const found = segments.find(({ runs }) => runs.some(({ chunk }) => chunk.nulls));
     const { session, log, route } = this.context;
-    if (!found || session.has(TOMBSTONE) || outputTopics(this.context).has("output")) return;
-    session.set(TOMBSTONE, true);
+    if (!found || outputTopics(this.context).has("output") || !session.first(WARNED_ABOUT_TOMBSTONES)) return;
     log.warn(
       `the topic "${found.partition.topic}" contains tombstones. They are delivered as empty payloads with the metadata ${TOMBSTONE}; an output that omits metadata, such as format: raw, writes them as empty records`,
       { route },
@@ -263,17 +256,6 @@ export class KafkaConsumer implements Consumer, FetchHost {
     return this.context.draining && !this.paused && this.assigned.isDrained;
   }
 
-  private waitForRecords(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        signal.removeEventListener("abort", wake);
-        resolve();
-      };
-      this.wakeReceive = wake;
-      signal.addEventListener("abort", wake, { once: true });
-    });
-  }
-
   private get isStopped(): boolean {
     return this.closed !== undefined || this.failure !== undefined;
   }
@@ -282,7 +264,6 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.fetcher?.stop();
     this.stopping.abort();
     this.notifyReceiver();
-    this.joined();
     this.generations.wake();
     this.membership.end("rebalance");
     const storesOffsets = !this.settings.isSubscriber && !this.settings.isReadOnly;

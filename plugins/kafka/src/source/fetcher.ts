@@ -1,15 +1,15 @@
-import { errors, sleep } from "@mqb/sdk";
-import { authorizationError, CODE, errorName, isLeaderChange, isNetworkFailure } from "../classify.ts";
+import { AbortScope, errors, Notifier, sleep } from "@mqb/sdk";
+import { CODE, errorName, isLeaderChange, isNetworkFailure, readError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicWithRetry } from "../client/topic.ts";
-import { kafkaErrors } from "../errors.ts";
+import { kafkaErrors, unsupportedVersion } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
-import { unsupportedVersion } from "../sink/producer.ts";
 import { type Codecs, MAX_DECOMPRESSED_BYTES } from "../wire/codecs.ts";
 import { FETCH, FETCH_VERSIONS, type FetchedPartition, fetchRequest, parseFetched } from "../wire/fetch.ts";
 import { CorruptBatchError, FetchedRecords } from "../wire/record-reader.ts";
+import { LATEST, listOffsets } from "./offsets.ts";
 import type { Partition } from "./partition.ts";
 
 export interface FetchHost {
@@ -31,6 +31,7 @@ const MAX_COMPRESSION_RATIO = 256;
 const MIN_DECOMPRESSION_LIMIT = 64 * 1024 * 1024;
 const LEADER_BACKOFF_MS = 200;
 const LEADER_ATTEMPTS = 150;
+const WATERMARK_POLL_MS = 1000;
 
 /** Prefetches the assigned partitions within a byte limit, with one request in flight per broker. */
 export class Fetcher {
@@ -39,7 +40,7 @@ export class Fetcher {
   /** The prefetch limit per partition, in bytes. */
   private readonly partitionLimit: number;
   private readonly stopping = new AbortController();
-  private waiters: (() => void)[] = [];
+  private readonly changed: Notifier;
   /** The partitions that are currently unreadable, with the cause. */
   readonly errors = new Map<Partition, Error>();
   /** The number of successful responses. */
@@ -48,6 +49,7 @@ export class Fetcher {
   constructor(partitions: readonly Partition[], host: FetchHost) {
     this.partitions = partitions;
     this.host = host;
+    this.changed = new Notifier(host.client.clock);
     this.partitionLimit = Math.max(MIN_BYTES, host.options.queuedBytes / Math.max(1, partitions.length));
   }
 
@@ -66,7 +68,7 @@ export class Fetcher {
 
   /** Signals that buffer capacity may be available. */
   wake(): void {
-    for (const wake of this.waiters.splice(0)) wake();
+    this.changed.notify();
   }
 
   private get isStopped(): boolean {
@@ -81,7 +83,7 @@ export class Fetcher {
       const leaderless = leaders.get(-1)?.[0];
       for (const partition of leaders.get(-1) ?? []) this.errors.set(partition, noLeader(partition));
       leaders.delete(-1);
-      const round = new AbortController();
+      const round = new AbortScope(this.stopping.signal);
       const shouldRefresh = leaderless && this.endRoundAfterBackoff(round);
       const leaderError = await this.readFrom(leaders, round);
       if (this.isStopped) return;
@@ -94,10 +96,7 @@ export class Fetcher {
   }
 
   /** Fetches until the round ends or a partition's leader changes. */
-  private async readFrom(
-    leaders: ReadonlyMap<number, Partition[]>,
-    round: AbortController,
-  ): Promise<Error | undefined> {
+  private async readFrom(leaders: ReadonlyMap<number, Partition[]>, round: AbortScope): Promise<Error | undefined> {
     const loops = Array.from(leaders, async ([leader, partitions]) => {
       try {
         return await this.loop(leader, partitions, round.signal);
@@ -115,15 +114,15 @@ export class Fetcher {
   }
 
   /** Ends a round when it is time to look up missing leaders again. Returns false if it had already ended. */
-  private async endRoundAfterBackoff(round: AbortController): Promise<boolean> {
-    const signal = AbortSignal.any([round.signal, this.stopping.signal]);
-    const elapsed = await sleep(this.host.client.clock, LEADER_BACKOFF_MS, signal);
+  private async endRoundAfterBackoff(round: AbortScope): Promise<boolean> {
+    const elapsed = await sleep(this.host.client.clock, LEADER_BACKOFF_MS, round.signal);
     this.endRound(round);
     return elapsed;
   }
 
-  private endRound(round: AbortController): void {
+  private endRound(round: AbortScope): void {
     round.abort();
+    round.release();
     this.wake();
   }
 
@@ -141,11 +140,11 @@ export class Fetcher {
     const broker = await this.host.client.broker(leader, "fetch");
     const version = FETCH_VERSIONS.find((entry) => broker.supports(FETCH, entry));
     if (version === undefined) throw unsupportedVersion(broker, "Fetch", FETCH_VERSIONS[1]);
-    for (let rotation = 0; !this.isStopped && !round.aborted; ) {
+    for (let rotation = 0; !round.aborted; ) {
       const fetchable = partitions.filter((entry) => entry.mayFetch && entry.queuedBytes < this.partitionLimit);
       const capacity = this.capacity();
       if (fetchable.length === 0 || capacity <= 0) {
-        await new Promise<void>((resolve) => this.waiters.push(resolve));
+        await this.changed.wait();
         continue;
       }
       // The broker fills a response in request order, so a fixed order would starve the last partitions.
@@ -222,12 +221,7 @@ export class Fetcher {
       return undefined;
     }
     if (isLeaderChange(code)) return kafkaErrors.NO_LEADER({ ...location, reason: errorName(code) });
-    if (code !== 0) {
-      throw (
-        authorizationError(code, `to read the topic "${topic}"`) ??
-        kafkaErrors.FETCH_FAILED({ ...location, reason: errorName(code) })
-      );
-    }
+    if (code !== 0) throw readError(topic, partition.number, code);
     this.responses += 1;
     this.errors.delete(partition);
     partition.updateHighWatermark(fetched.highWatermark, this.host.client.clock.monotonic());
@@ -244,6 +238,37 @@ export class Fetcher {
       return undefined;
     } catch (cause) {
       throw toCorruptError(cause, partition);
+    }
+  }
+}
+
+/**
+ * Polls the high watermarks of partitions that are not being fetched because of backpressure, until `signal` aborts.
+ */
+export async function pollHighWatermarks(
+  client: KafkaClient,
+  partitions: ReadonlyMap<string, Partition>,
+  staleAfterMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock } = client;
+  while (await sleep(clock, WATERMARK_POLL_MS, signal)) {
+    const now = clock.monotonic();
+    const stale = [...partitions.values()].filter(
+      ({ highWatermarkAt }) => now - highWatermarkAt > Math.max(WATERMARK_POLL_MS, staleAfterMs),
+    );
+    if (stale.length === 0) continue;
+    try {
+      const locations = stale.map(({ topic, number: partition }) => ({ topic, partition }));
+      const ends = await listOffsets(client, locations, LATEST, false, signal);
+      for (const partition of stale) {
+        const end = ends.get(partition.key);
+        // A fetch response received in the meantime is newer.
+        if (end !== undefined && partition.highWatermarkAt <= now)
+          partition.updateHighWatermark(end, clock.monotonic());
+      }
+    } catch {
+      // The fetcher reports lost connections; the next round retries.
     }
   }
 }

@@ -1,5 +1,6 @@
-import { sleep } from "@mqb/sdk";
+import { Notifier } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
+import type { ConsumerOptions } from "../options/consumer.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { AssignedPartitions } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
@@ -7,10 +8,23 @@ import type { GenerationEnd, Joined } from "./group.ts";
 import type { Membership } from "./membership.ts";
 import type { TopicPartition } from "./offsets.ts";
 import { Partition } from "./partition.ts";
-import type { ConsumerSettings } from "./settings.ts";
-import { findStartOffsets } from "./start-offsets.ts";
-import type { SubscriberPositions } from "./subscriber-positions.ts";
+import { findStartOffsets, type Start } from "./start-offsets.ts";
 import type { Subscription } from "./subscription.ts";
+
+export interface ConsumerSettings {
+  readonly topics: readonly string[];
+  readonly groupId: string;
+  /** The group id is generated, and positions are kept in the session. */
+  readonly isSubscriber: boolean;
+  /** The group is not joined, and nothing is committed. */
+  readonly isReadOnly: boolean;
+  readonly addsSourceMetadata: boolean;
+  readonly exposesPositions: boolean;
+  readonly start: Start;
+  readonly options: ConsumerOptions;
+  /** How long a drain waits for its first assignment. */
+  readonly drainJoinMs: number;
+}
 
 export interface GenerationsHost {
   readonly client: KafkaClient;
@@ -20,8 +34,8 @@ export interface GenerationsHost {
   readonly subscription: Subscription;
   readonly assigned: AssignedPartitions;
   readonly commits: Commits;
-  /** A subscriber's positions; undefined for a group member. */
-  readonly subscriberPositions: SubscriberPositions | undefined;
+  /** A subscriber's settled offsets by partition key; undefined for a group member. */
+  readonly subscriberPositions: Map<string, number> | undefined;
   /** Aborts all waits. */
   readonly signal: AbortSignal;
   /** Whether the input has failed or is closed. */
@@ -36,15 +50,29 @@ const LEAVE_TIMEOUT_MS = 1000;
 /** How long a rebalance waits for deliveries in flight. */
 const SETTLE_TIMEOUT_MS = 20_000;
 
-/** Follows the group's generations: tracks the assignment, and settles deliveries before each rebalance. */
+/**
+ * Follows the group's generations: tracks the assignment, and settles deliveries before each rebalance.
+ *
+ * States: joining → assigning → stable → ending → joining, until the input fails or closes. A generation ends with a
+ * rebalance, which waits for the deliveries in flight and commits their offsets while heartbeats continue, or is lost, which
+ * revokes all partitions at once.
+ *
+ * Invariants:
+ * - Records are delivered only between `onAssigned` and `onRebalance`, and commits are held from the end of one generation
+ *   until the next one has its partitions.
+ * - A partition keeps its state only if the membership was continuous. Otherwise another member may have read it, so it
+ *   restarts from the group's offset.
+ * - Partitions are revoked before the member adopts a generation, so their offsets are never committed under it.
+ */
 export class Generations {
   hasJoined = false;
   rebalances = 0;
   private readonly host: GenerationsHost;
-  private wakeSettle: (() => void) | undefined;
+  private readonly settled: Notifier;
 
   constructor(host: GenerationsHost) {
     this.host = host;
+    this.settled = new Notifier(host.client.clock);
   }
 
   /** Resolves when the input has ended. Rejects if it cannot stay in the group. */
@@ -84,7 +112,7 @@ export class Generations {
 
   /** Signals that a delivery was settled or abandoned. */
   wake(): void {
-    this.wakeSettle?.();
+    this.settled.notify();
   }
 
   private async assign(joined: Joined): Promise<void> {
@@ -117,7 +145,7 @@ export class Generations {
       groupId: settings.groupId,
       start: settings.start,
       isAdded: (location) => this.host.subscription.isAdded(location),
-      known: subscriberPositions?.positions,
+      known: subscriberPositions,
       readsCommitted: settings.options.readsCommitted,
       withEndOffsets: draining,
       signal,
@@ -127,7 +155,7 @@ export class Generations {
       const partition = new Partition(topic, number, position, assigned.revoked(partitionKey(topic, number)));
       partition.end = end;
       assigned.add(partition);
-      if (subscriberPositions) subscriberPositions.store(partition);
+      if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
       else if (isNew && settings.start === "latest" && !settings.isReadOnly) {
         // Commit the start offset, or a restart would skip the records that arrive before the first commit.
         partition.committed = -1;
@@ -149,20 +177,8 @@ export class Generations {
   }
 
   private async settleInFlight(): Promise<void> {
-    const { client, settings, assigned, isStopped } = this.host;
-    const timer = new AbortController();
+    const { settings, assigned, isStopped } = this.host;
     const timeoutMs = Math.min(SETTLE_TIMEOUT_MS, settings.options.rebalanceTimeoutMs / 2);
-    let timedOut = false;
-    void sleep(client.clock, timeoutMs, timer.signal).then((elapsed) => {
-      timedOut = elapsed;
-      this.wake();
-    });
-    while (assigned.isBusy && !timedOut && !isStopped()) {
-      await new Promise<void>((resolve) => {
-        this.wakeSettle = resolve;
-      });
-    }
-    this.wakeSettle = undefined;
-    timer.abort();
+    await this.settled.until(() => !assigned.isBusy || isStopped(), undefined, timeoutMs);
   }
 }

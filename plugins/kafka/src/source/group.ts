@@ -2,7 +2,7 @@ import { bestEffort, codeOf, errors, sleep } from "@mqb/sdk";
 import { authorizationError, CODE, errorName } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
-import { kafkaErrors } from "../errors.ts";
+import { groupFailed, kafkaErrors } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
 import type { ConsumerOptions, Strategy } from "../options/consumer.ts";
 import {
@@ -69,7 +69,13 @@ interface JoinResponse {
   readonly members: readonly { readonly memberId: string; readonly memberMetadata: Buffer }[];
 }
 
-/** A consumer group member: joins, heartbeats, commits and leaves. Only commits may overlap other calls. */
+/**
+ * A consumer group member: joins, heartbeats, commits and leaves. Only commits may overlap other calls.
+ *
+ * States: without a member id → joining → member of a `generation` → joining again, or left, which is final. An eviction
+ * that a join reveals clears the member id. `generation` changes only in `begin`, and a commit keeps the generation in
+ * which it started, so the coordinator rejects offsets of partitions that have moved to another member.
+ */
 export class GroupMember {
   /** The generation used for commits, set by `begin`. */
   generation = -1;
@@ -82,6 +88,7 @@ export class GroupMember {
   private readonly settings: GroupSettings;
   private readonly leaving = new AbortController();
   private coordinator: BrokerConnection | undefined;
+  private isJoining = false;
 
   constructor(client: KafkaClient, settings: GroupSettings) {
     this.client = client;
@@ -194,8 +201,6 @@ export class GroupMember {
     await broker.request("LeaveGroup", { groupId, memberId: this.memberId });
   }
 
-  private isJoining = false;
-
   private async joinAndSync(broker: BrokerConnection): Promise<Omit<Joined, "isContinuous"> | undefined> {
     this.isJoining = true;
     try {
@@ -231,7 +236,12 @@ export class GroupMember {
       this.coordinator = undefined;
       await this.backoff();
     } else if (JOIN_CONFIG_ERRORS.has(code))
-      throw kafkaErrors.JOIN_REJECTED({ group: groupId, reason: errorName(code) });
+      throw errors.INVALID_CONFIG(
+        { target: `the consumer group "${groupId}"`, reason: `it rejected this member: ${errorName(code)}` },
+        {
+          hint: "use the same assignment strategy as the other members (range, roundrobin), and timeouts within the broker's limits",
+        },
+      );
     else if (code !== CODE.REBALANCE_IN_PROGRESS)
       throw authorizationError(code, `the consumer group "${groupId}"`) ?? this.failed("be joined", errorName(code));
     return undefined;
@@ -301,7 +311,7 @@ export class GroupMember {
   }
 
   private failed(action: string, reason: string): Error {
-    return kafkaErrors.GROUP_FAILED({ group: this.settings.groupId, action, reason });
+    return groupFailed(this.settings.groupId, action, reason);
   }
 }
 

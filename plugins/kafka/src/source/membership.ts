@@ -1,16 +1,16 @@
-import { sleep, withTimeout } from "@mqb/sdk";
+import { AbortScope, type Session, sessionKey, sleep, withTimeout } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicWithRetry } from "../client/topic.ts";
+import { groupFailed } from "../errors.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { type GenerationEnd, GroupMember, type Joined } from "./group.ts";
-import { notJoined } from "./settings.ts";
 import type { Subscription } from "./subscription.ts";
 
 export interface MembershipSettings {
   readonly subscription: Pick<Subscription, "topics" | "refresh">;
   readonly groupId: string;
   readonly options: ConsumerOptions;
-  readonly session: Map<string, unknown>;
+  readonly session: Session;
   /** Aborts all waits. */
   readonly signal: AbortSignal;
   readonly failed: (error: unknown) => void;
@@ -18,7 +18,7 @@ export interface MembershipSettings {
   readonly onGenerationEnd: (reason: GenerationEnd) => void;
 }
 
-const MEMBER = "kafka member";
+const MEMBER = sessionKey<string>("kafka member id");
 
 /** Joins the group, sends heartbeats and detects the end of each generation. */
 export class Membership {
@@ -27,7 +27,7 @@ export class Membership {
   private readonly settings: MembershipSettings;
   private resolveEnd: ((reason: GenerationEnd) => void) | undefined;
   /** Stops the current generation's heartbeats. */
-  private heartbeats = new AbortController();
+  private heartbeats: AbortScope | undefined;
   /** Partition counts by topic at the time of the last assignment. */
   private counts: ReadonlyMap<string, number> = new Map();
   /** The topics of all members. */
@@ -46,7 +46,7 @@ export class Membership {
         this.groupTopics = topics;
         return (this.counts = await this.countPartitions());
       },
-      memberId: (session.get(MEMBER) as string | undefined) ?? "",
+      memberId: session.get(MEMBER) ?? "",
       saveMemberId: (memberId) => session.set(MEMBER, memberId),
     });
   }
@@ -55,19 +55,20 @@ export class Membership {
   async join(timeoutMs?: number): Promise<Joined> {
     if (timeoutMs === undefined) return this.member.join();
     const { groupId } = this.settings;
-    return withTimeout(this.client.clock, timeoutMs, this.member.join(), () => notJoined(groupId, timeoutMs));
+    const onTimeout = (): Error => groupFailed(groupId, "be joined", `not within ${timeoutMs} ms`);
+    return withTimeout(this.client.clock, timeoutMs, this.member.join(), onTimeout);
   }
 
   /** Resolves at a rebalance or eviction. Heartbeats continue until `stopHeartbeats`. */
   untilGenerationEnds(): Promise<GenerationEnd> {
-    const onGenerationEnd = new Promise<GenerationEnd>((resolve) => {
+    const ended = new Promise<GenerationEnd>((resolve) => {
       this.resolveEnd = resolve;
     });
-    this.heartbeats = new AbortController();
-    const signal = AbortSignal.any([this.heartbeats.signal, this.settings.signal]);
+    this.heartbeats = new AbortScope(this.settings.signal);
+    const { signal } = this.heartbeats;
     this.sendHeartbeats(signal).catch(this.settings.failed);
     this.watchPartitions(signal).catch(this.settings.failed);
-    return onGenerationEnd;
+    return ended;
   }
 
   /** Ends the current generation. */
@@ -79,7 +80,8 @@ export class Membership {
   }
 
   stopHeartbeats(): void {
-    this.heartbeats.abort();
+    this.heartbeats?.abort();
+    this.heartbeats?.release();
   }
 
   private async sendHeartbeats(signal: AbortSignal): Promise<void> {

@@ -1,7 +1,8 @@
 import { sleep } from "@mqb/sdk";
-import { authorizationError, CODE, errorName, isLeaderChange } from "../classify.ts";
+import { authorizationError, CODE, errorName, isLeaderChange, readError } from "../classify.ts";
+import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
-import { kafkaErrors } from "../errors.ts";
+import { groupFailed, kafkaErrors } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
 import { CompactReader, compactString, NO_TAGS, uvarint } from "../wire/compact.ts";
 import { partitionKey } from "../wire/produce.ts";
@@ -52,31 +53,12 @@ async function requestOffsets(
     for (const [leader, entries] of byLeader) {
       if (leader < 0) continue;
       const broker = await client.broker(leader, "control");
-      const requested = [...groupBy(entries, ({ topic }) => topic)].map(([topic, group]) => ({
-        topic,
-        partitions: group.map(({ partition }) => ({ partition, timestamp })),
-      }));
-      const { responses } = await broker.request<{
-        readonly responses: readonly {
-          readonly topic: string;
-          readonly partitions: readonly {
-            readonly partition: number;
-            readonly errorCode: number;
-            readonly offset: string;
-          }[];
-        }[];
-      }>("ListOffsets", { replicaId: -1, isolationLevel: readsCommitted ? 1 : 0, topics: requested });
-      for (const { topic, partitions } of responses) {
-        for (const { partition, errorCode, offset } of partitions) {
-          if (errorCode === 0) found.set(partitionKey(topic, partition), Number(offset));
-          else if (isLeaderChange(errorCode)) {
-            retries.push({ topic, partition });
-            reason = errorName(errorCode);
-          } else {
-            const rejected = authorizationError(errorCode, `to read the topic "${topic}"`);
-            throw rejected ?? kafkaErrors.FETCH_FAILED({ topic, partition, reason: errorName(errorCode) });
-          }
-        }
+      for (const { topic, partition, errorCode, offset } of await listAt(broker, entries, timestamp, readsCommitted)) {
+        if (errorCode === 0) found.set(partitionKey(topic, partition), Number(offset));
+        else if (isLeaderChange(errorCode)) {
+          retries.push({ topic, partition });
+          reason = errorName(errorCode);
+        } else throw readError(topic, partition, errorCode);
       }
     }
     remaining = retries;
@@ -85,6 +67,29 @@ async function requestOffsets(
       throw kafkaErrors.NO_LEADER({ topic: first.topic, partition: first.partition, reason });
   }
   return found;
+}
+
+async function listAt(
+  broker: BrokerConnection,
+  entries: readonly TopicPartition[],
+  timestamp: number,
+  readsCommitted: boolean,
+): Promise<(TopicPartition & { readonly errorCode: number; readonly offset: string })[]> {
+  const requested = [...groupBy(entries, ({ topic }) => topic)].map(([topic, group]) => ({
+    topic,
+    partitions: group.map(({ partition }) => ({ partition, timestamp })),
+  }));
+  const { responses } = await broker.request<{
+    readonly responses: readonly {
+      readonly topic: string;
+      readonly partitions: readonly {
+        readonly partition: number;
+        readonly errorCode: number;
+        readonly offset: string;
+      }[];
+    }[];
+  }>("ListOffsets", { replicaId: -1, isolationLevel: readsCommitted ? 1 : 0, topics: requested });
+  return responses.flatMap(({ topic, partitions }) => partitions.map((listed) => ({ ...listed, topic })));
 }
 
 /** Returns a group's committed offsets by key. Partitions without one are omitted. */
@@ -118,7 +123,7 @@ export async function committedOffsets(
       CODE.COORDINATOR_LOAD_IN_PROGRESS,
       CODE.COORDINATOR_NOT_AVAILABLE,
     ];
-    const error = kafkaErrors.GROUP_FAILED({ group: groupId, action: "return its offsets", reason: errorName(code) });
+    const error = groupFailed(groupId, "return its offsets", errorName(code));
     if (!retriable.includes(code) || attempt >= ATTEMPTS || !(await sleep(client.clock, BACKOFF_MS, signal)))
       throw error;
   }

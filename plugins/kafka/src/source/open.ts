@@ -1,12 +1,13 @@
-import { type Consumer, freshId, type OpenContext } from "@mqb/sdk";
+import { type Consumer, freshId, type OpenContext, onAbort, sessionKey } from "@mqb/sdk";
 import { createClient } from "../client/open.ts";
 import { type KafkaConfig, topicsOf } from "../config.ts";
 import { consumerOptions } from "../options/consumer.ts";
 import { KafkaConsumer } from "./consumer.ts";
-import type { ConsumerSettings } from "./settings.ts";
+import type { ConsumerSettings } from "./generations.ts";
 
 const DRAIN_JOIN_MS = 30_000;
-const SUBSCRIBER = "kafka subscriber";
+/** A unique group id that is stable across reconnects. */
+const SUBSCRIBER_GROUP = sessionKey<string>("kafka subscriber group");
 
 /** Connects and starts to join the group. */
 export async function openConsumer(config: KafkaConfig, context: OpenContext): Promise<Consumer> {
@@ -14,7 +15,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
   const isSubscriber = config.group_id == null;
   const settings: ConsumerSettings = {
     topics: topicsOf(config, context.route),
-    groupId: config.group_id ?? subscriberGroup(context),
+    groupId: config.group_id ?? context.session.ensure(SUBSCRIBER_GROUP, () => `event-sub-${freshId()}`),
     isSubscriber,
     isReadOnly: context.readOnly === true,
     addsSourceMetadata: config.source_metadata === true || context.positions,
@@ -25,8 +26,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
   };
   const client = await createClient(config, options, context);
   const consumer = new KafkaConsumer(client, settings, context);
-  const onAbort = (): void => client.close();
-  context.signal.addEventListener("abort", onAbort, { once: true });
+  const removeListener = onAbort(context.signal, () => client.close());
   try {
     await consumer.open(context.signal);
     return consumer;
@@ -34,16 +34,8 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
     await consumer.close();
     throw error;
   } finally {
-    context.signal.removeEventListener("abort", onAbort);
+    removeListener();
   }
-}
-
-/** A unique group id that is stable across reconnects. */
-function subscriberGroup({ session }: OpenContext): string {
-  const stored = session.get(SUBSCRIBER) as string | undefined;
-  const name = stored ?? `event-sub-${freshId()}`;
-  session.set(SUBSCRIBER, name);
-  return name;
 }
 
 function drainJoinMs(sessionTimeoutMs: number): number {

@@ -1,3 +1,4 @@
+import { AckTracker, type Span } from "@mqb/sdk";
 import type { RecordChunk } from "../wire/chunk.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { FetchedRecords } from "../wire/record-reader.ts";
@@ -8,8 +9,6 @@ const RESPONSE_OVERHEAD = 1024;
 /** The records of one partition within a delivery. */
 export interface Segment {
   readonly partition: Partition;
-  /** The partition's epoch when the records were taken. */
-  readonly epoch: number;
   readonly runs: RecordRun[];
   readonly offsets: number[];
   /** The offset to commit once all records are acked. */
@@ -29,6 +28,10 @@ export interface RecordRun {
 /**
  * One assignment of a partition: its fetch position, prefetched records and settled offset. Once it is revoked, its
  * offsets are no longer committed.
+ *
+ * A record is fetched (`queue`), delivered (`acks`), settled and then committed. A rewind discards the prefetched records
+ * and makes the deliveries in flight stale; fetching resumes once they are settled. `isLost` is final: a partition that is
+ * assigned again is a new instance. `settled` never passes a record that is in flight or was nacked.
  */
 export class Partition {
   readonly topic: string;
@@ -40,16 +43,13 @@ export class Partition {
   settled: number;
   /** The last committed offset, or -1 if unknown. */
   committed: number;
-  /** Unsettled deliveries, in order. */
-  readonly open: Segment[] = [];
+  readonly acks = new AckTracker<Segment>("rewind");
   /** The offset at which a drain ends. */
   end: number | undefined;
   highWatermark: number;
   /** When the high watermark was reported, on the monotonic clock. */
   highWatermarkAt = Number.NEGATIVE_INFINITY;
   isLost = false;
-  /** Incremented by a rewind, which invalidates earlier deliveries. */
-  epoch = 0;
   /** After a rewind, fetching waits until all deliveries are settled, so that no message is in flight twice. */
   private awaitsSettlement = false;
   /** The previous assignment of this partition, if it still has deliveries in flight. */
@@ -73,7 +73,7 @@ export class Partition {
 
   /** The number of unsettled deliveries. */
   get inFlightCount(): number {
-    return this.open.length;
+    return this.acks.inFlight.size;
   }
 
   get hasRecords(): boolean {
@@ -113,9 +113,10 @@ export class Partition {
 
   /**
    * Takes up to `max` consecutive records. Returns undefined if all prefetched records were skipped.
+   * @param followsRun Earlier records were taken for a delivery that `acks` does not track yet.
    * @throws {CorruptBatchError}
    */
-  take(max: number): RecordRun | undefined {
+  take(max: number, followsRun = false): RecordRun | undefined {
     const chunk = (this.current ??= this.read());
     const from = this.consumed;
     const to = Math.min(chunk.count, from + max);
@@ -127,7 +128,7 @@ export class Partition {
     this.consumed = 0;
     if (from < to) return { chunk, from, to, next: chunk.next };
     // Compaction removed the rest of the batch. A delivery in flight advances past the gap when it is settled.
-    if (this.inFlightCount === 0) this.settled = chunk.next;
+    if (!followsRun && this.inFlightCount === 0) this.settled = chunk.next;
     return undefined;
   }
 
@@ -141,9 +142,22 @@ export class Partition {
     return chunk;
   }
 
+  /** Advances `settled` over a delivery, or rewinds to its first nack. A stale delivery changes nothing. */
+  settle(span: Span<Segment>, nacked: number | undefined): void {
+    const [oldest] = this.acks.inFlight;
+    const acked = this.acks.settle(span, nacked);
+    if (span.state === "nacked") {
+      if (span === oldest) this.settled = span.item.offsets[nacked!]!;
+      this.rewind(this.settled);
+    } else if (acked) {
+      // The fetch position is past trailing transaction markers, which produce no delivery.
+      this.settled = this.inFlightCount === 0 && !this.hasRecords ? this.position : acked.item.next;
+    }
+  }
+
   /** Rereads from an offset. */
   rewind(offset: number): void {
-    this.epoch += 1;
+    this.acks.rewind();
     this.position = offset;
     // The committed offset may be ahead of the new position and must be overwritten.
     this.committed = -1;

@@ -1,9 +1,10 @@
 import type { MessageBatch, Metadata } from "@mqb/sdk";
+import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
-import type { TransactionOffsets } from "../transaction-source.ts";
+import type { TransactionOffsets, TransactionSource } from "../transaction-source.ts";
 import { SOURCE } from "../wire/names.ts";
 import { partitionKey } from "../wire/produce.ts";
-import type { CommittedOffset } from "./group.ts";
+import type { CommittedOffset, GroupMember } from "./group.ts";
 import type { Partition, Segment } from "./partition.ts";
 
 /**
@@ -51,6 +52,41 @@ export class TransactionPositions {
   }
 }
 
+/** The view of the input that a transactional output uses. */
+export class TransactionInput implements TransactionSource {
+  readonly groupId: string;
+  private readonly client: KafkaClient;
+  private readonly member: GroupMember;
+  private readonly positions: TransactionPositions;
+
+  constructor(groupId: string, client: KafkaClient, member: GroupMember, positions: TransactionPositions) {
+    this.groupId = groupId;
+    this.client = client;
+    this.member = member;
+    this.positions = positions;
+  }
+
+  get memberId(): string {
+    return this.member.memberId;
+  }
+
+  get generation(): number {
+    return this.member.generation;
+  }
+
+  get clusterId(): string | undefined {
+    return this.client.clusterId;
+  }
+
+  positionsOf(batch: MessageBatch): TransactionOffsets {
+    return this.positions.of(batch, this.groupId);
+  }
+
+  settledPositions(): TransactionOffsets {
+    return this.positions.settled();
+  }
+}
+
 class Offsets implements TransactionOffsets {
   readonly offsets: CommittedOffset[] = [];
   readonly marks: (() => void)[] = [];
@@ -58,10 +94,10 @@ class Offsets implements TransactionOffsets {
   add(partition: Partition, offset: number): void {
     if (offset <= partition.committed) return;
     this.offsets.push({ topic: partition.topic, partition: partition.number, offset });
-    const { epoch } = partition;
+    const { epoch } = partition.acks;
     this.marks.push(() => {
       // After a rewind, a lower offset may have to be committed again.
-      if (partition.epoch === epoch) partition.committed = Math.max(partition.committed, offset);
+      if (partition.acks.epoch === epoch) partition.committed = Math.max(partition.committed, offset);
     });
   }
 
@@ -80,12 +116,12 @@ function nextPosition(
   let hasGap = false;
   let unmatched = sent.size;
   const marks: (() => void)[] = [];
-  for (const delivery of partition.open) {
+  for (const { item: delivery, state } of partition.acks.inFlight) {
     const { offsets, next } = delivery;
     let included = 0;
     for (const offset of offsets) if (sent.has(offset)) included += 1;
     unmatched -= included;
-    const isCurrent = delivery.epoch === partition.epoch;
+    const isCurrent = state !== "stale";
     if (included > 0 && !isCurrent)
       throw notWritable(id, "an earlier message was nacked, so these will be redelivered");
     if (included > 0 && hasGap) throw notWritable(id, "earlier messages are neither written nor settled yet");

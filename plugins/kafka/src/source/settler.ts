@@ -1,18 +1,17 @@
-import type { Disposition, MessageBatch, OpenContext } from "@mqb/sdk";
+import { type Disposition, firstNack, type MessageBatch, type OpenContext, type Span } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import type { AssignedPartitions } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
 import type { Segment } from "./partition.ts";
 import { Replier, type Reply } from "./replies.ts";
-import type { SubscriberPositions } from "./subscriber-positions.ts";
 
 export interface SettlerHost {
   readonly client: KafkaClient;
   readonly context: Pick<OpenContext, "log" | "route">;
   readonly assigned: AssignedPartitions;
   readonly commits: Commits;
-  /** A subscriber's positions; undefined for a group member. */
-  readonly subscriberPositions: SubscriberPositions | undefined;
+  /** A subscriber's settled offsets by partition key; undefined for a group member. */
+  readonly subscriberPositions: Map<string, number> | undefined;
   /** The failure that prevents further commits, if any. */
   readonly failure: () => { readonly error: unknown } | undefined;
   readonly failed: (error: unknown) => void;
@@ -36,7 +35,7 @@ export class Settler {
   /** Called once by each delivery, in the order of receipt. */
   settle(
     batch: MessageBatch,
-    segments: readonly Segment[],
+    spans: readonly Span<Segment>[],
     dispositions: readonly Disposition[] | undefined,
   ): Promise<void> {
     const { host } = this;
@@ -44,32 +43,31 @@ export class Settler {
     if (replies.length > 0) {
       this.replier ??= new Replier(host.client, host.context.log, host.context.route);
       return this.replier.send(replies).then(
-        () => this.advanceAll(segments, dispositions),
+        () => this.advanceAll(spans, dispositions),
         (error: unknown) => {
           host.failed(error);
           throw host.failure()?.error ?? error;
         },
       );
     }
-    this.advanceAll(segments, dispositions);
+    this.advanceAll(spans, dispositions);
     const failure = host.failure();
     return failure ? Promise.reject(failure.error) : DONE;
   }
 
-  private advanceAll(segments: readonly Segment[], dispositions: readonly Disposition[] | undefined): void {
+  private advanceAll(spans: readonly Span<Segment>[], dispositions: readonly Disposition[] | undefined): void {
     let from = 0;
-    for (const segment of segments) {
-      const to = from + segment.offsets.length;
-      this.advance(segment, dispositions?.slice(from, to));
+    for (const span of spans) {
+      const to = from + span.item.offsets.length;
+      this.advance(span, firstNack(dispositions?.slice(from, to)));
       from = to;
     }
   }
 
-  private advance(segment: Segment, dispositions: readonly Disposition[] | undefined): void {
+  private advance(span: Span<Segment>, nacked: number | undefined): void {
     const { assigned, commits, subscriberPositions, context } = this.host;
-    const { partition, epoch, offsets, next } = segment;
-    partition.open.splice(partition.open.indexOf(segment), 1);
-    const nacked = dispositions ? dispositions.findIndex(({ type }) => type === "nack") : -1;
+    const { partition } = span.item;
+    partition.settle(span, nacked);
     if (partition.isLost) {
       // The new owner rereads these messages, so nothing is lost and nothing may be committed.
       this.lateCommits += 1;
@@ -78,13 +76,8 @@ export class Settler {
         route,
       });
       if (partition.inFlightCount === 0) assigned.removeRevoked(partition);
-    } else if (epoch === partition.epoch) {
-      // Everything after a nack is redelivered, even if it was acked.
-      partition.settled = nacked < 0 ? next : offsets[nacked]!;
-      // Advance past trailing transaction markers, which produce no delivery.
-      if (nacked < 0 && partition.inFlightCount === 0 && !partition.hasRecords) partition.settled = partition.position;
-      if (nacked >= 0) partition.rewind(partition.settled);
-      if (subscriberPositions) subscriberPositions.store(partition);
+    } else if (span.state !== "stale") {
+      if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
       else if (partition.settled > partition.committed) commits.add(partition);
     }
     if (partition.inFlightCount === 0) this.host.onPartitionIdle();

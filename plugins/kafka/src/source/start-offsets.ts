@@ -3,7 +3,9 @@ import { kafkaErrors } from "../errors.ts";
 import { partitionKey } from "../wire/produce.ts";
 import { committedOffsets, EARLIEST, LATEST, listOffsets, type TopicPartition } from "./offsets.ts";
 import type { Partition } from "./partition.ts";
-import type { Start } from "./settings.ts";
+
+/** Where reading starts in a partition without an offset. A number is a time in milliseconds since the epoch. */
+export type Start = "earliest" | "latest" | "error" | number;
 
 export interface StartOffset extends TopicPartition {
   /** The first offset to read. */

@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/sdk";
+import { type OpenContext, sessionKey } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopic } from "../client/topic.ts";
 import { isPattern } from "../config.ts";
@@ -6,7 +6,8 @@ import { kafkaErrors } from "../errors.ts";
 import { mayWrite, outputTopics } from "../output-topics.ts";
 import type { TopicPartition } from "./offsets.ts";
 
-const INITIAL_PARTITIONS = "kafka initial partitions";
+/** The partition count of each topic when the route started. */
+const INITIAL_PARTITIONS = sessionKey<ReadonlyMap<string, number>>("kafka initial partitions");
 
 /** The topics that an input reads: those it names, and those that currently match its patterns. */
 export class Subscription {
@@ -34,7 +35,7 @@ export class Subscription {
       if (draining) throw kafkaErrors.NO_TOPIC({ topic, side: "input" });
       log.warn(`no Kafka topic matches ${topic} yet`, { route });
     }
-    if (!session.has(INITIAL_PARTITIONS)) session.set(INITIAL_PARTITIONS, counts);
+    session.ensure(INITIAL_PARTITIONS, () => counts);
   }
 
   /** Matches the patterns again. `topics` is replaced only if the set changed. */
@@ -46,7 +47,7 @@ export class Subscription {
 
   /** Whether a partition was created after the route started, so that all of its records are new. */
   isAdded({ topic, partition }: TopicPartition): boolean {
-    const counts = this.context.session.get(INITIAL_PARTITIONS) as ReadonlyMap<string, number>;
+    const counts = this.context.session.get(INITIAL_PARTITIONS)!;
     return partition >= (counts.get(topic) ?? 0);
   }
 

@@ -1,3 +1,5 @@
+import { SOURCE_PREFIX } from "@mqb/sdk";
+
 /** The header and metadata entry with the message id, as 32 hex digits. */
 export const ID_HEADER = "mq_bridge.message_id";
 /** The id header that other producers use. */
@@ -25,17 +27,15 @@ const RECORD_NAMES: ReadonlySet<string> = new Set(Object.values(RECORD));
 export const REPLY_TO = "reply_to";
 export const CORRELATION_ID = "correlation_id";
 
-const RESERVED = "mqb.src.";
-
 /** Whether a metadata name is never mapped to or from a header, so that a producer cannot forge it. */
 export function isReserved(name: string): boolean {
-  return name.startsWith(RESERVED) || RECORD_NAMES.has(name);
+  return name.startsWith(SOURCE_PREFIX) || RECORD_NAMES.has(name);
 }
 
 export const SOURCE = {
-  topic: `${RESERVED}kafka_topic`,
-  partition: `${RESERVED}kafka_partition`,
-  offset: `${RESERVED}kafka_offset`,
+  topic: `${SOURCE_PREFIX}kafka_topic`,
+  partition: `${SOURCE_PREFIX}kafka_partition`,
+  offset: `${SOURCE_PREFIX}kafka_offset`,
 } as const;
 
 /** Whether `serializeHeaders` omits a header, because it is written separately or not at all. */
