@@ -62,6 +62,10 @@ const SESSION_KEY = sessionKey<AsyncDisposable>("retained source");
 /**
  * The state shared by push and poll sources: buffered and unsettled messages, and the failure if any. It can outlive a
  * consumer, in the route's session, while the route reconnects.
+ *
+ * States: attached to a consumer ⇄ retained in the session → disconnected. `failure` is final; the next open then creates a
+ * new source. A received message is either in `buffer` or in `unsettled` until its commit, and returns to the buffer in
+ * its order of receipt. After a failure, no message is acked.
  */
 export abstract class BufferedSource<Item> implements AsyncDisposable {
   protected readonly buffer = new ReceiveBuffer<Item>();
@@ -226,8 +230,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       },
       (error: unknown) => this.fail(error),
     );
-    while (drained === undefined && this.buffer.length === 0 && !this.stopped && !signal.aborted)
-      await this.changed.wait(signal);
+    await this.changed.until(() => drained !== undefined || this.buffer.length > 0 || this.stopped, signal);
     return drained ?? false;
   }
 
@@ -248,17 +251,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     if (!this.unsettled.has(entries)) throw errors.CLOSED({ target: connection.target });
     if (this.failure && handlers.ack) throw this.failure;
     this.unsettled.delete(entries);
-    const acked: Item[] = [];
-    const rejected: Item[] = [];
-    const nacked: Entry<Item>[] = [];
-    const replies: [Item, Message][] = [];
-    for (const [i, entry] of entries.entries()) {
-      const disposition = dispositions?.[i];
-      if (disposition?.type === "reject" && handlers.reject) rejected.push(entry.item);
-      else if (disposition?.type !== "nack") acked.push(entry.item);
-      else if (!handlers.release?.(entry.item, disposition.error)) nacked.push(entry);
-      if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
-    }
+    const { acked, rejected, nacked, replies } = this.classify(entries, dispositions);
     if (nacked.length > 0 && !handlers.nack && this.redelivers) {
       this.buffer.requeue(nacked);
       this.changed.notify();
@@ -277,6 +270,23 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     if (this.endIsTentative) this.context.accounting.source.rereads += 1;
     // A commit can make more items available to a poll.
     this.changed.notify();
+  }
+
+  /** Sorts entries by the handler that settles them. Nacked ones that `release` takes are omitted. */
+  private classify(entries: readonly Entry<Item>[], dispositions: readonly Disposition[] | undefined) {
+    const { handlers } = this;
+    const acked: Item[] = [];
+    const rejected: Item[] = [];
+    const nacked: Entry<Item>[] = [];
+    const replies: [Item, Message][] = [];
+    for (const [i, entry] of entries.entries()) {
+      const disposition = dispositions?.[i];
+      if (disposition?.type === "reject" && handlers.reject) rejected.push(entry.item);
+      else if (disposition?.type !== "nack") acked.push(entry.item);
+      else if (!handlers.release?.(entry.item, disposition.error)) nacked.push(entry);
+      if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
+    }
+    return { acked, rejected, nacked, replies };
   }
 
   private scheduleRenewal(): void {

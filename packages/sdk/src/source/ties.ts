@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { batchOf, type MessageBatch, type OpenContext } from "@mqb/core/plugin";
+import { EMPTY_BATCH, type MessageBatch, type OpenContext } from "@mqb/core/plugin";
 import { joinPosition, splitPosition } from "./checkpointer.ts";
 import type { Page } from "./cursor.ts";
 
@@ -88,20 +88,29 @@ export class TiedCursor {
         if (fresh.indices.length > 0) return this.page(rows, fresh.indices, fresh.atStart);
         continue;
       }
-      this.pass = undefined;
-      const { value, delivered } = this.position ?? {};
-      const missing = this.rereading?.isAtStart ? this.rereading.missing : NO_ROWS;
-      if (rows || (missing.count > 0 && !missing.hashes)) {
-        // The sum does not show which rows have changed.
-        this.position = { value: value!, delivered: NO_ROWS };
-        continue;
-      }
-      this.nextPassAt = clock.monotonic() + Math.floor((delivered?.count ?? 0) * POLL_DELAY_MS_PER_ROW);
-      // A row that was changed must be delivered again if it is changed back.
-      if (missing.count > 0) this.position = { value: value!, delivered: without(delivered!, missing.hashes!) };
+      if (!this.endPass(rows !== undefined)) continue;
       const position = this.position && format(this.position);
-      return position === undefined || position === after ? undefined : { batch: batchOf([]), position };
+      return position === undefined || position === after ? undefined : { batch: EMPTY_BATCH, position };
     }
+  }
+
+  /**
+   * Updates the position after a pass. Returns false if the rows of its value must be read again at once.
+   * @param hasUnknownChanges The pass was stopped, because those rows differ from the delivered ones.
+   */
+  private endPass(hasUnknownChanges: boolean): boolean {
+    this.pass = undefined;
+    const { value, delivered } = this.position ?? {};
+    const missing = this.rereading?.isAtStart ? this.rereading.missing : NO_ROWS;
+    if (hasUnknownChanges || (missing.count > 0 && !missing.hashes)) {
+      // The sum does not show which rows have changed.
+      this.position = { value: value!, delivered: NO_ROWS };
+      return false;
+    }
+    this.nextPassAt = this.context.clock.monotonic() + Math.floor((delivered?.count ?? 0) * POLL_DELAY_MS_PER_ROW);
+    // A row that was changed must be delivered again if it is changed back.
+    if (missing.count > 0) this.position = { value: value!, delivered: without(delivered!, missing.hashes!) };
+    return true;
   }
 
   private startPass(signal: AbortSignal): Promise<Pass | undefined> {
