@@ -32,6 +32,7 @@ export { FakeStateStore } from "./fakes/state-store.ts";
 export { type Address, FaultProxy, type FaultProxyOptions } from "./fault-proxy.ts";
 export { freePort } from "./free-port.ts";
 export { type HttpStub, httpStub, type StubRequest, type StubResponse } from "./http-stub.ts";
+export { type LocalFilesUnderTest, testLocalFiles } from "./local-files.ts";
 export { testManifest } from "./manifest.ts";
 export { testMiddleware } from "./middleware/index.ts";
 export type { MiddlewareUnderTest } from "./middleware/types.ts";
