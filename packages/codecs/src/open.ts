@@ -1,9 +1,10 @@
+import { gzipSync } from "node:zlib";
 import type { CodecName, Compressor, Decompressor } from "./codec.ts";
 import { GzipCompressor, GzipDecompressor, GzipPayloads } from "./gzip.ts";
-import { loadLz4, loadXxhash } from "./libraries.ts";
+import { loadLz4, loadXxhash, loadZstd } from "./libraries.ts";
 import { Lz4Decompressor, loadLz4Compressor, loadLz4Payloads } from "./lz4.ts";
 import type { PayloadCodec } from "./payload-codec.ts";
-import { loadZstdCompressor, loadZstdDecoders, loadZstdPayloads, ZstdDecompressor } from "./zstd.ts";
+import { loadZstdCompressor, loadZstdDecoders, loadZstdPayloads, ZSTD_LEVEL, ZstdDecompressor } from "./zstd.ts";
 
 /** Loads a codec's compressor. Rejects with a `config` error when its package cannot be loaded. */
 export async function openCompressor(codec: CodecName): Promise<Compressor> {
@@ -39,4 +40,19 @@ export async function openPayloadCodec(codec: CodecName): Promise<PayloadCodec> 
     case "zstd":
       return loadZstdPayloads();
   }
+}
+
+/** Compresses one block synchronously. */
+export type BlockCompressor = (bytes: Uint8Array) => Uint8Array;
+
+/** Loads a compressor for containers that record block sizes themselves. `lz4` yields a raw block without a frame. */
+export async function openBlockCompressor(codec: CodecName): Promise<BlockCompressor> {
+  if (codec === "gzip") return (bytes) => gzipSync(bytes);
+  if (codec === "lz4") {
+    const lz4 = await loadLz4();
+    // lz4-napi prepends the uncompressed size.
+    return (bytes) => lz4.compressSync(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).subarray(4);
+  }
+  const zstd = await loadZstd();
+  return (bytes) => zstd.compress(bytes, ZSTD_LEVEL);
 }

@@ -6,6 +6,8 @@
  * import type {} from "@mqb/core/unstable";
  * ```
  *
+ * It also exports `GrowingBuffer` and `BufferPool`, for building slabs.
+ *
  * `MQB_BUFFER_REUSE=off` disables recycling. `MQB_BUFFER_REUSE=poison` overwrites recycled buffers, for tests.
  * @module
  */

@@ -20,6 +20,7 @@ export interface CsvSettings {
   readonly maxFieldBytes: number;
 }
 
+const INVALID = "MQB_INVALID_CONFIG";
 const NAMES: Readonly<Record<string, string>> = {
   tab: "\t",
   "\\t": "\t",
@@ -33,8 +34,8 @@ const NAMES: Readonly<Record<string, string>> = {
 function parseByte(text: string): number | string {
   const named = NAMES[text] ?? text;
   const hex = /^0x([0-9a-f]{1,2})$/i.exec(named);
-  const byte = hex ? Number.parseInt(hex[1]!, 16) : named.length === 1 ? named.charCodeAt(0) : Number.NaN;
-  if (Number.isNaN(byte)) return "is not one character, a name such as tab, or a hex byte such as 0x1f";
+  if (!hex && named.length !== 1) return "is not one character, a name such as tab, or a hex byte such as 0x1f";
+  const byte = hex ? Number.parseInt(hex[1]!, 16) : named.charCodeAt(0);
   if (byte > 127) return "is not ASCII";
   if (byte === 10 || byte === 13) return "is a line break";
   return byte;
@@ -74,16 +75,18 @@ export function kernelDialect(settings: CsvSettings, delimiter: Uint8Array): Csv
 
 /** Validates a `csv` block for one side. Paths are relative to the endpoint's configuration. */
 export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | undefined, side: Side): Diagnostic[] {
+  const block: Partial<CsvConfig> = csv ?? {};
+  const diagnostics = checkCharacters(block, delimiter);
+  const seen = new Set<string>();
+  const duplicate = block.columns?.find((name) => seen.size === seen.add(name).size);
+  if (duplicate !== undefined) diagnostics.push(invalid("columns", `csv.columns names "${duplicate}" twice`));
+  return [...diagnostics, ...(side === "input" ? checkSource(block) : checkSink(block))];
+}
+
+/** Checks that the special characters are valid, and differ from each other and from the delimiter. */
+function checkCharacters(csv: Partial<CsvConfig>, delimiter: string | null | undefined): Diagnostic[] {
   const diagnostics: Diagnostic[] = [];
-  const report = (field: keyof CsvConfig, message: string, hint?: string): void => {
-    diagnostics.push({
-      level: "error",
-      path: ["csv", field],
-      code: "MQB_FORMATS_CSV",
-      message,
-      ...(hint ? { hint } : {}),
-    });
-  };
+  const report = (field: keyof CsvConfig, message: string): void => void diagnostics.push(invalid(field, message));
   const byte = (field: "separator" | "quote" | "escape", text: string, except?: string): number | undefined => {
     if (text === except) return undefined;
     const parsed = parseByte(text);
@@ -91,73 +94,66 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
     report(field, `csv.${field} ${JSON.stringify(text)} ${parsed}`);
     return undefined;
   };
-  const separator = byte("separator", csv?.separator ?? ",", "auto");
-  const quote = byte("quote", csv?.quote ?? '"', "none");
-  const escaping = csv?.escape == null ? undefined : byte("escape", csv.escape);
+  const separator = byte("separator", csv.separator ?? ",", "auto");
+  const quote = byte("quote", csv.quote ?? '"', "none");
+  const escaping = csv.escape == null ? undefined : byte("escape", csv.escape);
   if (separator !== undefined && separator === quote)
     report("separator", "csv.separator and csv.quote are the same character");
   if (escaping !== undefined && escaping === separator)
     report("escape", "csv.escape and csv.separator are the same character");
-  if (escaping !== undefined && csv?.quote === "none")
+  if (escaping !== undefined && csv.quote === "none")
     report("escape", "csv.escape works inside quotes, but csv.quote is none");
 
   const bytes = parseDelimiter(delimiter);
-  for (const [name, value] of [
-    ["separator", separator],
-    ["quote", quote],
-    ["escape", escaping],
-  ] as const) {
+  for (const [name, value] of Object.entries({ separator, quote, escape: escaping })) {
     if (value === undefined || !bytes?.includes(value)) continue;
     diagnostics.push({
       level: "error",
       path: ["delimiter"],
-      code: "MQB_FORMATS_CSV",
+      code: INVALID,
       message: `delimiter ${JSON.stringify(delimiter)} contains the character of csv.${name}`,
       hint: "delimiter separates records; csv.separator separates fields",
     });
   }
 
-  const reserved = [quote, ...(bytes ?? []), ...(csv?.separator === "auto" ? Buffer.from(",;|") : [separator])];
-  if (Buffer.from(csv?.null ?? "").some((item) => reserved.includes(item)))
+  const reserved = [quote, ...(bytes ?? []), ...(csv.separator === "auto" ? Buffer.from(",;|") : [separator])];
+  if (Buffer.from(csv.null ?? "").some((item) => reserved.includes(item)))
     report("null", "csv.null contains the separator, the quote or a byte of the delimiter");
-
-  const columns = csv?.columns ?? [];
-  const seen = new Set<string>();
-  const duplicate = columns.find((name) => seen.size === seen.add(name).size);
-  if (duplicate !== undefined) report("columns", `csv.columns names "${duplicate}" twice`);
-  const unused = (field: keyof CsvConfig, other: string): void => {
-    diagnostics.push({
-      level: "warning",
-      path: ["csv", field],
-      code: "MQB_FORMATS_CSV",
-      message: `csv.${field} has no effect here: it is for ${other} only`,
-    });
-  };
-  if (side === "input") {
-    if (csv?.on_mismatch === "warn") unused("on_mismatch", "sinks");
-    if (csv?.nested === "json") unused("nested", "sinks");
-    if (csv?.header === false && columns.length === 0)
-      report("columns", "csv.header is false, so a source needs csv.columns to name the fields");
-    if (csv?.on_mismatch === "fail")
-      report("on_mismatch", "csv.on_mismatch: fail is for a sink only", "a source has csv.on_ragged: fail");
-  } else {
-    if (csv?.separator === "auto")
-      report("separator", "csv.separator: auto is for sources only", "name the separator to write");
-    if (csv?.escape != null)
-      report(
-        "escape",
-        "csv.escape is for sources only",
-        "a sink doubles quotes, so its output can be read without csv.escape",
-      );
-    if (csv?.encoding != null && csv.encoding !== "utf-8")
-      report("encoding", "csv.encoding is for sources only", "a sink always writes UTF-8");
-    if (csv?.on_ragged === "warn") unused("on_ragged", "sources");
-    if (csv?.max_field_bytes !== undefined && csv.max_field_bytes !== MAX_FIELD_BYTES)
-      unused("max_field_bytes", "sources");
-    if (csv?.on_ragged === "fail")
-      report("on_ragged", "csv.on_ragged is for sources only", "a sink has csv.on_mismatch: fail");
-  }
   return diagnostics;
+}
+
+function* checkSource(csv: Partial<CsvConfig>): Generator<Diagnostic> {
+  if (csv.on_mismatch === "warn") yield unused("on_mismatch", "sinks");
+  if (csv.nested === "json") yield unused("nested", "sinks");
+  if (csv.header === false && !csv.columns?.length)
+    yield invalid("columns", "csv.header is false, so a source needs csv.columns to name the fields");
+  if (csv.on_mismatch === "fail")
+    yield invalid("on_mismatch", "csv.on_mismatch: fail is for a sink only", "a source has csv.on_ragged: fail");
+}
+
+function* checkSink(csv: Partial<CsvConfig>): Generator<Diagnostic> {
+  if (csv.separator === "auto")
+    yield invalid("separator", "csv.separator: auto is for sources only", "name the separator to write");
+  if (csv.escape != null) {
+    const hint = "a sink doubles quotes, so its output can be read without csv.escape";
+    yield invalid("escape", "csv.escape is for sources only", hint);
+  }
+  if (csv.encoding != null && csv.encoding !== "utf-8")
+    yield invalid("encoding", "csv.encoding is for sources only", "a sink always writes UTF-8");
+  if (csv.on_ragged === "warn") yield unused("on_ragged", "sources");
+  if (csv.max_field_bytes !== undefined && csv.max_field_bytes !== MAX_FIELD_BYTES)
+    yield unused("max_field_bytes", "sources");
+  if (csv.on_ragged === "fail")
+    yield invalid("on_ragged", "csv.on_ragged is for sources only", "a sink has csv.on_mismatch: fail");
+}
+
+function invalid(field: keyof CsvConfig, message: string, hint?: string): Diagnostic {
+  return { level: "error", path: ["csv", field], code: INVALID, message, ...(hint ? { hint } : {}) };
+}
+
+function unused(field: keyof CsvConfig, users: string): Diagnostic {
+  const message = `csv.${field} has no effect here: it is for ${users} only`;
+  return { level: "warning", path: ["csv", field], code: "MQB_CONFIG_NO_EFFECT", message };
 }
 
 function byteOf(field: string, text: string): number {

@@ -1,4 +1,5 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { isRecordError } from "@mqb/kernel";
 
 /** A file path with an optional byte offset. */
 interface FileLocation {
@@ -149,6 +150,22 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: () => "the message carries no source position (mqb.src.*), which name_by: source_position needs",
   }),
 });
+
+/** Converts a kernel `RecordError` to a coded error. Other errors are returned unchanged. */
+export function toFormatError(error: unknown, source: string): unknown {
+  if (!isRecordError(error)) return error;
+  const { offset, line, limit = 0, quoted } = error;
+  switch (error.kind) {
+    case "utf16":
+      return formatErrors.UTF16({ source });
+    case "unterminated_quote":
+      return formatErrors.UNTERMINATED_QUOTE({ source, offset, line });
+    case "field_too_long":
+      return formatErrors.FIELD_TOO_LONG({ source, offset, line, limit, quoted });
+    case "record_too_long":
+      return formatErrors.RECORD_TOO_LONG({ source, offset, limit });
+  }
+}
 
 /** The first few names. */
 function listNames(names: readonly string[]): string {

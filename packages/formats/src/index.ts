@@ -6,17 +6,20 @@ export {
   type AtRestEncryption,
   checkEncryption,
   type EncryptionSettings,
+  looksSealed,
   openEncryption,
+  SNIFF_BYTES,
 } from "./at-rest.ts";
 export {
-  type CsvConfig,
   compressionConfig,
+  type CsvConfig,
   csvConfig,
   delimiterConfig,
   encryptionConfig,
   formatConfig,
 } from "./config.ts";
-export { type CsvSettings, checkCsv, csvSettings, kernelDialect } from "./csv-dialect.ts";
+export { createDecoder, createEncoder } from "./create.ts";
+export { checkCsv, type CsvSettings, csvSettings, kernelDialect } from "./csv-dialect.ts";
 export { headerEnd, parseHeader, readStreamHeader } from "./decode/csv.ts";
 export type {
   CsvStreamHeader,
@@ -26,27 +29,39 @@ export type {
   RecordDecoder,
   Stamp,
 } from "./decode/decoder.ts";
-export { createDecoder } from "./decode/index.ts";
 export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
-export type { EncodedBatch, OnLoss, RecordEncoder, RejectedRecord } from "./encode/encoder.ts";
-export { createEncoder } from "./encode/index.ts";
+export {
+  type EncodedBatch,
+  type OnLoss,
+  payloadsOf,
+  type RecordEncoder,
+  type RejectedRecord,
+} from "./encode/encoder.ts";
 export { JSON_ARRAY } from "./encode/json-array.ts";
-export { payloadsOf } from "./encode/payloads.ts";
 export type { NonEnvelopeReason } from "./envelope/parse.ts";
 export { formatErrors } from "./errors.ts";
-export * from "./extensions.ts";
 export {
+  codecOfPath,
+  type ExtensionOptions,
+  EXTENSIONS,
   FORMAT_CONTROL_KEYS,
+  formatExtension,
   type FormatName,
   formatOf,
   isEnvelope,
+  isJsonLinesPath,
   type RecordFormat,
-  SOURCE_PREFIX,
 } from "./format.ts";
 export { openPacker, openUnpacker, type Packing } from "./packing.ts";
-export { CoveredRanges } from "./parts/covered-ranges.ts";
-export { type PartRange, parsePartName, partExtension, partName } from "./parts/part-name.ts";
-export { type PartPlan, type PlannedPart, planParts } from "./parts/plan-parts.ts";
-export { fileTopic, nameHash, positionOf, type SourcePosition } from "./parts/position.ts";
-export { looksSealed, SNIFF_BYTES } from "./sniff.ts";
+export { CoveredRanges, type PartPlan, type PlannedPart, planParts } from "./parts/plan-parts.ts";
+export {
+  fileTopic,
+  nameHash,
+  parsePartName,
+  partExtension,
+  partName,
+  type PartRange,
+  positionOf,
+  type SourcePosition,
+} from "./parts/position.ts";

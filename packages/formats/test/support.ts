@@ -1,6 +1,6 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import { createDecoder } from "../src/create.ts";
 import type { DecodedBatch, DecoderOptions } from "../src/decode/decoder.ts";
-import { createDecoder } from "../src/decode/index.ts";
 import type { EncodedBatch } from "../src/encode/encoder.ts";
 import { type CsvConfig, csvSettings } from "../src/index.ts";
 

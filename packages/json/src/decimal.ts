@@ -43,7 +43,8 @@ export class Decimal {
   /** Returns -1, 0 or 1. */
   compare(other: Decimal): number {
     const [left, right] = this.align(other);
-    return left < right ? -1 : left > right ? 1 : 0;
+    if (left === right) return 0;
+    return left < right ? -1 : 1;
   }
 
   #coefficientAt(scale: number): bigint {

@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { asBuffer, defineErrors, errorRow, type MqbError } from "@mqb/core/plugin";
 
 /** JSON errors. They contain offsets, but never payload data. */
 export const jsonErrors = defineErrors("MQB_JSON", {
@@ -34,3 +34,12 @@ export const jsonErrors = defineErrors("MQB_JSON", {
     hint: "write field, a.b or items[0], optionally prefixed with $.",
   }),
 });
+
+/**
+ * Returns a specific error for a payload that is not JSON because a schema registry serializer wrote it, and otherwise
+ * `undefined`. Such a payload starts with a zero byte and a 32-bit schema id.
+ */
+export function framingError(payload: Uint8Array): MqbError | undefined {
+  if (payload.length <= 5 || payload[0] !== 0 || payload[1] !== 0) return undefined;
+  return jsonErrors.SCHEMA_REGISTRY_FRAMING({ id: asBuffer(payload).readUInt32BE(1) });
+}

@@ -96,6 +96,7 @@ class Finder implements FieldFinder {
     return end;
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a per-byte loop that follows the grammar of an object
   #members(start: number, node: TrieNode): number {
     const bytes = this.#bytes;
     const end = this.#end;

@@ -2,14 +2,13 @@
  * Lossless JSON. Numbers preserve their source text, and fields can be located, read and replaced in a payload's bytes
  * without building a tree.
  */
+
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
 export { Decimal, powerOfTen } from "./decimal.ts";
-export { doubleText } from "./double.ts";
-export { jsonErrors } from "./errors.ts";
+export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
-export { framingError } from "./framing.ts";
-export { JsonNumber } from "./number.ts";
-export { type ParseOptions, parseJson } from "./parse.ts";
+export { doubleText, JsonNumber } from "./number.ts";
+export { parseJson, type ParseOptions } from "./parse.ts";
 export { dottedPath, type FieldPath, formatPath, type JsonPath, parsePath } from "./path.ts";
 export { numberText, plainNumber, readNumber, readString } from "./read.ts";
 export { type FieldEdit, spliceFields } from "./splice.ts";

@@ -114,12 +114,26 @@ function endOfDigits(digits: string): number {
 }
 
 function signOf({ negative, digits }: Normalized): number {
-  return digits === "" ? 0 : negative ? -1 : 1;
+  if (digits === "") return 0;
+  return negative ? -1 : 1;
 }
 
 function compareMagnitudes(a: Normalized, b: Normalized): number {
   const [pointA, pointB] = [a.exponent + BigInt(a.digits.length), b.exponent + BigInt(b.digits.length)];
   if (pointA !== pointB) return pointA < pointB ? -1 : 1;
+  if (a.digits === b.digits) return 0;
   // The digits are aligned and have no trailing zeros, so string order is numeric order.
-  return a.digits === b.digits ? 0 : a.digits < b.digits ? -1 : 1;
+  return a.digits < b.digits ? -1 : 1;
+}
+
+/**
+ * Formats a finite double as mq-bridge does: always with a decimal point or an exponent, the latter from 1e16 and below
+ * 1e-5.
+ */
+export function doubleText(value: number): string {
+  const size = Math.abs(value);
+  if (size < 1e16 && size >= 1e-5) return Number.isInteger(value) ? `${value}.0` : String(value);
+  if (value === 0) return Object.is(value, -0) ? "-0.0" : "0.0";
+  // Within that range, JavaScript uses no exponent.
+  return value.toExponential();
 }

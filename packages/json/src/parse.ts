@@ -1,7 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { scanJsonString, skipJsonWhitespace } from "@mqb/kernel";
-import { jsonErrors } from "./errors.ts";
-import { framingError } from "./framing.ts";
+import { framingError, jsonErrors } from "./errors.ts";
 import { JsonNumber } from "./number.ts";
 import { readNumberText, readString } from "./read.ts";
 import type { JsonValue } from "./value.ts";

@@ -47,18 +47,22 @@ export function leafOf(type: ColumnType): Leaf | undefined {
     case "date":
       return stringLeaf({ type: "INT32", converted_type: "DATE" }, toDays);
     case "time": {
-      const unit = type.precision > 6 ? "NANOS" : "MICROS";
+      const unit = unitOf(type.precision);
       const element = { type: "INT64", logical_type: { type: "TIME", isAdjustedToUTC: false, unit } } as const;
       return stringLeaf(element, (text) => toTicks(text, FRACTION_DIGITS[unit]));
     }
     case "timestamp": {
-      const unit = type.precision > 6 ? "NANOS" : type.precision === 3 ? "MILLIS" : "MICROS";
+      const unit = type.precision === 3 ? "MILLIS" : unitOf(type.precision);
       const element = { type: "INT64", logical_type: { type: "TIMESTAMP", isAdjustedToUTC: type.utc, unit } } as const;
       return stringLeaf(element, (text) => toTimestamp(text, FRACTION_DIGITS[unit], type.utc));
     }
     default:
       return undefined;
   }
+}
+
+function unitOf(precision: number): "NANOS" | "MICROS" {
+  return precision > 6 ? "NANOS" : "MICROS";
 }
 
 export function decimalLeaf(precision: number, scale: number): Leaf {
@@ -75,7 +79,8 @@ export function decimalLeaf(precision: number, scale: number): Leaf {
 
 /** Splits a number or numeric string. `integer` has no leading zero. */
 export function decimalDigits(value: JsonValue): { sign: string; integer: string; fraction: string } | undefined {
-  const text = value instanceof JsonNumber ? (/e/i.test(value.text) ? value.canonical() : value.text) : value;
+  let text = value;
+  if (value instanceof JsonNumber) text = /e/i.test(value.text) ? value.canonical() : value.text;
   const match = typeof text === "string" ? /^(-?)(?:0|([1-9]\d*))(?:\.(\d+))?$/.exec(text) : null;
   return match ? { sign: match[1]!, integer: match[2] ?? "", fraction: match[3] ?? "" } : undefined;
 }
@@ -153,7 +158,7 @@ export function describeField(node: SchemaTree): ColumnDescription | undefined {
 
 /** Returns `undefined` for structs and maps, and for lists of them. */
 function neutralType({ element, children }: SchemaTree): ColumnType | undefined {
-  const { converted_type: converted, logical_type: logical, type: physical } = element;
+  const { converted_type: converted, logical_type: logical } = element;
   const type = logical?.type ?? converted ?? "";
   if (children.length > 0) {
     const [item, other] = children[0]!.children;
@@ -187,6 +192,12 @@ function neutralType({ element, children }: SchemaTree): ColumnType | undefined 
       return { kind: "decimal", precision, scale };
     }
   }
+  return physicalType(element);
+}
+
+/** Returns the type of a column that has no annotation, or that of an integer. */
+function physicalType(element: SchemaTree["element"]): ColumnType {
+  const { converted_type: converted, logical_type: logical, type: physical } = element;
   if (physical === "BOOLEAN") return { kind: "boolean" };
   if (physical === "INT96") return { kind: "timestamp", precision: 9, utc: false };
   if (physical === "FLOAT" || physical === "DOUBLE") return { kind: "float", bits: physical === "FLOAT" ? 32 : 64 };

@@ -157,7 +157,8 @@ function dateText(days: number): string {
   const cycles = Math.floor(days / DAYS_PER_400_YEARS);
   const date = new Date((days - cycles * DAYS_PER_400_YEARS) * 86_400_000);
   const year = date.getUTCFullYear() + cycles * 400;
-  const sign = year < 0 ? "-" : year > 9999 ? "+" : "";
+  let sign = year > 9999 ? "+" : "";
+  if (year < 0) sign = "-";
   return `${sign}${String(Math.abs(year)).padStart(4, "0")}${date.toISOString().slice(4, 10)}`;
 }
 

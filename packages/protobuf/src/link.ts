@@ -45,30 +45,8 @@ export async function loadFiles(
  * @throws If a type is not defined.
  */
 export function linkFiles(files: readonly File[]): FileRegistry {
-  const available = new Map([...WELL_KNOWN, ...files.map((file) => [file.name, file] as const)]);
-  const visited = new Set<File>();
-  const ordered: File[] = [];
-  const missing = new Set<string>();
-  const visit = (file: File): void => {
-    if (visited.has(file)) return;
-    visited.add(file);
-    for (const name of file.dependency) {
-      const imported = available.get(name);
-      if (imported) visit(imported);
-      else missing.add(name);
-    }
-    ordered.push(file);
-  };
-  for (const { name } of files) visit(available.get(name)!);
-
-  const kinds = new Map<string, wkt.FieldDescriptorProto_Type>();
-  for (const file of ordered) {
-    for (const { name } of file.enumType) kinds.set(`${scopeOf(file)}.${name}`, ENUM);
-    for (const [scope, message] of messagesIn(scopeOf(file), file.messageType)) {
-      kinds.set(scope, MESSAGE);
-      for (const { name } of message.enumType) kinds.set(`${scope}.${name}`, ENUM);
-    }
-  }
+  const { ordered, missing } = inImportOrder(files);
+  const kinds = declaredTypes(ordered);
   const resolve = (name: string, scope: string): string => {
     if (name.startsWith(".") && kinds.has(name)) return name;
     for (const parts = scope.split("."); parts.length > 0; parts.pop()) {
@@ -97,6 +75,39 @@ export function linkFiles(files: readonly File[]): FileRegistry {
     }
   }
   return createFileRegistry(create(wkt.FileDescriptorSetSchema, { file: ordered }));
+}
+
+/** Orders the files so that each follows its imports, and names the imports that are not available. */
+function inImportOrder(files: readonly File[]): { ordered: File[]; missing: Set<string> } {
+  const available = new Map([...WELL_KNOWN, ...files.map((file) => [file.name, file] as const)]);
+  const visited = new Set<File>();
+  const ordered: File[] = [];
+  const missing = new Set<string>();
+  const visit = (file: File): void => {
+    if (visited.has(file)) return;
+    visited.add(file);
+    for (const name of file.dependency) {
+      const imported = available.get(name);
+      if (imported) visit(imported);
+      else missing.add(name);
+    }
+    ordered.push(file);
+  };
+  for (const { name } of files) visit(available.get(name)!);
+  return { ordered, missing };
+}
+
+/** Returns whether each full name is a message or an enum. */
+function declaredTypes(files: readonly File[]): Map<string, wkt.FieldDescriptorProto_Type> {
+  const kinds = new Map<string, wkt.FieldDescriptorProto_Type>();
+  for (const file of files) {
+    for (const { name } of file.enumType) kinds.set(`${scopeOf(file)}.${name}`, ENUM);
+    for (const [scope, message] of messagesIn(scopeOf(file), file.messageType)) {
+      kinds.set(scope, MESSAGE);
+      for (const { name } of message.enumType) kinds.set(`${scope}.${name}`, ENUM);
+    }
+  }
+  return kinds;
 }
 
 function scopeOf(file: File): string {

@@ -116,9 +116,10 @@ function describeMessage(type: protobuf.Type, path: string, order: Order): Messa
         return { ...common, label: Label.REPEATED, typeName: name };
       }
       const isGroup = (type.get(one.type) as { group?: boolean } | null)?.group === true;
+      const singular = one.toJSON().rule === "required" ? Label.REQUIRED : Label.OPTIONAL;
       return {
         ...common,
-        label: one.repeated ? Label.REPEATED : one.toJSON().rule === "required" ? Label.REQUIRED : Label.OPTIONAL,
+        label: one.repeated ? Label.REPEATED : singular,
         ...typeOf(one.type),
         ...(isGroup && { type: Type.GROUP }),
         ...(one.partOf && { oneofIndex: oneofs.indexOf(one.partOf) }),

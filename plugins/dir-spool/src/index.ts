@@ -1,8 +1,18 @@
-import { resolve } from "node:path";
-import { API_VERSION, defineConnector, definePlugin, type Plugin, pathProblem } from "@mqb/sdk";
+import { access, constants, stat } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import {
+  API_VERSION,
+  type ClientContext,
+  defineConnector,
+  definePlugin,
+  pathProblem,
+  type Plugin,
+  type ProbeContext,
+  type ProbeResult,
+} from "@mqb/sdk";
 import { type Config, check, type DirSpoolConfig, schema } from "./config.ts";
-import { classify } from "./errors.ts";
-import { probe } from "./probe.ts";
+import { classify, ignoreMissing } from "./errors.ts";
+import { readHolder } from "./lock.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
 import { Spool } from "./spool.ts";
@@ -13,6 +23,27 @@ declare module "@mqb/sdk" {
   interface EndpointConfigs {
     dir_spool: DirSpoolConfig;
   }
+}
+
+/** The `mqb doctor` checks of an endpoint. */
+async function probe(context: ProbeContext & ClientContext<Config, Spool>): Promise<ProbeResult[]> {
+  const { client: spool, config, side } = context;
+  const identity = `spool ${spool.root}`;
+  let existing = spool.root;
+  while (!(await stat(existing).catch(ignoreMissing)) && existing !== dirname(existing)) existing = dirname(existing);
+  const writes = side === "output" || config.drain_on_read;
+  if (writes || existing !== spool.root) await access(existing, constants.W_OK);
+  if (existing !== spool.root) return [{ check: "exists", ok: true, detail: "it will be created", identity }];
+  const results: ProbeResult[] = [
+    { check: "exists", ok: true, detail: `the spool has ${await spool.count()} chunks`, identity },
+  ];
+  const file = side === "output" ? config.producer_file : config.consumer_file;
+  const holder = writes && config.claim === "exclusive" ? await readHolder(spool.path(file)) : undefined;
+  if (holder?.isAlive) {
+    const hint = "stop that process before starting this route";
+    results.push({ check: "lock", ok: false, detail: `${file} is held by ${holder.description}`, hint });
+  }
+  return results;
 }
 
 /** The `dir_spool` endpoint. */

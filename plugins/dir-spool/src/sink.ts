@@ -70,6 +70,10 @@ async function resume({ client: spool, config, log, target }: Context, lock: Rol
   return next;
 }
 
+/**
+ * Writes one chunk per message. It holds the producer lock from `open` to `close`, and runs one write at a time.
+ * Sequence numbers only increase, and chunks become visible in that order; a failed write leaves a gap.
+ */
 class SpoolWriter implements Writer<Message> {
   private readonly context: Context;
   private readonly spool: Spool;

@@ -53,6 +53,10 @@ export const source = pollSource<Config, Spool, Chunk>({
   },
 });
 
+/**
+ * Reads chunks in name order. A chunk on disk is undelivered, in flight, retained or unreadable; a scan lists only the
+ * undelivered ones, and runs only when the previous listing is used up. An ack deletes a chunk or retains it.
+ */
 class SpoolReader implements Poller<Chunk> {
   readonly intervalMs: number;
   private readonly context: Context;

@@ -1,5 +1,5 @@
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
-import { type CheckContext, type Diagnostic, storeScheme } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, hasTokens, storeScheme } from "@mqb/sdk";
 import { type Config, configuredNaming } from "./config.ts";
 import { directoryOf, type Location, PROVIDERS, parseLocation } from "./location.ts";
 import type { problemCodes } from "./problem-codes.ts";
@@ -10,8 +10,10 @@ const GAP_MIDDLEWARES = ["filter", "deduplication", "weak_join", "transform", "p
 const LOG_INPUTS = ["kafka", "postgres_cdc", "mysql_cdc", "mongodb", "sqlx"];
 const INPUT_ONLY = ["checkpoint_store", "cursor_id", "max_object_bytes"] as const;
 const OUTPUT_ONLY = ["idempotency", "date_partition", "extension", "fsync_interval_ms"] as const;
+const INVALID = "MQB_INVALID_CONFIG";
+const NO_EFFECT = "MQB_CONFIG_NO_EFFECT";
 
-type Code = keyof typeof problemCodes;
+type Code = keyof typeof problemCodes | typeof INVALID | typeof NO_EFFECT;
 type Report = (level: Diagnostic["level"], code: Code, field: keyof Config, message: string, hint?: string) => void;
 
 /** Whether the sink names objects after source positions. */
@@ -38,12 +40,11 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   const location = parseLocation(config.url, ".");
   if (config.encryption) diagnostics.push(...checkEncryption(config.encryption, context));
   if (config.format === "csv") diagnostics.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
-  if (!parseDelimiter(config.delimiter))
-    report("error", "MQB_OBJECT_INVALID", "delimiter", "delimiter must have 1 to 16 bytes");
+  if (!parseDelimiter(config.delimiter)) report("error", INVALID, "delimiter", "delimiter must have 1 to 16 bytes");
   if (/^[^/]*\/\/[^/]*@/.test(config.endpoint ?? ""))
-    report("error", "MQB_OBJECT_INVALID", "endpoint", "endpoint must not contain credentials");
+    report("error", INVALID, "endpoint", "endpoint must not contain credentials");
   const unused = (field: keyof Config, reason: string): void => {
-    if (config[field] != null) report("warning", "MQB_OBJECT_UNUSED", field, `${field} has no effect ${reason}`);
+    if (config[field] != null) report("warning", NO_EFFECT, field, `${field} has no effect ${reason}`);
   };
   if (config.format !== "csv") unused("csv", "without format: csv");
   if (config.format === "parquet" || config.format === "json_array")
@@ -61,7 +62,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
 }
 
 function checkSource({ url, checkpoint_store: store }: Config, source: Location, report: Report): void {
-  if (url.includes("${")) report("error", "MQB_OBJECT_INVALID", "url", "the url of an input cannot be a template");
+  if (hasTokens(url)) report("error", INVALID, "url", "the url of an input cannot be a template");
   if (store == null) return;
   const scheme = storeScheme(store);
   if (scheme !== undefined && !PROVIDERS.has(scheme) && !store.startsWith("file:///")) return;
@@ -69,20 +70,20 @@ function checkSource({ url, checkpoint_store: store }: Config, source: Location,
   if (provider !== source.provider || bucket !== source.bucket) return;
   if (!directoryOf(prefix).startsWith(directoryOf(source.prefix))) return;
   const message = "checkpoint_store is inside url, so the checkpoint would be read as data";
-  report("error", "MQB_OBJECT_INVALID", "checkpoint_store", message, "use another prefix or directory");
+  report("error", INVALID, "checkpoint_store", message, "use another prefix or directory");
 }
 
 function checkSink(config: Config, context: CheckContext, report: Report): void {
   if (config.idempotency != null) {
     const hint = `write name_by: ${config.idempotency ? "source_position" : "write_time"}`;
-    report("warning", "MQB_OBJECT_DEPRECATED", "idempotency", "idempotency is replaced by name_by", hint);
+    report("warning", NO_EFFECT, "idempotency", "idempotency is replaced by name_by", hint);
   }
   if (namesByPosition(config, context)) {
     if (config.format === "csv")
-      report("error", "MQB_OBJECT_INVALID", "format", "format: csv is not supported with name_by: source_position");
+      report("error", INVALID, "format", "format: csv is not supported with name_by: source_position");
     if (config.date_partition === true || config.date_partition_style !== "nested") {
       const message = "date_partition is ignored, because objects are named by source position";
-      report("note", "MQB_OBJECT_UNUSED", "date_partition", message, "set name_by: write_time");
+      report("note", NO_EFFECT, "date_partition", message, "set name_by: write_time");
     }
     return;
   }

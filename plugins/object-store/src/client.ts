@@ -1,10 +1,10 @@
 import type { Readable } from "node:stream";
+import { errors, onAbort } from "@mqb/sdk";
 import { openAzure } from "./buckets/azure.ts";
 import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS, type ObjectInfo } from "./buckets/bucket.ts";
 import { openGcs } from "./buckets/gcs.ts";
 import { openLocal } from "./buckets/local.ts";
 import { openS3 } from "./buckets/s3.ts";
-import { objectErrors } from "./errors.ts";
 import type { Location } from "./location.ts";
 
 export interface Client {
@@ -38,8 +38,7 @@ export async function download(
     const before = filled;
     let body: Readable | undefined;
     let timer: NodeJS.Timeout | undefined;
-    const abort = (): void => void body?.destroy(new Error("the download was aborted"));
-    signal?.addEventListener("abort", abort);
+    const removeListener = onAbort(signal, () => body?.destroy(new Error("the download was aborted")));
     try {
       signal?.throwIfAborted();
       body = await bucket.read(object, start + filled, end, signal);
@@ -56,11 +55,13 @@ export async function download(
     } catch (cause) {
       if (filled > before) attempts = 0;
       // The clients already retry a failed request.
-      if (!body || attempts >= MAX_ATTEMPTS)
-        throw objectErrors.DOWNLOAD_FAILED({ object: location.root + object.key, offset: start + filled }, { cause });
+      if (!body || attempts >= MAX_ATTEMPTS) {
+        const reason = `the download failed after byte ${start + filled}`;
+        throw errors.UNAVAILABLE({ target: location.root + object.key, reason }, { cause });
+      }
     } finally {
       clearTimeout(timer);
-      signal?.removeEventListener("abort", abort);
+      removeListener();
     }
   }
   return bytes;

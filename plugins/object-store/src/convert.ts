@@ -18,7 +18,7 @@ import {
   type RecordFormat,
 } from "@mqb/formats";
 import { encodeParquet, ParquetReader, ParquetWriter } from "@mqb/parquet";
-import type { ColumnDescription, ConnectorContext, MessageBatch } from "@mqb/sdk";
+import { type ColumnDescription, type ConnectorContext, errors, type MessageBatch } from "@mqb/sdk";
 import type { ObjectInfo } from "./buckets/bucket.ts";
 import { type Client, download } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -210,6 +210,6 @@ export class ObjectCodec {
     const codec = sniffCodec(head);
     if (codec && source.endsWith(CODEC_SUFFIX[codec])) throw formatErrors.COMPRESSED({ source, codec });
     if (source.endsWith(".parquet") && head.toString("latin1", 0, 4) === "PAR1")
-      throw objectErrors.WRONG_FORMAT({ object: source });
+      throw errors.INVALID_CONFIG({ target: source, reason: "it is a Parquet file" }, { hint: "set format: parquet" });
   }
 }

@@ -1,29 +1,10 @@
 import { type Classifier, defineErrors, type ErrorCode, errorRow, errors } from "@mqb/sdk";
 
 export const objectErrors = defineErrors("MQB_OBJECT", {
-  CLIENT_MISSING: errorRow<{ name: string }>({
-    kind: "config",
-    message: (p) => `cannot load ${p.name}`,
-    hint: (p) => `run npm install ${p.name}`,
-  }),
   TOO_LARGE: errorRow<{ object: string; limit: number; decoded: boolean }>({
     kind: "permanent",
     message: (p) => `${p.object} has more than ${p.limit} bytes${p.decoded ? " when decompressed" : ""}`,
     hint: "raise max_object_bytes",
-  }),
-  DOWNLOAD_FAILED: errorRow<{ object: string; offset: number }>({
-    kind: "connection",
-    message: (p) => `the download of ${p.object} failed after byte ${p.offset}`,
-  }),
-  WRONG_FORMAT: errorRow<{ object: string }>({
-    kind: "config",
-    message: (p) => `${p.object} is a Parquet file`,
-    hint: "set format: parquet",
-  }),
-  UNSORTED: errorRow<{ target: string }>({
-    kind: "config",
-    message: (p) => `the server does not list ${p.target} in key order, so a position would skip objects`,
-    hint: "use a general purpose bucket",
   }),
 });
 
@@ -72,6 +53,9 @@ export function ignoring(...statuses: readonly unknown[]): (error: unknown) => u
 /** Imports an optional peer dependency. */
 export function loadPeer<T>(name: string, loading: Promise<T>): Promise<T> {
   return loading.catch((cause: unknown) => {
-    throw objectErrors.CLIENT_MISSING({ name }, { cause });
+    throw errors.INVALID_CONFIG(
+      { target: "object_store", reason: `cannot load ${name}` },
+      { cause, hint: `run npm install ${name}` },
+    );
   });
 }

@@ -11,6 +11,9 @@ import { store } from "./store.ts";
 
 export type { ObjectStoreConfig };
 
+/** The URI schemes that are spelled differently in `url`. */
+const URL_SCHEMES: Readonly<Record<string, string>> = { "local-store": "file", gcs: "gs" };
+
 declare module "@mqb/sdk" {
   interface EndpointConfigs {
     object_store: ObjectStoreConfig;
@@ -43,7 +46,7 @@ const plugin: Plugin = definePlugin({
       config: ({ scheme, body, params }, side) => {
         if (/^\/*$/.test(body)) return {};
         const isPath = scheme === "local-store" && !body.startsWith("//");
-        const name = scheme === "local-store" ? "file" : scheme === "gcs" ? "gs" : scheme;
+        const name = URL_SCHEMES[scheme] ?? scheme;
         return { url: isPath ? body : `${name}:${body}`, ...optionsOfName(body, side, params) };
       },
     },

@@ -1,8 +1,5 @@
 /** The codes of the diagnostics that the `object_store` endpoint reports. */
 export const problemCodes = {
-  MQB_OBJECT_INVALID: "an invalid option or combination of options",
-  MQB_OBJECT_UNUSED: "an option that has no effect in this configuration",
-  MQB_OBJECT_DEPRECATED: "the option `idempotency`, which `name_by` replaces",
   MQB_OBJECT_WRITE_TIME: "`name_by: auto` selects `write_time` although the input has positions",
   MQB_OBJECT_ORDER: "`name_by: write_time` with a `concurrency` above 1, which can reorder objects",
 };

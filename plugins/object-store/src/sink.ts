@@ -22,6 +22,7 @@ import {
   errors,
   failed,
   freshId,
+  hasTokens,
   type MessageBatch,
   type Outcome,
   type TableDescription,
@@ -70,7 +71,12 @@ export const sink = batchSink<Config, Client, Item>({
   },
 });
 
-/** Writes each batch as one immutable object, or as one per run of consecutive source positions. */
+/**
+ * Writes each batch as one immutable object, or as one per run of consecutive source positions.
+ *
+ * With names by position, `covered` holds the ranges that are known to be stored and `uploading` those in flight, so that
+ * no position is written twice. `covered` is complete only after `listing` has resolved.
+ */
 class ObjectWriter implements Writer<Item> {
   readonly limits = { bytes: 256 * 1024 * 1024 };
   private readonly context: ConnectorContext<Config, Client>;
@@ -254,7 +260,7 @@ class ObjectWriter implements Writer<Item> {
     const { prefix } = this.context.client.location;
     const patterns = prefix === "" ? [] : prefix.split("/");
     const matches = (pattern: string, index: number): boolean =>
-      pattern.includes("${")
+      hasTokens(pattern)
         ? segments[index]!.startsWith(pattern.slice(0, pattern.indexOf("${"))) &&
           segments[index]!.endsWith(pattern.slice(pattern.lastIndexOf("}") + 1))
         : segments[index] === pattern;

@@ -80,7 +80,12 @@ export const source = cursorSource<Config, Client>({
   },
 });
 
-/** Reads objects in key order, one at a time. */
+/**
+ * Reads objects in key order, one at a time.
+ *
+ * `pages` is the open pass over the listing, and continues from `position`; `ahead` holds at most one page or error that
+ * was taken from it early. A read from any other position, as after a nack, discards both and starts a new pass.
+ */
 class ObjectReader implements CursorReader {
   readonly intervalMs: number;
   private readonly context: ConnectorContext<Config, Client>;
@@ -180,7 +185,10 @@ class ObjectReader implements CursorReader {
     let previous = "";
     for await (const object of listing) {
       if (!object) throw errors.NOT_FOUND({ target });
-      if (compareKeys(object.key, previous) < 0) throw objectErrors.UNSORTED({ target });
+      if (compareKeys(object.key, previous) < 0) {
+        const reason = "the server does not list objects in key order, so a position would skip some";
+        throw errors.INVALID_CONFIG({ target, reason }, { hint: "use a general purpose bucket" });
+      }
       previous = object.key;
       if (compareKeys(object.key, after) > 0) yield object;
     }

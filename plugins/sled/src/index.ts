@@ -1,8 +1,19 @@
-import { resolve } from "node:path";
-import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import { existsSync } from "node:fs";
+import { access, constants, stat } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import {
+  API_VERSION,
+  batchSink,
+  type ClientContext,
+  defineConnector,
+  definePlugin,
+  errors,
+  outgoingMetadata,
+  type Plugin,
+  type ProbeResult,
+} from "@mqb/sdk";
 import { type Config, type SledConfig, schema } from "./config.ts";
-import { probe } from "./probe.ts";
-import { sink } from "./sink.ts";
+import { DATABASE_FILE, loadSqlite, type NewRow, openDatabase, rejectNativeSled } from "./database.ts";
 import { source } from "./source.ts";
 
 export type { SledConfig };
@@ -11,6 +22,39 @@ declare module "@mqb/sdk" {
   interface EndpointConfigs {
     sled: SledConfig;
   }
+}
+
+/** Below SQLite's limit of 10^9 bytes per row. */
+const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
+
+const sink = batchSink<Config, string, NewRow>({
+  capabilities: () => ({ confirms: true }),
+  async open(context) {
+    const shared = await openDatabase(context);
+    return {
+      limits: { messageBytes: MAX_PAYLOAD_BYTES },
+      toRecord: (batch, index) => ({
+        id: batch.id(index),
+        metadata: JSON.stringify(outgoingMetadata(batch.metadata(index))),
+        payload: batch.payload(index),
+      }),
+      write: async (rows) => shared.value.append(context.config.tree, rows),
+      close: () => shared.release(),
+    };
+  },
+});
+
+/** The `mqb doctor` checks of an endpoint. */
+async function probe({ client: directory, config, target }: ClientContext<Config, string>): Promise<ProbeResult[]> {
+  rejectNativeSled(directory, target);
+  await loadSqlite(target);
+  let existing = directory;
+  while (!existsSync(existing) && existing !== dirname(existing)) existing = dirname(existing);
+  if (!(await stat(existing)).isDirectory())
+    throw errors.UNAVAILABLE({ target, reason: `${existing} is not a directory` });
+  await access(existing, constants.W_OK);
+  const detail = existsSync(join(directory, DATABASE_FILE)) ? "the database exists" : "the database will be created";
+  return [{ check: "exists", ok: true, detail, identity: `sled ${directory} ${config.tree}` }];
 }
 
 /** The `sled` endpoint. */

@@ -3,9 +3,8 @@ import { BufferPool, slabBatch } from "@mqb/core/unstable";
 import { type CsvSlab, CsvToJson, parseCsvHeader } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { LINE_FEED } from "../delimiter.ts";
-import { formatErrors } from "../errors.ts";
+import { formatErrors, toFormatError } from "../errors.ts";
 import type { CsvStreamHeader, DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
-import { toFormatError } from "./kernel-errors.ts";
 import { slabOf, stampFields } from "./lines.ts";
 
 const EMPTY_BATCH = batchOf([]);

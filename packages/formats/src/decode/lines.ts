@@ -1,10 +1,9 @@
 import { batchOf, type Metadata } from "@mqb/core/plugin";
 import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { detectBom, RecordSplitter, type SplitSlab } from "@mqb/kernel";
-import { formatErrors } from "../errors.ts";
+import { formatErrors, toFormatError } from "../errors.ts";
 import { ORIGINAL_FORMAT } from "../format.ts";
 import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
-import { toFormatError } from "./kernel-errors.ts";
 
 export const RAW_METADATA: Metadata = new Map([[ORIGINAL_FORMAT, "raw"]]);
 const EMPTY_BATCH = batchOf([]);
@@ -68,8 +67,9 @@ export abstract class LineDecoder implements RecordDecoder {
     if (end - start < 4) return;
     this.started = true;
     const bom = detectBom(bytes, start);
-    const zero = bom === "utf-16le" ? bytes[start + 3] : bom === "utf-16be" ? bytes[start + 2] : undefined;
-    if (zero === 0) throw formatErrors.UTF16({ source: this.source });
+    if (bom !== "utf-16le" && bom !== "utf-16be") return;
+    const highByte = bytes[start + (bom === "utf-16le" ? 3 : 2)];
+    if (highByte === 0) throw formatErrors.UTF16({ source: this.source });
   }
 }
 

@@ -1,14 +1,14 @@
 import type { Payloads } from "@mqb/codecs";
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import { type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/core/plugin";
 import { BufferPool, GrowingBuffer } from "@mqb/core/unstable";
 import { encodeBase64, escapeJsonStrings, joinRanges } from "@mqb/kernel";
 import type { EnvelopeFormat } from "../envelope/parse.ts";
+import { formatErrors } from "../errors.ts";
 import { PAYLOAD_BYTES } from "../format.ts";
+import { hasLoneSurrogate } from "../json/compact.ts";
 import { areBinary, encodeBinaryEnvelopes, HEAD } from "./binary-envelopes.ts";
 import { guardDelimiter } from "./delimiter-guard.ts";
-import { type EncodedBatch, POOLED_OUTPUTS, type RecordEncoder, type RejectedRecord } from "./encoder.ts";
-import { metadataJson } from "./metadata.ts";
-import { payloadsOf } from "./payloads.ts";
+import { type EncodedBatch, payloadsOf, POOLED_OUTPUTS, type RecordEncoder, type RejectedRecord } from "./encoder.ts";
 import { byteArray, jsonValues, type SpecialValue, type Values } from "./values.ts";
 
 const PAYLOAD = Buffer.from('","payload":');
@@ -182,4 +182,21 @@ export class EnvelopeEncoder implements RecordEncoder {
     const object = json ?? (this.format === "normal" ? undefined : "{}");
     return Buffer.concat([Buffer.from(object === undefined ? "}" : `,"metadata":${object}}`), this.delimiter]);
   }
+}
+
+/**
+ * Serializes metadata without source positions and appends `extra`. Returns undefined if the result is empty.
+ * @throws A `permanent` error for a lone surrogate.
+ */
+function metadataJson(metadata: Metadata, extra?: readonly [string, string]): string | undefined {
+  let json = "";
+  for (const [key, value] of metadata) {
+    // A sender's marker would turn a JSON array into bytes when the record is read.
+    if (key.startsWith(SOURCE_PREFIX) || (key === PAYLOAD_BYTES && (extra || value === "1"))) continue;
+    if (hasLoneSurrogate(key) || hasLoneSurrogate(value))
+      throw formatErrors.LONE_SURROGATE({ what: `metadata ${JSON.stringify(key)}` });
+    json += `${json ? "," : ""}${JSON.stringify(key)}:${JSON.stringify(value)}`;
+  }
+  if (extra) json += `${json ? "," : ""}${JSON.stringify(extra[0])}:${JSON.stringify(extra[1])}`;
+  return json ? `{${json}}` : undefined;
 }

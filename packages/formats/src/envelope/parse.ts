@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { idFromBigInt, idFromText, type MessageId, type Metadata, NO_METADATA } from "@mqb/core/plugin";
-import { PAYLOAD_BYTES, SOURCE_PREFIX } from "../format.ts";
+import { idFromBigInt, idFromText, type MessageId, type Metadata, NO_METADATA, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { PAYLOAD_BYTES } from "../format.ts";
 import { hasLoneSurrogate, parseString, rewriteJson } from "../json/compact.ts";
 import { isJson, skipSpace, skipString, skipValue } from "../json/scan.ts";
 

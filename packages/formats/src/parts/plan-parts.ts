@@ -1,7 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
-import type { CoveredRanges } from "./covered-ranges.ts";
-import type { PartRange } from "./part-name.ts";
-import { positionOf, type SourcePosition } from "./position.ts";
+import { type PartRange, positionOf, type SourcePosition } from "./position.ts";
 
 /** One part to write, with batch indices in source order. */
 export interface PlannedPart extends PartRange {
@@ -37,7 +35,7 @@ export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan
   }
   const parts: PlannedPart[] = [];
   for (const list of sequences.values()) {
-    list.sort((a, b) => (a.at.value < b.at.value ? -1 : a.at.value > b.at.value ? 1 : a.index - b.index));
+    list.sort((a, b) => Number(a.at.value - b.at.value) || a.index - b.index);
     let run: typeof list = [];
     for (const item of list) {
       const last = run.at(-1);
@@ -65,4 +63,48 @@ function partOf(run: readonly { readonly index: number; readonly at: SourcePosit
     end: run.at(-1)!.at.value,
     indices: Uint32Array.from(run, (item) => item.index),
   };
+}
+
+/** The source positions already written, per topic and partition. Adjacent ranges are merged. */
+export class CoveredRanges {
+  private readonly sequences = new Map<string, { start: bigint; end: bigint }[]>();
+
+  add(range: PartRange): void {
+    const key = keyOf(range);
+    const list = this.sequences.get(key) ?? [];
+    this.sequences.set(key, list);
+    let { start, end } = range;
+    const at = lowerBound(list, start - 1n);
+    let drop = 0;
+    while (at + drop < list.length && list[at + drop]!.start <= end + 1n) {
+      const other = list[at + drop]!;
+      if (other.start < start) start = other.start;
+      if (other.end > end) end = other.end;
+      drop++;
+    }
+    list.splice(at, drop, { start, end });
+  }
+
+  has(position: { readonly topic: string; readonly partition: number; readonly value: bigint }): boolean {
+    const list = this.sequences.get(keyOf(position));
+    if (!list) return false;
+    const range = list[lowerBound(list, position.value)];
+    return range !== undefined && range.start <= position.value;
+  }
+}
+
+/** The index of the first range that ends at or after `value`. */
+function lowerBound(list: readonly { end: bigint }[], value: bigint): number {
+  let low = 0;
+  let high = list.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (list[middle]!.end < value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function keyOf(of: { readonly topic: string; readonly partition: number }): string {
+  return `${of.partition}/${of.topic}`;
 }

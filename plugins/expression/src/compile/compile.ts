@@ -184,7 +184,8 @@ class Compiler {
     };
   }
 
-  private binary({ operator, left, right }: Extract<Node, { type: "binary" }>): Code {
+  private binary(node: Extract<Node, { type: "binary" }>): Code {
+    const { operator, left, right } = node;
     if (operator === "==" || operator === "!=") {
       const test = this.stringTest(left, right) ?? this.stringTest(right, left);
       if (test) return operator === "==" ? test : (frame) => !test(frame);
@@ -208,18 +209,7 @@ class Compiler {
         return contains(value, container);
       };
     }
-    // Metadata, CSV fields and many columns are strings: a numeric literal implies that the other side is meant as a
-    // number.
-    const compares = COMPARISONS.has(operator);
-    const [leftRead, rightRead] = [
-      isFieldAccess(left) && isNumericLiteral(right),
-      isFieldAccess(right) && isNumericLiteral(left),
-    ];
-    const asNumbers = compares && (leftRead || rightRead);
-    const compute = withOperandErrors(OPERATORS[operator]!, { operator, left, right, asNumbers });
-    if (compares && leftRead) return (frame) => compute(asNumber(a(frame)), b(frame));
-    if (compares && rightRead) return (frame) => compute(a(frame), asNumber(b(frame)));
-    return (frame) => compute(a(frame), b(frame));
+    return arithmeticOrOrder(node, a, b);
   }
 
   /** Fast path for comparing a payload field with a string. */
@@ -362,4 +352,19 @@ function isFieldAccess(node: Node): boolean {
 /** Converts a numeric string to a number and returns other values unchanged. */
 function asNumber(value: Value): Value {
   return typeof value === "string" ? (numberFromText(value) ?? value) : value;
+}
+
+function arithmeticOrOrder({ operator, left, right }: Extract<Node, { type: "binary" }>, a: Code, b: Code): Code {
+  // Metadata, CSV fields and many columns are strings: a numeric literal implies that the other side is meant as a
+  // number.
+  const compares = COMPARISONS.has(operator);
+  const [leftRead, rightRead] = [
+    isFieldAccess(left) && isNumericLiteral(right),
+    isFieldAccess(right) && isNumericLiteral(left),
+  ];
+  const asNumbers = compares && (leftRead || rightRead);
+  const compute = withOperandErrors(OPERATORS[operator]!, { operator, left, right, asNumbers });
+  if (compares && leftRead) return (frame) => compute(asNumber(a(frame)), b(frame));
+  if (compares && rightRead) return (frame) => compute(a(frame), asNumber(b(frame)));
+  return (frame) => compute(a(frame), b(frame));
 }

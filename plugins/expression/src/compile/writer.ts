@@ -1,10 +1,9 @@
 import { FieldKind } from "@mqb/json";
 import type { ByteSink } from "@mqb/sdk";
 import type { MessageSource } from "../message-source.ts";
-import { isCanonicalNumber } from "../number/bytes.ts";
 import { toJson, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";
-import { numberScratch, writeNumber } from "./write-number.ts";
+import { isCanonicalNumber, numberScratch, writeNumber } from "./write-number.ts";
 
 /**
  * Appends the value of a node as JSON without materializing it. If it throws or declines, the caller must discard the

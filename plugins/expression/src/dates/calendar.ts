@@ -20,6 +20,7 @@ export const MILLISECONDS: Readonly<Partial<Record<Unit, number>>> = {
   day: 86_400_000,
   week: 604_800_000,
 };
+const MONTHS: Partial<Record<Unit, number>> = { quarter: 3, year: 12 };
 
 export function parseUnit(name: string): Unit {
   const found = (Object.keys(NAMES) as Unit[]).find((unit) => NAMES[unit].includes(name));
@@ -41,7 +42,7 @@ export function parseDuration(text: string): readonly { readonly amount: number;
 export function addUnits(wall: number, amount: number, unit: Unit): number {
   const fixed = MILLISECONDS[unit];
   if (fixed !== undefined) return wall + amount * fixed;
-  const months = amount * (unit === "year" ? 12 : unit === "quarter" ? 3 : 1);
+  const months = amount * (MONTHS[unit] ?? 1);
   const date = new Date(wall);
   const first = Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + months, 1);
   return first + (Math.min(date.getUTCDate(), daysInMonth(first)) - 1) * 86_400_000 + (wall - startOf(wall, "day"));
@@ -77,7 +78,7 @@ export function unitsBetween(from: number, to: number, unit: Unit): number {
   const [a, b] = [new Date(from), new Date(to)];
   let months = (b.getUTCFullYear() - a.getUTCFullYear()) * 12 + b.getUTCMonth() - a.getUTCMonth();
   if (addUnits(from, months, "month") > to) months--;
-  return Math.trunc(months / (unit === "year" ? 12 : unit === "quarter" ? 3 : 1));
+  return Math.trunc(months / (MONTHS[unit] ?? 1));
 }
 
 export function dayOfYear(wall: number): number {

@@ -84,10 +84,15 @@ export function negate(a: ZenNumber): ZenNumber {
 }
 
 export function compare(a: ZenNumber, b: ZenNumber): number {
-  if (typeof a === "number" && typeof b === "number") return a < b ? -1 : a > b ? 1 : 0;
+  if (typeof a === "number" && typeof b === "number") return compareDoubles(a, b);
   const [x, y] = [toDecimal(a), toDecimal(b)];
-  if (!x || !y) return toDouble(a) < toDouble(b) ? -1 : toDouble(a) > toDouble(b) ? 1 : 0;
+  if (!x || !y) return compareDoubles(toDouble(a), toDouble(b));
   return x.compare(y);
+}
+
+function compareDoubles(a: number, b: number): number {
+  if (a < b) return -1;
+  return a > b ? 1 : 0;
 }
 
 /** Rounds to `places` fractional digits. `half` rounds ties away from zero. */
@@ -99,7 +104,9 @@ export function roundTo(a: ZenNumber, places: number, mode: "floor" | "ceil" | "
   const rest = coefficient % unit;
   let rounded = (coefficient - rest) / unit;
   const roundsUp =
-    mode === "half" ? magnitude(rest) * 2n >= unit : mode === "floor" ? rest < 0n : mode === "ceil" && rest > 0n;
+    (mode === "half" && magnitude(rest) * 2n >= unit) ||
+    (mode === "floor" && rest < 0n) ||
+    (mode === "ceil" && rest > 0n);
   if (roundsUp) rounded += coefficient < 0n ? -1n : 1n;
   return toResult(rounded, places, mode);
 }

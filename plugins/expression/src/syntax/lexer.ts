@@ -10,6 +10,8 @@ export interface Token {
   readonly parts?: readonly (string | { readonly source: string; readonly at: number })[];
 }
 
+/** The C-style spellings of the logical operators. */
+const ALIASES: Readonly<Record<string, string>> = { "&&": "and", "||": "or", "!": "not" };
 const OPERATORS = ["==", "!=", "<=", ">=", "??", "&&", "||", "..", ..."+-*/%^<>=?:,.;()[]{}!"];
 const KEYWORDS: Readonly<Record<string, string>> = { and: "and", or: "or", not: "not", in: "in" };
 const WHITESPACE = /\s*/y;
@@ -57,8 +59,7 @@ function tokenAt(source: string, at: number): [Token, number] {
     const character = String.fromCodePoint(source.codePointAt(at)!);
     throw unexpected(source, at, `"${character}" is not expected here`);
   }
-  // Accept the C-style aliases.
-  const text = operator === "&&" ? "and" : operator === "||" ? "or" : operator === "!" ? "not" : operator;
+  const text = ALIASES[operator] ?? operator;
   return [{ kind: "operator", text, at }, at + operator.length];
 }
 

@@ -25,7 +25,7 @@ export async function openAzure(location: Location, options: BucketOptions, sign
       return (await container.getBlobClient(key).download(start, end - start, request)).readableStreamBody as Readable;
     },
     async write(key, bytes, ifVersion, signal) {
-      const conditions = ifVersion === null ? { ifNoneMatch: "*" } : ifVersion ? { ifMatch: ifVersion } : {};
+      const conditions = { ...(ifVersion === null && { ifNoneMatch: "*" }), ...(ifVersion && { ifMatch: ifVersion }) };
       try {
         const request = { conditions, ...abortable(signal) };
         return quoted((await container.getBlockBlobClient(key).upload(bytes, bytes.length, request)).etag!);

@@ -1,0 +1,35 @@
+import { CsvDecoder } from "./decode/csv.ts";
+import type { DecoderOptions, RecordDecoder } from "./decode/decoder.ts";
+import { EnvelopeDecoder } from "./decode/envelopes.ts";
+import { JsonArrayDecoder } from "./decode/json-array.ts";
+import { RawDecoder } from "./decode/lines.ts";
+import type { OnLoss, RecordEncoder } from "./encode/encoder.ts";
+import { EnvelopeEncoder } from "./encode/envelope.ts";
+import { JsonArrayEncoder } from "./encode/json-array.ts";
+import { RawEncoder } from "./encode/raw.ts";
+import type { RecordFormat } from "./format.ts";
+
+/** Creates a decoder for one stream. */
+export function createDecoder(options: DecoderOptions): RecordDecoder {
+  switch (options.format) {
+    case "raw":
+      return new RawDecoder(options);
+    case "csv":
+      return new CsvDecoder(options);
+    case "json_array":
+      return new JsonArrayDecoder(options);
+    default:
+      return new EnvelopeDecoder(options);
+  }
+}
+
+/** Creates an encoder for a stateless format. For `csv`, use `CsvEncoder`. */
+export function createEncoder(
+  format: Exclude<RecordFormat, "csv">,
+  delimiter: Uint8Array,
+  onLoss?: OnLoss,
+  singleLineJson = false,
+): RecordEncoder {
+  if (format === "json_array") return new JsonArrayEncoder();
+  return format === "raw" ? new RawEncoder(delimiter, onLoss, singleLineJson) : new EnvelopeEncoder(format, delimiter);
+}
