@@ -16,6 +16,7 @@ import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
 import type { Connection, ConnectorContext, Sink, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
+import { type Bisection, bisect } from "./bisect.ts";
 
 /** The limits of one `write`. All are optional. */
 export interface WriteLimits {
@@ -141,8 +142,16 @@ class BatchPublisher<Item> implements Publisher {
     const result = new SendResult(batch.length);
     const chunks = this.split(batch, result);
     const queue = chunks.values();
+    const { stopsAtFailure } = this.context;
+    const bisection: Bisection<Item> = {
+      write: (records, indices) => this.writeChunk(records, indices, result, signal),
+      reject: (index, error) => result.fail([index], this.connection.classify(error)),
+      // After a transient failure, `writeChunk` fails every remaining record with that error instead.
+      stopIndex: () => (stopsAtFailure && !result.transient && !this.failure ? result.firstInvalid : Infinity),
+      skip: (indices) => this.skip(indices, result),
+    };
     const work = async (): Promise<void> => {
-      for (const chunk of queue) await this.writeChunk(chunk, result, signal);
+      for (const { records, indices } of queue) await bisect(records, indices, bisection);
     };
     const workers = Math.min(this.writer.concurrency ?? 1, chunks.length);
     await (workers > 1 ? Promise.all(Array.from({ length: workers }, work)) : work());
@@ -186,7 +195,10 @@ class BatchPublisher<Item> implements Publisher {
     const chunks: Chunk<Item>[] = [];
     const open = new Map<string | undefined, Chunk<Item> & { bytes: number }>();
     for (let index = 0; index < batch.length; index++) {
-      if (index > result.firstInvalid && this.skipAfterFailure([index], result)) continue;
+      if (index > result.firstInvalid && this.context.stopsAtFailure) {
+        this.skip([index], result);
+        continue;
+      }
       try {
         const record = writer.toRecord(batch, index);
         const size = measures ? (writer.sizeOf?.(record) ?? batch.payload(index).length) : 0;
@@ -211,15 +223,17 @@ class BatchPublisher<Item> implements Publisher {
     return chunks;
   }
 
-  private async writeChunk({ records, indices }: Chunk<Item>, result: SendResult, signal: AbortSignal): Promise<void> {
+  /** See `Bisection.write`. */
+  private async writeChunk(
+    records: readonly Item[],
+    indices: readonly number[],
+    result: SendResult,
+    signal: AbortSignal,
+  ): Promise<{ readonly error: MqbError } | undefined> {
     const blocker = result.transient ?? this.failure;
-    if (blocker) return result.fail(indices, blocker);
-    if (this.skipAfterFailure(indices, result)) return;
-    // With `groupBy`, the failure can be in another chunk, between two records of this one.
-    const end = this.context.stopsAtFailure ? indices.findIndex((index) => index > result.firstInvalid) : -1;
-    if (end > 0) {
-      this.skipAfterFailure(indices.slice(end), result);
-      return await this.writeChunk({ records: records.slice(0, end), indices: indices.slice(0, end) }, result, signal);
+    if (blocker) {
+      result.fail(indices, blocker);
+      return undefined;
     }
     const { connection } = this;
     try {
@@ -233,19 +247,16 @@ class BatchPublisher<Item> implements Publisher {
       const error = signal.aborted
         ? errors.ABORTED({ target: connection.target }, { cause })
         : connection.classify(cause);
-      if (error.kind !== "permanent" || records.length === 1) return result.fail(indices, error);
-      const half = records.length >> 1;
-      await this.writeChunk({ records: records.slice(0, half), indices: indices.slice(0, half) }, result, signal);
-      await this.writeChunk({ records: records.slice(half), indices: indices.slice(half) }, result, signal);
+      if (error.kind === "permanent") return { error };
+      result.fail(indices, error);
     }
+    return undefined;
   }
 
-  /** Fails the messages at `indices` unwritten if they follow one that stops the route. See `OpenContext.stopsAtFailure`. */
-  private skipAfterFailure(indices: readonly number[], result: SendResult): boolean {
-    if (!this.context.stopsAtFailure || indices[0]! < result.firstInvalid) return false;
+  /** Fails messages unwritten, because they follow one that stops the route. See `OpenContext.stopsAtFailure`. */
+  private skip(indices: readonly number[], result: SendResult): void {
     result.skipped ??= failed(errors.NOT_ATTEMPTED({ target: this.connection.target }));
     for (const index of indices) result.set(index, result.skipped);
-    return true;
   }
 
   private async write(records: readonly Item[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {

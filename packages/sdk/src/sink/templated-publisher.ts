@@ -31,6 +31,11 @@ export function isTemplate(text: string): boolean {
   return literalsOf(text).length > 1;
 }
 
+/** Whether a string must be rendered before it is used. Unlike `isTemplate`, this includes `${env:X}` and `$${`. */
+export function hasTokens(text: string): boolean {
+  return text.includes("${");
+}
+
 /** Reports a destination template that is malformed or belongs to an input. */
 export function checkDestination(text: string, field: string, side: Side): Diagnostic[] {
   if (!isTemplate(text)) return [];
