@@ -96,35 +96,44 @@ export class ChangeWriter {
         lines.push(bytes!);
         continue;
       }
-      const { operation, key = "", previousKey, unchanged = [] } = change.event;
       const version = change.version ?? (await this.nextVersion(table, layout, signal));
-      if (operation === "truncate") {
+      if (change.event.operation === "truncate") {
         await flush();
         await this.deleteAll(table, layout, version, signal);
         for (const [one, row] of latest) if (row.version < version) latest.set(one, { version, fields: undefined });
         continue;
       }
-      if (operation === "delete") put(key, version, undefined);
-      else if (unchanged.length === 0) put(key, version, fields);
-      // A replayed event must not be completed again: the stored values may be newer than the event.
-      else if ((latest.get(key)?.version ?? -1n) < version) {
-        // After an interrupted snapshot, the row can already be stored under its new key.
-        const before = [latest.get(key), latest.get(previousKey ?? key)].find(
-          (row) => row?.fields && row.version < version,
-        );
-        if (!before) {
-          const reason = `the update omits the unchanged columns ${unchanged.join(", ")}, and the table has no earlier row`;
-          const hint = "start from a snapshot (consume: capture_all), or set REPLICA IDENTITY FULL on the source table";
-          problems[i] = errors.REJECTED({ target: client.target, reason }, { hint });
-          if (this.stopsAtFailure) stopAtFirst(problems, client.target);
-          continue;
-        }
-        put(key, version, new Map([...[...before.fields!].filter(([name]) => unchanged.includes(name)), ...fields]));
-      }
-      if (previousKey !== undefined) put(previousKey, version, undefined);
+      problems[i] = this.apply(change.event, { version, fields }, latest, put);
+      if (problems[i] && this.stopsAtFailure) stopAtFirst(problems, client.target);
     }
     await flush();
     return problems;
+  }
+
+  /** Passes the rows of an insert, update or delete to `put`, or returns why the event cannot be applied. */
+  private apply(
+    { operation, key = "", previousKey, unchanged = [] }: ChangeEvent,
+    { version, fields }: { readonly version: bigint; readonly fields: JsonObject },
+    latest: ReadonlyMap<string, Latest>,
+    put: (key: string, version: bigint, fields: JsonObject | undefined) => void,
+  ): MqbError | undefined {
+    if (operation === "delete") put(key, version, undefined);
+    else if (unchanged.length === 0) put(key, version, fields);
+    // A replayed event must not be completed again: the stored values may be newer than the event.
+    else if ((latest.get(key)?.version ?? -1n) < version) {
+      // After an interrupted snapshot, the row can already be stored under its new key.
+      const before = [latest.get(key), latest.get(previousKey ?? key)].find(
+        (row) => row?.fields && row.version < version,
+      );
+      if (!before) {
+        const reason = `the update omits the unchanged columns ${unchanged.join(", ")}, and the table has no earlier row`;
+        const hint = "start from a snapshot (consume: capture_all), or set REPLICA IDENTITY FULL on the source table";
+        return errors.REJECTED({ target: this.client.target, reason }, { hint });
+      }
+      put(key, version, new Map([...[...before.fields!].filter(([name]) => unchanged.includes(name)), ...fields]));
+    }
+    if (previousKey !== undefined) put(previousKey, version, undefined);
+    return undefined;
   }
 
   private parseKey(key: string): JsonObject {

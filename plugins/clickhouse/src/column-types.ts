@@ -14,18 +14,17 @@ export interface DescribedColumn {
 }
 
 export function describeColumn({ name, type, comment }: DescribedColumn): ColumnDescription {
-  const marked: ColumnType | undefined =
-    comment === COMMENTS.binary
-      ? { kind: "binary" }
-      : comment === COMMENTS.json
-        ? { kind: "json", serialized: true }
-        : undefined;
   return {
     name,
-    type: marked ?? neutralType(type),
+    type: markedType(comment) ?? neutralType(type),
     nullable: parseType(type).nullable,
     native: { system: "clickhouse", type },
   };
+}
+
+function markedType(comment: string | undefined): ColumnType | undefined {
+  if (comment === COMMENTS.binary) return { kind: "binary" };
+  return comment === COMMENTS.json ? { kind: "json", serialized: true } : undefined;
 }
 
 function neutralType(declared: string): ColumnType {

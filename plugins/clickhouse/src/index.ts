@@ -1,4 +1,12 @@
-import { API_VERSION, CHANGE_CONTROL_KEYS, defineConnector, definePlugin, errors, type Plugin } from "@mqb/sdk";
+import {
+  API_VERSION,
+  CHANGE_CONTROL_KEYS,
+  defineConnector,
+  definePlugin,
+  errors,
+  hasTokens,
+  type Plugin,
+} from "@mqb/sdk";
 import { Client } from "./client.ts";
 import { type ClickHouseConfig, type Config, check, parseUrl, schema } from "./config.ts";
 import { classify } from "./errors.ts";
@@ -56,7 +64,7 @@ const plugin: Plugin = definePlugin({
     },
     async probe({ client, config, side, signal, target }) {
       if (side === "input") await describeCursor(client, config, signal);
-      else if (config.lookup_query != null || config.table.includes("${") || config.auto_create_table) return [];
+      else if (config.lookup_query != null || hasTokens(config.table) || config.auto_create_table) return [];
       else {
         const table = await loadTable(client, config.table, signal);
         const missing = Object.keys(config.columns ?? {}).find((name) => !table.columns.has(name));

@@ -4,8 +4,7 @@ import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
 import { parseRow } from "./convert.ts";
 import { lookupError, typeProblem } from "./errors.ts";
-import { parseLookup } from "./lookup-query.ts";
-import { tokenReader } from "./tokens.ts";
+import { parseLookup, tokenReader } from "./tokens.ts";
 
 const FOUND: Metadata = new Map([["clickhouse.found", "true"]]);
 const NOT_FOUND: Metadata = new Map([["clickhouse.found", "false"]]);

@@ -5,14 +5,15 @@ import {
   batchSink,
   CHANGE_METADATA,
   type ChangeMode,
-  type ConnectorContext,
   changeToApply,
+  type ConnectorContext,
   Destination,
   errors,
   failed,
   type MessageBatch,
   type Outcome,
   readChangeEvent,
+  sessionKey,
   type Sink,
   type TableDescription,
   type Token,
@@ -30,6 +31,7 @@ import { parseColumn, tokenReader } from "./tokens.ts";
 /** Some migrations cause no error, such as a narrowed type, so a cached schema also expires. */
 const SCHEMA_MAX_AGE_MS = 1000;
 const MAX_CACHED_TABLES = 1000;
+const CHECKED_TABLES = sessionKey<Set<string>>("checked tables");
 
 interface Row {
   readonly table: string;
@@ -124,12 +126,10 @@ class RowWriter implements Writer<Row> {
       table = await this.reload(name, signal);
       problems = validate();
     }
-    const invalid = this.context.stopsAtFailure ? problems.findIndex(Boolean) : -1;
-    if (invalid >= 0) problems.fill(errors.NOT_ATTEMPTED({ target }), invalid + 1);
+    if (this.context.stopsAtFailure) stopAtFirst(problems, target);
     try {
       if (rows.some(({ change }) => change)) problems = await this.changes.write(table, rows, problems, signal);
       else {
-        if (this.context.stopsAtFailure) stopAtFirst(problems, target);
         const valid = rows.filter((_, i) => !problems[i]).map((row) => row.bytes ?? this.encode(row, table));
         if (valid.length > 0) await client.insert(name, valid, this.settings, signal);
       }
@@ -165,8 +165,8 @@ class RowWriter implements Writer<Row> {
   /** Checks each table once per route, so that a table that is dropped later is an environment fault. */
   private async createIfMissing(name: string, signal: AbortSignal): Promise<void> {
     const { client, log, session, target } = this.context;
-    const key = `clickhouse table ${name}`;
-    if (session.has(key)) return;
+    const checked = session.ensure(CHECKED_TABLES, () => new Set());
+    if (checked.has(name)) return;
     const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
     if (!found?.result) {
       const source = await this.describeInput();
@@ -178,7 +178,7 @@ class RowWriter implements Writer<Row> {
       await client.rows(statement, { signal });
       log.info(`created ${target}: ${statement}`);
     }
-    if (session.size < MAX_CACHED_TABLES) session.set(key, true);
+    if (checked.size < MAX_CACHED_TABLES) checked.add(name);
   }
 
   /** A missing value is NULL, or the column's default if it is not nullable. */

@@ -1,7 +1,7 @@
 import { parseJson } from "@mqb/json";
 import { describe, expect, it } from "vitest";
 import { compileValidator } from "../src/convert.ts";
-import { parseLookup } from "../src/lookup-query.ts";
+import { parseLookup } from "../src/tokens.ts";
 
 describe("value validation", () => {
   it.each([

@@ -9,6 +9,7 @@ import {
   formatChangeKey,
   Message,
   type Page,
+  sessionKey,
   SOURCE_PREFIX,
   SOURCE_SNAPSHOT,
   writeChangeEvent,
@@ -36,6 +37,8 @@ interface Change {
   readonly raw: readonly [key: Uint8Array | null, document: Uint8Array | null];
 }
 
+/** The position at which the route first opened the collection. */
+const START = sessionKey<string>("start");
 const OPERATIONS = new Map<string, ChangeOperation>([
   ["insert", "insert"],
   ["update", "update"],
@@ -64,14 +67,14 @@ export async function openCapture(
   const type = needsCollection ? await collectionType(context, collection.collectionName) : undefined;
   if (needsCollection && type === undefined)
     throw errors.NOT_FOUND({ target: context.target }, { hint: "check the names of the database and the collection" });
-  let start = restored ?? (session.get("start") as string | undefined);
+  let start = restored ?? session.get(START);
   if (start === undefined) {
     const token = mode === "snapshot" ? {} : await currentToken(collection);
     const snapshot = mode === "snapshot" || mode === "capture_all" ? { index: 0 } : undefined;
     start = JSON.stringify({ ...token, snapshot });
     // Stored at once: a later attempt would start at a later token and miss the changes in between.
     await checkpoint?.write(start);
-    session.set("start", start);
+    session.set(START, start);
     if (!checkpoint && mode.startsWith("capture") && !context.draining)
       context.log.warn(`the position in ${context.target} is not stored; set cursor_id to resume after a restart`);
   }

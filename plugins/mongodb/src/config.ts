@@ -1,11 +1,12 @@
 import { checkTls, type TlsConfig, tlsSchema } from "@mqb/net";
 import {
   type ChangeMode,
-  type CheckContext,
   changeMode,
+  type CheckContext,
   type Diagnostic,
   errors,
   field,
+  hasTokens,
   integer,
   milliseconds,
   parseTemplate,
@@ -177,7 +178,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   const collection = collectionOf(config, context);
   const problem = collectionProblem(collection.replace(TOKEN, "x"));
   if (problem) report("error", "collection", problem);
-  if (collection.includes("${") && (context.side === "input" || isLookup(config) || config.request_reply))
+  if (hasTokens(collection) && (context.side === "input" || isLookup(config) || config.request_reply))
     report("error", "collection", "only an output that writes without request_reply accepts a template");
   if (config.meta_collection) report("warning", "meta_collection", "meta_collection has no effect", "remove it");
   (context.side === "input" ? checkInput : checkOutput)(config, report);

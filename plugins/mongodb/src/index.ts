@@ -1,17 +1,29 @@
 import {
-  API_VERSION,
   acquireClient,
+  API_VERSION,
   CHANGE_CONTROL_KEYS,
+  type ClientContext,
   type ClientDefinition,
   defineConnector,
   definePlugin,
+  hasTokens,
   type Plugin,
+  type ProbeContext,
+  type ProbeResult,
 } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { connect } from "./client.ts";
-import { type Config, check, collectionOf, type MongoDbConfig, schema, usesChangeStream } from "./config.ts";
-import { classify } from "./errors.ts";
-import { probe } from "./probe.ts";
+import {
+  check,
+  collectionOf,
+  type Config,
+  isLookup,
+  modeOf,
+  type MongoDbConfig,
+  schema,
+  usesChangeStream,
+} from "./config.ts";
+import { classify, ignore } from "./errors.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
 import { store } from "./store.ts";
@@ -82,3 +94,29 @@ const plugin: Plugin = definePlugin({
   stores: { mongodb: store, "mongodb+srv": store },
 });
 export default plugin;
+
+/** Checks the permissions that the endpoint needs, with commands that change nothing. */
+async function probe(context: ProbeContext & ClientContext<Config, MongoClient>): Promise<ProbeResult[]> {
+  const { config, client, side, target } = context;
+  const db = client.db(config.database);
+  const name = collectionOf(config, context);
+  if (hasTokens(name)) return [];
+  const collection = db.collection(name);
+  if (side === "output" && !isLookup(config)) {
+    // The server checks the permission before it rejects the document, whose _id is invalid.
+    await collection.insertOne({ _id: [] as never }).catch(ignore(2, 53));
+    return [{ check: "permissions", ok: true, detail: `may insert into ${target}` }];
+  }
+  await collection.findOne({}, { projection: { _id: 1 }, raw: true });
+  if (side === "input" && modeOf(config) === "delete") await collection.deleteOne({ $expr: false });
+  if (side === "input" && usesChangeStream(config)) await (await import("./capture.ts")).currentToken(collection);
+  const exists = await db.listCollections({ name }, { nameOnly: true, authorizedCollections: true }).toArray();
+  return [
+    { check: "permissions", ok: true, detail: `may read ${target}` },
+    {
+      check: "exists",
+      ok: true,
+      detail: exists.length > 0 ? "the collection exists" : "the collection does not exist yet",
+    },
+  ];
+}

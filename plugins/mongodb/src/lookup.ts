@@ -40,14 +40,7 @@ export function openLookup(context: ConnectorContext<Config, MongoClient>): Writ
   }
 
   async function batched(queries: readonly Query[], { field, path }: KeyList): Promise<(BsonValue | undefined)[]> {
-    const distinct = new Map<string, Document[]>();
-    const keyTexts = queries.map(({ pipeline }) => {
-      if (!pipeline) return undefined;
-      const key = BsonValue.document(BSON.serialize({ key: listIn(pipeline, path)[0] }));
-      const [keyText] = valuesAt(plain(key), ["key"]);
-      distinct.set(keyText!, pipeline);
-      return keyText;
-    });
+    const { distinct, keyTexts } = distinctKeys(queries, path);
     const [model] = distinct.values();
     if (!model) return queries.map(() => undefined);
     const results = new Map<string | undefined, BsonValue | undefined>();
@@ -57,9 +50,7 @@ export function openLookup(context: ConnectorContext<Config, MongoClient>): Writ
     try {
       for await (const raw of collection.aggregate(model, options)) {
         const document = BsonValue.document(raw);
-        const json = plain(document);
-        const values = valuesAt(json, field.split("."));
-        const owners = (values.length > 0 ? values : valuesAt(json, ["_id"])).filter((value) => distinct.has(value));
+        const owners = keysOf(document, field).filter((value) => distinct.has(value));
         hasUnattributed ||= owners.length === 0;
         for (const owner of owners) if (!results.has(owner)) results.set(owner, document);
         if (results.size === distinct.size) break;
@@ -124,4 +115,24 @@ function valuesAt(value: JsonValue | undefined, path: readonly string[]): string
   const items = isJsonArray(value) ? value.flatMap((item) => valuesAt(item, path)) : [];
   if (path.length === 0) return [canonicalJson(value).toString(), ...items];
   return isJsonObject(value) ? valuesAt(value.get(path[0]!), path.slice(1)) : items;
+}
+
+/** Returns the key of each query, and one pipeline for each distinct key. */
+function distinctKeys(queries: readonly Query[], path: KeyList["path"]) {
+  const distinct = new Map<string, Document[]>();
+  const keyTexts = queries.map(({ pipeline }) => {
+    if (!pipeline) return undefined;
+    const key = BsonValue.document(BSON.serialize({ key: listIn(pipeline, path)[0] }));
+    const [keyText] = valuesAt(plain(key), ["key"]);
+    distinct.set(keyText!, pipeline);
+    return keyText;
+  });
+  return { distinct, keyTexts };
+}
+
+/** Returns the values of a result that identify its keys: those of `field`, or else the `_id` of a group. */
+function keysOf(document: BsonValue, field: string): string[] {
+  const json = plain(document);
+  const values = valuesAt(json, field.split("."));
+  return values.length > 0 ? values : valuesAt(json, ["_id"]);
 }

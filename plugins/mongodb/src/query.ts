@@ -5,6 +5,11 @@ export const TOKEN = /\$\{(?:payload|metadata|message|gen):[^}]*\}/g;
 /** Stands for a token while a template is analyzed. It is a private-use character. */
 const MARK = "\ue000";
 const CROSS_KEY_STAGES = ["$limit", "$skip", "$sample", "$count", "$facet", "$bucket", "$bucketAuto", "$sortByCount"];
+/** The member by which a stage partitions its documents. */
+const PARTITION_MEMBERS = new Map([
+  ["$group", "_id"],
+  ["$setWindowFields", "partitionBy"],
+]);
 const REMEDY = "compare the key directly instead of with $in, so that the query runs once per message";
 
 export function parseFilter(text: string | null | undefined): JsonObject {
@@ -64,7 +69,8 @@ function markTokens(template: string): string {
   let text = "";
   for (const segment of parseTemplate(template, process.env)) {
     const isInString = text.replace(/\\./gs, "").split('"').length % 2 === 0;
-    text += typeof segment === "string" ? segment : isInString ? MARK : `"${MARK}"`;
+    if (typeof segment === "string") text += segment;
+    else text += isInString ? MARK : `"${MARK}"`;
   }
   return text;
 }
@@ -91,7 +97,7 @@ function checkStages(stages: readonly JsonObject[], { field, path }: KeyList): v
     if (i <= (path[0] as number)) continue;
     if (CROSS_KEY_STAGES.includes(name))
       throw new Error(`stage ${i + 1} (${name}) would apply to the documents of all keys together; ${REMEDY}`);
-    const member = name === "$group" ? "_id" : name === "$setWindowFields" ? "partitionBy" : undefined;
+    const member = PARTITION_MEMBERS.get(name);
     if (member && !(isJsonObject(body) && body.get(member) === `$${key}`))
       throw new Error(`stage ${i + 1} (${name}) must have "${member}": "$${key}" to separate the keys, or ${REMEDY}`);
     if (name === "$group") key = "_id";

@@ -1,4 +1,4 @@
-import { type ConnectorContext, freshId, type Message, type Poller } from "@mqb/sdk";
+import { type ConnectorContext, freshId, type Message, type Poller, sessionKey } from "@mqb/sdk";
 import { BSON, type Document, type MongoClient } from "mongodb";
 import { provisionCollection } from "./collection.ts";
 import { type Config, collectionOf, unwrapOf } from "./config.ts";
@@ -14,6 +14,7 @@ export interface Claimed {
   readonly message: Message;
 }
 
+const CLAIM_TOKEN = sessionKey<string>("claim token");
 const MAX_POLL_BYTES = 16 << 20;
 const ORDER = { insert_order: 1, _id: 1 } as const;
 /** Locks are epoch seconds by the server's clock, so that the clocks of the consumers do not matter. */
@@ -36,7 +37,7 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
   const selected = [toFields(parseFilter(config.receive_query)), withoutCounter(collection.collectionName)];
   const where = (...conditions: Document[]): Document => ({ $and: [...selected, ...conditions] });
   const withIds = (items: readonly Pick<Claimed, "id">[]): Document => ({ _id: { $in: items.map(({ id }) => id) } });
-  const token = (session.get("claim token") as string | undefined) ?? freshId();
+  const token = session.get(CLAIM_TOKEN) ?? freshId();
   const lockedUntil = { $toLong: { $ceil: { $add: [NOW_SECONDS, config.lock_timeout_ms / 1000] } } };
   const lock = (filter: Document) =>
     collection.updateMany(filter, [{ $set: { locked_until: lockedUntil, claim_token: token } }], UNREPLICATED);
@@ -64,8 +65,8 @@ export async function openQueue(context: ConnectorContext<Config, MongoClient>):
     context.log.warn(`not permitted to index ${context.target}; create the index { insert_order: 1, _id: 1 }`);
   });
   // The previous connection may have been lost while it held locks.
-  if (session.has("claim token")) await unlockAll();
-  session.set("claim token", token);
+  if (session.has(CLAIM_TOKEN)) await unlockAll();
+  session.set(CLAIM_TOKEN, token);
   const drainDeadline = clock.monotonic() + config.lock_timeout_ms + 2000;
 
   async function candidates(max: number): Promise<Pick<Claimed, "id">[]> {

@@ -1,5 +1,5 @@
 import { isJsonObject, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
-import { batchOf, type ChangeEvent, type Clock, type Message, type MessageBatch, Template } from "@mqb/sdk";
+import { batchOf, type ChangeEvent, type Clock, hasTokens, type Message, type MessageBatch, Template } from "@mqb/sdk";
 import { BSON } from "mongodb";
 import { type Config, type Format, formatOf } from "./config.ts";
 import { parsePayload, wrap } from "./convert.ts";
@@ -32,7 +32,7 @@ export class WriteBuilder {
   constructor(config: Config, clock: Clock) {
     this.format = formatOf(config);
     this.idField = config.id_field ?? undefined;
-    if (this.idField?.includes("${"))
+    if (this.idField !== undefined && hasTokens(this.idField))
       this.idTemplate = new Template(this.idField, { clock, env: process.env, counter: { next: 0 } });
     this.isRequest = config.request_reply;
     this.clock = clock;

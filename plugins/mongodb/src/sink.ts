@@ -1,4 +1,4 @@
-import { batchSink, type Idempotence, payloadPart, templateParts, type Writer } from "@mqb/sdk";
+import { batchSink, hasTokens, type Idempotence, payloadPart, templateParts, type Writer } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { type Config, changeModeOf, formatOf, isLookup } from "./config.ts";
 import { analyzeLookup } from "./query.ts";
@@ -28,7 +28,7 @@ export const sink = batchSink<Config, MongoClient, unknown>({
 function idempotenceOf(config: Config, appliesChanges: boolean): Idempotence | false {
   const { id_field: field, collection } = config;
   if (!field || config.request_reply || isLookup(config)) return false;
-  const id = field.includes("${") ? templateParts(field) : [payloadPart([field]), payloadPart(field.split("."))];
+  const id = hasTokens(field) ? templateParts(field) : [payloadPart([field]), payloadPart(field.split("."))];
   const key = [...new Set([...id, ...templateParts(collection)])];
   if (!appliesChanges) return { key };
   return { key, values: formatOf(config) === "raw" ? ["payload"] : ["payload", "metadata"] };

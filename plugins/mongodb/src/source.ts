@@ -1,4 +1,12 @@
-import { type Checkpoint, cursorSource, errors, pollSource, SOURCE_SNAPSHOT, type Source } from "@mqb/sdk";
+import {
+  type Checkpoint,
+  cursorSource,
+  errors,
+  pollSource,
+  type Source,
+  SOURCE_PREFIX,
+  SOURCE_SNAPSHOT,
+} from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { type Config, capturesChanges, modeOf, usesChangeStream } from "./config.ts";
 import { checkpointOf } from "./position.ts";
@@ -32,7 +40,7 @@ function capture(): Source<Config, MongoClient> {
         redelivery: restartsAtEnd ? "in-process" : "durable",
         // Each pass over a collection numbers its documents anew.
         positions: mode === "snapshot" || mode === "capture_all" ? "transient" : "replayable",
-        originKeys: ["mqb.src.mongodb_*", SOURCE_SNAPSHOT],
+        originKeys: [`${SOURCE_PREFIX}mongodb_*`, SOURCE_SNAPSHOT],
         metadataKeys: ["*"],
         stableIds: true,
       };

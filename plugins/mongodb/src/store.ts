@@ -16,8 +16,8 @@ import {
   type WriteResult,
 } from "@mqb/sdk";
 import type { Binary, Collection, Document } from "mongodb";
-import { writeUnordered } from "./bulk.ts";
 import { connect } from "./client.ts";
+import { writeUnordered } from "./collection.ts";
 import { classify, codeOf, DUPLICATE_KEY, IMMUTABLE_FIELD, ignore, UNAUTHORIZED } from "./errors.ts";
 import { collectionProblem, parseUrl } from "./url.ts";
 

@@ -120,8 +120,8 @@ export function objectJson(members: ReadonlyMap<string, BsonValue>, mode: JsonMo
 }
 
 function dateJson(ms: bigint, mode: JsonMode): string {
-  const earliest = mode === "plain" ? YEAR_0 : mode === "relaxed" ? 0 : Infinity;
-  if (ms < earliest || ms >= YEAR_10000) return `{"$date":{"$numberLong":"${ms}"}}`;
+  const isText = (mode === "plain" && ms >= YEAR_0) || (mode === "relaxed" && ms >= 0);
+  if (!isText || ms >= YEAR_10000) return `{"$date":{"$numberLong":"${ms}"}}`;
   const text = new Date(Number(ms)).toISOString();
   return mode === "plain" ? `"${text}"` : `{"$date":"${text}"}`;
 }

@@ -3,14 +3,15 @@ import {
   Backoff,
   batchOf,
   type ChangeMode,
-  type ConnectorContext,
   changeToApply,
   classifyError,
+  type ConnectorContext,
   DEDUPLICATED,
   Destination,
   errors,
   failed,
   freshId,
+  hasTokens,
   type Message,
   type MessageBatch,
   type Outcome,
@@ -21,8 +22,7 @@ import {
   type Writer,
 } from "@mqb/sdk";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
-import { type Operation, writeOrdered, writeUnordered } from "./bulk.ts";
-import { provisionCollection } from "./collection.ts";
+import { type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
 import { type Config, changeModeOf, collectionOf, formatOf } from "./config.ts";
 import { toMessage } from "./convert.ts";
 import { classify, codeOf, DUPLICATE_KEY, ignore } from "./errors.ts";
@@ -67,7 +67,7 @@ export class CollectionWriter implements Writer<Entry> {
     this.destination = new Destination(
       collection,
       context,
-      collection.includes("${") ? destinationProblem : collectionProblem,
+      hasTokens(collection) ? destinationProblem : collectionProblem,
     );
     this.mode = changeModeOf(context.config, context);
     this.builder = new WriteBuilder(context.config, context.clock);
@@ -213,7 +213,7 @@ export class CollectionWriter implements Writer<Entry> {
     if (!field) return false;
     const [table] = await this.context.describeInput();
     const key = table?.primaryKey ?? [];
-    const id = field.includes("${") ? templateParts(field) : [payloadPart([field])];
+    const id = hasTokens(field) ? templateParts(field) : [payloadPart([field])];
     return key.length > 0 && key.every((name) => id.includes(payloadPart([name])));
   }
 
@@ -232,9 +232,7 @@ export class CollectionWriter implements Writer<Entry> {
           next += 1;
           continue;
         }
-        for (let i = next; i < entries.length && !isPartialMove(entries[i]!.write); i++) {
-          for (const operation of operationsOf(entries[i]!.write)) owners[operations.push(operation) - 1] = i;
-        }
+        collectOperations(entries, next, operations, owners);
         const result = await writeOrdered(collection, operations);
         if (result) failure = [owners[result[0]]!, result[1]];
       } catch (error) {
@@ -340,6 +338,13 @@ function byId(id: unknown): Document {
 
 function isPartialMove(write: Write): write is Upsert {
   return write.type === "upsert" && write.previousId !== undefined && write.unchanged.length > 0;
+}
+
+/** Appends the operations of the entries from `start` up to the next partial move, and the entry index of each. */
+function collectOperations(entries: readonly Entry[], start: number, operations: Operation[], owners: number[]): void {
+  for (let i = start; i < entries.length && !isPartialMove(entries[i]!.write); i++) {
+    for (const operation of operationsOf(entries[i]!.write)) owners[operations.push(operation) - 1] = i;
+  }
 }
 
 /** A duplicate `_id` means that the message is already stored. A duplicate in another unique index is an error. */
