@@ -3,17 +3,20 @@ import { pathToFileURL } from "node:url";
 import {
   type CheckpointContext,
   type Consumer,
+  checkpointErrors,
+  type Logger,
   type OpenContext,
   orAborted,
   type StateStore,
   type StoredCheckpoint,
+  sessionKey,
   stateStorage,
   storedCheckpoint,
   storeScheme,
 } from "@mqb/sdk";
 
-/** The session key of the position that this route last read or wrote. */
-const KNOWN_POSITION = "sql change position";
+/** The position that this route last read or wrote. */
+const KNOWN_POSITION = sessionKey<string | undefined>("stored position");
 
 /** The checkpoint format of mq-bridge. */
 interface Envelope {
@@ -30,7 +33,8 @@ export interface ChangeCheckpointSetup {
   readonly key: string;
   /** Identifies the owner, so that another source cannot use the position. */
   readonly source: string;
-  readonly invalid: (reason: string, options?: ErrorOptions) => Error;
+  /** Names the checkpoint in errors. */
+  readonly id: string;
 }
 
 export interface StoredPosition {
@@ -73,17 +77,17 @@ export class ChangeCheckpoint {
 
   /**
    * Waits as a standby while another process reads the source, and then holds a lease until `close`.
-   * @param progressKeys The session values that are obsolete if another process has moved the position in the meantime.
+   * @param onMoved Called if another process has moved the position since this route last had it.
    */
-  async acquire(context: OpenContext, progressKeys: readonly string[]): Promise<void> {
+  async acquire(context: OpenContext, onMoved: () => void): Promise<void> {
     // Reports an invalid record with the connector's error.
     await this.read("");
     await this.position.acquire!({ ...context, onLost: (error) => this.leaseLost.abort(error) });
     const { session } = context;
     const stored = (await this.read(""))?.value;
-    if (stored !== undefined && session.has(KNOWN_POSITION) && session.get(KNOWN_POSITION) !== stored)
-      for (const key of progressKeys) session.delete(key);
-    this.session = session.set(KNOWN_POSITION, stored);
+    if (stored !== undefined && session.has(KNOWN_POSITION) && session.get(KNOWN_POSITION) !== stored) onMoved();
+    session.set(KNOWN_POSITION, stored);
+    this.session = session;
   }
 
   /** Makes the consumer fail when another process takes the lease. */
@@ -99,7 +103,7 @@ export class ChangeCheckpoint {
     const found = await this.read("");
     if (!found) return undefined;
     const value = parse(found.value);
-    if (value === undefined) throw this.setup.invalid(`"${found.value}" is not a log position`);
+    if (value === undefined) throw this.invalid(`"${found.value}" is not a log position`);
     return { value, text: found.value, updatedAt: found.updated_at_ms, server: (await this.read(":server"))?.value };
   }
 
@@ -143,17 +147,21 @@ export class ChangeCheckpoint {
     if (!text.startsWith("{")) return { value: text, updated_at_ms: 0 };
     const { mqb_checkpoint: version, source, value, updated_at_ms: at, lease } = this.parse<Partial<Envelope>>(text);
     if (version !== 1 || typeof source !== "string" || (typeof value !== "string" && !lease))
-      throw this.setup.invalid("it is not an mqb checkpoint");
-    if (source !== this.setup.source) throw this.setup.invalid(`it belongs to ${source}, not to ${this.setup.source}`);
+      throw this.invalid("it is not an mqb checkpoint");
+    if (source !== this.setup.source) throw this.invalid(`it belongs to ${source}, not to ${this.setup.source}`);
     if (value === undefined) return undefined;
     return { value, updated_at_ms: typeof at === "number" ? at : 0 };
+  }
+
+  private invalid(reason: string, options?: ErrorOptions): Error {
+    return checkpointErrors.INVALID({ id: this.setup.id, reason }, options);
   }
 
   private parse<T>(json: string): T {
     try {
       return JSON.parse(json) as T;
     } catch (cause) {
-      throw this.setup.invalid("it is not valid JSON", { cause });
+      throw this.invalid("it is not valid JSON", { cause });
     }
   }
 
@@ -169,5 +177,50 @@ export class ChangeCheckpoint {
       const [result] = await this.store.putMany([{ ...record, expectedVersion: current?.version ?? null }]);
       if (result?.type === "written") return;
     }
+  }
+}
+
+/** Converts a stored position to the result of `Checkpoint.read`. */
+export function checkpointValue(value: string, { updatedAt }: StoredPosition): { value: string; updatedAt?: number } {
+  return updatedAt > 0 ? { value, updatedAt } : { value };
+}
+
+/** Serializes writes, and coalesces the values that arrive during a write. */
+export class LatestWriter<T> {
+  private readonly write: (value: T) => Promise<void>;
+  private readonly log: Logger;
+  private readonly description: string;
+  private pending: { readonly value: T; readonly done: Promise<void> } | undefined;
+  private running: Promise<void> = Promise.resolve();
+
+  constructor(write: (value: T) => Promise<void>, log: Logger, description: string) {
+    this.write = write;
+    this.log = log;
+    this.description = description;
+  }
+
+  /** Resolves when this value or a later one is written. A failure is only logged: it causes redelivery, not loss. */
+  save(value: T): Promise<void> {
+    if (this.pending) {
+      this.pending = { value, done: this.pending.done };
+      return this.pending.done;
+    }
+    const done = this.running.then(async () => {
+      const latest = this.pending!.value;
+      this.pending = undefined;
+      try {
+        await this.write(latest);
+      } catch (error) {
+        this.log.warn(`${this.description} was not stored, so messages may be redelivered after a restart`, { error });
+      }
+    });
+    this.pending = { value, done };
+    this.running = done;
+    return done;
+  }
+
+  /** Resolves when no write is pending. */
+  settled(): Promise<void> {
+    return this.running;
   }
 }

@@ -1,4 +1,4 @@
-import type { InputCapabilities, TableDescription } from "@mqb/sdk";
+import { type InputCapabilities, MAX_TIMER_MS, type TableDescription } from "@mqb/sdk";
 import {
   changeCapabilities,
   type Dialect,
@@ -7,16 +7,38 @@ import {
   type TableInfo,
   toDescription,
 } from "@mqb/sql";
+import * as z from "zod";
+import type { IdHash } from "./change-id.ts";
 
 /** The values of the `consume` option of a CDC endpoint. */
 export const CONSUME_MODES = ["capture_new", "capture_all", "snapshot", "mirror"] as const;
-type ConsumeMode = (typeof CONSUME_MODES)[number];
+export type ConsumeMode = (typeof CONSUME_MODES)[number];
+
+export const DEFAULT_REFRESH_INTERVAL_MS = 10_000;
+
+/** The options that every CDC endpoint has. */
+export interface CaptureConfig {
+  readonly consume?: ConsumeMode | null | undefined;
+  readonly tables?: string | readonly string[] | null | undefined;
+  readonly refresh_interval_ms?: number | null | undefined;
+  readonly source_metadata?: boolean | null | undefined;
+  readonly id_hash?: IdHash | null | undefined;
+}
+
+/** The schemas of the options whose description is the same for all databases. */
+export const captureOptions = {
+  refresh_interval_ms: z.int().min(1).max(MAX_TIMER_MS).nullish().meta({
+    default: DEFAULT_REFRESH_INTERVAL_MS,
+    description: "How often `consume: mirror` looks for new and altered tables.",
+  }),
+  id_hash: z.enum(["fnv1a", "sha256"]).nullish().meta({
+    default: "fnv1a",
+    description: "The hash function for message ids.",
+  }),
+};
 
 /** Returns the `consume` option of a CDC endpoint, or its default. */
-export function consumeOf(config: {
-  readonly consume?: ConsumeMode | null | undefined;
-  readonly tables?: unknown;
-}): ConsumeMode {
+export function consumeOf(config: CaptureConfig): ConsumeMode {
   return config.consume ?? (config.tables == null ? "capture_new" : "mirror");
 }
 
@@ -34,7 +56,8 @@ export function describeChangedTable(name: SourceTable, info: TableInfo, dialect
   return toDescription({ ...info, columns }, dialect, sourceTableName(name));
 }
 
-export function captureCapabilities(config: Parameters<typeof consumeOf>[0]): Partial<InputCapabilities> {
+/** The input capabilities of a CDC endpoint. */
+export function captureCapabilities(config: CaptureConfig): Partial<InputCapabilities> {
   const consume = consumeOf(config);
   return { ...changeCapabilities({ hasSnapshot: consume !== "capture_new" }), advances: consume !== "snapshot" };
 }

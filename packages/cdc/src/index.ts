@@ -1,17 +1,34 @@
-export { ChangeIds, Fnv128, type IdHash } from "./change-id.ts";
-export { ChangeCheckpoint } from "./checkpoint.ts";
-export { type ChangeChunk, type ChangedTable, changedTable, DELETE, INSERT, UPDATE } from "./chunk.ts";
-export { commitAtOnce } from "./commit-at-once.ts";
-export { CONSUME_MODES, captureCapabilities, consumeOf, describeChangedTable, selectsChangedTables } from "./config.ts";
-export { DecodeError } from "./decode-error.ts";
-export { type ChangeFilter, type CommitResult, DeliveryQueue, EMPTY_DELIVERY } from "./delivery-queue.ts";
+export { ChangeIds, Fnv128 } from "./change-id.ts";
+export { ChangeCheckpoint, checkpointValue } from "./checkpoint.ts";
+export { type ChangedTable, changedTable, DELETE, INSERT, UPDATE } from "./chunk.ts";
+export {
+  CONSUME_MODES,
+  captureCapabilities,
+  captureOptions,
+  consumeOf,
+  describeChangedTable,
+  selectsChangedTables,
+} from "./config.ts";
+export { OptionReport, type ProbeReport, probeCapture } from "./diagnostics.ts";
+export { cdcErrors, DecodeError } from "./errors.ts";
 export { ChangeFields, type ChangeNames, changeNames } from "./fields.ts";
-export { FlowControl } from "./flow-control.ts";
-export { LatestWriter } from "./latest-writer.ts";
-export { ChangeLog, type PartialTransaction, type RowRange } from "./log.ts";
-export { type ChangeStream, MirrorConsumer } from "./mirror-consumer.ts";
+export { ChangeLog } from "./log.ts";
+export type { ChangeFilter } from "./log-consumer.ts";
+export { MirrorConsumer, type MirrorSource } from "./mirror-consumer.ts";
 export { MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
-export { rejectSelfMirror } from "./mirror-target.ts";
-export { PhasedConsumer } from "./phased-consumer.ts";
-export { extrasOf, RowIndexer } from "./row-indexer.ts";
-export type { SnapshotOutput, SnapshotProgress, SnapshotReader, TableScan } from "./snapshot-consumer.ts";
+export { rejectSelfMirror, type SessionLock } from "./mirror-target.ts";
+export type { PartialProgress } from "./phased-consumer.ts";
+export {
+  labelOf,
+  NULL_VALUE,
+  PRESENT,
+  type RowColumn,
+  RowIndexer,
+  type RowTable,
+  RowWriter,
+  UNCHANGED,
+  type ValueFormat,
+} from "./row-writer.ts";
+export type { SnapshotOutput, SnapshotReader, TableScan } from "./snapshot-consumer.ts";
+export { CaptureSource, type StreamOptions } from "./source.ts";
+export { ACKED, type LogReader, StreamConsumer, type StreamHost } from "./stream-consumer.ts";

@@ -22,8 +22,18 @@ export interface RowRange {
 }
 
 /**
- * The unacked changes in commit order. Rows become ready when their transaction commits, and the confirmed position
- * advances over contiguous acks.
+ * The unacked changes in commit order. A decoder appends rows, and a `LogConsumer` takes and acks them.
+ *
+ * A row is open (`begin`, `added`), then ready (`release` or `commit`), taken (`take`) and acked (`ack`). `discard` removes
+ * open rows, and `rewind` makes taken rows ready again. A large transaction is released in several steps before its commit.
+ *
+ * Invariants:
+ * - The row indexes satisfy `acked` ≤ `read` ≤ `readyRows` ≤ `next`. Only `read` (`rewind`) and `next` (`discard`) decrease.
+ * - `confirmed` ≤ `received`, and both only increase. `confirmed` is the end of a transaction whose rows are all acked,
+ *   or `received` while the log is idle, so a stream that resumes there misses nothing.
+ * - `chunks` is never empty and has every unacked row. A chunk is reused only after it has left that list and all its
+ *   deliveries are recycled.
+ * - `isFull` requires a ready row, so a producer never pauses while the consumer waits.
  */
 export class ChangeLog {
   /** All changes before this position are acked. */
@@ -70,6 +80,11 @@ export class ChangeLog {
     return this.acked === this.next && this.open < 0;
   }
 
+  get ackedRows(): number {
+    return this.acked;
+  }
+
+  /** The number of ready or taken rows that are not acked. */
   get unsettled(): number {
     return this.readyRows - this.acked;
   }
@@ -130,10 +145,10 @@ export class ChangeLog {
     if (this.ackedPart) this.skipAcked(lsn, this.ackedPart);
   }
 
-  /** The acked rows of the current transaction, if an ack ends inside it. */
-  ackedPartOf({ chunk }: RowRange, to: number): PartialTransaction | undefined {
-    const lsn = to > 0 ? chunk.lsns[to - 1]! : 0n;
-    return lsn > this.confirmed ? { lsn, rows: chunk.ordinals[to - 1]! + 1 } : undefined;
+  /** The part of its transaction that ends with this acked row, unless the whole transaction is confirmed. */
+  partialTransactionAt(chunk: ChangeChunk, row: number): PartialTransaction | undefined {
+    const lsn = chunk.lsns[row]!;
+    return lsn > this.confirmed ? { lsn, rows: chunk.ordinals[row]! + 1 } : undefined;
   }
 
   private skipAcked(lsn: bigint, ackedPart: PartialTransaction): void {
@@ -153,7 +168,7 @@ export class ChangeLog {
     this.release(lsn);
     this.open = -1;
     const last = this.commits.at(-1);
-    // PostgreSQL 14 and older also send empty transactions, which must not accumulate while a batch is in flight.
+    // Some servers also send empty transactions, which must not accumulate while a batch is in flight.
     if (last?.row === this.next) last.lsn = lsn;
     else this.commits.push({ row: this.next, lsn });
     if (lsn > this.received) this.received = lsn;
@@ -199,8 +214,8 @@ export class ChangeLog {
     this.free.push(chunk);
   }
 
-  /** Acks the rows before index `to`. Call in row order. */
-  ack({ chunk }: RowRange, to: number): void {
+  /** Acks all rows before index `to` of the chunk. */
+  ack({ chunk }: Pick<RowRange, "chunk">, to: number): void {
     this.acked = Math.max(this.acked, chunk.base + to);
     while (this.chunks.length > 1 && this.chunks[0]!.base + this.chunks[0]!.rows <= this.acked)
       this.addToPool(this.chunks.shift()!);

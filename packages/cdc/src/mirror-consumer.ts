@@ -1,8 +1,10 @@
 import {
+  AbortScope,
   type Consumer,
   type Delivery,
   type Disposition,
   describeError,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   isEndOfInput,
   Notifier,
@@ -11,34 +13,30 @@ import {
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { compareTables, sourceTableName } from "@mqb/sql";
-import { type ChangeFilter, EMPTY_DELIVERY } from "./delivery-queue.ts";
+import { DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
+import type { ChangeFilter } from "./log-consumer.ts";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
 import { missingInTarget } from "./mirror-target.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
-
-export interface ChangeStream extends Consumer {
-  /** All changes up to this position are acked. */
-  readonly confirmed: bigint;
-}
+import type { StreamConsumer } from "./stream-consumer.ts";
 
 /** The database-specific part of a mirror. */
 export interface MirrorSource {
   /** Lists the selected tables, and makes sure that the log has their changes from now on. */
   listTables(): Promise<readonly MirrorTable[]>;
   beginSnapshot(tables: readonly MirrorTable[]): Promise<SnapshotReader>;
-  openStream(skips: ChangeFilter): Promise<ChangeStream>;
+  openStream(skips: ChangeFilter): Promise<StreamConsumer>;
   /** Interrupts pending calls. */
   close(): Promise<void>;
 }
 
-export interface MirrorSetup {
+interface MirrorSetup {
   readonly source: MirrorSource;
   readonly state: MirrorState;
   readonly refreshIntervalMs: number | null | undefined;
   readonly context: Pick<OpenContext, "clock" | "log" | "local" | "route">;
 }
 
-const DEFAULT_REFRESH_INTERVAL_MS = 10_000;
 /** Half of the events that the journal of a SQL sink retains to recognize a replay. */
 const MAX_REPLAYED_EVENTS = 50_000;
 
@@ -47,15 +45,24 @@ const MAX_REPLAYED_EVENTS = 50_000;
  *
  * Each table is copied at a known log position, and its changes up to that position are skipped. An interrupted table
  * is copied again after a truncate event: rows from two snapshots could not be reconciled with one stream.
+ *
+ * States: copying (`finishCopy` is set) or streaming (`streaming`) → waiting for the deliveries in flight (`next`) →
+ * switching (`switching`) → copying or streaming. A failed switch or `close` sets `failure`, which is final.
+ *
+ * Invariants:
+ * - At most one phase is open, and a phase is closed for a switch only when all its deliveries are committed.
+ * - A table is stored as incomplete before its copy starts, and as complete only after all its rows are acked.
+ * - A commit resolves only after the state is stored.
+ * - The stream skips the changes of a table that has no complete copy, because its next copy includes them.
  */
 export class MirrorConsumer implements Consumer {
   private readonly setup: MirrorSetup;
   private readonly changed: Notifier;
-  private phase!: SnapshotConsumer | ChangeStream;
+  private phase!: SnapshotConsumer | StreamConsumer;
   /** Opens the next phase once the deliveries in flight are committed. */
   private next: (() => Promise<void>) | undefined;
   private switching: Promise<void> | undefined;
-  private streaming: ChangeStream | undefined;
+  private streaming: StreamConsumer | undefined;
   private receiving: AbortController | undefined;
   private failure: { readonly error: unknown } | undefined;
   private tables: readonly MirrorTable[] = [];
@@ -106,15 +113,14 @@ export class MirrorConsumer implements Consumer {
   });
 
   status(): EndpointStatus {
-    const status = this.phase.status!();
+    const status = this.phase.status();
     if (!this.switching) return status;
     return { healthy: true, target: status.target, details: { mode: "preparing" } };
   }
 
   private async poll(max: number, signal: AbortSignal): Promise<Delivery> {
-    const receiving = (this.receiving = new AbortController());
-    const abort = (): void => receiving.abort();
-    signal.addEventListener("abort", abort, { once: true });
+    const receiving = new AbortScope(signal);
+    this.receiving = receiving;
     try {
       return await this.phase.receive(max, receiving.signal);
     } catch (error) {
@@ -127,7 +133,7 @@ export class MirrorConsumer implements Consumer {
       } else throw error;
       return EMPTY_DELIVERY;
     } finally {
-      signal.removeEventListener("abort", abort);
+      receiving.release();
     }
   }
 
@@ -143,7 +149,7 @@ export class MirrorConsumer implements Consumer {
           if (this.nacks === nacksBefore) this.nacks += dispositions?.some(isNack) ? 1 : 0;
           else if (!dispositions?.every(isNack)) await this.invalidateKeylessTables();
           await delivery.commit(dispositions);
-          if (this.streaming) this.setup.state.confirm(this.streaming.confirmed);
+          if (this.streaming) this.setup.state.confirm(this.streaming.log.confirmed);
           await this.setup.state.save();
         } finally {
           this.inFlight--;
@@ -208,6 +214,7 @@ export class MirrorConsumer implements Consumer {
     this.phase = new SnapshotConsumer({
       reader,
       scans,
+      clock: context.clock,
       onProgress: (last) => completeFirst(pending.findIndex((table) => compareTables(table, last) === 0)),
     });
     this.finishCopy = async () => {
@@ -235,7 +242,7 @@ export class MirrorConsumer implements Consumer {
     this.scheduleRefresh(stream);
   }
 
-  private scheduleRefresh(stream: ChangeStream): void {
+  private scheduleRefresh(stream: StreamConsumer): void {
     if (!this.isStreaming(stream)) return;
     const { context, refreshIntervalMs } = this.setup;
     this.cancelRefresh = context.clock.timer(refreshIntervalMs ?? DEFAULT_REFRESH_INTERVAL_MS, () => {
@@ -244,7 +251,7 @@ export class MirrorConsumer implements Consumer {
   }
 
   /** Looks for new and altered tables. A failure does not stop the changes of the other tables. */
-  private async refresh(stream: ChangeStream): Promise<void> {
+  private async refresh(stream: StreamConsumer): Promise<void> {
     const { source, state, context } = this.setup;
     try {
       const tables = await source.listTables();
@@ -254,7 +261,7 @@ export class MirrorConsumer implements Consumer {
       await state.save();
       this.lastRefreshError = undefined;
       // The stream first catches up with the previous copy, so that a table that keeps changing cannot starve it.
-      if (pending.length === 0 || stream.confirmed < state.latestPosition || !this.isStreaming(stream)) return;
+      if (pending.length === 0 || stream.log.confirmed < state.latestPosition || !this.isStreaming(stream)) return;
       this.next = () => this.copyOrStream();
       this.receiving?.abort();
     } catch (error) {
@@ -265,7 +272,7 @@ export class MirrorConsumer implements Consumer {
     }
   }
 
-  private isStreaming(stream: ChangeStream): boolean {
+  private isStreaming(stream: StreamConsumer): boolean {
     return !this.next && !this.failure && this.streaming === stream;
   }
 }

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { type Session, sessionKey } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
 
@@ -36,7 +37,7 @@ interface Document {
   readonly tables: readonly (Omit<Entry, "position"> & { readonly name: string; readonly position?: string })[];
 }
 
-const SESSION_KEY = "mirror tables";
+const SESSION_KEY = sessionKey<Document>("mirror tables");
 
 /** Records which tables a mirror has copied, and at which log position. */
 export class MirrorState {
@@ -46,14 +47,14 @@ export class MirrorState {
   /** Tables that are stored as incomplete until the stream confirms this position. */
   private readonly unreplayable = new Map<string, bigint>();
   private readonly checkpoint: ChangeCheckpoint | undefined;
-  private readonly session: Map<string, unknown>;
+  private readonly session: Session;
   private readonly server: string;
   private isDirty = true;
   private writing: Promise<void> = Promise.resolve();
 
   private constructor(
     checkpoint: ChangeCheckpoint | undefined,
-    session: Map<string, unknown>,
+    session: Session,
     server: string,
     stored: Document | undefined,
   ) {
@@ -70,14 +71,8 @@ export class MirrorState {
       });
   }
 
-  static async load(
-    checkpoint: ChangeCheckpoint | undefined,
-    session: Map<string, unknown>,
-    server: string,
-  ): Promise<MirrorState> {
-    const stored = checkpoint
-      ? await checkpoint.readDocument<Document>("tables")
-      : (session.get(SESSION_KEY) as Document | undefined);
+  static async load(checkpoint: ChangeCheckpoint | undefined, session: Session, server: string): Promise<MirrorState> {
+    const stored = checkpoint ? await checkpoint.readDocument<Document>("tables") : session.get(SESSION_KEY);
     return new MirrorState(checkpoint, session, server, stored);
   }
 

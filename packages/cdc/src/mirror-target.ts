@@ -1,6 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { OpenContext } from "@mqb/sdk";
-import { sqlErrors as errors, mirrorTargets, type SourceTable, sourceTableName } from "@mqb/sql";
+import { type Dialect, mirrorTargets, type SourceTable, sourceTableName } from "@mqb/sql";
+import { cdcErrors } from "./errors.ts";
 
 type Context = Pick<OpenContext, "local" | "route">;
 
@@ -12,17 +13,13 @@ export async function missingInTarget<T extends SourceTable>(context: Context, t
   return [...missing];
 }
 
-/** A session lock that only other sessions of the same server (MySQL) or database (PostgreSQL) can see. */
-const LOCKS = {
-  postgres: {
-    take: (id: number) => `SELECT pg_advisory_lock(${id})`,
-    probe: (id: number) => `SELECT current_schema() WHERE NOT pg_try_advisory_xact_lock(${id})`,
-  },
-  mysql: {
-    take: (id: number) => `SELECT GET_LOCK('mqb_${id}', 0)`,
-    probe: (id: number) => `SELECT DATABASE() FROM DUAL WHERE IS_USED_LOCK('mqb_${id}') IS NOT NULL`,
-  },
-};
+/** The statements for a session lock that is visible exactly to the sessions that can reach the source's tables. */
+export interface SessionLock {
+  readonly dialect: Dialect;
+  take(id: number): string;
+  /** Selects the session's default schema if another session holds the lock, and otherwise no row. */
+  probe(id: number): string;
+}
 
 /**
  * Throws if the route would write to one of its own source tables, where a truncate event would delete the original
@@ -32,18 +29,18 @@ const LOCKS = {
  */
 export async function rejectSelfMirror(
   context: Context,
-  dialect: keyof typeof LOCKS,
+  lock: SessionLock,
   tables: readonly SourceTable[],
   execute: (sql: string) => Promise<unknown>,
 ): Promise<void> {
   const id = randomInt(2 ** 47);
-  await execute(LOCKS[dialect].take(id));
+  await execute(lock.take(id));
   const names = tables.map(sourceTableName);
   const folded = new Set(names.map((name) => name.toLowerCase()));
   for (const target of mirrorTargets(context)) {
-    const [row] = target.dialect === dialect ? await target.database.execute(LOCKS[dialect].probe(id), []) : [];
+    const [row] = target.dialect === lock.dialect ? await target.database.execute(lock.probe(id), []) : [];
     if (!row) continue;
     for (const { schema = String(row[0]), table } of names.map(target.tableFor))
-      if (folded.has(`${schema}.${table}`.toLowerCase())) throw errors.SELF_MIRROR({ table: `${schema}.${table}` });
+      if (folded.has(`${schema}.${table}`.toLowerCase())) throw cdcErrors.SELF_MIRROR({ table: `${schema}.${table}` });
   }
 }

@@ -1,33 +1,56 @@
-import { type Consumer, type Delivery, type EndpointStatus, isEndOfInput } from "@mqb/sdk";
+import {
+  type Consumer,
+  type Delivery,
+  type EndpointStatus,
+  errors,
+  isEndOfInput,
+  type OpenContext,
+  sessionKey,
+} from "@mqb/sdk";
 import { compareTables, type SourceTable } from "@mqb/sql";
-import type { LatestWriter } from "./latest-writer.ts";
+import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { SnapshotConsumer, type SnapshotProgress, type SnapshotReader } from "./snapshot-consumer.ts";
 
-export interface PhasedSetup {
+/** An unfinished snapshot. `position` is the log position at which it began. */
+export type PartialProgress = SnapshotProgress & { readonly position: string };
+export type Progress = PartialProgress | { readonly done: true };
+
+export const PROGRESS = sessionKey<Progress>("snapshot progress");
+
+export interface PhasedOptions {
   readonly reader: SnapshotReader;
   readonly tables: readonly SourceTable[];
   /** Where an interrupted snapshot continues. A table without a single-column key is read from its start. */
   readonly from: SnapshotProgress | undefined;
-  readonly checkpointer: Pick<LatestWriter<SnapshotProgress>, "save" | "settled">;
-  /** Called when every row is acked. */
-  finished(): Promise<void>;
   /** Opens the change stream, which then owns the resources. Absent if the input ends with the snapshot. */
   readonly openStream?: (() => Promise<Consumer>) | undefined;
-  /** Thrown instead of `endOfInput()` if there is no stream. */
-  readonly end?: Error | undefined;
+}
+
+interface PhasedSetup extends PhasedOptions {
+  readonly target: string;
+  readonly checkpoint: ChangeCheckpoint | undefined;
+  readonly context: Pick<OpenContext, "clock" | "draining" | "log" | "session">;
   release(): Promise<void>;
 }
 
-/** Reads a snapshot, then optionally the change stream: `consume: capture_all` and `consume: snapshot`. */
+/**
+ * Reads a snapshot, then optionally the change stream: `consume: capture_all` and `consume: snapshot`.
+ *
+ * The stream opens only after every row is acked and the snapshot is stored as done. Without a stream the progress is
+ * deleted instead, so that the next run reads the tables again.
+ */
 export class PhasedConsumer implements Consumer {
   private readonly setup: PhasedSetup;
   private readonly snapshot: SnapshotConsumer;
+  private readonly writer: LatestWriter<Progress>;
   private stream: Consumer | undefined;
   private closed = false;
 
   constructor(setup: PhasedSetup) {
-    const { reader, tables, from, checkpointer } = setup;
+    const { reader, tables, from, checkpoint, context } = setup;
     this.setup = setup;
+    const write = async (progress: Progress): Promise<void> => checkpoint?.writeDocument("backfill", progress);
+    this.writer = new LatestWriter(write, context.log, "the snapshot progress");
     const scans = tables
       .toSorted(compareTables)
       .filter((table) => !from || compareTables(table, from) >= 0)
@@ -36,8 +59,13 @@ export class PhasedConsumer implements Consumer {
         table,
         after: from?.schema === schema && from.table === table ? from.key : undefined,
       }));
-    const onProgress = (progress: SnapshotProgress): Promise<void> => checkpointer.save(progress);
-    this.snapshot = new SnapshotConsumer({ reader, scans, rows: from?.rows, onProgress });
+    const position = reader.fields.names.formatPosition(reader.position);
+    const onProgress = (last: SnapshotProgress): Promise<void> => {
+      const progress = { position, ...last };
+      context.session.set(PROGRESS, progress);
+      return this.writer.save(progress);
+    };
+    this.snapshot = new SnapshotConsumer({ reader, scans, rows: from?.rows, clock: context.clock, onProgress });
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
@@ -46,9 +74,15 @@ export class PhasedConsumer implements Consumer {
       return await this.snapshot.receive(max, signal);
     } catch (error) {
       if (!isEndOfInput(error)) throw error;
-      const { openStream, end } = this.setup;
-      await this.setup.finished();
-      if (!openStream || this.closed) throw end ?? error;
+      const { openStream, checkpoint, context, target } = this.setup;
+      if (!openStream) {
+        await checkpoint?.clear();
+        context.session.delete(PROGRESS);
+        throw context.draining ? error : errors.FINISHED({ target: `the snapshot of ${target}` });
+      }
+      context.session.set(PROGRESS, { done: true });
+      await checkpoint?.writeDocument("backfill", { done: true });
+      if (this.closed) throw error;
       await this.snapshot.close();
       this.stream = await openStream();
       if (this.closed) await this.stream.close();
@@ -59,7 +93,7 @@ export class PhasedConsumer implements Consumer {
   async close(): Promise<void> {
     this.closed = true;
     await this.snapshot.close();
-    await this.setup.checkpointer.settled();
+    await this.writer.settled();
     await (this.stream ? this.stream.close() : this.setup.release());
   }
 

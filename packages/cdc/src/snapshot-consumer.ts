@@ -1,11 +1,10 @@
-import { type Consumer, type Delivery, type EndpointStatus, endOfInput, once } from "@mqb/sdk";
+import { type Clock, type EndpointStatus, once } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import { changedTable, INSERT } from "./chunk.ts";
-import { type CommitResult, DeliveryQueue, EMPTY_DELIVERY } from "./delivery-queue.ts";
 import type { FieldOptions } from "./fields.ts";
-import { FlowControl } from "./flow-control.ts";
 import { ChangeLog } from "./log.ts";
-import { RowIndexer } from "./row-indexer.ts";
+import { type CommitResult, LogConsumer } from "./log-consumer.ts";
+import { RowIndexer } from "./row-writer.ts";
 
 /** One table of a snapshot. */
 export interface TableScan extends SourceTable {
@@ -44,64 +43,48 @@ export interface SnapshotProgress extends SourceTable {
   readonly rows: number;
 }
 
-export interface SnapshotSetup {
+interface SnapshotSetup {
   readonly reader: SnapshotReader;
   readonly scans: readonly TableScan[];
   /** Rows that an earlier run has acked. */
   readonly rows?: number | undefined;
+  readonly clock: Clock;
   readonly onProgress: (progress: SnapshotProgress) => Promise<void>;
 }
 
-/** Reads tables one after another. `receive` throws `endOfInput()` once every row is acked. */
-export class SnapshotConsumer implements Consumer, SnapshotOutput {
-  readonly log: ChangeLog;
+/**
+ * Reads tables one after another. States: reading → read, and stopped from either. `receive` throws `endOfInput()` only
+ * when every row is acked and its progress is stored, so the next phase never overlaps the snapshot.
+ */
+export class SnapshotConsumer extends LogConsumer implements SnapshotOutput {
   private readonly setup: SnapshotSetup;
-  private readonly deliveries: DeliveryQueue;
-  private readonly flow = new FlowControl();
   private readonly reading: Promise<void>;
-  private failure: Error | undefined;
   private isRead = false;
   private ordinal: number;
-  private acked: number;
   private pendingSaves = 0;
   private current: TableScan | undefined;
 
   constructor(setup: SnapshotSetup) {
-    const { reader, rows = 0 } = setup;
+    const { reader, rows = 0, clock } = setup;
+    super(new ChangeLog(reader.position), { ...reader.fields, isSnapshot: true, pass: Date.now() }, clock);
     this.setup = setup;
-    this.log = new ChangeLog(reader.position);
-    const fields = { ...reader.fields, isSnapshot: true, pass: Date.now() };
-    this.deliveries = new DeliveryQueue(this.log, fields, (settled) => this.settled(settled));
-    this.ordinal = this.acked = rows;
-    this.reading = this.read().catch((error: unknown) => this.fail(error));
-  }
-
-  async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    for (;;) {
-      if (this.failure) throw this.failure;
-      const delivery = this.deliveries.next(max);
-      if (delivery) {
-        this.flow.notifyCapacity();
-        return delivery;
-      }
-      if (signal.aborted) return EMPTY_DELIVERY;
-      if (this.isRead && this.log.isIdle && this.pendingSaves === 0) throw endOfInput();
-      await this.flow.waitForRows(signal);
-    }
+    this.ordinal = rows;
+    this.reading = this.read().catch((error: unknown) => this.stop(reader.classify(error)));
   }
 
   readonly close: () => Promise<void> = once(async () => {
-    this.fail(new Error("the snapshot was closed"));
-    await this.setup.reader.close();
+    const { reader } = this.setup;
+    this.stop(reader.classify(new Error("the snapshot was closed")));
+    await reader.close();
     await this.reading;
   });
 
   status(): EndpointStatus {
     const { reader, scans } = this.setup;
     return {
-      healthy: !this.failure,
+      healthy: !this.isStopped,
       target: reader.status.target,
-      ...(this.failure && { error: this.failure.message }),
+      ...(this.stopReason && { error: this.stopReason.message }),
       details: {
         mode: "snapshot",
         ...reader.status.details,
@@ -117,12 +100,21 @@ export class SnapshotConsumer implements Consumer, SnapshotOutput {
     this.log.begin();
     write(() => this.ordinal++);
     this.log.commit(this.setup.reader.position);
-    this.flow.notifyRows();
+    this.rows.notify();
   }
 
   async drained(): Promise<void> {
-    while (this.log.isFull && !this.failure) await this.flow.waitForCapacity();
-    if (this.failure) throw this.failure;
+    await this.waitForCapacity();
+    if (this.stopReason) throw this.stopReason;
+  }
+
+  protected get isFinished(): boolean {
+    return this.isRead && this.log.isIdle && this.pendingSaves === 0;
+  }
+
+  /** Includes the rows of an earlier run. */
+  private get acked(): number {
+    return (this.setup.rows ?? 0) + this.log.ackedRows;
   }
 
   private async read(): Promise<void> {
@@ -133,21 +125,14 @@ export class SnapshotConsumer implements Consumer, SnapshotOutput {
       await this.setup.reader.read(scan, this);
     }
     this.isRead = true;
-    this.flow.notifyRows();
+    this.rows.notify();
   }
 
-  private fail(error: unknown): void {
-    this.failure ??= this.setup.reader.classify(error);
-    this.flow.notifyRows();
-    this.flow.notifyCapacity();
-  }
-
-  private async settled({ range: { chunk, from }, to }: CommitResult): Promise<void> {
+  protected async onCommit({ last }: CommitResult): Promise<void> {
+    if (!last) return;
+    const { chunk, row } = last;
     this.pendingSaves++;
     try {
-      if (to === from) return;
-      this.acked += to - from;
-      const row = to - 1;
       const { schema, table } = chunk.relations[chunk.relationOf[row]!]!;
       const payload = chunk.bytes.subarray(chunk.starts[row], chunk.ends[row]);
       const key =
@@ -155,7 +140,7 @@ export class SnapshotConsumer implements Consumer, SnapshotOutput {
       await this.setup.onProgress({ schema, table, key, rows: this.acked });
     } finally {
       this.pendingSaves--;
-      this.flow.notifyRows();
+      this.rows.notify();
     }
   }
 }

@@ -2,8 +2,9 @@ import type { StateStore } from "@mqb/sdk";
 import { FakeClock, FakeStateStore, fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { ChangeCheckpoint } from "../src/checkpoint.ts";
+import { ACKED } from "../src/stream-consumer.ts";
 
-const SETUP = { store: "memory:", key: "k", source: "s", invalid: (reason: string) => new Error(reason) };
+const SETUP = { store: "memory:", key: "k", source: "s", id: "i" };
 const LEASE_LOST = { code: "MQB_CHECKPOINT_LEASE_LOST" };
 
 /** Each process has its own clock, so not advancing one models a paused process. */
@@ -20,7 +21,7 @@ function cluster() {
     const context = { ...fakeContext(), route, clock, openStore: async () => own };
     async function lead(): Promise<ChangeCheckpoint> {
       const checkpoint = await ChangeCheckpoint.open(SETUP, context);
-      await clock.runUntil(checkpoint.acquire(context, ["acked"]));
+      await clock.runUntil(checkpoint.acquire(context, () => context.session.delete(ACKED)));
       return checkpoint;
     }
     return { lead, store: own, session: context.session };
@@ -66,14 +67,14 @@ it("keeps the session's progress after a reconnect, but not after another proces
   const former = process("a");
   const first = await former.lead();
   await first.writePosition("1", "s");
-  former.session.set("acked", 2);
+  former.session.set(ACKED, 2n);
   await first.close();
   await (await former.lead()).close();
-  expect(former.session.has("acked")).toBe(true);
+  expect(former.session.has(ACKED)).toBe(true);
 
   const other = await process("b").lead();
   await other.writePosition("9", "s");
   await other.close();
   await former.lead();
-  expect(former.session.has("acked")).toBe(false);
+  expect(former.session.has(ACKED)).toBe(false);
 });

@@ -1,11 +1,11 @@
-import type { Delivery, MessageBatch } from "@mqb/sdk";
+import { type Delivery, type MessageBatch, systemClock } from "@mqb/sdk";
 import { expect, it } from "vitest";
 import { ChangeIds } from "../src/change-id.ts";
 import { INSERT } from "../src/chunk.ts";
-import { DeliveryQueue } from "../src/delivery-queue.ts";
 import { changeNames } from "../src/fields.ts";
 import { ChangeLog } from "../src/log.ts";
-import { RowIndexer } from "../src/row-indexer.ts";
+import { LogConsumer } from "../src/log-consumer.ts";
+import { RowIndexer } from "../src/row-writer.ts";
 
 const TABLE = { schema: "s", table: "t", keyColumns: [], idPrefix: [0, 0, 0, 0] as never };
 const WIDTH = 10_000;
@@ -15,17 +15,20 @@ const ACK = { type: "ack" } as const;
 const NACK = { type: "nack", error: new Error("no") } as const;
 
 /** Produces transactions of numbered rows and delivers them. */
-class Harness {
-  readonly log: ChangeLog = new ChangeLog(0n);
+class Harness extends LogConsumer {
+  protected readonly isFinished = true;
   private readonly ends = new RowIndexer(this.log);
-  private readonly deliveries: DeliveryQueue;
   private count = 0;
 
   constructor() {
-    const names = changeNames("db", "place", "log", String);
+    const names = changeNames("db", "position", "log", String);
     const options = { ids: new ChangeIds("fnv1a"), names, source: "x", sourceMetadata: false, isSnapshot: false };
-    this.deliveries = new DeliveryQueue(this.log, options, () => Promise.resolve());
+    super(new ChangeLog(0n), options, systemClock);
   }
+
+  async close(): Promise<void> {}
+  status = () => ({ healthy: true, target: "db" });
+  protected async onCommit(): Promise<void> {}
 
   write(rows: number): void {
     this.log.begin();
@@ -38,8 +41,8 @@ class Harness {
     this.log.commit(BigInt(this.count));
   }
 
-  next(max: number): Delivery {
-    return this.deliveries.next(max)!;
+  next(max: number): Promise<Delivery> {
+    return this.receive(max, new AbortController().signal);
   }
 
   /** Writes, delivers and settles far more than the pool holds, and returns the buffers that were used. */
@@ -48,7 +51,7 @@ class Harness {
     for (let round = 0; round < 20; round++) {
       this.write(OVERFLOW_ROWS);
       while (this.log.hasReady) {
-        const delivery = this.next(40);
+        const delivery = await this.next(40);
         buffers.add(delivery.batch.unsafeSlab!.bytes);
         await delivery.commit();
         delivery.unsafeRecycle!();
@@ -77,7 +80,11 @@ it("does not reuse a chunk while one of its deliveries is not recycled", async (
   const harness = new Harness();
   harness.write(OVERFLOW_ROWS);
   // The first chunk is a small one.
-  const [small, held, other] = [harness.next(OVERFLOW_ROWS), harness.next(40), harness.next(OVERFLOW_ROWS)];
+  const [small, held, other] = [
+    await harness.next(OVERFLOW_ROWS),
+    await harness.next(40),
+    await harness.next(OVERFLOW_ROWS),
+  ];
   expect(held.batch.unsafeSlab!.bytes === other.batch.unsafeSlab!.bytes).toBe(true);
   for (const delivery of [small, held, other]) await delivery.commit();
   other.unsafeRecycle!();
@@ -90,13 +97,17 @@ it("does not reuse a chunk while one of its deliveries is not recycled", async (
 it("does not reuse redelivered rows until both deliveries are recycled", async () => {
   const harness = new Harness();
   harness.write(OVERFLOW_ROWS);
-  const [small, first, second] = [harness.next(OVERFLOW_ROWS), harness.next(40), harness.next(OVERFLOW_ROWS)];
+  const [small, first, second] = [
+    await harness.next(OVERFLOW_ROWS),
+    await harness.next(40),
+    await harness.next(OVERFLOW_ROWS),
+  ];
   const from = small.batch.length;
   await small.commit();
   await first.commit([NACK, ...Array.from({ length: 39 }, () => ACK)]);
   await second.commit();
   second.unsafeRecycle!();
-  const [redelivery, rest] = [harness.next(40), harness.next(OVERFLOW_ROWS)];
+  const [redelivery, rest] = [await harness.next(40), await harness.next(OVERFLOW_ROWS)];
   for (const delivery of [redelivery, rest]) await delivery.commit();
   redelivery.unsafeRecycle!();
   expect((await harness.cycle()).has(rest.batch.unsafeSlab!.bytes)).toBe(false);
@@ -106,14 +117,14 @@ it("does not reuse redelivered rows until both deliveries are recycled", async (
 it("does not reuse a chunk with unacked rows", async () => {
   const harness = new Harness();
   harness.write(OVERFLOW_ROWS);
-  const [small, first] = [harness.next(OVERFLOW_ROWS), harness.next(40)];
+  const [small, first] = [await harness.next(OVERFLOW_ROWS), await harness.next(40)];
   for (const delivery of [small, first]) {
     await delivery.commit();
     delivery.unsafeRecycle!();
   }
   harness.write(10 * OVERFLOW_ROWS);
   const from = small.batch.length + first.batch.length;
-  const next = harness.next(OVERFLOW_ROWS);
+  const next = await harness.next(OVERFLOW_ROWS);
   expect(next.batch.unsafeSlab!.bytes === first.batch.unsafeSlab!.bytes).toBe(true);
   expect(numbers(next.batch)).toEqual(range(from, from + next.batch.length));
 });

@@ -1,10 +1,11 @@
+import { Session } from "@mqb/sdk";
 import { expect, it } from "vitest";
 import { MirrorState } from "../src/mirror-state.ts";
 
 const TABLE = { schema: "s", table: "t", hasKey: false, parts: [] };
 
 it("copies a table again after a restart within a transaction that cannot be replayed, or on another server", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const state = await MirrorState.load(undefined, session, "a");
   const pendingAfterRestart = async (server = "a") => {
     await state.save();

@@ -4,12 +4,13 @@ import {
   type EndpointDefinition,
   type Message,
   type Plugin,
+  Session,
   systemClock,
 } from "@mqb/core/plugin";
 import { emptyAtEnd, type FakeContext, fakeContext, type RecordingLogger, recordingLogger, within } from "@mqb/testkit";
 
 export interface CaptureOptions {
-  readonly session?: Map<string, unknown>;
+  readonly session?: Session;
   readonly draining?: boolean;
   readonly positions?: boolean;
 }
@@ -18,9 +19,9 @@ export interface CaptureOptions {
 export class Capture {
   readonly log: RecordingLogger;
   readonly consumer: Consumer;
-  readonly session: Map<string, unknown>;
+  readonly session: Session;
 
-  private constructor(consumer: Consumer, log: RecordingLogger, session: Map<string, unknown>) {
+  private constructor(consumer: Consumer, log: RecordingLogger, session: Session) {
     this.consumer = consumer;
     this.log = log;
     this.session = session;
@@ -34,7 +35,7 @@ export class Capture {
     options: CaptureOptions,
   ): Promise<Capture> {
     const log = recordingLogger();
-    const session = options.session ?? new Map<string, unknown>();
+    const session = options.session ?? new Session();
     const context: FakeContext<typeof systemClock> = fakeContext({
       log,
       clock: systemClock,

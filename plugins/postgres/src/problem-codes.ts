@@ -1,7 +1,5 @@
 /** Descriptions of the diagnostic codes of the `postgres_cdc` endpoint, for the error reference. */
 export const problemCodes = {
-  MQB_POSTGRES_NO_STORE: "`cursor_id` has no effect without `checkpoint_store`",
   MQB_POSTGRES_PROGRESS_NOT_STORED:
     "`capture_all` without `checkpoint_store`: every start reads the tables from the beginning",
-  MQB_POSTGRES_UNUSED: "a slot option with `consume: snapshot`, which uses no slot",
 };

@@ -1,11 +1,11 @@
-import { Fnv128 } from "@mqb/cdc";
+import { changedTable, labelOf } from "@mqb/cdc";
 import { writeEscaped } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
 import { textLiteral } from "../literal.ts";
 import { type Charset, charsetNamed, singleByteCharset, toUtf8 } from "./decode/charset.ts";
 import { type Column, overheadOf } from "./decode/column.ts";
-import type { Table } from "./decode/row-writer.ts";
+import type { Table } from "./decode/rows.ts";
 import type { MapColumn, TableMap } from "./decode/table-map.ts";
 import {
   BLOB,
@@ -45,18 +45,21 @@ export class Columns {
     const described = await describe(session, map);
     const columns: Column[] = [];
     for (const column of map.columns) {
-      if (column.name === undefined) throw errors.NO_COLUMN_NAMES({ table: `${schema}.${table}`, position });
+      if (column.name === undefined) {
+        const reason = `table ${schema}.${table} was logged without column names, because binlog_row_metadata was not FULL`;
+        throw errors.INCOMPLETE_CHANGE({ position, reason });
+      }
       columns.push(await this.column(session, map, column, described.get(column.name)));
     }
     return {
-      schema,
-      table,
+      ...changedTable(
+        map,
+        columns.filter(({ isKey }) => isKey).map(({ name }) => name),
+      ),
       columns,
       isSequence: columns.map(({ name }) => name).join() === SEQUENCE,
-      keyColumns: columns.filter(({ isKey }) => isKey).map(({ name }) => name),
       hasKey: columns.some(({ isKey }) => isKey),
       overhead: 16 + columns.reduce((sum, column) => sum + overheadOf(column), 0),
-      idPrefix: Fnv128.of(Buffer.from(`${schema}.${table}\0`)),
     };
   }
 
@@ -76,7 +79,7 @@ export class Columns {
     const isBinary = type === STRING && charset === "binary" && logicalType === undefined;
     return {
       name,
-      label: Buffer.from(`${JSON.stringify(name)}:`),
+      label: labelOf(name),
       type,
       meta,
       isUnsigned,

@@ -1,4 +1,4 @@
-import { CONSUME_MODES } from "@mqb/cdc";
+import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
 import { tlsSchema } from "@mqb/net";
 import * as z from "zod";
 
@@ -23,10 +23,7 @@ export const cdcSchema = z
       description:
         "`capture_new` (the default without `tables`): changes from the stored position, or from now. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
     }),
-    refresh_interval_ms: z.int().min(1).max(2_147_483_647).nullish().meta({
-      default: 10_000,
-      description: "How often `consume: mirror` looks for new and altered tables.",
-    }),
+    refresh_interval_ms: captureOptions.refresh_interval_ms,
     cursor_id: text.nullish().meta({
       description: "The name of the position in `checkpoint_store`. Required except with `consume: snapshot`.",
       examples: ["orders"],
@@ -50,10 +47,7 @@ export const cdcSchema = z
       description: "Add each message's position as `mqb.src.mysql_source`, `_position` and `_ordinal`.",
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
-    id_hash: z.enum(["fnv1a", "sha256"]).nullish().meta({
-      default: "fnv1a",
-      description: "The hash function for message ids.",
-    }),
+    id_hash: captureOptions.id_hash,
     split_key_change: flag.meta({
       default: false,
       description: "Deliver an update that changes the primary key as a delete and an insert.",
@@ -68,8 +62,4 @@ export type CdcOptions = z.input<typeof cdcSchema>;
 /** The owner of the position, as shown in metadata. */
 export function sourceName({ cursor_id: id }: CdcConfig): string {
   return id ?? "snapshot";
-}
-
-export function heartbeatOf({ heartbeat_ms: ms }: CdcConfig): number {
-  return ms ?? 10_000;
 }

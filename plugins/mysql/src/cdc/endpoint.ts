@@ -1,10 +1,34 @@
-import { captureCapabilities, consumeOf, selectsChangedTables } from "@mqb/cdc";
-import { defineEndpoint } from "@mqb/sdk";
-import { checkCdc } from "./check.ts";
-import { checkpointCdc } from "./checkpoint.ts";
+import {
+  type ChangeCheckpoint,
+  captureCapabilities,
+  cdcErrors,
+  checkpointValue,
+  consumeOf,
+  OptionReport,
+  type ProbeReport,
+  probeCapture,
+  selectsChangedTables,
+} from "@mqb/cdc";
+import { checkTls } from "@mqb/net";
+import {
+  type Checkpoint,
+  type CheckpointContext,
+  checkpointErrors,
+  type Diagnostic,
+  defineEndpoint,
+  type ProbeContext,
+  type ProbeResult,
+} from "@mqb/sdk";
+import { splitTableList, TablePatterns } from "@mqb/sql";
+import type { MysqlPool } from "../client/pool.ts";
+import { parseAddress, target as targetOf } from "../client/url.ts";
+import { errors } from "../errors.ts";
+import { formatPosition, parsePosition } from "./binlog-position.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open.ts";
-import { probeCdc } from "./probe.ts";
+import { connectCdc, openCheckpoint, sourceOf } from "./resources.ts";
+import { checkPosition, checkServer, endOfLog, logFiles, withSession } from "./server.ts";
+import { findSelectedTables, tablePatterns } from "./tables.ts";
 
 export const mysqlCdc = defineEndpoint<CdcConfig>({
   description: "Changes of MySQL and MariaDB tables from the binary log, optionally after a snapshot of their rows",
@@ -24,3 +48,101 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   resume: (written, id, store) =>
     id === undefined ? written : { cursor_id: id, ...(store !== undefined && { checkpoint_store: store }), ...written },
 });
+
+/** Finds invalid combinations of options, and options that have no effect. */
+function checkCdc(config: CdcConfig): Diagnostic[] {
+  const report = new OptionReport(config);
+  report.invalid("url", urlProblem(config));
+  report.diagnostics.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
+  report.invalid("tables", TablePatterns.validate(config.tables ?? ["*"]));
+  report.unused(["server_id", "heartbeat_ms", "split_key_change"]);
+  if (consumeOf(config) !== "snapshot") {
+    for (const field of ["cursor_id", "checkpoint_store"] as const)
+      if (config[field] == null) report.reject(field, errors.STORE_REQUIRED({ field }));
+  } else if ((config.cursor_id == null) !== (config.checkpoint_store == null))
+    report.noEffect(
+      config.cursor_id == null ? "checkpoint_store" : "cursor_id",
+      "`cursor_id` and `checkpoint_store` have no effect without each other",
+    );
+  return report.diagnostics;
+}
+
+function urlProblem({ url, tables }: CdcConfig): string | undefined {
+  const address = parseAddress(url);
+  if (typeof address === "string") return address;
+  if (!/^(?:mysql|mariadb):/i.test(url)) return "it must start with mysql:// or mariadb://";
+  const needsDatabase = !splitTableList(tables ?? "*").every((table) => table.includes("."));
+  return needsDatabase && address.database === undefined ? "neither it nor tables names a database" : undefined;
+}
+
+/** The stored log position, or `undefined` if the configuration stores none. */
+export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Checkpoint | undefined {
+  const { checkpoint_store: store, cursor_id: id } = config;
+  if (store == null || id == null) return undefined;
+  let opened: Promise<ChangeCheckpoint> | undefined;
+  const checkpoint = (): Promise<ChangeCheckpoint> => (opened ??= openCheckpoint(config, store, context));
+  return {
+    source: sourceOf(config),
+    async read() {
+      const stored = await (await checkpoint()).readPosition(parsePosition);
+      return stored && checkpointValue(stored.text, stored);
+    },
+    async write(value) {
+      const parsed = parsePosition(value);
+      if (!parsed) throw checkpointErrors.INVALID({ id, reason: `"${value}" is not a log position (file:offset)` });
+      const signal = new AbortController().signal;
+      const pool = await connectCdc(config, { path: "input.mysql_cdc", baseDir: context.baseDir, signal });
+      try {
+        const server = await withSession(pool, (session) => checkServer(session, pool.target));
+        const problem = await withSession(pool, (session) => checkPosition(session, parsed.base, parsed.position));
+        if (problem)
+          throw checkpointErrors.INVALID({ id, reason: `${pool.target} has no such position: ${problem.reason}` });
+        await (await checkpoint()).writePosition(value, server.identity);
+      } finally {
+        await pool.close();
+      }
+    },
+    async clear() {
+      await (await checkpoint()).clear();
+    },
+    async close() {
+      await (await opened)?.close();
+    },
+  };
+}
+
+/** Checks the connection, the server's settings, the privileges and the tables. */
+export function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeResult[]> {
+  const target = targetOf(config.url);
+  return probeCapture(context, {
+    target,
+    connect: () => connectCdc(config, context),
+    async serverTime(pool) {
+      const { rows } = await withSession(pool, (session) => session.query("SELECT UNIX_TIMESTAMP(NOW(3)) * 1000"));
+      return Number(rows[0]![0]);
+    },
+    async inspect(pool, report) {
+      if (consumeOf(config) !== "snapshot") await probeLog(pool, target, report);
+      const { tables, unmatched } = await withSession(pool, async (session) =>
+        findSelectedTables(session, await tablePatterns(session, config)),
+      );
+      if (config.tables != null && unmatched[0] !== undefined)
+        throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
+      report.add({ check: "exists", ok: true, detail: `${tables.length} tables` });
+    },
+    close: (pool) => pool.close(),
+  });
+}
+
+async function probeLog(pool: MysqlPool, target: string, report: ProbeReport): Promise<void> {
+  await report.attempt("settings", async () => {
+    await withSession(pool, (session) => checkServer(session, target));
+    report.add({ check: "settings", ok: true, detail: "the log contains full rows and column names" });
+  });
+  await report.attempt("privileges", async () => {
+    const end = await withSession(pool, endOfLog);
+    const files = await withSession(pool, logFiles);
+    const detail = `the log extends from file ${Math.min(...files.keys())} to ${formatPosition(end.base, end.position)}`;
+    report.add({ check: "privileges", ok: true, detail });
+  });
+}

@@ -1,25 +1,37 @@
-import { type ChangedTable, MirrorConsumer, MirrorState, rejectSelfMirror } from "@mqb/cdc";
+import {
+  type ChangedTable,
+  cdcErrors,
+  MirrorConsumer,
+  MirrorState,
+  rejectSelfMirror,
+  type SessionLock,
+} from "@mqb/cdc";
 import { type Consumer, describeError } from "@mqb/sdk";
 import { compareTables, type SourceTable, sourceTableName, type TablePatterns } from "@mqb/sql";
-import { errors } from "../errors.ts";
 import { type Cascade, unloggedCascades } from "./cascades.ts";
-import { committedEnd } from "./committed-end.ts";
 import type { MirrorHooks } from "./decode/decoder.ts";
 import { replacesRows, tablesIn } from "./decode/statement.ts";
 import type { Resources } from "./resources.ts";
-import type { Server } from "./server.ts";
+import { committedEnd, type Server } from "./server.ts";
 import { openSnapshot } from "./snapshot.ts";
 import { findSelectedTables, type SelectedTable } from "./tables.ts";
+
+/** A named lock is visible to all sessions of the server. */
+const SERVER_LOCK: SessionLock = {
+  dialect: "mysql",
+  take: (id) => `SELECT GET_LOCK('mqb_${id}', 0)`,
+  probe: (id) => `SELECT DATABASE() FROM DUAL WHERE IS_USED_LOCK('mqb_${id}') IS NOT NULL`,
+};
 
 export async function openMirror(resources: Resources, server: Server, patterns: TablePatterns): Promise<Consumer> {
   const { config, context, target } = resources;
   const state = await MirrorState.load(resources.checkpoint, context.session, server.identity);
   const catalog = new MirrorCatalog(resources, patterns, state);
   const tables = await catalog.listTables();
-  await resources.withSession((session) => rejectSelfMirror(context, "mysql", tables, (sql) => session.query(sql)));
+  await resources.withSession((session) => rejectSelfMirror(context, SERVER_LOCK, tables, (sql) => session.query(sql)));
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   const [unmatched] = catalog.unmatched;
-  if (state.isNew && unmatched !== undefined) throw errors.NO_TABLE({ table: unmatched, target });
+  if (state.isNew && unmatched !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched, target });
   const invalid = await resources.positionError(server);
   if (invalid) context.log.warn(`all tables are copied again: ${describeError(invalid)}`);
   if (invalid || !(await resources.hasPosition())) {
@@ -37,15 +49,9 @@ export async function openMirror(resources: Resources, server: Server, patterns:
     source: {
       listTables: () => catalog.listTables(),
       beginSnapshot: async (tables) => (await openSnapshot(resources, tables, undefined)).reader,
+      // The position must not pass an event that invalidated a table before that is stored.
       openStream: (skips) =>
-        resources.openStream({
-          server,
-          patterns,
-          mirror: { skips, hooks: catalog },
-          // The position must not pass an event that invalidated a table before that is stored.
-          beforeCheckpoint: () => state.save(),
-          release: async () => {},
-        }),
+        resources.openStream(server, patterns, { skips, hooks: catalog, beforeCheckpoint: () => state.save() }),
       close: () => resources.dispose(),
     },
   });
@@ -57,7 +63,6 @@ class MirrorCatalog implements MirrorHooks {
   private readonly resources: Resources;
   private readonly patterns: TablePatterns;
   private readonly state: MirrorState;
-  private readonly warned = new Set<string>();
   private tables: readonly SelectedTable[] = [];
   private cascades: readonly Cascade[] = [];
   private schemaVersion = 1;
@@ -76,7 +81,7 @@ class MirrorCatalog implements MirrorHooks {
     await this.resources.withSession(async (session) => {
       const { tables, unmatched } = await findSelectedTables(session, this.patterns);
       for (const table of tables.filter(({ isVersioned }) => isVersioned))
-        this.warnOnce(`${sourceTableName(table)} is skipped: system-versioned tables cannot be mirrored`);
+        this.resources.warnOnce(`${sourceTableName(table)} is skipped: system-versioned tables cannot be mirrored`);
       this.tables = tables.filter(({ isVersioned }) => !isVersioned);
       this.unmatched = unmatched;
       this.cascades = await unloggedCascades(session, this.tables);
@@ -85,7 +90,7 @@ class MirrorCatalog implements MirrorHooks {
       const effect = this.patterns.matches(parent)
         ? "so the whole table is copied again whenever one may have run"
         : `so they are not mirrored; add ${sourceTableName(parent)} to tables`;
-      this.warnOnce(
+      this.resources.warnOnce(
         `the server does not log foreign key actions (CASCADE, SET NULL) on ${sourceTableName(child)}, ${effect}`,
       );
     }
@@ -128,10 +133,5 @@ class MirrorCatalog implements MirrorHooks {
 
   private invalidate(table: SourceTable, position: bigint): void {
     if (!this.state.includes(table, position)) this.state.invalidate(table);
-  }
-
-  private warnOnce(message: string): void {
-    if (!this.warned.has(message)) this.resources.context.log.warn(message);
-    this.warned.add(message);
   }
 }

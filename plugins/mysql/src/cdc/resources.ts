@@ -1,15 +1,17 @@
 import { randomInt } from "node:crypto";
-import { type ChangeCheckpoint, consumeOf, LatestWriter } from "@mqb/cdc";
-import { type OpenContext, silentLogger } from "@mqb/sdk";
-import { type TablePatterns } from "@mqb/sql";
+import { ACKED, CaptureSource, ChangeCheckpoint, type StreamConsumer, type StreamOptions } from "@mqb/cdc";
+import { type CheckpointContext, type OpenContext, silentLogger } from "@mqb/sdk";
+import type { TablePatterns } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
-import { formatPosition, parsePosition } from "./binlog-position.ts";
-import { type CdcConfig, heartbeatOf, sourceName } from "./config.ts";
-import { openCheckpoint } from "./positions.ts";
+import { formatPosition, metadataNames, parsePosition } from "./binlog-position.ts";
+import { type CdcConfig, sourceName } from "./config.ts";
+import type { MirrorHooks } from "./decode/decoder.ts";
 import { checkPosition, endOfLog, type LogEnd, type Server, withSession } from "./server.ts";
-import { ACKED, PARTIAL_TRANSACTION, StreamConsumer, type StreamSetup } from "./stream/stream-consumer.ts";
+import { BinlogReader } from "./stream/binlog-reader.ts";
+
+const DEFAULT_HEARTBEAT_MS = 10_000;
 
 /** One connection reads the log or the snapshot, and the others query the catalog. */
 export function connectCdc(
@@ -30,33 +32,37 @@ export function connectCdc(
   return MysqlPool.connect(settings, { path, baseDir, signal, log: silentLogger });
 }
 
-interface StreamOptions extends Pick<StreamSetup, "mirror" | "release"> {
-  readonly server: Server;
-  readonly patterns: TablePatterns;
-  /** Runs before each write of the position. */
-  readonly beforeCheckpoint?: () => Promise<void>;
+export function sourceOf(config: CdcConfig): string {
+  return `mysql_cdc:${sourceName(config)}`;
+}
+
+export function openCheckpoint(
+  config: CdcConfig,
+  store: string,
+  context: Pick<CheckpointContext, "baseDir" | "clock" | "openStore">,
+): Promise<ChangeCheckpoint> {
+  const source = sourceOf(config);
+  return ChangeCheckpoint.open({ store, id: sourceName(config), key: source, source }, context);
+}
+
+interface MirrorOptions extends Pick<StreamOptions, "skips" | "beforeCheckpoint"> {
+  readonly hooks?: MirrorHooks;
 }
 
 /** The connections and the checkpoint of one opened source. */
-export class Resources {
-  readonly config: CdcConfig;
-  readonly context: OpenContext;
-  readonly pool: MysqlPool;
-  readonly target: string;
-  checkpoint: ChangeCheckpoint | undefined;
+export class Resources extends CaptureSource<CdcConfig> {
+  private readonly pool: MysqlPool;
 
   constructor(config: CdcConfig, context: OpenContext, pool: MysqlPool) {
-    this.config = config;
-    this.context = context;
+    super(config, context, pool.target, sourceName(config));
     this.pool = pool;
-    this.target = pool.target;
   }
 
   async openCheckpoint(): Promise<void> {
     const { config, context } = this;
     const { checkpoint_store: store, cursor_id: id } = config;
     if (store != null && id != null) this.checkpoint = await openCheckpoint(config, store, context);
-    else if (consumeOf(config) !== "snapshot")
+    else if (this.consume !== "snapshot")
       throw errors.STORE_REQUIRED({ field: id == null ? "cursor_id" : "checkpoint_store" });
   }
 
@@ -69,18 +75,13 @@ export class Resources {
     return withSession(this.pool, work, this.context.signal);
   }
 
-  get sourceMetadata(): boolean {
-    return this.context.positions || this.config.source_metadata === true;
-  }
-
   async hasPosition(): Promise<boolean> {
     return this.context.session.has(ACKED) || (await this.checkpoint!.readPosition(parsePosition)) !== undefined;
   }
 
   /** Makes the next stream start at `start`. */
   async resetPosition(start: LogEnd, server: Server): Promise<void> {
-    this.context.session.delete(ACKED);
-    this.context.session.delete(PARTIAL_TRANSACTION);
+    this.forgetAcks();
     await this.checkpoint!.writePosition(formatPosition(start.base, start.position), server.identity);
   }
 
@@ -98,42 +99,39 @@ export class Resources {
     );
   }
 
-  async openStream({ server, beforeCheckpoint, ...options }: StreamOptions): Promise<StreamConsumer> {
-    const { config, context, target, pool } = this;
+  async openStream(server: Server, patterns: TablePatterns, mirror: MirrorOptions = {}): Promise<StreamConsumer> {
+    const { config, context, pool } = this;
+    const { skips, beforeCheckpoint, hooks } = mirror;
     const checkpoint = this.checkpoint!;
     const invalid = await this.positionError(server);
     if (invalid) throw invalid;
-    const end = await this.withSession(endOfLog);
+    const { base, position: end } = await this.withSession(endOfLog);
     const stored = await checkpoint.readPosition(parsePosition);
-    const position = (context.session.get(ACKED) as bigint | undefined) ?? stored?.value.position ?? end.position;
-    const write = async (confirmed: bigint): Promise<void> => {
-      await beforeCheckpoint?.();
-      await checkpoint.writePosition(formatPosition(end.base, confirmed), server.identity);
-    };
+    const position = context.session.get(ACKED) ?? stored?.value.position ?? end;
     // A run that ends before its first ack must continue from here too.
-    if (!stored) await write(position);
-    return StreamConsumer.open({
-      ...options,
+    if (!stored) {
+      await beforeCheckpoint?.();
+      await checkpoint.writePosition(formatPosition(base, position), server.identity);
+    }
+    const setup = {
       pool,
       server,
+      patterns,
+      mirror: hooks,
       source: sourceName(config),
-      target,
-      base: end.base,
+      base,
       position,
-      end: end.position,
-      isDraining: context.draining,
       // Manually assigned ids are small.
       // The server disconnects an earlier replica with the same id, which a dry run must not cause.
-      serverId: (this.context.readOnly ? undefined : config.server_id) ?? randomInt(0x8000_0000, 0xffff_ffff),
-      heartbeatMs: heartbeatOf(config),
-      idHash: config.id_hash ?? "fnv1a",
-      sourceMetadata: this.sourceMetadata,
+      serverId: (context.readOnly ? undefined : config.server_id) ?? randomInt(0x8000_0000, 0xffff_ffff),
+      heartbeatMs: config.heartbeat_ms ?? DEFAULT_HEARTBEAT_MS,
       splitsKeyChange: config.split_key_change === true,
-      clock: context.clock,
-      session: context.session,
-      checkpointer: new LatestWriter(write, context.log, `the position of ${config.cursor_id} in the log of ${target}`),
-      log: context.log,
-      signal: context.signal,
-    });
+      context,
+    };
+    const names = metadataNames(base);
+    return this.stream(
+      { position, end: context.draining ? end : undefined, names, server: server.identity, skips, beforeCheckpoint },
+      (host) => new BinlogReader(setup, host),
+    );
   }
 }

@@ -1,5 +1,6 @@
-import { isMqbError, type MqbError } from "@mqb/sdk";
-import { sqlErrors } from "@mqb/sql";
+import { cdcErrors } from "@mqb/cdc";
+import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
+import { invalidConfig } from "@mqb/sql";
 import { classify } from "../client/classify.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
@@ -29,6 +30,7 @@ const REQUIRED_MYSQL_SETTINGS: typeof REQUIRED_SETTINGS = [
   ["binlog_transaction_compression", /^(?:0|OFF)$/i, "binlog_transaction_compression OFF"],
   ["binlog_row_value_options", /^$/, "binlog_row_value_options ''"],
 ];
+const SETTING_HINT = "set it in the server's configuration (SET GLOBAL does not affect open sessions)";
 
 /** Throws if the server's settings do not allow change capture. */
 export async function checkServer(session: Session, target: string): Promise<Server> {
@@ -40,7 +42,7 @@ export async function checkServer(session: Session, target: string): Promise<Ser
   const [checksum, serverId, ...values] = rows[0]!.map((cell) => (cell === null ? "" : String(cell)));
   for (const [i, [setting, wanted, name]] of needed.entries()) {
     const value = values[i] ?? "";
-    if (!wanted.test(value)) throw errors.SETTING({ target, setting, value, wanted: name });
+    if (!wanted.test(value)) throw cdcErrors.SETTING({ target, setting, value, wanted: name }, { hint: SETTING_HINT });
   }
   return {
     identity: await identityOf(session, serverId!),
@@ -54,10 +56,7 @@ async function checkVersion(session: Session, target: string): Promise<void> {
   const version = String((await session.query("SELECT VERSION()")).rows[0]![0]);
   const [major = 0, minor = 0, patch = 0] = version.split(/\D/, 3).map(Number);
   if (major * 10_000 + minor * 100 + patch >= 80_022) return;
-  throw sqlErrors.INVALID_OPTION({
-    field: "url",
-    reason: `${target} is MySQL ${version}, but change capture requires 8.0.22`,
-  });
+  throw invalidConfig(`url: ${target} is MySQL ${version}, but change capture requires 8.0.22`);
 }
 
 async function identityOf(session: Session, serverId: string): Promise<string> {
@@ -83,10 +82,36 @@ export async function endOfLog(session: Session): Promise<LogEnd> {
   return endAt(String(name), String(byte));
 }
 
+/**
+ * Returns a position before which all transactions are visible. MySQL logs a transaction before it commits it, so one
+ * in between would be in neither the snapshot nor the stream.
+ */
+export async function committedEnd(session: Session, signal: AbortSignal): Promise<LogEnd> {
+  const end = await endOfLog(session);
+  if (session.isMariaDb) return end;
+  // Transactions commit in log order, and each advance of the log's end is at least one later transaction.
+  // Once no more are in flight than started later, none precedes our position.
+  let [later, last] = [0, end.position];
+  while ((await countInFlight(session)) > later) {
+    signal.throwIfAborted();
+    await session.query("DO SLEEP(0.005)");
+    const { position } = await endOfLog(session);
+    if (position > last) later++;
+    last = position;
+  }
+  return end;
+}
+
+/** Counts transactions that are logged but not committed, both anonymous and with a GTID (`uuid:7#thread`). */
+async function countInFlight(session: Session): Promise<number> {
+  const anonymous = await session.query("SHOW GLOBAL STATUS LIKE 'Ongoing_anonymous_transaction_count'");
+  const owned = await session.query("SELECT @@GLOBAL.gtid_owned");
+  return Number(anonymous.rows[0]?.[1] ?? 0) + String(owned.rows[0]![0]).split("#").length - 1;
+}
+
 export function endAt(name: string, byte: string): LogEnd {
   const file = parseFile(name);
-  if (!file)
-    throw sqlErrors.INVALID_OPTION({ field: "url", reason: `the server names its log "${name}", without a number` });
+  if (!file) throw invalidConfig(`url: the server names its log "${name}", without a number`);
   return { base: file.base, position: toPosition(file.number, Number(byte)) };
 }
 
@@ -138,6 +163,8 @@ export interface PositionProblem {
 
 const ACCESS_DENIED = new Set([1044, 1142, 1143, 1227, 1370]);
 const LOG_ERROR = 1236;
+const GRANT_HINT =
+  "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO the user, and SELECT on the tables; on MySQL, mirroring a table without a key also needs LOCK TABLES";
 
 /** Converts a server error that occurred while reading the log at `position`. */
 export function classifyCdcError(error: unknown, target: string, position: string): MqbError {
@@ -145,20 +172,24 @@ export function classifyCdcError(error: unknown, target: string, position: strin
   const { errno } = (isMqbError(error) ? ((error.cause ?? error) as object) : (error as object)) as { errno?: unknown };
   const { message } = (isMqbError(error) ? (error.cause ?? error) : error) as Error;
   const options = { cause: error };
-  if (ACCESS_DENIED.has(errno as number)) return errors.PERMISSION_DENIED({ target, reason: message }, options);
+  if (ACCESS_DENIED.has(errno as number))
+    return cdcErrors.PERMISSION_DENIED({ target, reason: message }, { ...options, hint: GRANT_HINT });
   if (errno !== LOG_ERROR) {
     // Any other error is retried on a new connection.
     return classified.kind === "connection" || classified.kind === "config"
       ? classified
-      : errors.STREAM({ target, reason: classified.message }, options);
+      : cdcErrors.STREAM({ target, reason: classified.message }, options);
   }
-  if (/same server_?(?:uu)?id|same server/i.test(message))
-    return errors.SERVER_ID({ target, reason: message }, options);
+  if (/same server_?(?:uu)?id|same server/i.test(message)) {
+    const reason = `another reader connected with the same server id: ${message}`;
+    const hint = "give each reader a unique server_id, or remove the option";
+    return commonErrors.CONNECTION_LOST({ target, reason }, { ...options, hint });
+  }
   if (
     /could not find|purged|bogus data|impossible position|first log|past (?:the )?end|checksum|corrupt/i.test(message)
   )
     return errors.PURGED({ target, position, reason: message }, options);
-  return errors.STREAM({ target, reason: message }, options);
+  return cdcErrors.STREAM({ target, reason: message }, options);
 }
 
 /** Runs `work` on a pooled connection and classifies its errors. */

@@ -1,7 +1,5 @@
 import {
-  ChangeIds,
   changedTable,
-  consumeOf,
   INSERT,
   type MirrorTable,
   RowIndexer,
@@ -17,10 +15,9 @@ import type { Session } from "../client/session.ts";
 import { formOf, selectInOrder, selectList } from "../source/pages.ts";
 import { RowBytes } from "../source/row-bytes.ts";
 import { formatPosition, metadataNames } from "./binlog-position.ts";
-import { committedEnd } from "./committed-end.ts";
 import { sourceName } from "./config.ts";
 import type { Resources } from "./resources.ts";
-import { classifyCdcError, endAt, endOfLog, type LogEnd } from "./server.ts";
+import { classifyCdcError, committedEnd, endAt, endOfLog, type LogEnd } from "./server.ts";
 import { findSelectedTables, tablePatterns } from "./tables.ts";
 
 const ONE_YEAR_SECS = 31_536_000;
@@ -77,8 +74,8 @@ export function openSnapshot(
   tables: readonly MirrorTable[],
   resumed: LogEnd | undefined,
 ): Promise<{ readonly reader: SnapshotReader; readonly start: LogEnd }> {
-  const { config, target, sourceMetadata } = resources;
-  const isMirror = consumeOf(config) === "mirror";
+  const { config, target } = resources;
+  const isMirror = resources.consume === "mirror";
   const source = sourceName(config);
   return new Promise((resolve, reject) => {
     // Holds the session until the reader is closed.
@@ -94,12 +91,7 @@ export function openSnapshot(
         await new Promise<void>((release) => {
           const reader: SnapshotReader = {
             position: start.position,
-            fields: {
-              ids: new ChangeIds(config.id_hash ?? "fnv1a"),
-              names: metadataNames(start.base),
-              source,
-              sourceMetadata,
-            },
+            fields: resources.fieldOptions(metadataNames(start.base)),
             status: { target, details: { source } },
             read: (scan, output) => scanner.read(scan, output),
             resumeKey: (table, payload) => scanner.resumeKey(sourceTableName(table), payload),

@@ -5,7 +5,7 @@ import { slabBatch } from "@mqb/core/unstable";
 import { metadataNames } from "../../src/cdc/binlog-position.ts";
 import { Columns } from "../../src/cdc/columns.ts";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";
-import type { Table } from "../../src/cdc/decode/row-writer.ts";
+import type { Table } from "../../src/cdc/decode/rows.ts";
 import type { TableMap } from "../../src/cdc/decode/table-map.ts";
 import type { Session } from "../../src/client/session.ts";
 

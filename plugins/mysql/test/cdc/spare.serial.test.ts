@@ -64,7 +64,7 @@ describe("server settings", () => {
   ])("are rejected if the log lacks full rows: %s", async (name, value) => {
     await sql(`SET GLOBAL ${name} = ${value}`, SPARE);
     const error = (await openCapture(options()).catch((thrown: unknown) => thrown)) as Error;
-    expect(error).toMatchObject({ code: "MQB_MYSQL_SETTING", kind: "config" });
+    expect(error).toMatchObject({ code: "MQB_CDC_SETTING", kind: "config" });
     expect(error.message).toContain(`${name} ${value}`);
   });
 
@@ -74,14 +74,14 @@ describe("server settings", () => {
     await rows("INSERT INTO t VALUES (1, 'x')");
     await sql("SET GLOBAL binlog_row_metadata = FULL", SPARE);
     const unnamed = await openCapture(options());
-    await expect(unnamed.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_COLUMN_NAMES", kind: "config" });
+    await expect(unnamed.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_INCOMPLETE_CHANGE", kind: "config" });
     await unnamed.close();
     await dir.remove();
     dir = await TempDir.create();
     await pin(options());
     await rows("SET binlog_row_image = MINIMAL; UPDATE t SET v = 'y' WHERE id = 1");
     const partial = await openCapture(options());
-    await expect(partial.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_ROW_DATA", kind: "config" });
+    await expect(partial.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_INCOMPLETE_CHANGE", kind: "config" });
     await partial.close();
     await dir.remove();
     dir = await TempDir.create();
@@ -91,7 +91,7 @@ describe("server settings", () => {
     const statement = await openCapture({ ...options(), tables: ["t"] });
     expect(await statement.take(1)).toHaveLength(1);
     await rows("SET binlog_format = STATEMENT; UPDATE t SET v = 'z'");
-    await expect(statement.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_NO_ROW_DATA", kind: "config" });
+    await expect(statement.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_INCOMPLETE_CHANGE", kind: "config" });
     await statement.close();
   });
 

@@ -2,9 +2,8 @@ import { systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { fakeContext, recordingLogger, TempDir } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { checkpointCdc } from "../../src/cdc/checkpoint.ts";
 import { cdcSchema } from "../../src/cdc/config.ts";
-import { probeCdc } from "../../src/cdc/probe.ts";
+import { checkpointCdc, probeCdc } from "../../src/cdc/endpoint.ts";
 import { freshDatabase, freshName, isMysql, numbers, SERVER, sql } from "../server.ts";
 import { openCapture } from "./capture.ts";
 import { pin, withFiles } from "./fixture.ts";
@@ -147,7 +146,7 @@ describe("a user without privileges", () => {
     const log = recordingLogger();
     const failing = async () => {
       const error = (await openCapture(options({ url: url.href })).catch((thrown: unknown) => thrown)) as Error;
-      expect(error).toMatchObject({ code: "MQB_MYSQL_PERMISSION_DENIED", kind: "config" });
+      expect(error).toMatchObject({ code: "MQB_CDC_PERMISSION_DENIED", kind: "config" });
       expect((error as { hint?: string }).hint).toContain("GRANT REPLICATION SLAVE");
       expect(`${error.message} ${JSON.stringify(log)}`).not.toContain("secret-word");
     };

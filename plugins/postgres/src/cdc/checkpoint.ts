@@ -1,11 +1,11 @@
-import { type ChangeCheckpoint, consumeOf } from "@mqb/cdc";
+import { type ChangeCheckpoint, checkpointValue, consumeOf } from "@mqb/cdc";
 import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
 import { checkpointErrors } from "@mqb/sdk";
 import type pg from "pg";
 import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";
 import { type CdcConfig, slotOf } from "./config.ts";
-import { openCheckpoint, sourceOf } from "./positions.ts";
+import { openCheckpoint, sourceOf } from "./open/resources.ts";
 import { findSlot } from "./server/catalog.ts";
 import { classifyCdcError } from "./server/classify.ts";
 import { connect, disconnect } from "./server/connection.ts";
@@ -41,7 +41,7 @@ export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Ch
       const confirmed = await slotLsn();
       const isSameServer = stored?.server === undefined || stored.server === (await server());
       if (stored && isSameServer && (confirmed === undefined || stored.value >= confirmed))
-        return { value: formatLsn(stored.value), ...(stored.updatedAt > 0 ? { updatedAt: stored.updatedAt } : {}) };
+        return checkpointValue(formatLsn(stored.value), stored);
       return confirmed === undefined ? undefined : { value: formatLsn(confirmed) };
     },
     async write(value) {

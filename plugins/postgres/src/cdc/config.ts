@@ -1,4 +1,4 @@
-import { CONSUME_MODES } from "@mqb/cdc";
+import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
 import { tlsSchema } from "@mqb/net";
 import { fitIdentifier } from "@mqb/sdk";
 import * as z from "zod";
@@ -32,10 +32,7 @@ export const cdcSchema = z
       description:
         "`capture_new` (the default with `publication`): changes from the slot's position. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
     }),
-    refresh_interval_ms: z.int().min(1).max(2_147_483_647).nullish().meta({
-      default: 10_000,
-      description: "How often `consume: mirror` looks for new and altered tables.",
-    }),
+    refresh_interval_ms: captureOptions.refresh_interval_ms,
     source_metadata: flag.meta({
       default: false,
       description: "Add each message's position as `mqb.src.postgres_slot`, `_lsn` and `_ordinal`.",
@@ -85,10 +82,7 @@ export const cdcSchema = z
         "The maximum interval between status updates to the server. The connection times out after three intervals without a response (at least one second). If unset, the timeout is at least the server's `wal_sender_timeout`, or 60 s if that is 0.",
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
-    id_hash: z.enum(["fnv1a", "sha256"]).nullish().meta({
-      default: "fnv1a",
-      description: "The hash function for message ids.",
-    }),
+    id_hash: captureOptions.id_hash,
     split_key_change: flag.meta({
       default: false,
       description: "Deliver an update that changes the key as a delete and an insert.",

@@ -1,7 +1,8 @@
-import { captureCapabilities, consumeOf, selectsChangedTables } from "@mqb/cdc";
-import { defineEndpoint } from "@mqb/sdk";
-import { slotFor, sqlErrors } from "@mqb/sql";
-import { checkCdc } from "./check.ts";
+import { captureCapabilities, consumeOf, OptionReport, selectsChangedTables } from "@mqb/cdc";
+import { checkTls } from "@mqb/net";
+import { type Diagnostic, defineEndpoint } from "@mqb/sdk";
+import { invalidConfig, slotFor, TablePatterns } from "@mqb/sql";
+import { parseAddress } from "../client/url.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open/open.ts";
@@ -30,9 +31,72 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,
   resume(written, id, store) {
     if (written["temporary_slot"] === true)
-      throw sqlErrors.RESUME({ reason: "temporary_slot: true stores no position" });
+      throw invalidConfig("this input cannot resume: temporary_slot: true stores no position");
     if (id === undefined) return written;
     if (!selectsChangedTables(written)) return { slot_name: slotFor(id), cursor_id: id, ...written };
     return { slot_name: slotFor(id), ...(store !== undefined && { checkpoint_store: store }), ...written };
   },
 });
+
+/** Finds invalid combinations of options, and options that have no effect. */
+export function checkCdc(config: CdcConfig): Diagnostic[] {
+  const report = new OptionReport(config);
+  report.invalid("url", urlProblem(config.url));
+  report.diagnostics.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
+  checkTables(config, report);
+  checkPosition(config, report);
+  report.unused(["slot_name", "create_slot", "temporary_slot", "status_interval_ms"]);
+  return report.diagnostics;
+}
+
+function checkTables(config: CdcConfig, report: OptionReport<CdcConfig>): void {
+  const consume = consumeOf(config);
+  if (config.tables == null) {
+    if (config.publication == null) report.invalid("publication", "set publication, or tables such as public.*");
+    if (consume === "mirror") report.invalid("consume", "mirror requires tables instead of publication");
+  } else {
+    report.invalid("tables", TablePatterns.validate(config.tables));
+    for (const field of ["publication", "create_publication"] as const)
+      if (config[field])
+        report.invalid(field, "it cannot be combined with tables, for which mqb maintains its own publications");
+    if (config.slot_name == null && consume !== "snapshot")
+      report.invalid("slot_name", "tables requires a slot name that no other route uses");
+  }
+  if (config.publication_tables?.length && !config.create_publication)
+    report.invalid("publication_tables", "it requires create_publication: true");
+  for (const table of config.publication_tables ?? [])
+    if (!/^[^.]+(?:\.[^.]+)?$/.test(table))
+      report.invalid("publication_tables", `"${table}" is not a table name; use name or schema.name`);
+}
+
+function checkPosition(config: CdcConfig, report: OptionReport<CdcConfig>): void {
+  const consume = consumeOf(config);
+  const readsRowsFirst = consume === "capture_all" || consume === "mirror";
+  if (config.temporary_slot && (readsRowsFirst || (consume === "capture_new" && config.create_slot === false))) {
+    const setting = readsRowsFirst ? `consume: ${consume}` : "create_slot: false";
+    const reason = `true cannot be used with ${setting}: a restart would find no slot and miss changes`;
+    report.invalid("temporary_slot", reason, "set temporary_slot: false");
+  }
+  if (config.checkpoint_store != null) return;
+  if (config.cursor_id != null)
+    report.noEffect(
+      "cursor_id",
+      "`cursor_id` has no effect without `checkpoint_store`: only the slot stores the position",
+      "set checkpoint_store, or remove cursor_id",
+    );
+  if (readsRowsFirst)
+    report.diagnostics.push({
+      level: "note",
+      path: ["consume"],
+      code: "MQB_POSTGRES_PROGRESS_NOT_STORED",
+      message: "the snapshot progress is not stored, so every start reads all tables again",
+      hint: "set checkpoint_store",
+    });
+}
+
+function urlProblem(url: string): string | undefined {
+  const address = parseAddress(url);
+  if (typeof address === "string") return address;
+  if (!/^postgres(?:ql)?:/i.test(url)) return "it must start with postgres://";
+  return address.username === undefined ? "it has no user; use postgres://user@host:port/database" : undefined;
+}

@@ -1,8 +1,8 @@
 import type { Diagnostic } from "@mqb/sdk";
-import { type ChangeCapture, type ChangeSettings, sqlErrors } from "@mqb/sql";
-import { checkCdc } from "./check.ts";
+import { type ChangeCapture, type ChangeSettings, invalidConfig } from "@mqb/sql";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
+import { checkCdc } from "./endpoint.ts";
 import { openCdc, pinCdc } from "./open/open.ts";
 import { probeCdc } from "./probe.ts";
 
@@ -10,11 +10,10 @@ import { probeCdc } from "./probe.ts";
 export const changeCapture: ChangeCapture = {
   check(settings) {
     const parsed = cdcSchema.safeParse(toCdcOptions(settings));
-    if (parsed.success)
-      return checkCdc(parsed.data, { side: "input" }).map((diagnostic) => toSqlxDiagnostic(diagnostic));
+    if (parsed.success) return checkCdc(parsed.data).map((diagnostic) => toSqlxDiagnostic(diagnostic));
     return parsed.error.issues.map(({ path, message: reason }) => {
       const [field = ""] = path.map(String);
-      const { code, message } = sqlErrors.INVALID_OPTION({ field, reason });
+      const { code, message } = invalidConfig(`${field}: ${reason}`);
       return toSqlxDiagnostic({ level: "error", path: [field], code, message });
     });
   },

@@ -24,7 +24,7 @@ it.each(["replica", "minimal"])("rejects a server with wal_level %s and names th
       TARGET,
     ),
   ).rejects.toMatchObject({
-    code: "MQB_POSTGRES_WAL_LEVEL",
+    code: "MQB_CDC_SETTING",
     kind: "config",
     message: expect.stringContaining(`wal_level ${level}`),
     hint: expect.stringContaining("ALTER SYSTEM SET wal_level = logical"),
@@ -37,7 +37,7 @@ it.each(["replica", "minimal"])("rejects a server with wal_level %s and names th
 
 it.each([
   ["53400", "all replication slots are in use", "MQB_POSTGRES_SLOT_LIMIT", "config", "max_replication_slots"],
-  ["42501", "must be superuser or replication role", "MQB_POSTGRES_PERMISSION_DENIED", "config", "REPLICATION"],
+  ["42501", "must be superuser or replication role", "MQB_CDC_PERMISSION_DENIED", "config", "REPLICATION"],
 ])("reports a failed slot creation with a remedy: %s", async (code, text, expectedCode, kind, remedy) => {
   const creating = createSlot(
     fakeClient(() => {

@@ -16,13 +16,13 @@ it("retries a server without a free WAL sender, and names the remedy", async () 
   const url = `postgres://u@127.0.0.1:${(server.address() as AddressInfo).port}/d?sslmode=disable`;
   const context = { path: "input", baseDir: "/", signal: new AbortController().signal };
   await expect(connect({ url }, context, true)).rejects.toMatchObject({
-    code: "MQB_POSTGRES_WAL_SENDER_LIMIT",
+    code: "MQB_UNAVAILABLE",
     kind: "connection",
     message: expect.stringContaining("too many WAL senders"),
     hint: expect.stringContaining("max_wal_senders"),
   });
   await expect(connect({ url }, context, false)).rejects.toMatchObject({
-    code: "MQB_SQL_UNREACHABLE",
+    code: "MQB_UNAVAILABLE",
     kind: "connection",
   });
   expect(keepAlive).toHaveBeenCalledWith(true, 10_000);

@@ -1,7 +1,7 @@
 import type { ChangeLog } from "@mqb/cdc";
 import { expect, it } from "vitest";
 import { relationOf } from "../../src/cdc/decode/relation.ts";
-import { RowWriter } from "../../src/cdc/decode/row-writer.ts";
+import { RowDecoder } from "../../src/cdc/decode/rows.ts";
 import { CopyText } from "../../src/cdc/snapshot/copy-text.ts";
 import { UserTypes } from "../../src/user-types.ts";
 
@@ -11,7 +11,7 @@ it("reserves capacity for a snapshot row by its own size", () => {
     reserved.add(bytes);
     throw new Error("measured");
   };
-  const rows = new RowWriter({ reserve } as unknown as ChangeLog, false);
+  const rows = new RowDecoder({ reserve } as unknown as ChangeLog, false);
   const columns = [{ name: "a", type: 25, isKey: true }];
   const relation = relationOf({ schema: "s", table: "t", isFull: false, columns }, new UserTypes());
   const text = new CopyText(1);

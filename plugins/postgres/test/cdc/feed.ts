@@ -4,7 +4,7 @@ import type { Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";
 import { Spools } from "../../src/cdc/decode/spool.ts";
-import { METADATA_NAMES } from "../../src/cdc/positions.ts";
+import { METADATA_NAMES } from "../../src/cdc/server/lsn.ts";
 import { Frames } from "../../src/cdc/stream/frames.ts";
 import { type UserType, UserTypes } from "../../src/user-types.ts";
 

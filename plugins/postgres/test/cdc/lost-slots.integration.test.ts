@@ -1,9 +1,11 @@
-import { systemClock } from "@mqb/core/plugin";
+import { ACKED } from "@mqb/cdc";
+import { Session, systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { eventually, fakeContext, recordingLogger, TempDir, within } from "@mqb/testkit";
 import pg from "pg";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { cdcSchema } from "../../src/cdc/config.ts";
+import { SERVER } from "../../src/cdc/open/open-stream.ts";
 import { parseLsn } from "../../src/cdc/server/lsn.ts";
 import plugin from "../../src/index.ts";
 import { openCapture } from "./capture.ts";
@@ -32,7 +34,7 @@ const isBeingCreated = async (): Promise<boolean> =>
     )
   ).length > 0;
 
-function contextOf(session = new Map<string, unknown>()) {
+function contextOf(session = new Session()) {
   return fakeContext({ log: recordingLogger(), clock: systemClock, plugins: [standard, plugin], session });
 }
 
@@ -166,8 +168,8 @@ describe("a position of another server or timeline", () => {
     await db.sql("INSERT INTO t VALUES (1, 'a')");
     // Left by a server that was ahead of the promoted one.
     const { session } = first;
-    session.set("postgres_cdc server", "7/1");
-    session.set("postgres_cdc acked", parseLsn("FFFF/0"));
+    session.set(SERVER, "7/1");
+    session.set(ACKED, parseLsn("FFFF/0")!);
     const second = await openCapture(config(), { session });
     expect((await second.take(1)).map((message) => message.text())).toEqual(['{"id":1,"v":"a"}']);
     expect(second.log.text()).toContain("different server");

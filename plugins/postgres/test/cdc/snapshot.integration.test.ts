@@ -243,7 +243,7 @@ it("a snapshot fails instead of omitting rows that row-level security hides", as
   const restricted = config({ url: url.href, consume: "snapshot" });
   const rejected = await openCapture(restricted, { draining: true });
   await expect(rejected.drain()).rejects.toMatchObject({
-    code: "MQB_POSTGRES_PERMISSION_DENIED",
+    code: "MQB_CDC_PERMISSION_DENIED",
     kind: "config",
     message: expect.stringContaining('"a"'),
     hint: expect.stringContaining("BYPASSRLS"),

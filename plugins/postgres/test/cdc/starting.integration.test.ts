@@ -54,7 +54,7 @@ describe("startup fails with a remedy and creates nothing", () => {
   it("with an empty publication and a snapshot", async () => {
     await db.sql("CREATE PUBLICATION p");
     await expect(open({ consume: "snapshot" })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_NO_TABLES",
+      code: "MQB_CDC_NO_TABLES",
       kind: "config",
     });
   });
@@ -66,7 +66,7 @@ describe("startup fails with a remedy and creates nothing", () => {
 
   it("with a missing table to publish", async () => {
     await expect(open({ create_publication: true, publication_tables: ["t", "nothing"] })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_NO_TABLE",
+      code: "MQB_CDC_NO_TABLE",
       message: expect.stringContaining('"nothing"'),
     });
     expect(await db.sql("SELECT pubname FROM pg_publication")).toEqual([]);
@@ -126,12 +126,12 @@ describe("startup fails with a remedy and creates nothing", () => {
     url.username = user;
     url.password = "x";
     await expect(open({ url: url.href })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_PERMISSION_DENIED",
+      code: "MQB_CDC_PERMISSION_DENIED",
       kind: "config",
       hint: expect.stringContaining("REPLICATION"),
     });
     await expect(open({ url: url.href, publication: "q", create_publication: true })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_PERMISSION_DENIED",
+      code: "MQB_CDC_PERMISSION_DENIED",
     });
     await db.sql(`REVOKE ALL ON t FROM ${user}; DROP ROLE ${user}`);
   });

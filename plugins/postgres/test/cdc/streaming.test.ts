@@ -1,8 +1,10 @@
-import { type Message, nack, systemClock } from "@mqb/core/plugin";
+import { ChangeIds, StreamConsumer } from "@mqb/cdc";
+import { type Message, nack, Session, systemClock } from "@mqb/core/plugin";
 import { recordingLogger, within } from "@mqb/testkit";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { connect } from "../../src/cdc/server/connection.ts";
-import { StreamConsumer } from "../../src/cdc/stream/stream-consumer.ts";
+import { METADATA_NAMES } from "../../src/cdc/server/lsn.ts";
+import { SlotReader, type SlotReaderSetup } from "../../src/cdc/stream/slot-reader.ts";
 import { UserTypes } from "../../src/user-types.ts";
 import { FakeServer } from "./fake-server.ts";
 import { pgoutput, recorded, summarize } from "./feed.ts";
@@ -21,14 +23,14 @@ async function openStream(): Promise<StreamConsumer> {
   const signal = new AbortController().signal;
   const client = await connect({ url: server.url }, { path: "input", baseDir: "/", signal }, true);
   const types = new UserTypes();
-  return StreamConsumer.open({
+  const context = { clock: systemClock, session: new Session() };
+  const setup: SlotReaderSetup = {
+    ...context,
     client,
     command: "START_REPLICATION",
     slot: "s",
     publication: "p",
     target: "db",
-    position: 0n,
-    end: undefined,
     tickMs: 60_000,
     idleTimeoutMs: 60_000,
     types,
@@ -42,17 +44,16 @@ async function openStream(): Promise<StreamConsumer> {
       for (const type of wanted) if (!types.has(type)) types.set(type, { kind: "array", element: 23, delimiter: "," });
       return [];
     },
-    idHash: "fnv1a",
-    sourceMetadata: false,
     splitsKeyChange: false,
-    clock: systemClock,
-    session: new Map(),
-    checkpointer: undefined,
     isTemporary: false,
     log: recordingLogger(),
     serverEnd: () => Promise.resolve(0n),
-    release: () => Promise.resolve(),
-  });
+  };
+  const fields = { ids: new ChangeIds("fnv1a"), names: METADATA_NAMES, source: "s", sourceMetadata: false };
+  return StreamConsumer.open(
+    { target: "db", position: 0n, end: undefined, fields, checkpointer: undefined, context, release: async () => {} },
+    (host) => new SlotReader(setup, host),
+  );
 }
 
 async function take(consumer: StreamConsumer, count: number): Promise<Message[]> {

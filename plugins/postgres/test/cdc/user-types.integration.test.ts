@@ -1,4 +1,5 @@
 import type { Message } from "@mqb/core/plugin";
+import { Session } from "@mqb/sdk";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { read } from "../endpoints.ts";
 import { openCapture } from "./capture.ts";
@@ -66,7 +67,7 @@ it.each([
 it("resumes a snapshot after an array key", async () => {
   await db.sql(`${CREATE_TYPES}; CREATE TABLE t (id posint[] PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t`);
   await db.sql("INSERT INTO t VALUES ('{1}'), ('{1,2}'), ('{3}')");
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await openCapture(config({ consume: "capture_all" }), { session });
   const delivery = await first.receive(2);
   expect(texts([...delivery.batch])).toEqual(['{"id":[1]}', '{"id":[1,2]}']);

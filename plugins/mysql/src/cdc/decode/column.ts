@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/cdc";
+import { DecodeError, type RowColumn } from "@mqb/cdc";
 import { doubleText } from "@mqb/json";
 import { writeEscaped } from "@mqb/sql";
 import { binaryJsonText } from "./binary-json.ts";
@@ -32,14 +32,10 @@ import {
 } from "./types.ts";
 
 /** Describes how to convert a column's bytes to JSON. */
-export interface Column {
-  readonly name: string;
-  /** `"name":` */
-  readonly label: Buffer;
+export interface Column extends RowColumn {
   readonly type: number;
   readonly meta: number;
   readonly isUnsigned: boolean;
-  readonly isKey: boolean;
   readonly charset: Charset;
   /** ENUM and SET labels, JSON-escaped and without quotes. */
   readonly labels: readonly Buffer[];

@@ -2,7 +2,7 @@ import { crc32, inflateSync } from "node:zlib";
 import { type ChangedTable, type ChangeLog, changedTable, DecodeError } from "@mqb/cdc";
 import { parseFile, toPosition } from "../binlog-position.ts";
 import { Reader } from "./reader.ts";
-import { RowWriter, type Table } from "./row-writer.ts";
+import { RowDecoder, type Table } from "./rows.ts";
 import { statementKind } from "./statement.ts";
 import { readTableMap, readTableName, type TableMap } from "./table-map.ts";
 
@@ -72,7 +72,7 @@ export class Decoder {
   /** The time of the last event, in Unix seconds. */
   time = 0;
   private readonly log: ChangeLog;
-  private readonly rows: RowWriter;
+  private readonly rows: RowDecoder;
   private readonly host: DecoderHost;
   private readonly mirror: MirrorHooks | undefined;
   private readonly isMariaDb: boolean;
@@ -104,7 +104,7 @@ export class Decoder {
     },
   ) {
     this.log = log;
-    this.rows = new RowWriter(log, setup.splitsKeyChange, setup.mirror !== undefined);
+    this.rows = new RowDecoder(log, setup.splitsKeyChange, setup.mirror !== undefined);
     this.mirror = setup.mirror;
     this.host = host;
     this.isMariaDb = setup.isMariaDb;

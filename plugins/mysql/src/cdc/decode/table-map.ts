@@ -67,6 +67,7 @@ export function readTableName(reader: Reader): { readonly schema: string; readon
 }
 
 /** Reads the rest of the event. The fields of `binlog_row_metadata` may be absent. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a flat switch over the optional metadata fields
 export function readTableMap(
   { schema, table }: { readonly schema: string; readonly table: string },
   reader: Reader,

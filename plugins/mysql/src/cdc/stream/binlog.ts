@@ -1,4 +1,4 @@
-import type { Clock } from "@mqb/sdk";
+import { type Clock, onAbort } from "@mqb/sdk";
 import type { Dump } from "../../client/dump.ts";
 import type { MysqlPool } from "../../client/pool.ts";
 import type { Session } from "../../client/session.ts";
@@ -7,7 +7,7 @@ const COM_BINLOG_DUMP = 0x12;
 /** The default of one minute would disconnect a reader with a slow sink. */
 const WRITE_TIMEOUT_S = 31_536_000;
 
-export interface BinlogHost {
+interface BinlogHost {
   /** `bytes[at .. end)` is valid only during the call. */
   event(bytes: Buffer, at: number, end: number): void;
   /** The stream has failed. */
@@ -45,16 +45,15 @@ export class Binlog {
 
   /** Resolves on the first packet. Call it once. */
   async start(setup: BinlogSetup): Promise<void> {
-    const stop = (): void => this.close();
     const starting = new Promise<void>((resolve, reject) => {
       this.started = { resolve, reject };
     });
     this.running = setup.pool.use((session) => this.run(session, setup)).catch((error) => this.fail(error));
-    setup.signal.addEventListener("abort", stop, { once: true });
+    const removeListener = onAbort(setup.signal, () => this.close());
     try {
       await starting;
     } finally {
-      setup.signal.removeEventListener("abort", stop);
+      removeListener();
       this.started = undefined;
     }
   }

@@ -1,4 +1,4 @@
-import { DecodeError } from "@mqb/cdc";
+import { DecodeError, labelOf, type RowColumn } from "@mqb/cdc";
 import { writeEscaped } from "@mqb/sql";
 import type { UserType } from "../../user-types.ts";
 
@@ -6,16 +6,12 @@ import type { UserType } from "../../user-types.ts";
 export const KIND = { text: 0, int: 1, float: 2, bool: 3, json: 4, bytes: 5, numeric: 6, array: 7 } as const;
 export type ValueKind = (typeof KIND)[keyof typeof KIND];
 
-export interface Column {
-  readonly name: string;
+export interface Column extends RowColumn {
   readonly kind: ValueKind;
   /** The kind of an array's elements. */
   readonly element: ValueKind;
   /** The array delimiter: a comma, or a semicolon for `box`. */
   readonly delimiter: number;
-  readonly isKey: boolean;
-  /** `,"name":` */
-  readonly label: Buffer;
 }
 
 /** The OIDs of built-in types are stable. */
@@ -53,7 +49,8 @@ const [COMMA, SEMICOLON, QUOTE, BACKSLASH, MINUS, DOT] = [44, 59, 34, 92, 45, 46
 
 /** @param user The structure of a type that is not built in. */
 export function columnOf(name: string, type: number, isKey: boolean, user?: UserType): Column {
-  return { name, ...formOf(type, user), isKey, label: Buffer.from(`,${JSON.stringify(name)}:`) };
+  const form = formOf(type, user);
+  return { name, ...form, isKey, isJsonText: form.kind === KIND.json, label: labelOf(name) };
 }
 
 function formOf(type: number, user: UserType | undefined): Pick<Column, "kind" | "element" | "delimiter"> {

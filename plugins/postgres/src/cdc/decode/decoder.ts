@@ -1,7 +1,7 @@
 import { type ChangeLog, DecodeError } from "@mqb/cdc";
 import { UserTypes } from "../../user-types.ts";
 import { FieldReader, type Relation, type RelationMessage, readDescription, relationOf } from "./relation.ts";
-import { RowWriter } from "./row-writer.ts";
+import { RowDecoder } from "./rows.ts";
 import type { Spool, Spools } from "./spool.ts";
 
 /** The memory limit for an open transaction. The rest is spooled to a file until the commit. */
@@ -42,7 +42,7 @@ export class Decoder {
   private readonly types: UserTypes;
   private readonly isMirror: boolean;
   private readonly log: ChangeLog;
-  private readonly rows: RowWriter;
+  private readonly rows: RowDecoder;
   private readonly spools: Spools;
   private readonly relations = new Map<number, Relation>();
   private lastOid = -1;
@@ -66,7 +66,7 @@ export class Decoder {
     this.types = types;
     this.log = log;
     this.spools = spools;
-    this.rows = new RowWriter(log, splitsKeyChange);
+    this.rows = new RowDecoder(log, splitsKeyChange);
   }
 
   /** Decodes `bytes[at .. end)`. Throws a `DecodeError` if it is malformed. */

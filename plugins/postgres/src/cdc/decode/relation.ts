@@ -1,16 +1,11 @@
-import { type ChangedTable, changedTable, DecodeError } from "@mqb/cdc";
+import { changedTable, DecodeError, type RowTable } from "@mqb/cdc";
 import type { UserTypes } from "../../user-types.ts";
 import { type Column, columnOf } from "./column.ts";
 
 /** A table, as the server describes it before its first change and after a schema change. */
-export interface Relation extends ChangedTable {
-  readonly columns: readonly Column[];
+export interface Relation extends RowTable<Column> {
   /** Updates are delivered as a delete of the old row and an insert. */
   readonly splitsUpdates: boolean;
-  /** REPLICA IDENTITY FULL. */
-  readonly isFull: boolean;
-  /** The size of a row's JSON without its values. */
-  readonly overhead: number;
 }
 
 /** Reads the fields of a message, with bounds checks. */

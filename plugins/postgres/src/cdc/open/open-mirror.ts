@@ -1,10 +1,16 @@
 import { randomBytes } from "node:crypto";
-import { consumeOf, MirrorConsumer, MirrorState, rejectSelfMirror, type SnapshotReader } from "@mqb/cdc";
+import {
+  cdcErrors,
+  MirrorConsumer,
+  MirrorState,
+  rejectSelfMirror,
+  type SessionLock,
+  type SnapshotReader,
+} from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
 import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
-import { errors } from "../../errors.ts";
 import { syncPublications } from "../server/publication.ts";
 import { findSelectedTables, type SelectedTable } from "../server/selected-tables.ts";
 import { identifyServer } from "../server/server.ts";
@@ -13,7 +19,13 @@ import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
 import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import type { Resources } from "./resources.ts";
-import { ACKED, PARTIAL_TRANSACTION } from "./session.ts";
+
+/** An advisory lock is visible to all sessions of the database. */
+const DATABASE_LOCK: SessionLock = {
+  dialect: "postgres",
+  take: (id) => `SELECT pg_advisory_lock(${id})`,
+  probe: (id) => `SELECT current_schema() WHERE NOT pg_try_advisory_xact_lock(${id})`,
+};
 
 export async function openMirror(resources: Resources, admin: pg.Client): Promise<Consumer> {
   const { config, context, target, slot } = resources;
@@ -23,15 +35,14 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
   const { tables, unmatched } = await findSelectedTables(admin, config);
   const found = await existingSlot(admin, config, target);
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
-  if (state.isNew && unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });
-  await rejectSelfMirror(context, "postgres", tables, (sql) => admin.query(sql));
+  if (state.isNew && unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
+  await rejectSelfMirror(context, DATABASE_LOCK, tables, (sql) => admin.query(sql));
   await publishSelectedTables(resources, admin, tables);
   if (!found) {
     if (!state.isNew) context.log.warn(`the replication slot "${slot}" is missing, so all tables are copied again`);
     state.invalidateAll();
     await state.save();
-    context.session.delete(ACKED);
-    context.session.delete(PARTIAL_TRANSACTION);
+    resources.forgetAcks();
     await warnOfIdleSlots(resources, admin);
     await createMainSlot(resources, false);
   } else if (state.isNew) {
@@ -66,7 +77,7 @@ export async function publishSelectedTables(
   for (const table of selected) {
     const name = sourceTableName(table);
     const effect =
-      consumeOf(config) === "mirror"
+      resources.consume === "mirror"
         ? "the whole table is copied again after an update or delete"
         : "its updates and deletes are not captured";
     if (table.isUnlogged) resources.warnOnce(`${name} is skipped: an unlogged table cannot be published`);
@@ -85,17 +96,14 @@ export async function publishSelectedTables(
 
 /** A temporary slot is the only way to learn the exact log position of a snapshot. */
 async function beginExactSnapshot(resources: Resources): Promise<SnapshotReader> {
-  const { config, context, target, types } = resources;
+  const { config, context, target } = resources;
   const replication = await resources.connect(true);
   const options = { slot: `mqb_snapshot_${randomBytes(8).toString("hex")}`, exports: true, isTemporary: true };
   const { lsn, snapshot } = await createSlot(replication, options, target, context);
   const client = await beginSnapshot(resources, { client: replication, name: snapshot!, lsn });
   // Read in the snapshot, so that it includes a column that was added a moment ago.
   const { tables } = await findSelectedTables(client, config);
-  await types.load(
-    client,
-    tables.flatMap(({ columns }) => columns.map(({ type }) => type)),
-  );
+  await resources.loadTypes(client, tables);
   return snapshotReader(resources, client, tables, lsn);
 }
 

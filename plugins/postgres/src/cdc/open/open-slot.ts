@@ -1,4 +1,4 @@
-import { consumeOf } from "@mqb/cdc";
+import { sessionKey, sleep } from "@mqb/sdk";
 import { creationLog } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
@@ -8,8 +8,11 @@ import type { SlotState } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { identifyServer } from "../server/server.ts";
 import { createSlot } from "../server/slot.ts";
+import { PROCESS } from "../stream/slot-reader.ts";
 import type { Resources } from "./resources.ts";
-import { PINNED, PROCESS } from "./session.ts";
+
+/** Set once `pin` has ensured that the slot exists. */
+export const PINNED = sessionKey("pinned");
 
 export interface ExportedSnapshot {
   /** The snapshot is valid until this connection runs another command. */
@@ -22,7 +25,7 @@ export interface ExportedSnapshot {
 /** Creates the route's slot, unless it would replace one whose changes were needed. */
 export async function createMainSlot(resources: Resources, exports: boolean): Promise<ExportedSnapshot | undefined> {
   const { slot, target, config, context, checkpoint } = resources;
-  if (!config.temporary_slot && consumeOf(config) !== "mirror") await rejectGap(resources);
+  if (!config.temporary_slot && resources.consume !== "mirror") await rejectGap(resources);
   const client = await resources.connect(true);
   const server = await identifyServer(client, target);
   const created = await createSlot(client, { slot, exports }, target, context);
@@ -38,8 +41,9 @@ export async function createMainSlot(resources: Resources, exports: boolean): Pr
 async function rejectGap(resources: Resources): Promise<void> {
   const { context, target, slot, checkpoint } = resources;
   if (context.session.has(PROCESS) || context.session.has(PINNED)) throw errors.SLOT_DROPPED({ slot, target });
-  if ((await checkpoint?.readPosition(parseLsn)) || (await resources.progress()))
-    throw errors.SLOT_DROPPED({ slot, target });
+  if (await checkpoint?.readPosition(parseLsn)) throw errors.SLOT_DROPPED({ slot, target });
+  const { isDone, from } = await resources.snapshotProgress();
+  if (isDone || from) throw errors.SLOT_DROPPED({ slot, target });
 }
 
 function logCreation({ config, context, slot, target }: Resources, lsn: bigint, wasPromoted: boolean): void {
@@ -67,6 +71,6 @@ export async function terminateOwnSender(
   for (let attempt = 0; attempt < 20; attempt++) {
     const [row] = await rawRows(admin, "SELECT active_pid FROM pg_replication_slots WHERE slot_name = $1", [slot]);
     if (row?.[0] == null) return;
-    await new Promise<void>((resolve) => void clock.timer(50, resolve));
+    await sleep(clock, 50);
   }
 }

@@ -1,18 +1,20 @@
-import { type ChangeFilter, consumeOf, LatestWriter } from "@mqb/cdc";
-import { checkpointErrors } from "@mqb/sdk";
+import { ACKED, type ChangeFilter, type StreamConsumer } from "@mqb/cdc";
+import { checkpointErrors, sessionKey } from "@mqb/sdk";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { publicationsOf } from "../config.ts";
 import { primaryKeyOf, type SlotState, versionOf } from "../server/catalog.ts";
-import { formatLsn, parseLsn } from "../server/lsn.ts";
+import { formatLsn, METADATA_NAMES, parseLsn } from "../server/lsn.ts";
 import { currentPosition, endOfLog, identifyServer, senderTimeout } from "../server/server.ts";
 import { copySlot, existingSlot } from "../server/slot.ts";
 import { heartbeatOf } from "../stream/keep-alive.ts";
-import { StreamConsumer } from "../stream/stream-consumer.ts";
+import { SlotReader, type SlotReaderSetup } from "../stream/slot-reader.ts";
 import { createMainSlot, terminateOwnSender } from "./open-slot.ts";
 import type { Resources } from "./resources.ts";
-import { ACKED, PARTIAL_TRANSACTION, SERVER } from "./session.ts";
+
+/** The server that the positions in the session belong to. */
+export const SERVER = sessionKey<string>("server");
 
 interface StreamOptions {
   /** A snapshot relies on the slot, so a missing one must not be created. */
@@ -25,7 +27,7 @@ export async function openStream(
   admin: pg.Client,
   { requiresSlot, skips }: StreamOptions,
 ): Promise<StreamConsumer> {
-  const { config, context, target, slot, checkpoint } = resources;
+  const { config, context, target, slot } = resources;
   const found = await existingSlot(admin, config, target);
   if (!found && requiresSlot) throw errors.SLOT_DROPPED({ slot, target });
   if (found) await terminateOwnSender(resources, admin, found);
@@ -37,45 +39,30 @@ export async function openStream(
   const streamed = context.readOnly ? await copySlot(client, slot, target) : slot;
   const [version, timeoutMs] = [await versionOf(admin), await senderTimeout(admin)];
   const end = context.draining ? await endOfLog(admin) : undefined;
-  const isMirror = consumeOf(config) === "mirror";
-  const consumer = await StreamConsumer.open({
+  const isMirror = resources.consume === "mirror";
+  const setup: SlotReaderSetup = {
     client,
     command: commandOf(config, streamed, position, version),
     slot,
     publication: publicationsOf(config)[0],
-    skips,
     isMirror,
     target,
-    position,
-    end,
     ...heartbeatOf(config.status_interval_ms, timeoutMs),
-    idHash: config.id_hash ?? "fnv1a",
-    sourceMetadata: resources.sourceMetadata,
     splitsKeyChange: config.split_key_change === true,
     clock: context.clock,
     session: context.session,
-    checkpointer:
-      checkpoint &&
-      new LatestWriter(
-        (lsn) => checkpoint.writePosition(formatLsn(lsn), server),
-        context.log,
-        `the position of slot ${slot}`,
-      ),
     isTemporary: config.temporary_slot === true && !context.readOnly,
     log: context.log,
     serverEnd: () => resources.withConnection(currentPosition),
     types: resources.types,
-    queryCatalog: ({ oid, columns }) =>
+    queryCatalog: (table) =>
       resources.withConnection(async (other) => {
-        await resources.types.load(
-          other,
-          columns.map(({ type }) => type),
-        );
-        return primaryKeyOf(other, oid, isMirror);
+        await resources.loadTypes(other, [table]);
+        return primaryKeyOf(other, table.oid, isMirror);
       }),
-    // A mirror opens several streams with the same resources.
-    release: async () => (isMirror ? undefined : resources.dispose()),
-  });
+  };
+  const options = { position, end, names: METADATA_NAMES, server, skips };
+  const consumer = await resources.stream(options, (host) => new SlotReader(setup, host));
   resources.transfer(client);
   return consumer;
 }
@@ -92,11 +79,12 @@ function commandOf(config: Resources["config"], slot: string, position: bigint, 
 
 /** The most advanced known position. The server cannot resend changes before the position of the slot. */
 async function positionOf(
-  { config, context, target, slot: name, checkpoint }: Resources,
+  resources: Resources,
   admin: pg.Client,
   slot: SlotState | undefined,
   server: string,
 ): Promise<bigint> {
+  const { config, context, target, slot: name, checkpoint } = resources;
   const { session, log } = context;
   const before = session.get(SERVER);
   session.set(SERVER, server);
@@ -106,12 +94,11 @@ async function positionOf(
     log.warn(
       `${target} is a different server or was restored: continuing from the position of the slot "${name}", so changes may be redelivered`,
     );
-    session.delete(ACKED);
-    session.delete(PARTIAL_TRANSACTION);
+    resources.forgetAcks();
   }
   const candidates = [
     slot?.confirmed == null ? undefined : parseLsn(slot.confirmed),
-    session.get(ACKED) as bigint | undefined,
+    session.get(ACKED),
     isForeign ? undefined : stored?.value,
   ];
   let position = 0n;

@@ -1,30 +1,29 @@
-import { commitAtOnce, consumeOf } from "@mqb/cdc";
-import type { Consumer, OpenContext } from "@mqb/sdk";
+import { cdcErrors, consumeOf, describeChangedTable, type PartialProgress } from "@mqb/cdc";
+import { type Consumer, endOfInput, type OpenContext, onAbort, type TableDescription } from "@mqb/sdk";
+import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
+import { describe } from "../../catalog.ts";
 import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";
-import type { PublishedTable } from "../server/catalog.ts";
-import { describeTables } from "../server/describe.ts";
+import { findPublication, type PublishedTable } from "../server/catalog.ts";
+import { parseLsn } from "../server/lsn.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
-import { checkServer } from "../server/server.ts";
+import { checkServer, currentPosition } from "../server/server.ts";
 import { existingSlot, waitForSlot } from "../server/slot.ts";
+import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
 import { openMirror, publishSelectedTables } from "./open-mirror.ts";
-import { openPreview } from "./open-preview.ts";
-import { createMainSlot } from "./open-slot.ts";
+import { createMainSlot, PINNED } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
-import { readSnapshot, readThenStream } from "./open-tables.ts";
 import { Resources } from "./resources.ts";
-import { ACKED, PARTIAL_TRANSACTION, PINNED, PROGRESS } from "./session.ts";
 
 /** @param table The `table` option of an `sqlx` input, to warn if the publication has other tables. */
 export function openCdc(config: CdcConfig, context: OpenContext, table?: string): Promise<Consumer> {
   return withResources(config, context, async (resources, admin) => {
     const consumer = await open(resources, admin, table);
-    resources.checkpoint?.guard(consumer);
-    if (context.readOnly) commitAtOnce(consumer);
-    consumer.describe = (name) => resources.withConnection((client) => describeTables(client, config, name));
-    return consumer;
+    return resources.finish(consumer, (name) =>
+      resources.withConnection((client) => describeTables(client, config, name)),
+    );
   });
 }
 
@@ -50,8 +49,7 @@ async function withResources<T>(
 ): Promise<T> {
   context.signal.throwIfAborted();
   const resources = new Resources(config, context);
-  const abort = (): void => resources.abort();
-  context.signal.addEventListener("abort", abort, { once: true });
+  const removeListener = onAbort(context.signal, () => resources.abort());
   try {
     const admin = await resources.connect(false);
     const result = await work(resources, admin);
@@ -61,31 +59,27 @@ async function withResources<T>(
     await resources.dispose();
     throw error;
   } finally {
-    context.signal.removeEventListener("abort", abort);
+    removeListener();
   }
 }
 
 async function open(resources: Resources, admin: pg.Client, table: string | undefined): Promise<Consumer> {
-  const { config, target } = resources;
-  const consume = consumeOf(config);
+  const { config, consume, target } = resources;
   if (consume !== "snapshot") await checkServer(admin, target);
   await resources.openCheckpoint();
   if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {
-    await resources.checkpoint?.acquire(resources.context, [ACKED, PARTIAL_TRANSACTION, PROGRESS]);
+    await resources.acquire();
     await waitForSlot(admin, config, resources.context);
   }
   if (consume === "mirror") return openMirror(resources, admin);
   const tables = await prepareTables(resources, admin, table);
-  await resources.types.load(
-    admin,
-    tables.flatMap(({ columns }) => columns.map(({ type }) => type)),
-  );
-  if (consume !== "capture_new" && tables.length === 0) throw errors.NO_TABLES({ consume });
-  const progress = consume === "capture_new" ? ({ done: true } as const) : await resources.progress();
-  const from = progress && "done" in progress ? undefined : progress;
+  await resources.loadTypes(admin, tables);
+  if (consume === "capture_new") return openStream(resources, admin, { requiresSlot: false });
+  if (tables.length === 0) throw noTables(consume);
+  const { isDone, from } = await resources.snapshotProgress();
   if (consume === "snapshot") return readSnapshot(resources, admin, tables, from);
-  if (progress && !from) return openStream(resources, admin, { requiresSlot: false });
+  if (isDone) return openStream(resources, admin, { requiresSlot: false });
   return readThenStream(resources, admin, tables, from);
 }
 
@@ -101,6 +95,95 @@ async function prepareTables(
     return publication.tables;
   }
   const { tables, unmatched } = await findSelectedTables(admin, config);
-  if (unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });
+  if (unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
   return consumeOf(config) === "snapshot" ? tables : publishSelectedTables(resources, admin, tables);
+}
+
+/** `capture_all`: reads the rows as of the new slot's position, or the current rows if the slot exists, then streams. */
+async function readThenStream(
+  resources: Resources,
+  admin: pg.Client,
+  tables: readonly PublishedTable[],
+  from: PartialProgress | undefined,
+): Promise<Consumer> {
+  const found = await existingSlot(admin, resources.config, resources.target);
+  const exported = found ? undefined : await createMainSlot(resources, true);
+  const client = await beginSnapshot(resources, exported);
+  // Never later than a streamed change, because a sink may keep the newest position of each row.
+  const lsn = exported?.lsn ?? parseLsn(from?.position ?? found!.confirmed!)!;
+  return resources.readTables({
+    reader: snapshotReader(resources, client, tables, lsn),
+    tables,
+    from,
+    openStream: () => resources.withConnection((other) => openStream(resources, other, { requiresSlot: true })),
+  });
+}
+
+/** `snapshot`: reads the current rows. */
+async function readSnapshot(
+  resources: Resources,
+  admin: pg.Client,
+  tables: readonly PublishedTable[],
+  from: PartialProgress | undefined,
+): Promise<Consumer> {
+  const lsn = from ? parseLsn(from.position)! : await currentPosition(admin);
+  const client = await beginSnapshot(resources, undefined);
+  return resources.readTables({ reader: snapshotReader(resources, client, tables, lsn), tables, from });
+}
+
+function noTables(consume: string): Error {
+  const hint = "add tables to the publication, or use consume: capture_new";
+  return cdcErrors.NO_TABLES({ reason: "no table is published", consume }, { hint });
+}
+
+/**
+ * Opens the source of a dry run, which creates no publication and no lasting slot. It reads the pending changes if the
+ * route would continue its stream, and otherwise the rows with which it would start.
+ */
+async function openPreview(resources: Resources, admin: pg.Client): Promise<Consumer> {
+  const { config, consume, target } = resources;
+  const tables = await tablesOf(resources, admin);
+  await resources.loadTypes(admin, tables);
+  const slot = consume === "snapshot" ? undefined : await existingSlot(admin, config, target);
+  const { isDone, from } = await resources.snapshotProgress();
+  const hasRows = consume === "capture_new" || consume === "mirror" || isDone;
+  if (slot && hasRows) return openStream(resources, admin, { requiresSlot: true });
+  // A new slot would have no changes yet.
+  if (consume === "capture_new")
+    return { receive: () => Promise.reject(endOfInput()), close: () => resources.dispose() };
+  if (tables.length === 0) throw noTables(consume);
+  return readSnapshot(resources, admin, tables, from);
+}
+
+/** The tables that the publication has, or would have after its creation. */
+async function tablesOf({ config, target }: Resources, admin: pg.Client): Promise<readonly PublishedTable[]> {
+  const { publication } = config;
+  const found = publication == null ? undefined : await findPublication(admin, publication);
+  if (found) return found.tables;
+  if (publication != null && !config.create_publication) throw errors.NO_PUBLICATION({ publication, target });
+  const patterns = config.tables ?? (config.publication_tables?.length ? config.publication_tables : ["*.*"]);
+  const { tables, unmatched } = await findSelectedTables(admin, { ...config, tables: patterns });
+  if (unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
+  return tables;
+}
+
+/** Implements `Consumer.describe`. */
+async function describeTables(
+  client: pg.ClientBase,
+  config: CdcConfig,
+  name: string | undefined,
+): Promise<TableDescription[]> {
+  const isRequested = (table: SourceTable): boolean => name === undefined || sourceTableName(table) === name;
+  const tables =
+    config.publication == null
+      ? (await findSelectedTables(client, config, isRequested)).tables.filter(({ isUnlogged }) => !isUnlogged)
+      : ((await findPublication(client, config.publication))?.tables.filter(isRequested) ?? []);
+  const descriptions: TableDescription[] = [];
+  for (const table of tables) {
+    const info = await describe(client, { schema: table.schema, table: table.table, written: sourceTableName(table) });
+    if (!info) continue;
+    const columns = info.columns.filter(({ name }) => table.columns.some((published) => published.name === name));
+    descriptions.push(describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, "postgres"));
+  }
+  return descriptions;
 }

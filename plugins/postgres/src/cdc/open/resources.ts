@@ -1,30 +1,38 @@
-import type { ChangeCheckpoint } from "@mqb/cdc";
-import type { OpenContext } from "@mqb/sdk";
+import { CaptureSource, ChangeCheckpoint } from "@mqb/cdc";
+import type { CheckpointContext, OpenContext } from "@mqb/sdk";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { UserTypes } from "../../user-types.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
-import { openCheckpoint, type Progress } from "../positions.ts";
+import type { PublishedTable } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { connect, disconnect } from "../server/connection.ts";
-import { PROGRESS, WARNED } from "./session.ts";
+
+export function sourceOf(config: CdcConfig): string {
+  return `postgres_cdc:${slotOf(config)}`;
+}
+
+/** Returns `undefined` without a `checkpoint_store`. */
+export async function openCheckpoint(
+  config: CdcConfig,
+  context: Pick<CheckpointContext, "baseDir" | "clock" | "openStore">,
+): Promise<ChangeCheckpoint | undefined> {
+  const { checkpoint_store: store } = config;
+  if (store == null) return undefined;
+  const id = config.cursor_id ?? slotOf(config);
+  return ChangeCheckpoint.open({ store, id, key: `postgres_cdc:${id}`, source: sourceOf(config) }, context);
+}
 
 /** The connections and the checkpoint of one opened source. */
-export class Resources {
-  readonly config: CdcConfig;
-  readonly context: OpenContext;
-  readonly target: string;
+export class Resources extends CaptureSource<CdcConfig> {
   readonly slot: string;
   readonly types: UserTypes = new UserTypes();
-  checkpoint: ChangeCheckpoint | undefined;
   private readonly clients = new Set<pg.Client>();
   private readonly aborted = new AbortController();
 
   constructor(config: CdcConfig, context: OpenContext) {
-    this.config = config;
-    this.context = context;
-    this.target = targetOf(config.url);
+    super(config, context, targetOf(config.url), slotOf(config));
     this.slot = slotOf(config);
   }
 
@@ -72,25 +80,9 @@ export class Resources {
     await this.checkpoint?.close();
   }
 
-  /** Logs each distinct message once per route. */
-  warnOnce(message: string): void {
-    const { session, log } = this.context;
-    const warned = (session.get(WARNED) as Set<string> | undefined) ?? new Set();
-    if (!warned.has(message)) log.warn(message);
-    session.set(WARNED, warned.add(message));
-  }
-
-  get sourceMetadata(): boolean {
-    return this.context.positions || this.config.source_metadata === true;
-  }
-
-  async progress(): Promise<Progress | undefined> {
-    const cached = this.context.session.get(PROGRESS) as Progress | undefined;
-    return cached ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
-  }
-
-  async saveProgress(progress: Progress): Promise<void> {
-    this.context.session.set(PROGRESS, progress);
-    await this.checkpoint?.writeDocument("backfill", progress);
+  /** Loads the user-defined types of the tables' columns into `types`. */
+  async loadTypes(client: pg.Client, tables: readonly Pick<PublishedTable, "columns">[]): Promise<void> {
+    const oids = tables.flatMap(({ columns }) => columns.map(({ type }) => type));
+    await this.types.load(client, oids);
   }
 }

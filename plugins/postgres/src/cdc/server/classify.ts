@@ -1,5 +1,5 @@
-import { DecodeError } from "@mqb/cdc";
-import { isMqbError } from "@mqb/sdk";
+import { cdcErrors, DecodeError } from "@mqb/cdc";
+import { isMqbError, type MqbError } from "@mqb/sdk";
 import { classify, redactError } from "../../client/classify.ts";
 import { errors } from "../../errors.ts";
 
@@ -10,28 +10,34 @@ const INSUFFICIENT_PRIVILEGE = "42501";
 /** Converts an error from a replication command or stream. */
 export function classifyCdcError(error: unknown, target: string, slot = ""): Error {
   if (isMqbError(error)) return error;
-  if (error instanceof DecodeError) return errors.STREAM({ target, reason: error.message }, { cause: error });
+  if (error instanceof DecodeError) return cdcErrors.STREAM({ target, reason: error.message }, { cause: error });
   const { reason, cause } = redactError(error);
   const options = { cause };
   switch (codeOf(error)) {
     case INSUFFICIENT_PRIVILEGE:
-      return errors.PERMISSION_DENIED({ target, reason }, options);
+      return permissionDenied(target, reason, cause);
     case OBJECT_IN_USE:
       return errors.SLOT_IN_USE({ slot, target, reason }, options);
     case "42704":
       if (/^replication slot /.test(reason)) return errors.SLOT_DROPPED({ slot, target }, options);
       return slot !== "" && /^publication /.test(reason)
         ? errors.PUBLICATION_LATE({ slot, target, reason }, options)
-        : errors.STREAM({ target, reason }, options);
+        : cdcErrors.STREAM({ target, reason }, options);
     case "55000":
       if ((error as { readonly routine?: unknown }).routine === "LoadPublications")
         return errors.PUBLICATION_LATE({ slot, target, reason }, options);
       return /can no longer|invalidated|obsolete/.test(reason)
         ? errors.SLOT_INVALIDATED({ slot, target }, options)
-        : errors.STREAM({ target, reason }, options);
+        : cdcErrors.STREAM({ target, reason }, options);
     default:
       return classify(error, target);
   }
+}
+
+export function permissionDenied(target: string, reason: string, cause: unknown): MqbError {
+  const hint =
+    "capturing changes needs ALTER ROLE … REPLICATION; tables and create_publication need CREATE on the database and ownership of the tables (a superuser for all tables); rows of tables with row-level security need BYPASSRLS";
+  return cdcErrors.PERMISSION_DENIED({ target, reason }, { cause, hint });
 }
 
 export function codeOf(error: unknown): string | undefined {

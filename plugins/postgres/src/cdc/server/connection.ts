@@ -1,5 +1,5 @@
 import { type TlsConfig, tlsFailure } from "@mqb/net";
-import type { MqbError, OpenContext } from "@mqb/sdk";
+import { errors, type MqbError, type OpenContext, onAbort } from "@mqb/sdk";
 import type pg from "pg";
 import { classify, redactError } from "../../client/classify.ts";
 import {
@@ -11,7 +11,7 @@ import {
   tryCandidates,
 } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
-import { errors } from "../../errors.ts";
+import { permissionDenied } from "./classify.ts";
 
 export const CDC_SETTINGS: Readonly<Record<string, string>> = {
   ...SESSION_SETTINGS,
@@ -42,21 +42,26 @@ export async function connect(address: Address, context: ConnectContext, replica
     context.signal.throwIfAborted();
     const options = [candidate.config.options ?? [], settings].flat().join(" ");
     const client = new driver.Client({ ...candidate.config, options, ...(replication && { replication: "database" }) });
-    const abort = (): void => destroyConnection(client);
-    context.signal.addEventListener("abort", abort, { once: true });
+    const removeListener = onAbort(context.signal, () => destroyConnection(client));
     try {
       await establish(client, candidate, () => client.connect());
       return client;
     } finally {
-      context.signal.removeEventListener("abort", abort);
+      removeListener();
     }
   };
   const explain = (error: unknown): MqbError => {
     context.signal.throwIfAborted();
     const { code } = error as { readonly code?: unknown };
     const { reason, cause } = redactError(error);
-    if (replication && code === "42501") return errors.PERMISSION_DENIED({ target, reason }, { cause });
-    if (replication && code === "53300") return errors.WAL_SENDER_LIMIT({ target, reason }, { cause });
+    if (replication && code === "42501") return permissionDenied(target, reason, cause);
+    if (replication && code === "53300") {
+      const hint = "raise max_wal_senders or max_connections, or close unused connections";
+      return errors.UNAVAILABLE(
+        { target, reason: `it accepts no more replication connections: ${reason}` },
+        { cause, hint },
+      );
+    }
     return tlsFailure(error, target, tls) ?? classify(error, target);
   };
   return tryCandidates(candidates, target, attempt, explain);

@@ -1,5 +1,6 @@
+import { cdcErrors } from "@mqb/cdc";
 import type { Logger } from "@mqb/sdk";
-import { creationLog, quoteIdentifier, type SourceTable, sourceTableName, sqlErrors } from "@mqb/sql";
+import { creationLog, invalidConfig, quoteIdentifier, type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
@@ -65,16 +66,10 @@ export async function syncPublications(
       [name],
     );
     if (found && found[0] !== COMMENT)
-      throw sqlErrors.INVALID_OPTION({
-        field: "slot_name",
-        reason: `the publication "${name}" was not created by mqb; use another name`,
-      });
+      throw invalidConfig(`slot_name: the publication "${name}" was not created by mqb; use another name`);
     if (!found) {
       if ((await versionOf(client)) < 130_000)
-        throw sqlErrors.INVALID_OPTION({
-          field: "tables",
-          reason: "it requires PostgreSQL 13 or newer; use publication",
-        });
+        throw invalidConfig("tables: it requires PostgreSQL 13 or newer; use publication");
       const options = `publish_via_partition_root = true${isInsertOnly ? ", publish = 'insert, truncate'" : ""}`;
       await execute(
         client,
@@ -147,7 +142,7 @@ async function resolveNames(client: pg.ClientBase, written: readonly string[], t
       "SELECT n.nspname, c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = coalesce(to_regclass($1), to_regclass($2))",
       [parts.map(quoteIdentifier).join("."), parts.map((part) => quoteIdentifier(part.toLowerCase())).join(".")],
     );
-    if (!row) throw errors.NO_TABLE({ table, target });
+    if (!row) throw cdcErrors.NO_TABLE({ table, target });
     names.push({ schema: row[0]!, table: row[1]! });
   }
   return names;

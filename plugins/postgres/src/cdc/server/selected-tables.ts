@@ -1,4 +1,4 @@
-import { type MirrorTable, type TablePart } from "@mqb/cdc";
+import type { MirrorTable, TablePart } from "@mqb/cdc";
 import { TablePatterns } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";

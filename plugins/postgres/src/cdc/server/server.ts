@@ -1,14 +1,16 @@
+import { cdcErrors } from "@mqb/cdc";
 import type pg from "pg";
 import { lastRows, rawRows } from "../../client/query.ts";
-import { errors } from "../../errors.ts";
 import { classifyCdcError } from "./classify.ts";
 import { parseLsn } from "./lsn.ts";
 
 /** Throws if the server's settings do not allow change capture. */
 export async function checkServer(client: pg.ClientBase, target: string): Promise<void> {
   const [row] = await rawRows(client, "SELECT current_setting('wal_level')");
-  const level = row![0]!;
-  if (level !== "logical") throw errors.WAL_LEVEL({ target, level });
+  const value = row![0]!;
+  if (value === "logical") return;
+  const hint = "ALTER SYSTEM SET wal_level = logical, and restart the server";
+  throw cdcErrors.SETTING({ target, setting: "wal_level", value, wanted: "wal_level logical" }, { hint });
 }
 
 /** Returns the system id and the timeline, which changes after a promotion or a restore. */

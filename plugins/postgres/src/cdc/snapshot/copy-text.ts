@@ -1,5 +1,4 @@
-import { DecodeError } from "@mqb/cdc";
-import { NULL_VALUE, TEXT } from "../decode/row-writer.ts";
+import { DecodeError, NULL_VALUE, PRESENT } from "@mqb/cdc";
 
 const [TAB, NEWLINE, BACKSLASH, NULL_MARKER] = [9, 10, 92, 78];
 /** The backslash escapes of COPY. */
@@ -66,7 +65,7 @@ export class CopyText {
     for (let start = from, i = from; i <= to; i++) {
       if (chunk[i] === BACKSLASH) return false;
       if (i < to && chunk[i] !== TAB) continue;
-      this.tuple.push(TEXT, start, i);
+      this.tuple.push(PRESENT, start, i);
       start = i + 1;
     }
     return true;
@@ -81,7 +80,7 @@ export class CopyText {
     for (let i = from; i <= to; i++) {
       const byte = i < to ? chunk[i]! : TAB;
       if (byte === TAB) {
-        this.tuple.push(isNull ? NULL_VALUE : TEXT, start, size);
+        this.tuple.push(isNull ? NULL_VALUE : PRESENT, start, size);
         start = size;
         isNull = false;
       } else if (byte !== BACKSLASH) {

@@ -1,19 +1,18 @@
-import { ChangeIds, consumeOf, type SnapshotReader } from "@mqb/cdc";
+import type { SnapshotReader } from "@mqb/cdc";
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
-import { quoteIdentifier, sourceTableName } from "@mqb/sql";
+import { quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection, setStatements } from "../../client/connect.ts";
 import { arrayText } from "../../convert.ts";
-import { literal } from "../../source/row-json.ts";
 import { publicationsOf } from "../config.ts";
 import { relationOf } from "../decode/relation.ts";
-import { RowWriter } from "../decode/row-writer.ts";
+import { RowDecoder } from "../decode/rows.ts";
 import type { ExportedSnapshot } from "../open/open-slot.ts";
 import type { Resources } from "../open/resources.ts";
-import { METADATA_NAMES } from "../positions.ts";
 import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { CDC_SETTINGS, disconnect } from "../server/connection.ts";
+import { METADATA_NAMES } from "../server/lsn.ts";
 import { CopyText } from "./copy-text.ts";
 
 const BYTEA = 17;
@@ -23,7 +22,7 @@ export async function beginSnapshot(resources: Resources, exported: ExportedSnap
   const client = await resources.connect(false);
   try {
     await client.query("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
-    await client.query(exported ? `SET TRANSACTION SNAPSHOT ${literal(exported.name)}` : "SELECT 1");
+    await client.query(exported ? `SET TRANSACTION SNAPSHOT ${quoteString(exported.name)}` : "SELECT 1");
     // A pooler may have ignored the startup options.
     await client.query(setStatements("LOCAL", CDC_SETTINGS));
   } catch (error) {
@@ -40,9 +39,9 @@ export function snapshotReader(
   tables: readonly PublishedTable[],
   position: bigint,
 ): SnapshotReader {
-  const { config, slot, target, types, sourceMetadata } = resources;
+  const { config, slot, target, types } = resources;
   const [publication] = publicationsOf(config);
-  const isMirror = consumeOf(config) === "mirror";
+  const isMirror = resources.consume === "mirror";
   const byName = new Map(tables.map((table) => [sourceTableName(table), table]));
   // A mirror restarts an interrupted table, so it needs no order.
   const cursorOf = ({ primaryKey }: PublishedTable) => (isMirror || primaryKey.length > 1 ? undefined : primaryKey[0]);
@@ -50,7 +49,7 @@ export function snapshotReader(
   resources.transfer(client);
   return {
     position,
-    fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: METADATA_NAMES, source: slot, sourceMetadata },
+    fields: resources.fieldOptions(METADATA_NAMES),
     status: { target: `${target} ${publication}`, details: { slot, publication } },
     async read(scan, output) {
       const table = byName.get(sourceTableName(scan));
@@ -58,7 +57,7 @@ export function snapshotReader(
       if (!table) return;
       const { to: copyTo } = await import("pg-copy-streams");
       const relation = relationOf(table, types, isMirror);
-      const rows = new RowWriter(output.log, false);
+      const rows = new RowDecoder(output.log, false);
       const text = new CopyText(table.columns.length);
       isCopying = true;
       const chunks = client.query(copyTo(copyStatement(table, cursorOf(table), scan.after)));
@@ -97,7 +96,8 @@ function keyText(payload: Buffer, { columns }: PublishedTable, name: string): st
 
 function copyStatement(table: PublishedTable, cursor: string | undefined, after: string | undefined): string {
   const conditions = table.filter === undefined ? [] : [`(${table.filter})`];
-  if (cursor !== undefined && after !== undefined) conditions.push(`${quoteIdentifier(cursor)} > ${literal(after)}`);
+  if (cursor !== undefined && after !== undefined)
+    conditions.push(`${quoteIdentifier(cursor)} > ${quoteString(after)}`);
   const where = conditions.length > 0 ? ` WHERE ${conditions.join(" AND ")}` : "";
   const order = cursor === undefined ? "" : ` ORDER BY ${quoteIdentifier(cursor)}`;
   const columns = table.columns.map(({ name }) => quoteIdentifier(name)).join(", ");

@@ -1,7 +1,5 @@
-import type { ChangeLog } from "@mqb/cdc";
-import type { Clock } from "@mqb/sdk";
-import { errors as commonErrors } from "@mqb/sdk";
-import { errors } from "../../errors.ts";
+import type { ChangeLog, StreamHost } from "@mqb/cdc";
+import { type Clock, errors } from "@mqb/sdk";
 import type { Replication } from "./replication.ts";
 
 export interface KeepAliveSetup extends Heartbeat {
@@ -9,13 +7,6 @@ export interface KeepAliveSetup extends Heartbeat {
   readonly clock: Clock;
   /** Queries the end of the server's log on another connection. */
   readonly serverEnd: () => Promise<bigint>;
-}
-
-export interface KeepAliveHost {
-  /** Aborts when the stream ends. */
-  readonly signal: AbortSignal;
-  /** Fails the stream. */
-  onError(error: unknown): void;
 }
 
 /** The minimum interval between updates of an idle slot. */
@@ -30,7 +21,7 @@ export class KeepAlive {
   private readonly setup: KeepAliveSetup;
   private readonly log: ChangeLog;
   private readonly stream: Replication;
-  private readonly host: KeepAliveHost;
+  private readonly host: StreamHost;
   private sent = 0n;
   private sentAt = 0;
   private receivedAtLastTick: number | undefined;
@@ -43,12 +34,12 @@ export class KeepAlive {
   private cancelTick: () => void = () => {};
   private cancelReply: (() => void) | undefined;
 
-  constructor(setup: KeepAliveSetup, log: ChangeLog, stream: Replication, host: KeepAliveHost) {
+  constructor(setup: KeepAliveSetup, stream: Replication, host: StreamHost) {
     this.setup = setup;
-    this.log = log;
+    this.log = host.log;
     this.stream = stream;
     this.host = host;
-    this.end = log.confirmed;
+    this.end = host.log.confirmed;
   }
 
   begin(): void {
@@ -90,7 +81,10 @@ export class KeepAlive {
     }
     // The server repeats its request after each reply, so delay the replies.
     this.replyRequests++;
-    if (this.replyRequests > SHUTDOWN.maxRequests) return void this.host.onError(errors.SHUTTING_DOWN({ target }));
+    if (this.replyRequests > SHUTDOWN.maxRequests) {
+      const reason = "it is shutting down and waits for the confirmation of changes that are still in flight";
+      return void this.host.fail(errors.UNAVAILABLE({ target, reason }));
+    }
     this.cancelReply ??= clock.timer(SHUTDOWN.replyDelayMs, () => {
       this.cancelReply = undefined;
       this.confirm();
@@ -111,13 +105,13 @@ export class KeepAlive {
   private tick(): void {
     const { clock, tickMs, idleTimeoutMs, target } = this.setup;
     const { stream } = this;
-    if (this.host.signal.aborted) return;
+    if (this.host.isStopped) return;
     const sinceMs = clock.monotonic() - stream.lastReceivedAt;
     // Time alone is no evidence: while this process is stalled, it neither requests nor reads a response.
     this.silentTicks = stream.lastReceivedAt === this.receivedAtLastTick ? this.silentTicks + 1 : 0;
     this.receivedAtLastTick = stream.lastReceivedAt;
     if (stream.isReading && sinceMs > idleTimeoutMs && this.silentTicks >= TICKS)
-      return void this.host.onError(commonErrors.TIMEOUT({ target, reason: `no data for ${Math.round(sinceMs)} ms` }));
+      return void this.host.fail(errors.TIMEOUT({ target, reason: `no data for ${Math.round(sinceMs)} ms` }));
     this.confirm(stream.isReading && sinceMs > tickMs / 2);
     if (!stream.isReading) void this.pollServerEnd();
     this.cancelTick = clock.timer(tickMs, () => this.tick());

@@ -1,5 +1,5 @@
 import { DecodeError } from "@mqb/cdc";
-import { type Clock, sleep } from "@mqb/sdk";
+import { bestEffort, type Clock } from "@mqb/sdk";
 import type pg from "pg";
 import { destroyConnection, socketOf } from "../../client/connect.ts";
 import { disconnect } from "../server/connection.ts";
@@ -10,6 +10,7 @@ const COPY_DONE = 99; // c
 const COPY_BOTH = 87; // W
 const ERROR = 69; // E
 const NOTICE = 78; // N
+const QUERY = 81; // Q
 const READY = 90; // Z
 const COMPLETE = 67; // C
 /** Notice, ParameterStatus and Notification messages can arrive at any time. */
@@ -31,7 +32,7 @@ export class ServerError extends Error {
   }
 }
 
-export interface StreamHost {
+interface ReplicationHost {
   /** Data was received. */
   onData(): void;
   /** The stream has failed. */
@@ -50,7 +51,7 @@ export class Replication {
   private readonly client: pg.Client;
   private readonly socket: import("node:net").Socket;
   private readonly clock: Clock;
-  private readonly host: StreamHost;
+  private readonly host: ReplicationHost;
   private readonly update: Buffer = Buffer.alloc(39);
   private state: "starting" | "streaming" | "ending" | "over" = "starting";
   private started: { resolve(): void; reject(error: unknown): void } | undefined;
@@ -59,7 +60,7 @@ export class Replication {
   /** The last command has completed. */
   private isComplete = false;
 
-  private constructor(client: pg.Client, clock: Clock, host: StreamHost) {
+  private constructor(client: pg.Client, clock: Clock, host: ReplicationHost) {
     this.client = client;
     this.clock = clock;
     this.host = host;
@@ -72,7 +73,7 @@ export class Replication {
   }
 
   /** Starts the stream and takes ownership of the client. On failure, destroys the connection. */
-  static async start(client: pg.Client, command: string, clock: Clock, host: StreamHost): Promise<Replication> {
+  static async start(client: pg.Client, command: string, clock: Clock, host: ReplicationHost): Promise<Replication> {
     const stream = new Replication(client, clock, host);
     const { socket } = stream;
     socket.removeAllListeners("data");
@@ -83,11 +84,7 @@ export class Replication {
       stream.started = { resolve, reject };
     });
     if (socket.destroyed) stream.fail(new Error("the connection has ended"));
-    const text = Buffer.from(`${command}\0`);
-    const query = Buffer.alloc(5);
-    query[0] = 81; // Q
-    query.writeUInt32BE(4 + text.length, 1);
-    socket.write(Buffer.concat([query, text]));
+    socket.write(queryMessage(command));
     try {
       await starting;
     } catch (error) {
@@ -161,12 +158,7 @@ export class Replication {
     this.socket.resume();
     this.socket.write(Buffer.from([COPY_DONE, 0, 0, 0, 4]));
     this.discardUntilReady();
-    const stopped = new AbortController();
-    const inTime = await Promise.race([
-      done.then(() => true),
-      sleep(this.clock, CLOSE_MS, stopped.signal).then(() => false),
-    ]);
-    stopped.abort();
+    const inTime = await bestEffort(this.clock, CLOSE_MS, () => done);
     if (!inTime || this.isStopped) return this.destroy();
     const isDone = then !== undefined && (await this.run(then));
     await disconnect(this.client);
@@ -185,17 +177,12 @@ export class Replication {
   }
 
   private async run(command: string): Promise<boolean> {
-    const text = Buffer.from(`${command}\0`);
-    const head = Buffer.from([81, 0, 0, 0, 0]);
-    head.writeUInt32BE(4 + text.length, 1);
     const done = new Promise<void>((resolve) => {
       this.ended = resolve;
     });
     this.isComplete = false;
-    this.socket.write(Buffer.concat([head, text]));
-    const stopped = new AbortController();
-    await Promise.race([done, sleep(this.clock, CLOSE_MS, stopped.signal)]);
-    stopped.abort();
+    this.socket.write(queryMessage(command));
+    await bestEffort(this.clock, CLOSE_MS, () => done);
     return this.isComplete;
   }
 
@@ -261,4 +248,11 @@ export class Replication {
     }
     return new ServerError(fields.get("C") ?? "XX000", fields.get("M") ?? "no reason given", fields.get("R"));
   }
+}
+
+function queryMessage(command: string): Buffer {
+  const text = Buffer.from(`${command}\0`);
+  const head = Buffer.from([QUERY, 0, 0, 0, 0]);
+  head.writeUInt32BE(4 + text.length, 1);
+  return Buffer.concat([head, text]);
 }

@@ -1,0 +1,161 @@
+import {
+  AckTracker,
+  type Clock,
+  type Consumer,
+  type Delivery,
+  type Disposition,
+  EMPTY_DELIVERY,
+  type EndpointStatus,
+  endOfInput,
+  firstNack,
+  Notifier,
+  type Span,
+} from "@mqb/sdk";
+import { slabBatch } from "@mqb/sdk/unstable";
+import type { ChangeChunk, ChangedTable } from "./chunk.ts";
+import { ChangeFields, type FieldOptions } from "./fields.ts";
+import type { ChangeLog, RowRange } from "./log.ts";
+
+/** The effect of one commit on the log. */
+export interface CommitResult {
+  /** The last row of the acked prefix, if the prefix grew. */
+  readonly last: { readonly chunk: ChangeChunk; readonly row: number } | undefined;
+  /** All rows after the acked prefix will be redelivered. */
+  readonly hasNacked: boolean;
+  /** The confirmed position advanced. */
+  readonly hasAdvanced: boolean;
+}
+
+/** Returns `true` for a change that is acked without being delivered. */
+export type ChangeFilter = (table: ChangedTable, position: bigint) => boolean;
+
+const LINE_BREAK = Buffer.from("\n");
+
+/**
+ * Delivers the ready rows of a log without copying them, for both streams and snapshots. A subclass provides the
+ * producer, decides when the input ends and stores the progress.
+ *
+ * It is running until `stop`, which is final: `receive` then throws, and the producer no longer waits for capacity.
+ * Commits still take effect. The log is acked only up to the tracker's prefix, and both rewind together after a nack,
+ * which makes the later deliveries stale.
+ */
+export abstract class LogConsumer implements Consumer {
+  readonly log: ChangeLog;
+  /** Notified when a row is ready, the input has ended or the consumer has stopped. */
+  protected readonly rows: Notifier;
+  protected stopReason: Error | undefined;
+  private readonly capacity: Notifier;
+  private readonly tracker = new AckTracker<RowRange>("rewind");
+  private readonly fields: FieldOptions;
+  private readonly skips: ChangeFilter | undefined;
+
+  constructor(log: ChangeLog, fields: FieldOptions, clock: Clock, skips?: ChangeFilter) {
+    this.log = log;
+    this.fields = fields;
+    this.skips = skips;
+    this.rows = new Notifier(clock);
+    this.capacity = new Notifier(clock);
+  }
+
+  abstract close(): Promise<void>;
+  abstract status(): EndpointStatus;
+  /** Whether the input has ended. Evaluated only while no row is ready. */
+  protected abstract get isFinished(): boolean;
+  /** Called for each commit that is not stale. The commit resolves with the returned promise. */
+  protected abstract onCommit(result: CommitResult): Promise<void>;
+
+  get isStopped(): boolean {
+    return this.stopReason !== undefined;
+  }
+
+  async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    for (;;) {
+      if (this.stopReason) throw this.stopReason;
+      const range = this.log.take(max);
+      if (range) {
+        const delivery = this.deliver(range);
+        this.onCapacity();
+        return delivery;
+      }
+      if (signal.aborted) return EMPTY_DELIVERY;
+      if (this.isFinished) throw endOfInput();
+      await this.waitForRows(signal);
+    }
+  }
+
+  /** Resolves when the log has capacity or the consumer has stopped. */
+  async waitForCapacity(): Promise<void> {
+    await this.capacity.until(() => !this.log.isFull || this.isStopped);
+  }
+
+  protected waitForRows(signal: AbortSignal): Promise<void> {
+    return this.rows.wait(signal);
+  }
+
+  /** Rows were taken from the log. */
+  protected onCapacity(): void {
+    this.capacity.notify();
+  }
+
+  /** Only the first reason is kept. */
+  protected stop(reason: Error): void {
+    this.stopReason ??= reason;
+    this.rows.notify();
+    this.capacity.notify();
+  }
+
+  private deliver(range: RowRange): Delivery {
+    const { chunk, from, to } = range;
+    const slab = {
+      bytes: chunk.bytes,
+      starts: chunk.starts.subarray(from, to),
+      ends: chunk.ends.subarray(from, to),
+      terminator: LINE_BREAK,
+    };
+    const span = this.tracker.deliver(range, to - from);
+    this.log.retain(range);
+    const batch = slabBatch(slab, new ChangeFields(chunk, from, this.fields));
+    const selected = this.selectedRows(range);
+    let isRecycled = false;
+    return {
+      batch: selected ? batch.select(selected) : batch,
+      commit: (dispositions) => this.commit(span, dispositions, selected),
+      unsafeRecycle: () => {
+        if (isRecycled) return;
+        isRecycled = true;
+        this.log.recycle(range);
+      },
+    };
+  }
+
+  /** Returns `undefined` if no row is skipped. */
+  private selectedRows({ chunk, from, to }: RowRange): Uint32Array | undefined {
+    const { skips } = this;
+    if (!skips) return undefined;
+    const selected: number[] = [];
+    for (let row = from; row < to; row++)
+      if (!skips(chunk.relations[chunk.relationOf[row]!]!, chunk.lsns[row]!)) selected.push(row - from);
+    return selected.length === to - from ? undefined : Uint32Array.from(selected);
+  }
+
+  private async commit(
+    span: Span<RowRange>,
+    dispositions: readonly Disposition[] | undefined,
+    selected: Uint32Array | undefined,
+  ): Promise<void> {
+    const { log } = this;
+    const isStale = span.state !== "inFlight";
+    const nacked = firstNack(dispositions);
+    const hasNacked = nacked !== undefined;
+    const acked = this.tracker.settle(span, hasNacked && selected ? selected[nacked] : nacked);
+    if (isStale) return;
+    const before = log.confirmed;
+    const last = acked && { chunk: acked.item.chunk, row: acked.item.from + acked.to - 1 };
+    if (last) log.ack(last, last.row + 1);
+    if (hasNacked) {
+      log.rewind();
+      this.rows.notify();
+    }
+    await this.onCommit({ last, hasNacked, hasAdvanced: log.confirmed !== before });
+  }
+}

@@ -1,0 +1,133 @@
+import { type Consumer, type OpenContext, sessionKey, type TableDescription } from "@mqb/sdk";
+import { ChangeIds } from "./change-id.ts";
+import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
+import { type CaptureConfig, type ConsumeMode, consumeOf } from "./config.ts";
+import type { ChangeNames, FieldOptions } from "./fields.ts";
+import type { ChangeFilter } from "./log-consumer.ts";
+import {
+  type PartialProgress,
+  PhasedConsumer,
+  type PhasedOptions,
+  PROGRESS,
+  type Progress,
+} from "./phased-consumer.ts";
+import { ACKED, type LogReader, PARTIAL_TRANSACTION, StreamConsumer, type StreamHost } from "./stream-consumer.ts";
+
+const WARNED = sessionKey<Set<string>>("logged warnings");
+
+export interface StreamOptions {
+  /** The stream has the changes after this position. */
+  readonly position: bigint;
+  /** For a drain: the end of the server's log. */
+  readonly end: bigint | undefined;
+  readonly names: ChangeNames;
+  /** Identifies the server in the checkpoint. */
+  readonly server: string;
+  /** Set by a mirror, which opens several streams and disposes of the source itself. */
+  readonly skips?: ChangeFilter | undefined;
+  /** Runs before each write of the position. */
+  readonly beforeCheckpoint?: (() => Promise<void>) | undefined;
+}
+
+/**
+ * The steps of opening a change source that all databases share. A connector extends it with its connections. One
+ * instance lives from an `open` to the `close` of the consumer; anything that must survive a reconnect is in the session.
+ */
+export abstract class CaptureSource<Config extends CaptureConfig> {
+  readonly config: Config;
+  readonly context: OpenContext;
+  readonly consume: ConsumeMode;
+  /** The server and the database, without credentials. */
+  readonly target: string;
+  /** Absent until the connector opens it, and without a `checkpoint_store`. */
+  checkpoint: ChangeCheckpoint | undefined;
+  private readonly owner: string;
+
+  /** @param owner The slot or cursor that owns the position. */
+  constructor(config: Config, context: OpenContext, target: string, owner: string) {
+    this.config = config;
+    this.context = context;
+    this.consume = consumeOf(config);
+    this.target = target;
+    this.owner = owner;
+  }
+
+  /** Closes the connections and the checkpoint. */
+  abstract dispose(): Promise<void>;
+
+  /** Waits as a standby while another process holds the checkpoint. */
+  async acquire(): Promise<void> {
+    await this.checkpoint?.acquire(this.context, () => {
+      this.forgetAcks();
+      this.context.session.delete(PROGRESS);
+    });
+  }
+
+  /** Discards the position that the session has, so that the next stream starts at a stored one. */
+  forgetAcks(): void {
+    this.context.session.delete(ACKED);
+    this.context.session.delete(PARTIAL_TRANSACTION);
+  }
+
+  /** Whether the snapshot of `capture_all` is complete, or else where an interrupted snapshot continues. */
+  async snapshotProgress(): Promise<{ readonly isDone: boolean; readonly from?: PartialProgress | undefined }> {
+    const progress = this.context.session.get(PROGRESS) ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
+    return progress && "done" in progress ? { isDone: true } : { isDone: false, from: progress };
+  }
+
+  /** The options for the ids and the metadata of changes. */
+  fieldOptions(names: ChangeNames): Omit<FieldOptions, "isSnapshot"> {
+    const { config, context } = this;
+    const sourceMetadata = context.positions || config.source_metadata === true;
+    return { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names, source: this.owner, sourceMetadata };
+  }
+
+  /** Logs each distinct message once per route. */
+  warnOnce(message: string): void {
+    const warned = this.context.session.ensure(WARNED, () => new Set());
+    if (!warned.has(message)) this.context.log.warn(message);
+    warned.add(message);
+  }
+
+  /** Reads a snapshot, and then the stream if there is one. Closing the consumer disposes of this source. */
+  readTables(options: PhasedOptions): Consumer {
+    const { target, checkpoint, context } = this;
+    return new PhasedConsumer({ ...options, target, checkpoint, context, release: () => this.dispose() });
+  }
+
+  /** Starts a stream. Unless it belongs to a mirror, closing it disposes of this source. */
+  stream(options: StreamOptions, createReader: (host: StreamHost) => LogReader): Promise<StreamConsumer> {
+    const { position, end, names, server, skips, beforeCheckpoint } = options;
+    const { target, checkpoint, context } = this;
+    const write = async (confirmed: bigint): Promise<void> => {
+      await beforeCheckpoint?.();
+      await checkpoint!.writePosition(names.formatPosition(confirmed), server);
+    };
+    const description = `the position of ${this.owner} in the log of ${target}`;
+    const checkpointer = checkpoint && new LatestWriter(write, context.log, description);
+    const release = async (): Promise<void> => (skips ? undefined : this.dispose());
+    const fields = this.fieldOptions(names);
+    return StreamConsumer.open({ target, position, end, fields, skips, checkpointer, context, release }, createReader);
+  }
+
+  /**
+   * The last step of opening: makes the consumer fail when the lease is lost, and lets it describe its tables.
+   * In a dry run, a commit must reach nothing but memory and temporary objects.
+   */
+  finish(consumer: Consumer, describe: (name: string | undefined) => Promise<TableDescription[]>): Consumer {
+    this.checkpoint?.guard(consumer);
+    if (this.context.readOnly) commitAtOnce(consumer);
+    consumer.describe = describe;
+    return consumer;
+  }
+}
+
+/** A change source ends or starts its next phase only after its deliveries are committed, which a dry run never does. */
+function commitAtOnce(consumer: Consumer): void {
+  const receive = consumer.receive.bind(consumer);
+  consumer.receive = async (max, signal) => {
+    const delivery = await receive(max, signal);
+    await delivery.commit();
+    return delivery;
+  };
+}
