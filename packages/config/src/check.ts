@@ -7,8 +7,7 @@ import { documentPath, type RawRoute } from "./document/routes.ts";
 import { isText, locate, nearestNode, type Path, pathAsWritten, type SourceNode } from "./document/source-map.ts";
 import { type CoercedRoute, coerceRoute, keyOfPath } from "./fields/coerce.ts";
 import { explainInvalidValue, formatValue } from "./fields/explain.ts";
-import { misplacedHint } from "./fields/misplaced.ts";
-import { rewordProblem, withoutFollowUps } from "./fields/reword.ts";
+import { misplacedHint, rewordProblem, withoutFollowUps } from "./fields/reword.ts";
 import { createSchemas, type Schemas, withCachedSchemas } from "./fields/schemas.ts";
 import { type VisitedValue, walkRoute } from "./fields/walk.ts";
 import {
@@ -19,7 +18,7 @@ import {
   type ValueOrigins,
 } from "./lint/index.ts";
 import { type Install, isNotInstalled, onePerPackage, withInstall } from "./missing-packages.ts";
-import { secretText } from "./redact/secret-text.ts";
+import { secretText } from "./redact/secret-names.ts";
 import { maskSubstitutions } from "./redact/substitutions.ts";
 import { redactUri } from "./redact/uri.ts";
 

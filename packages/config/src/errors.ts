@@ -34,12 +34,10 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   /** `known`: an mqb package provides the scheme. `installed`: the installed version of that package lacks it. */
   URI_SCHEME: errorRow<{ scheme: string; hint: string; known: boolean; installed: boolean }>({
     kind: "config",
-    message: (p) =>
-      p.installed
-        ? `"${p.scheme}:" is not available`
-        : p.known
-          ? `the plugin for "${p.scheme}:" is not installed`
-          : `unknown scheme "${p.scheme}:"`,
+    message(p) {
+      if (p.installed) return `"${p.scheme}:" is not available`;
+      return p.known ? `the plugin for "${p.scheme}:" is not installed` : `unknown scheme "${p.scheme}:"`;
+    },
     hint: (p) => p.hint,
   }),
   URI_BODY: errorRow<{ scheme: string }>({
@@ -77,12 +75,10 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   }),
   URI_MIDDLEWARE: errorRow<{ name: string; hint: string; known: boolean; installed: boolean }>({
     kind: "config",
-    message: (p) =>
-      p.installed
-        ? `the middleware "${p.name}" is not available`
-        : p.known
-          ? `the middleware "${p.name}" is not installed`
-          : `unknown middleware "${p.name}"`,
+    message(p) {
+      if (p.installed) return `the middleware "${p.name}" is not available`;
+      return p.known ? `the middleware "${p.name}" is not installed` : `unknown middleware "${p.name}"`;
+    },
     hint: (p) => p.hint,
   }),
   URI_MIDDLEWARE_EMPTY: errorRow<{ uri: string }>({

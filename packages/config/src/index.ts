@@ -8,7 +8,6 @@ export {
   concernsOneRoute,
 } from "./check.ts";
 export { type Configuration, loadConfiguration, readSource } from "./document/load.ts";
-export { originOf } from "./document/origin.ts";
 export { type DocumentProblem, type Excerpt, inDocumentOrder } from "./document/problem.ts";
 export type { NamedEndpoint } from "./document/publishers.ts";
 export { documentPath, type RawRoute } from "./document/routes.ts";
@@ -30,6 +29,6 @@ export { isSecretName } from "./redact/secret-names.ts";
 export { uriSecrets } from "./redact/variable-secrets.ts";
 export { type RenderOptions, renderProblem } from "./render.ts";
 export { configurationSchema } from "./schema/configuration.ts";
-export { listValues, type ShownValue } from "./show.ts";
+export { listValues, originOf, type ShownValue } from "./show.ts";
 export { type Command, toCommand, toCopyCommand } from "./to-cli/command.ts";
 export * from "./uri.ts";

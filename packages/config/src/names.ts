@@ -1,4 +1,6 @@
 import { isMap } from "@mqb/core/plugin";
+import { entriesOf } from "./document/source-map.ts";
+
 /** The names used by a configuration, so that a host imports only the plugins it needs. May include false positives. */
 export interface Names {
   readonly endpoints: ReadonlySet<string>;
@@ -83,8 +85,7 @@ export function collectNames(value: unknown, names: MutableNames): void {
 }
 
 function collectMiddlewares(value: unknown, names: MutableNames): void {
-  const entries = Array.isArray(value) ? value : isMap(value) ? Object.values(value) : [];
-  for (const entry of entries) {
+  for (const [, entry] of entriesOf(value)) {
     if (typeof entry === "string") names.middlewares.add(entry);
     if (!isMap(entry)) continue;
     for (const [name, config] of Object.entries(entry)) {

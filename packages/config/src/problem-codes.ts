@@ -1,4 +1,4 @@
-import { lintCodes } from "./lint/codes.ts";
+import { lintCodes } from "./lint/lint.ts";
 
 /** Descriptions of the document-level problem codes, for the reference documentation. */
 export const problemCodes = {
@@ -11,7 +11,7 @@ export const problemCodes = {
   MQB_CONFIG_UNKNOWN_KEY:
     "a key of the top level is neither a setting nor a route (a warning; an error if it looks like a misspelling of `routes`)",
   MQB_CONFIG_EMPTY: "there is no route (a warning)",
-  MQB_CONFIG_NO_EFFECT: "a setting is accepted, but has no effect (a note)",
+  MQB_CONFIG_NO_EFFECT: "a setting is accepted, but has no effect (a warning or a note)",
   MQB_CONFIG_ENCRYPTED: "the configuration is encrypted",
   MQB_CONFIG_UNKNOWN_PUBLISHER: "a consumer refers to an undefined publisher",
   MQB_CONFIG_OVERRIDE: "a variable MQB__… matches several keys (an error) or none (a warning)",

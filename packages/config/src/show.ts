@@ -2,15 +2,13 @@ import type { RoutePlan } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import type { CheckedConfiguration } from "./check.ts";
 import type { Configuration } from "./document/load.ts";
-import { describeOrigin } from "./document/origin.ts";
 import { documentPath, type RawRoute } from "./document/routes.ts";
-import { nearestNode, type Path, pathAsWritten } from "./document/source-map.ts";
+import { isText, locationAt, nearestNode, type Path, pathAsWritten, type SourceNode } from "./document/source-map.ts";
 import { keyOfPath } from "./fields/coerce.ts";
 import { type Field, memberOf, membersOf } from "./fields/field.ts";
 import { createSchemas } from "./fields/schemas.ts";
 import { type VisitedValue, walkRoute } from "./fields/walk.ts";
-import { isSecretName, mayBeSecretName } from "./redact/secret-names.ts";
-import { secretText } from "./redact/secret-text.ts";
+import { isSecretName, mayBeSecretName, secretText } from "./redact/secret-names.ts";
 import { redactUri } from "./redact/uri.ts";
 
 /** One value of a resolved configuration, with secrets masked. */
@@ -169,4 +167,19 @@ function optionsOf(route: RawRoute, plan: RoutePlan | undefined): readonly (read
     ["allow_fault_injection", options.allowFaultInjection],
   ];
   return all.filter(([key]) => (written[key] ?? null) === null);
+}
+
+/** Describes where the value at a path was set, or returns `default`. */
+export function originOf(configuration: Pick<Configuration, "sourceMap">, path: Path): string {
+  const { sourceNode, found } = nearestNode(configuration.sourceMap, path);
+  return found ? describeOrigin(sourceNode) : "default";
+}
+
+function describeOrigin(sourceNode: SourceNode): string {
+  const { source, substitution } = sourceNode;
+  const variables = substitution?.variables ?? [];
+  const from = variables.length > 0 ? `, from ${variables.join(", ")}` : "";
+  if (!isText(source)) return `${source.name}${from}`;
+  const { line, column } = locationAt(source, sourceNode.value);
+  return `${source.name}:${line}:${column}${from}`;
 }

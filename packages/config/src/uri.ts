@@ -1,7 +1,7 @@
 /** Entry point for endpoint URIs. Does not load the YAML parser. */
 
 export { checkWithDefaults, type RouteCheck, type RouteDefaults } from "./check-route.ts";
-export type { Environment } from "./environment.ts";
+export type { Environment } from "./document/substitute.ts";
 export { configErrors } from "./errors.ts";
 export { exactJson } from "./exact.ts";
 export { explainProblems } from "./fields/explain.ts";
@@ -12,8 +12,7 @@ export type { Names } from "./names.ts";
 export { secretsOfPlan, secretsOfPlans } from "./redact/plan-secrets.ts";
 export { createRedactor, type Redactor } from "./redact/redactor.ts";
 export { redactUri } from "./redact/uri.ts";
-export { withoutSecrets, withReferences } from "./to-cli/secrets.ts";
-export { shellQuoted } from "./to-cli/shell.ts";
+export { shellQuoted, withoutSecrets, withReferences } from "./to-cli/secrets.ts";
 export { endpointFromUri } from "./uri/endpoint.ts";
 export { namesInUri } from "./uri/names.ts";
 export { type ParsedUri, parseUri, type UriMiddleware } from "./uri/parse.ts";

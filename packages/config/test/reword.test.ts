@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { unitHint } from "../src/fields/unit.ts";
+import { unitHint } from "../src/fields/explain.ts";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../src/index.ts";
 import { workspaceRegistry } from "./workspace.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, toCommand, toCopyCommand } from "../src/index.ts";
-import { shellQuoted } from "../src/to-cli/shell.ts";
+import { shellQuoted } from "../src/to-cli/secrets.ts";
 import { fakeRegistry } from "./fake-plugin.ts";
 
 const registry = fakeRegistry();

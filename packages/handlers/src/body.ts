@@ -1,6 +1,7 @@
+import { isUtf8 } from "node:buffer";
+import { randomUUID } from "node:crypto";
 import { Message, type MessageId, type Metadata } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
-import { stringify } from "./json.ts";
 
 /** A message, a payload as a string or bytes, or a value to serialize as JSON. */
 export type Body = Message | Uint8Array | string | number | boolean | object;
@@ -30,8 +31,7 @@ export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): M
  */
 export function toMessage(body: unknown, where: string, original?: Message): Message {
   if (isMessage(body)) return body;
-  const payload =
-    typeof body === "string" ? Buffer.from(body) : body instanceof Uint8Array ? body : serialize(body, where);
+  const payload = toPayload(body, where);
   return original ? original.with({ payload }) : new Message(payload);
 }
 
@@ -40,6 +40,11 @@ export function isMessage(value: unknown): value is Message {
   if (value instanceof Message) return true;
   const message = value as Partial<Message> | null | undefined;
   return message?.payload instanceof Uint8Array && typeof message.id === "string" && message.metadata instanceof Map;
+}
+
+function toPayload(body: unknown, where: string): Uint8Array {
+  if (typeof body === "string") return Buffer.from(body);
+  return body instanceof Uint8Array ? body : serialize(body, where);
 }
 
 function serialize(value: unknown, where: string): Buffer {
@@ -57,4 +62,39 @@ export function describe(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return `a list of ${value.length}`;
   return value === undefined ? "nothing" : `a value of type ${typeof value}`;
+}
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+/**
+ * Like `JSON.parse`, but an integer that a `number` would round becomes a `bigint`.
+ * @throws If the payload is not JSON or not UTF-8.
+ */
+export function parsePayload(message: Message): unknown {
+  if (!isUtf8(message.payload)) throw new SyntaxError("it is not valid UTF-8");
+  const text = message.text();
+  const value: unknown = JSON.parse(text);
+  if (!/\d{16}/.test(text)) return value;
+  // Node.js 20 gives a reviver no access to the source text, so such integers pass through it as tagged strings.
+  const tag = randomUUID();
+  const tagged = text.replace(STRING_OR_NUMBER, (token) =>
+    /^-?\d{16,}$/.test(token) && String(Number(token)) !== token ? `"${tag}${token}"` : token,
+  );
+  if (tagged === text) return value;
+  return JSON.parse(tagged, (_, item: unknown) =>
+    typeof item === "string" && item.startsWith(tag) ? BigInt(item.slice(tag.length)) : item,
+  );
+}
+
+/**
+ * Like `JSON.stringify`, but writes a `bigint` as a number.
+ * @throws For NaN and the infinities, which `JSON.stringify` turns into null.
+ */
+function stringify(value: unknown): string | undefined {
+  let tag: string | undefined;
+  const text: string | undefined = JSON.stringify(value, (key, item: unknown) => {
+    if (typeof item === "number" && !Number.isFinite(item)) throw new RangeError(`${key || "the value"} is ${item}`);
+    return typeof item === "bigint" ? `${(tag ??= randomUUID())}${item}` : item;
+  });
+  return tag === undefined ? text : text.replace(new RegExp(`"${tag}(-?\\d+)"`, "g"), "$1");
 }

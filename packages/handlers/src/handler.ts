@@ -1,7 +1,6 @@
 import type { ConfigSchema, Handler, MaybePromise, Message, SchemaIssue } from "@mqb/core/plugin";
-import { type Body, toMessage } from "./body.ts";
+import { type Body, parsePayload, toMessage } from "./body.ts";
 import { errors } from "./errors.ts";
-import { parsePayload } from "./json.ts";
 
 // biome-ignore lint/suspicious/noConfusingVoidType: an async function without a return has a promise of void
 type Nothing = undefined | null | void;
@@ -95,4 +94,25 @@ function then<A, B>(result: MaybePromise<A>, next: (value: A) => MaybePromise<B>
 
 function isThenable<T>(value: MaybePromise<T>): value is Promise<T> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === "function";
+}
+
+export interface KindHandlerOptions {
+  /** Handles messages whose kind is missing or has no handler. */
+  readonly fallback?: Handler;
+  /** Without a fallback: `fail` with a permanent error (default), `pass` the message through, or `drop` it. */
+  readonly onUnknownKind?: "fail" | "pass" | "drop";
+}
+
+/** Creates a handler that dispatches on the `kind` metadata of each message. */
+export function handlerByKind(handlers: Readonly<Record<string, Handler>>, options: KindHandlerOptions = {}): Handler {
+  const byKind = new Map(Object.entries(handlers));
+  const unknown = options.onUnknownKind ?? "fail";
+  return (message: Message) => {
+    const kind = message.metadata.get("kind");
+    const handler = (kind === undefined ? undefined : byKind.get(kind)) ?? options.fallback;
+    if (handler) return handler(message);
+    if (unknown === "pass") return message;
+    if (unknown === "drop") return undefined;
+    throw errors.UNKNOWN_KIND({ kind, known: [...byKind.keys()] });
+  };
 }

@@ -3,9 +3,16 @@
  */
 
 export { type Body, type JsonMessageOptions, jsonMessage } from "./body.ts";
-export { handlerByKind, type KindHandlerOptions } from "./by-kind.ts";
 export { errors } from "./errors.ts";
-export { type CommandResult, command, event, parseJson, type TypedOptions } from "./handler.ts";
+export {
+  type CommandResult,
+  command,
+  event,
+  handlerByKind,
+  type KindHandlerOptions,
+  parseJson,
+  type TypedOptions,
+} from "./handler.ts";
 export {
   type IterateOptions,
   openReceiver,

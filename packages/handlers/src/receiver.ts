@@ -1,18 +1,20 @@
 import type { Bridge } from "@mqb/core";
 import {
+  AbortScope,
   ACK,
-  batchOf,
   type Clock,
   type Consumer,
   type Delivery,
   type Disposition,
   type DispositionLike,
+  EMPTY_DELIVERY,
   type EndpointConfig,
   type EndpointStatus,
   kindOf,
   type Message,
   NACK,
   nack,
+  sleep,
   systemClock,
   toDispositions,
   type UriConfig,
@@ -38,6 +40,8 @@ export interface IterateOptions {
 }
 
 const DEFAULT_MAX = 512;
+/** Avoids a busy loop if an idle source returns immediately. */
+const IDLE_BACKOFF_MS = 10;
 
 /** Opens a source, including its middlewares, for reading from application code. */
 export async function openReceiver(
@@ -68,11 +72,8 @@ export class Receiver {
     if (this.closed) throw errors.CLOSED({ what: "receiver" });
     if (this.busy) throw new TypeError("a receiver is read by one call at a time");
     this.busy = true;
-    const stop = new AbortController();
-    const abort = (): void => stop.abort(signal?.reason);
-    if (signal?.aborted) abort();
-    signal?.addEventListener("abort", abort, { once: true });
-    const cancel = timeoutMs === undefined ? undefined : this.clock.timer(timeoutMs, () => stop.abort());
+    const stop = new AbortScope(signal);
+    if (timeoutMs !== undefined) stop.abortAfter(this.clock, timeoutMs);
     try {
       const delivery = await this.consumer.receive(max, stop.signal);
       // The caller has nothing to settle.
@@ -83,8 +84,7 @@ export class Receiver {
         return new ReceivedBatch(EMPTY_DELIVERY);
       throw error;
     } finally {
-      cancel?.();
-      signal?.removeEventListener("abort", abort);
+      stop.release();
       this.busy = false;
     }
   }
@@ -111,7 +111,7 @@ export class Receiver {
       } else if (idleMs !== undefined && this.clock.monotonic() - idleSince >= idleMs) {
         return;
       } else if (!signal?.aborted) {
-        await this.backOff();
+        await sleep(this.clock, IDLE_BACKOFF_MS);
       }
     }
   }
@@ -152,22 +152,12 @@ export class Receiver {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
-
-  /** Avoids a busy loop if an idle source returns immediately. */
-  private backOff(): Promise<void> {
-    return new Promise((resolve) => {
-      this.clock.timer(IDLE_BACKOFF_MS, resolve);
-    });
-  }
 }
 
 /** A source may reject with an abort error of its own instead of the signal's reason. */
 function isAbort(error: unknown): boolean {
   return (error as { readonly name?: unknown } | null | undefined)?.name === "AbortError";
 }
-
-const IDLE_BACKOFF_MS = 10;
-const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /** Messages that were received together. They are settled once, by `ack`, `nack` or `commit`. */
 export class ReceivedBatch implements Iterable<Message> {

@@ -1,6 +1,6 @@
 import type { RouteStatus } from "@mqb/core";
 import { expect, it } from "vitest";
-import { probe } from "../src/metrics/probes.ts";
+import { probe } from "../src/metrics/server.ts";
 
 it.each([
   ["running", true, [200, 200, 200]],

@@ -2,7 +2,7 @@ import { createRedactor } from "@mqb/config";
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { toMessageView } from "../src/operations/message-view.ts";
+import { toMessageView } from "../src/operations/messages.ts";
 import { MAX_PAYLOAD_BYTES, Tap } from "../src/supervisor/tap.ts";
 
 function attachedTap() {

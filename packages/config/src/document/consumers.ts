@@ -5,6 +5,10 @@ import { type RawRoute, readEnabled } from "./routes.ts";
 import type { Path, SourceNode } from "./source-map.ts";
 
 const MODES = ["none", "publisher", "response"];
+const FIELDS_OF_MODE: ReadonlyMap<unknown, readonly string[]> = new Map([
+  ["publisher", ["publisher", "publisher_id"]],
+  ["response", ["response"]],
+]);
 
 /**
  * Converts `consumers` to routes. The output mode selects whether messages are discarded, published or replied to with a
@@ -79,7 +83,7 @@ function readOutput(
     return { endpoint: null, path };
   }
   const { mode, ...fields } = output;
-  const allowed = mode === "publisher" ? ["publisher", "publisher_id"] : mode === "response" ? ["response"] : [];
+  const allowed = FIELDS_OF_MODE.get(mode) ?? [];
   if (MODES.includes(mode as string)) {
     for (const key of Object.keys(fields)) {
       if (allowed.includes(key) || fields[key] === null) continue;

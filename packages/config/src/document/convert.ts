@@ -162,15 +162,9 @@ class Conversion {
         continue;
       }
       if (Object.hasOwn(value, key)) {
-        const { line } = locationAt(this.source, children.get(key)!.key!);
-        const isRoute = isRouteAt(path, item.value);
-        const displayKey = found.substitution?.written ?? key;
-        const message = isRoute
-          ? `the route "${displayKey}" is written twice, first on line ${line}`
-          : `the key "${displayKey}" is written twice in one map, first on line ${line}`;
-        const hint = `${isRoute ? "rename" : "remove"} one of them`;
         this.discarded.push(item.sourceNode);
-        this.report("MQB_CONFIG_DUPLICATE_KEY", keyOffset, [...path, displayKey], message, hint);
+        const displayKey = found.substitution?.written ?? key;
+        this.reportDuplicate(path, displayKey, item.value, keyOffset, children.get(key)!.key!);
         continue;
       }
       value[key] = item.value;
@@ -192,6 +186,16 @@ class Conversion {
       }
     }
     return { value, children };
+  }
+
+  private reportDuplicate(path: Path, key: string, value: unknown, offset: number, firstOffset: number): void {
+    const { line } = locationAt(this.source, firstOffset);
+    const isRoute = isRouteAt(path, value);
+    const message = isRoute
+      ? `the route "${key}" is written twice, first on line ${line}`
+      : `the key "${key}" is written twice in one map, first on line ${line}`;
+    const hint = `${isRoute ? "rename" : "remove"} one of them`;
+    this.report("MQB_CONFIG_DUPLICATE_KEY", offset, [...path, key], message, hint);
   }
 
   /** The maps merged by `<<`. Earlier maps take precedence over later ones, and the map's own keys over all of them. */

@@ -1,18 +1,25 @@
 import { readFile } from "node:fs/promises";
-import type { Environment } from "../environment.ts";
 import { configErrors } from "../errors.ts";
 import { variableSecrets } from "../redact/variable-secrets.ts";
 import { readApp } from "./app.ts";
 import { createExcerpts, textLeaves } from "./excerpt.ts";
-import { locateValue } from "./locate-value.ts";
-import { type LocatedValue, overlay } from "./merge.ts";
-import { override } from "./override.ts";
-import { parseText } from "./parse.ts";
+import { type LocatedValue, overlay, override } from "./override.ts";
+import { type ParsedText, parseText } from "./parse.ts";
 import { type DocumentProblem, inDocumentOrder } from "./problem.ts";
 import type { NamedEndpoint } from "./publishers.ts";
 import type { RawRoute } from "./routes.ts";
 import type { AppSettings } from "./settings.ts";
-import { locate, NO_CHILDREN, type Source, type SourceNode, type SourceText, type SourceValue } from "./source-map.ts";
+import {
+  entriesOf,
+  locate,
+  locationAt,
+  NO_CHILDREN,
+  type Source,
+  type SourceNode,
+  type SourceText,
+  type SourceValue,
+} from "./source-map.ts";
+import type { Environment } from "./substitute.ts";
 
 /** A parsed configuration with variables substituted. Its routes are not validated yet. */
 export interface Configuration {
@@ -104,3 +111,32 @@ const EMPTY_SOURCE_MAP: SourceNode = {
   value: 0,
   children: NO_CHILDREN,
 };
+
+const MAX_DEPTH = 100;
+
+/** Builds a source map for a configuration that was passed as an object. */
+function locateValue(source: SourceValue): ParsedText {
+  const variables = new Set<string>();
+  try {
+    return { value: source.value, sourceNode: buildSourceMap(source.value, source, 0), problems: [], variables };
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    const message = `values are nested more than ${MAX_DEPTH} deep, or are circular`;
+    const problem = {
+      level: "error" as const,
+      code: "MQB_CONFIG_LIMIT_EXCEEDED",
+      path: [],
+      message,
+      at: locationAt(source, 0),
+    };
+    return { sourceNode: { source, value: 0, children: NO_CHILDREN }, problems: [problem], variables };
+  }
+}
+
+function buildSourceMap(value: unknown, source: SourceValue, depth: number): SourceNode {
+  if (depth > MAX_DEPTH) throw new RangeError("too deep");
+  const entries = entriesOf(value);
+  if (entries.length === 0) return { source, value: 0, children: NO_CHILDREN };
+  const children = new Map(entries.map(([key, item]) => [key, { ...buildSourceMap(item, source, depth + 1), key: 0 }]));
+  return { source, value: 0, children };
+}

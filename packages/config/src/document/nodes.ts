@@ -48,37 +48,35 @@ const MAX_VISITED_DEPTH = 102;
 
 /** Converts a YAML document to nodes with resolved aliases. */
 export function nodesOf(document: Document.Parsed): TextNode | undefined {
-  const anchors = new Map<string, TextNode>();
+  return nodeOf(document.contents, 0, new Map());
+}
 
-  const nodeOf = (node: unknown, depth: number): TextNode | undefined => {
-    const range = (node as Node | null | undefined)?.range;
-    const span = range ? { start: range[0], end: range[1] } : {};
-    if (isAlias(node)) return { kind: "alias", target: anchors.get(node.source), ...span };
-    // Register the anchor first, so that an alias inside the node resolves to it.
-    const withAnchor = <T extends TextNode>(anchored: T): T => {
-      if ((isCollection(node) || isScalar(node)) && node.anchor !== undefined) anchors.set(node.anchor, anchored);
-      return anchored;
-    };
-    const isTooDeep = depth > MAX_VISITED_DEPTH;
-    if (isMap(node)) {
-      const pairs: TextPair[] = [];
-      const map = withAnchor({ kind: "map", pairs, ...span });
-      for (const pair of isTooDeep ? [] : (node.items as unknown[])) {
-        if (isPair(pair)) pairs.push({ key: nodeOf(pair.key, depth + 1), value: nodeOf(pair.value, depth + 1) });
-      }
-      return map;
-    }
-    if (isSeq(node)) {
-      const items: (TextNode | undefined)[] = [];
-      const list = withAnchor({ kind: "list", items, ...span });
-      for (const item of isTooDeep ? [] : node.items) items.push(nodeOf(item, depth + 1));
-      return list;
-    }
-    if (!isScalar(node)) return undefined;
-    const { value, source, type } = node;
-    const isQuoted = type === Scalar.QUOTE_DOUBLE || type === Scalar.QUOTE_SINGLE;
-    const text = typeof value === "string" ? value : (source ?? String(value ?? ""));
-    return withAnchor({ kind: "scalar", value, text, isPlain: type === Scalar.PLAIN, isQuoted, ...span });
+function nodeOf(node: unknown, depth: number, anchors: Map<string, TextNode>): TextNode | undefined {
+  const range = (node as Node | null | undefined)?.range;
+  const span = range ? { start: range[0], end: range[1] } : {};
+  if (isAlias(node)) return { kind: "alias", target: anchors.get(node.source), ...span };
+  // Register the anchor first, so that an alias inside the node resolves to it.
+  const withAnchor = <T extends TextNode>(anchored: T): T => {
+    if ((isCollection(node) || isScalar(node)) && node.anchor !== undefined) anchors.set(node.anchor, anchored);
+    return anchored;
   };
-  return nodeOf(document.contents, 0);
+  const childOf = (child: unknown): TextNode | undefined => nodeOf(child, depth + 1, anchors);
+  const children: unknown[] = isCollection(node) && depth <= MAX_VISITED_DEPTH ? node.items : [];
+  if (isMap(node)) {
+    const pairs: TextPair[] = [];
+    const map = withAnchor({ kind: "map", pairs, ...span });
+    for (const pair of children) if (isPair(pair)) pairs.push({ key: childOf(pair.key), value: childOf(pair.value) });
+    return map;
+  }
+  if (isSeq(node)) {
+    const items: (TextNode | undefined)[] = [];
+    const list = withAnchor({ kind: "list", items, ...span });
+    for (const item of children) items.push(childOf(item));
+    return list;
+  }
+  if (!isScalar(node)) return undefined;
+  const { value, source, type } = node;
+  const isQuoted = type === Scalar.QUOTE_DOUBLE || type === Scalar.QUOTE_SINGLE;
+  const text = typeof value === "string" ? value : (source ?? String(value ?? ""));
+  return withAnchor({ kind: "scalar", value, text, isPlain: type === Scalar.PLAIN, isQuoted, ...span });
 }

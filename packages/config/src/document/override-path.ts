@@ -49,15 +49,18 @@ export function findPath(document: unknown, name: string, all: readonly string[]
   const listed = matchKey(routes, name);
   if (listed && "ambiguous" in listed) return listed;
   if (listed) return descend(routes[listed.key], listed.rest, ["routes", listed.key]);
-  if (Object.hasOwn(root, "input") || Object.hasOwn(root, "output")) {
-    const own = name.replace(/^route__/i, "");
-    const ownMatch = matchKey(root, own);
-    if (ownMatch && !("ambiguous" in ownMatch)) return descend(root[ownMatch.key], ownMatch.rest, [ownMatch.key]);
-    const field = [...ROUTE_FIELDS, "enabled"].find((key) => startsWithKey(key, own));
-    if (field !== undefined) return descend(undefined, own.slice(field.length + SEPARATOR.length), [field]);
-    return notFound(firstSegment(own), "key", "", [...Object.keys(root), ...ROUTE_FIELDS, ...APP_KEYS]);
-  }
+  if (Object.hasOwn(root, "input") || Object.hasOwn(root, "output")) return inSingleRoute(root, name);
   return notFound(firstSegment(name), "key", "", [...Object.keys(root), ...Object.keys(routes), ...APP_KEYS]);
+}
+
+/** Resolves a name in a document whose top level is one route. */
+function inSingleRoute(root: Readonly<Record<string, unknown>>, name: string): OverridePath {
+  const own = name.replace(/^route__/i, "");
+  const ownMatch = matchKey(root, own);
+  if (ownMatch && !("ambiguous" in ownMatch)) return descend(root[ownMatch.key], ownMatch.rest, [ownMatch.key]);
+  const field = [...ROUTE_FIELDS, "enabled"].find((key) => startsWithKey(key, own));
+  if (field !== undefined) return descend(undefined, own.slice(field.length + SEPARATOR.length), [field]);
+  return notFound(firstSegment(own), "key", "", [...Object.keys(root), ...ROUTE_FIELDS, ...APP_KEYS]);
 }
 
 function inRoutes(routes: Readonly<Record<string, unknown>>, name: string, all: readonly string[]): OverridePath {

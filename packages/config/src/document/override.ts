@@ -1,16 +1,15 @@
 import { type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Environment } from "../environment.ts";
-import type { LocatedValue } from "./merge.ts";
 import { findPath, type OverridePath } from "./override-path.ts";
 import type { DocumentProblem } from "./problem.ts";
 import { locationAt, NO_CHILDREN, type Path, type SourceNode, type SourceVariable } from "./source-map.ts";
+import type { Environment } from "./substitute.ts";
 
 const PREFIX = /^MQB__/i;
 /** The same limit as for documents. */
 const MAX_DEPTH = 100;
 
-export interface Overridden extends LocatedValue {
+interface Overridden extends LocatedValue {
   readonly problems: readonly DocumentProblem[];
   readonly sources: readonly SourceVariable[];
 }
@@ -85,4 +84,28 @@ function setAt(parent: LocatedValue, [part, ...rest]: Path, value: LocatedValue,
     value: { ...map, [part]: inner.value },
     sourceNode: { ...sourceNode, children: new Map(sourceNode.children).set(part, inner.sourceNode) },
   };
+}
+
+/** A value with its source map. */
+export interface LocatedValue {
+  readonly value: unknown;
+  readonly sourceNode: SourceNode;
+}
+
+/** Merges two documents. Maps are merged recursively; other values are replaced. */
+export function overlay(base: LocatedValue, overrides: LocatedValue): LocatedValue {
+  if (overrides.value === undefined) return base;
+  if (!isMap(base.value) || !isMap(overrides.value)) return overrides;
+  const value: Record<string, unknown> = { ...base.value };
+  const children = new Map(base.sourceNode.children);
+  for (const [key, item] of Object.entries(overrides.value)) {
+    const sourceNode = overrides.sourceNode.children.get(key)!;
+    const before = children.get(key);
+    const merged = before
+      ? overlay({ value: value[key], sourceNode: before }, { value: item, sourceNode })
+      : { value: item, sourceNode };
+    value[key] = merged.value;
+    children.set(key, merged.sourceNode);
+  }
+  return { value, sourceNode: { ...overrides.sourceNode, children } };
 }

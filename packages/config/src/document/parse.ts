@@ -1,5 +1,4 @@
 import { type Document, type ErrorCode, parseDocument, visit } from "yaml";
-import type { Environment } from "../environment.ts";
 import { type ConvertOptions, convert } from "./convert.ts";
 import { type DeferredText, deferReferences } from "./deferred.ts";
 import { nodesOf, type TextNode } from "./nodes.ts";
@@ -12,7 +11,7 @@ import {
   type SourceNode,
   type SourceText,
 } from "./source-map.ts";
-import { substitute } from "./substitute.ts";
+import { type Environment, substitute } from "./substitute.ts";
 
 /** A parsed source: plain values and their source map. */
 export interface ParsedText {

@@ -1,3 +1,5 @@
+import { isMap } from "@mqb/core/plugin";
+
 /** Configuration text from a file or a command-line argument. */
 export interface SourceText {
   /** The name used in messages: the path as given, or `--config-str`. */
@@ -131,4 +133,10 @@ export function locationAt(source: Source, offset: number): Location {
 
 export function isText(source: Source): source is SourceText {
   return "text" in source;
+}
+
+/** The items of a list or the members of a map, each with its path segment. Other values have none. */
+export function entriesOf(value: unknown): [string | number, unknown][] {
+  if (Array.isArray(value)) return [...value.entries()];
+  return isMap(value) ? Object.entries(value) : [];
 }

@@ -1,5 +1,8 @@
 import type { Substitution } from "./source-map.ts";
 
+/** Environment variables, such as `process.env`. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
 /** A reference to a variable: `${NAME}`, `${NAME:-default}` or `$NAME`. `$$` is skipped: it escapes a template. */
 const REFERENCE = /\$\$|\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}|\$([A-Za-z_]\w*)/g;
 const BARE_REFERENCE = /\$\$|\$([A-Za-z_]\w*)/g;

@@ -1,8 +1,7 @@
 import type { Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import { inferScalar } from "../document/infer-scalar.ts";
 import type { Path, SourceNode, SubstitutedValue } from "../document/source-map.ts";
-import { parseExactJson } from "../exact.ts";
+import { parseExactJson, parseInteger } from "../exact.ts";
 import type { Field } from "./field.ts";
 import type { Schemas } from "./schemas.ts";
 import { type VisitedValue, walkRoute } from "./walk.ts";
@@ -50,12 +49,17 @@ function coerceValue(text: string, substitution: SubstitutedValue, { path, field
   const isOption = path.length === 1;
   if (isOption && STRING_OPTIONS.includes(String(path[0]))) return text;
   if (!field || field.types.size === 0) return substitution.plain || isOption ? inferScalar(text) : text;
-  const accepts = (type: string): boolean => field.types.has(type);
   // An empty variable is equivalent to an omitted value.
   if (text === "" && substitution.plain) {
-    if (accepts("null")) return null;
+    if (field.types.has("null")) return null;
     if (typeof path.at(-1) === "string") return OMITTED;
   }
+  return toFieldType(text, field);
+}
+
+/** Returns the string unchanged if the field accepts it, or if it converts to none of the field's types. */
+function toFieldType(text: string, field: Field): unknown {
+  const accepts = (type: string): boolean => field.types.has(type);
   if (accepts("string") && (field.choices.length === 0 || field.choices.includes(text))) return text;
   const inferred = inferScalar(text.trim());
   if (typeof inferred === "boolean" && accepts("boolean")) return inferred;
@@ -85,4 +89,24 @@ function replaceAt(node: unknown, [key, ...rest]: Path, value: unknown): unknown
     return others;
   }
   return { ...node, [key]: replaceAt(node[key], rest, value) };
+}
+
+const KEYWORDS: ReadonlyMap<string, boolean | null> = new Map([
+  ...["", "~", "null", "Null", "NULL"].map((word) => [word, null] as const),
+  ...["true", "True", "TRUE"].map((word) => [word, true] as const),
+  ...["false", "False", "FALSE"].map((word) => [word, false] as const),
+]);
+/** Fast check that rules out most non-numeric strings. */
+const NUMBER_START = /^[-+.\d]/;
+const INTEGER = /^[-+]?\d+$/;
+const FLOAT = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/;
+
+/** Infers the YAML 1.2 type of an unquoted scalar that has no schema. */
+function inferScalar(text: string): string | number | bigint | boolean | null {
+  const word = KEYWORDS.get(text);
+  if (word !== undefined) return word;
+  if (!NUMBER_START.test(text)) return text;
+  if (INTEGER.test(text)) return parseInteger(text);
+  if (FLOAT.test(text)) return Number(text);
+  return text;
 }

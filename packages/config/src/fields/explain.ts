@@ -5,16 +5,15 @@ import { redactUri } from "../redact/uri.ts";
 import { keyOfPath } from "./coerce.ts";
 import type { Field } from "./field.ts";
 import { createSchemas } from "./schemas.ts";
-import { unitHint } from "./unit.ts";
 import { type VisitedValue, walkRoute } from "./walk.ts";
 
-export interface Explanation {
+interface Explanation {
   readonly message: string;
   readonly hint?: string;
 }
 
 /** The origin of a value, for messages. */
-export interface ValueOrigin {
+interface ValueOrigin {
   readonly source?: Source;
   readonly variables: readonly string[];
 }
@@ -106,7 +105,8 @@ function describeType(type: string, option: Readonly<Record<string, unknown>>): 
     if (isUnbounded && option["exclusiveMinimum"] === min) return `${what} > ${min}`;
     return isUnbounded ? `${what} of at least ${min}` : `${what} from ${min} to ${max}`;
   }
-  return type === "string" ? "a string" : type === "array" ? "a list" : "a map";
+  if (type === "string") return "a string";
+  return type === "array" ? "a list" : "a map";
 }
 
 function rangeOf(option: Readonly<Record<string, unknown>>): readonly [number, number] {
@@ -120,20 +120,7 @@ function rangeOf(option: Readonly<Record<string, unknown>>): readonly [number, n
 function hintFor({ value, isSecret, owner }: VisitedValue, field: Field): string | undefined {
   const accepts = (type: string): boolean => field.types.has(type);
   if (accepts("array") && field.options.some((option) => isListOf(option, value))) return "write it as a list: [ … ]";
-  if (typeof value === "string") {
-    if (isSecret) return undefined;
-    const elsewhere = (field.annotations["value-hints"] as Readonly<Record<string, string>> | undefined)?.[value];
-    if (elsewhere !== undefined) return elsewhere;
-    const instead = field.annotations["string-hint"];
-    if (typeof instead === "string" && !accepts("string")) return instead;
-    const near = nearest(value, field.choices) ?? field.choices.find((choice) => equalsLoosely(choice, value));
-    if (near !== undefined) return `did you mean "${near}"?`;
-    if (accepts("boolean") && /^(?:yes|on|y|true)$/i.test(value)) return "write true";
-    if (accepts("boolean") && /^(?:no|off|n|false)$/i.test(value)) return "write false";
-    const isNumber = value.trim() !== "" && Number.isFinite(Number(value));
-    if (isNumber && (accepts("number") || accepts("integer"))) return "write it without quotes";
-    return accepts("number") || accepts("integer") ? unitHint(value, String(owner?.path.at(-1))) : undefined;
-  }
+  if (typeof value === "string") return isSecret ? undefined : hintForString(value, field, String(owner?.path.at(-1)));
   if (accepts("string") && field.choices.length === 0 && ["number", "bigint", "boolean"].includes(typeof value)) {
     const text = String(value);
     return isSecret || text.length > MAX_VALUE_LENGTH ? "put it in quotes" : `write "${text}"`;
@@ -143,6 +130,21 @@ function hintFor({ value, isSecret, owner }: VisitedValue, field: Field): string
     return `the largest supported integer is ${Number.MAX_SAFE_INTEGER}`;
   }
   return undefined;
+}
+
+function hintForString(value: string, field: Field, name: string): string | undefined {
+  const accepts = (type: string): boolean => field.types.has(type);
+  const elsewhere = (field.annotations["value-hints"] as Readonly<Record<string, string>> | undefined)?.[value];
+  if (elsewhere !== undefined) return elsewhere;
+  const instead = field.annotations["string-hint"];
+  if (typeof instead === "string" && !accepts("string")) return instead;
+  const near = nearest(value, field.choices) ?? field.choices.find((choice) => equalsLoosely(choice, value));
+  if (near !== undefined) return `did you mean "${near}"?`;
+  if (accepts("boolean") && /^(?:yes|on|y|true)$/i.test(value)) return "write true";
+  if (accepts("boolean") && /^(?:no|off|n|false)$/i.test(value)) return "write false";
+  const isNumber = value.trim() !== "" && Number.isFinite(Number(value));
+  if (isNumber && (accepts("number") || accepts("integer"))) return "write it without quotes";
+  return accepts("number") || accepts("integer") ? unitHint(value, name) : undefined;
 }
 
 function isListOf(option: Readonly<Record<string, unknown>>, value: unknown): boolean {
@@ -180,4 +182,40 @@ export function explainProblems(problems: readonly Problem[], route: unknown, re
 
 function isInvalidValue({ code }: Problem): boolean {
   return code === "MQB_CONFIG_VALUE";
+}
+
+const DURATIONS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const SIZES: Readonly<Record<string, number>> = {
+  b: 1,
+  kb: 1000,
+  mb: 1000 ** 2,
+  gb: 1000 ** 3,
+  kib: 1024,
+  mib: 1024 ** 2,
+  gib: 1024 ** 3,
+};
+
+/** The unit implied by the suffix of a field name. */
+const FIELD_UNITS: readonly {
+  readonly suffix: RegExp;
+  readonly unit: string;
+  readonly factors: typeof DURATIONS;
+  readonly divisor: number;
+}[] = [
+  { suffix: /_ms$/, unit: "milliseconds", factors: DURATIONS, divisor: 1 },
+  { suffix: /_(?:secs?|seconds)$/, unit: "seconds", factors: DURATIONS, divisor: 1000 },
+  { suffix: /_bytes$/, unit: "bytes", factors: SIZES, divisor: 1 },
+];
+
+/** Suggests the number to use instead of a value such as `30s`. Returns undefined if the value has no unit. */
+export function unitHint(text: string, field: string): string | undefined {
+  const [, number, unit = ""] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text) ?? [];
+  const short = unit.toLowerCase();
+  if (number === undefined || (DURATIONS[short] ?? SIZES[short]) === undefined) return undefined;
+  const fieldUnit = FIELD_UNITS.find(({ suffix }) => suffix.test(field));
+  const factor = fieldUnit?.factors[short];
+  if (!fieldUnit) return "write the number alone";
+  const prefix = `"${field}" is in ${fieldUnit.unit}: write`;
+  const value = factor === undefined ? Number.NaN : (Number(number) * factor) / fieldUnit.divisor;
+  return Number.isSafeInteger(value) ? `${prefix} ${value}` : `${prefix} the number alone`;
 }

@@ -1,6 +1,6 @@
 import type { Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path } from "../document/source-map.ts";
+import { entriesOf, type Path } from "../document/source-map.ts";
 import { isSecretName, isSecretPair } from "../redact/secret-names.ts";
 import { entryOf, type Field, memberOf, membersOf } from "./field.ts";
 import type { Schemas } from "./schemas.ts";
@@ -101,12 +101,7 @@ class RouteWalker {
 
   private middlewares(value: unknown, path: Path, isSecret: boolean): void {
     this.visit({ path, value, isSecret });
-    const entries: [string | number, unknown][] = Array.isArray(value)
-      ? value.map((entry, index) => [index, entry])
-      : isMap(value)
-        ? Object.entries(value)
-        : [];
-    for (const [position, entry] of entries) {
+    for (const [position, entry] of entriesOf(value)) {
       if (!isMap(entry)) {
         this.visit({ path: [...path, position], value: entry, isSecret });
         continue;

@@ -1,6 +1,6 @@
 import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { isMap, type Side } from "@mqb/core/plugin";
-import type { Path } from "../document/source-map.ts";
+import { entriesOf, type Path } from "../document/source-map.ts";
 import { annotatedMembers, entryOf, type Field, memberOf } from "../fields/field.ts";
 import type { Schemas } from "../fields/schemas.ts";
 
@@ -88,7 +88,7 @@ function leavesIn(written: unknown, field: Field): Leaf[] {
   const leaves: Leaf[] = [];
   const visit = (value: unknown, current: Field, path: Path, outer: Leaf["annotations"]): void => {
     if (current.annotations["endpoint"] !== undefined) return;
-    const entries = Array.isArray(value) ? [...value.entries()] : isMap(value) ? Object.entries(value) : undefined;
+    const entries = Array.isArray(value) || isMap(value) ? entriesOf(value) : undefined;
     const own = entries ? memberAnnotations(current) : current.annotations;
     const annotations = outer === NO_ANNOTATIONS ? own : { ...outer, ...own };
     if (!entries) {

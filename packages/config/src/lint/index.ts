@@ -1,19 +1,15 @@
 import type { Problem, RoutePlan } from "@mqb/core";
 import { createSchemas, type Schemas } from "../fields/schemas.ts";
-import { compressedName } from "./compressed-name.ts";
-import { splitWrites } from "./concurrency.ts";
 import { createLintContext, type LintContext } from "./context.ts";
+import { compressedName, sameFile } from "./files.ts";
 import type { ConfigurationLint, RouteLint, RouteProblem, Services, ValueOrigins } from "./lint.ts";
 import { listening } from "./listening.ts";
-import { metadataOrder, middlewareOrder, shortTimeout, wrapsComposite } from "./middleware-order.ts";
-import { sameFile } from "./same-file.ts";
+import { metadataOrder, middlewareOrder, shortTimeout, unstableIds, wrapsComposite } from "./middleware-order.ts";
 import { plaintextSecret, urlPassword } from "./secrets.ts";
-import { ineffectiveSetting, nullWithOptions, otherSide } from "./settings.ts";
+import { ineffectiveSetting, nullWithOptions, otherSide, template } from "./settings.ts";
 import { sharedSource } from "./shared-source.ts";
-import { deadLetters, loop, unsupportedReply } from "./targets.ts";
-import { template } from "./template.ts";
+import { deadLetters, loop, splitWrites, unsupportedReply } from "./targets.ts";
 import { tls } from "./tls.ts";
-import { unstableIds } from "./unstable-ids.ts";
 
 export { createLintContext, type LintContext } from "./context.ts";
 export type { RouteProblem, ValueOrigins } from "./lint.ts";

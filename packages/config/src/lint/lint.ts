@@ -1,7 +1,30 @@
 import type { Problem } from "@mqb/core";
 import type { Path } from "../document/source-map.ts";
-import type { lintCodes } from "./codes.ts";
 import type { LintContext } from "./context.ts";
+
+/** Descriptions of the lint codes, for the reference documentation. */
+export const lintCodes = {
+  MQB_LINT_NULL: "the `null` endpoint has a value, but accepts none",
+  MQB_LINT_SAME_FILE: "a route reads the file that it writes",
+  MQB_LINT_COMPRESSED_NAME: "a file has a compression extension, but no compression is configured (a warning)",
+  MQB_LINT_LOOP: "a route consumes its own output (a warning)",
+  MQB_LINT_MODES: "two routes use one topic in incompatible modes",
+  MQB_LINT_SHARED_SOURCE: "a route removes messages that another route reads (a warning)",
+  MQB_LINT_PORT: "two endpoints listen on one address",
+  MQB_LINT_ORDER: "a middleware is ineffective at its position in the list (a warning or a note)",
+  MQB_LINT_TIMEOUT: "a timeout is shorter than the delays of an inner middleware (a warning)",
+  MQB_LINT_UNSET: "a middleware reads metadata before another one has set it (a warning)",
+  MQB_LINT_SPLIT_WRITES: "several branches of a switch write to one table, which reorders its changes (a warning)",
+  MQB_LINT_OTHER_SIDE: "a setting that works on the other side only (a note)",
+  MQB_LINT_INEFFECTIVE: "a setting is made ineffective by a middleware (a warning)",
+  MQB_LINT_TEMPLATE: "a field that is not a template contains a template token (a warning) or `${env:…}` (an error)",
+  MQB_LINT_PLAINTEXT_SECRET: "a secret is stored in plain text (a note)",
+  MQB_LINT_URL_PASSWORD: "a password in a URL contains an unencoded delimiter (an error)",
+  MQB_LINT_TLS: "a `tls` block contradicts its URL or itself (an error), or TLS is not enabled (a warning)",
+  MQB_LINT_DEAD_LETTERS: "dead letters are sent to the endpoint that failed (a warning)",
+  MQB_LINT_UNSTABLE_IDS: "a middleware identifies messages by IDs that change on every read (a warning)",
+  MQB_LINT_NO_REPLIES: "a response goes to an input that does not support replies (a warning)",
+} as const;
 
 /** A pure check of one valid route. */
 export type RouteLint = (route: LintContext, origins: ValueOrigins) => readonly Problem[];

@@ -2,7 +2,7 @@ import { formatPath, type Problem } from "@mqb/core";
 import { memberOf } from "../fields/field.ts";
 import { isSecretName } from "../redact/secret-names.ts";
 import { passwordsIn } from "../redact/uri.ts";
-import { isAmbiguous } from "../redact/user-passwords.ts";
+import { isAmbiguous } from "../redact/user-info.ts";
 import type { Component, Leaf, LintContext } from "./context.ts";
 import { problem, type ValueOrigins } from "./lint.ts";
 

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Problem } from "@mqb/core";
+import type { Problem, ResolvedEndpoint } from "@mqb/core";
 import { annotatedMembers } from "../fields/field.ts";
-import { annotationOf, type EndpointComponent, type LintContext } from "./context.ts";
+import { annotationOf, type EndpointComponent, type LintContext, settingOf } from "./context.ts";
 import { problem } from "./lint.ts";
-import { sourceOf } from "./source-annotation.ts";
+import { sourceOf } from "./shared-source.ts";
 
 /** Warns if a route's output is its own input. Files are covered by `sameFile`. */
 export function loop({ plan, endpoints }: LintContext): Problem[] {
@@ -56,4 +56,30 @@ export function unsupportedReply({ endpoints, plan }: LintContext): Problem[] {
         "use an input that supports replies, such as http",
       );
     });
+}
+
+/** Warns if two branches of an `x-mqb-splits` endpoint write to one `x-mqb-target` and their order matters. */
+export function splitWrites({ endpoints, plan }: LintContext): Problem[] {
+  if (plan.options.batchSize === 1 && plan.options.concurrency === 1) return [];
+  return endpoints.flatMap((splitter) => {
+    if (!annotationOf<boolean>(splitter, "splits")) return [];
+    const branches = endpoints.filter(
+      (component) => !component.wrapped && targetOf(component) && contains(splitter.endpoint, component.endpoint),
+    );
+    const conflicts = (a: EndpointComponent): boolean =>
+      a.endpoint.output?.ordered === true && branches.some((b) => a !== b && targetOf(a) === targetOf(b));
+    if (!branches.some(conflicts)) return [];
+    const message = `several branches of "${splitter.name}" write to the same table: each batch is split by branch, so a delete or update can overtake an earlier change to the same row`;
+    const hint = "use one sink with a key, which applies CDC deletes in order, or set batch_size: 1 and concurrency: 1";
+    return problem("warning", "MQB_LINT_SPLIT_WRITES", splitter.path, message, hint);
+  });
+}
+
+function targetOf(component: EndpointComponent): string | undefined {
+  const fields = annotationOf<readonly string[]>(component, "target");
+  return fields && JSON.stringify([component.name, ...fields.map((field) => settingOf(component, field))]);
+}
+
+function contains(parent: ResolvedEndpoint, endpoint: ResolvedEndpoint): boolean {
+  return parent.children.some((child) => child === endpoint || contains(child, endpoint));
 }

@@ -58,6 +58,7 @@ function plainEnd(text: string, from: number): number {
  * Finds the end of a JSON literal. A truncated literal ends at a marker, an enclosing quote, a line that cannot be
  * JSON, or the end of the text, erring toward masking too much. The literal may itself be quoted and escaped.
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a per-character scanner whose state splitting would obscure
 function literalEnd(text: string, from: number): { readonly end: number; readonly complete: boolean } {
   let depth = 0;
   /** The number of backslashes that escape the literal's own quotes. */

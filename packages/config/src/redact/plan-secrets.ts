@@ -1,7 +1,7 @@
 import type { Path, ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 import { alternatives, isMarkedSecret, typesOf } from "../json-schema.ts";
-import { secretText } from "./secret-text.ts";
+import { secretText } from "./secret-names.ts";
 
 /** The values that schemas annotate as secret in a route, including its middlewares and nested endpoints. */
 export function secretsOfPlan(plan: RoutePlan): string[] {

@@ -1,9 +1,6 @@
-import { maskSecret } from "./mask.ts";
-import { isSecretName, isSecretPair } from "./secret-names.ts";
-import { secretText } from "./secret-text.ts";
+import { isSecretName, isSecretPair, secretText } from "./secret-names.ts";
 import { redactUri } from "./uri.ts";
-import { userInfos } from "./user-info.ts";
-import { nonStandardPasswords } from "./user-passwords.ts";
+import { nonStandardPasswords, userInfos } from "./user-info.ts";
 
 /** Masks secrets in output. Create one per process and apply it immediately before writing. */
 export interface Redactor {
@@ -36,27 +33,6 @@ export function createRedactor(): Redactor {
       if (form.length < MIN_SECRET_LENGTH || secrets.has(form)) continue;
       secrets.add(form);
       ordered = undefined;
-    }
-  };
-  const learn = (value: unknown, name = ""): void => {
-    if (typeof value !== "object") {
-      const secret = isSecretName(name) || name === KEY_MAP ? secretText(value, name) : undefined;
-      if (secret !== undefined) add(secret);
-      if (typeof value !== "string" || !value.includes("://")) return;
-      for (const { user, password } of userInfos(value)) {
-        add(password);
-        // A URL parser splits such a password into a port, a host and a path, and errors quote these separately.
-        const [head, ...tail] = password.split(/[/?#]/);
-        if (tail.length > 0)
-          for (const part of [`${user}:${head}`, ...password.split(/[/?#@]/), `${tail.at(-1)}@`]) add(part);
-        // A short password alone would match ordinary words.
-        if (password.length < MIN_SECRET_LENGTH) add(`:${password}@`);
-      }
-      for (const { from, to } of nonStandardPasswords(value)) add(value.slice(from, to));
-    } else if (value !== null) {
-      if (isSecretPair(value)) learn(value[1], "secret");
-      const secret = isSecretName(name) ? name : undefined;
-      for (const [key, member] of Object.entries(value)) learn(member, secret ?? key);
     }
   };
   const resolveDeferred = (): void => {
@@ -94,15 +70,39 @@ export function createRedactor(): Redactor {
   return {
     add,
     // Deferred, because the process may never print anything.
-    learn: (value) =>
-      void deferred.push(() => {
-        learn(value);
-        return [];
-      }),
+    learn: (value) => void deferred.push(() => secretsIn(value, "")),
     addLater: (secrets) => void deferred.push(secrets),
     text,
     json: <T>(value: T) => json(value) as T,
   };
+}
+
+/** The secrets in a value whose member name is `name`. */
+function secretsIn(value: unknown, name: string): string[] {
+  if (value === null) return [];
+  if (typeof value === "object") {
+    const paired = isSecretPair(value) ? secretsIn(value[1], "secret") : [];
+    const inherited = isSecretName(name) ? name : undefined;
+    return [...paired, ...Object.entries(value).flatMap(([key, member]) => secretsIn(member, inherited ?? key))];
+  }
+  const secret = isSecretName(name) || name === KEY_MAP ? secretText(value, name) : undefined;
+  const inUrls = typeof value === "string" && value.includes("://") ? secretsInUrls(value) : [];
+  return secret === undefined ? inUrls : [secret, ...inUrls];
+}
+
+function secretsInUrls(text: string): string[] {
+  const secrets: string[] = [];
+  for (const { user, password } of userInfos(text)) {
+    secrets.push(password);
+    // A URL parser splits such a password into a port, a host and a path, and errors quote these separately.
+    const [head, ...tail] = password.split(/[/?#]/);
+    if (tail.length > 0)
+      for (const part of [`${user}:${head}`, ...password.split(/[/?#@]/), `${tail.at(-1)}@`]) secrets.push(part);
+    // A short password alone would match ordinary words.
+    if (password.length < MIN_SECRET_LENGTH) secrets.push(`:${password}@`);
+  }
+  for (const { from, to } of nonStandardPasswords(text)) secrets.push(text.slice(from, to));
+  return secrets;
 }
 
 /** The forms in which a secret may appear: raw, percent-encoded, or escaped as in JavaScript and JSON. */
@@ -130,4 +130,40 @@ function tryConvert(change: (text: string) => string, text: string): string {
   } catch {
     return text;
   }
+}
+
+const MASK = "***";
+const SHORT_WORD = /^[a-z]{1,11}$/i;
+
+/** Default and placeholder passwords that are also words in diagnostics. */
+const COMMON_WORDS = new Set(
+  `pass password passwd secret token user username login admin root guest test testing demo example default local
+  localhost private public postgres postgresql mysql mariadb mongo mongodb redis kafka nats rabbit rabbitmq mqtt
+  clickhouse elastic oracle database bridge`.split(/\s+/),
+);
+
+/**
+ * Replaces a secret in a text. Masking a weak password inside fixed message text would damage the message and reveal
+ * the password, so a short word is not masked inside a longer word, and a common word is not masked in a sentence.
+ */
+function maskSecret(text: string, secret: string): string {
+  if (!SHORT_WORD.test(secret)) return text.replaceAll(secret, MASK);
+  const isCommon = COMMON_WORDS.has(secret.toLowerCase());
+  return text.replaceAll(secret, (_, at: number) => {
+    const before = text.slice(Math.max(0, at - 8), at);
+    const after = text.slice(at + secret.length, at + secret.length + 8);
+    return isPartOfWord(before, after) || (isCommon && isFixedText(before, after)) ? secret : MASK;
+  });
+}
+
+function isPartOfWord(before: string, after: string): boolean {
+  // The last letter of an escape sequence (\n, %2F, a terminal color) does not belong to the word.
+  const followsEscape = /(?:\\[a-z]|\\u[\da-f]{4}|%[\da-f]{2}|\[[\d;]*m)$/i.test(before);
+  return (/[a-z]$/i.test(before) && !followsEscape) || /^[a-z]/i.test(after);
+}
+
+/** Whether a word is used as prose, a scheme, a field name or part of an identifier, rather than as a value. */
+function isFixedText(before: string, after: string): boolean {
+  if (/(?:=|[^\s/]:)$/.test(before)) return false;
+  return /(?:[a-z] |\w[_./-]|[/@])$/i.test(before) || /^(?: [a-z]|[_.-]\w|"? ?[:=]|" of )/i.test(after);
 }

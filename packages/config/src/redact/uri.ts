@@ -1,8 +1,7 @@
 import { maskTokens } from "@mqb/core/plugin";
 import { paramsIn, replaceParams } from "./params.ts";
 import { isSecretName, isSecretPair } from "./secret-names.ts";
-import { userInfos } from "./user-info.ts";
-import type { Range } from "./user-passwords.ts";
+import { type Range, userInfos } from "./user-info.ts";
 
 const MASK = "***";
 /** A connection string pair: `Server=x;Password=a b`. After a semicolon, the value extends to the next one. */

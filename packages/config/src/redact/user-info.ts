@@ -1,7 +1,5 @@
-import { lastAtSignFinder, nextMatchFinder, paramStartFinder } from "./finders.ts";
-
 /** The `user:password@` or `token@` part of a URL within a string. */
-export interface UserInfo {
+interface UserInfo {
   readonly scheme: string;
   /** The offset after `://`. */
   readonly start: number;
@@ -67,5 +65,100 @@ function userInfoReader(text: string): (scheme: string, start: number) => UserIn
     }
     if (text[userEnd] !== ":" || isHost(userEnd)) return undefined;
     return { scheme, start, user, password: text.slice(userEnd + 1, end), end };
+  };
+}
+
+export interface Range {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The password ranges in a string that is a single URI. Each extends from the colon to the last possible `@`. */
+export function userPasswords(text: string): Range[] {
+  const found: Range[] = [];
+  const nested = nextMatchFinder(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]{0,31}:/i);
+  const nextPipe = nextMatchFinder(text, /\|/);
+  const nextAt = nextMatchFinder(text, /@/);
+  const last = lastAtSignFinder(text);
+  const param = paramStartFinder(text);
+  for (const { 0: start, 1: user = "", 2: colon, index } of text.matchAll(/[a-z0-9+._-]:\/\/([^:@/?#|]*)(:?)/gi)) {
+    const from = index + start.length;
+    // Skip matches inside the previous password.
+    if (from <= (found.at(-1)?.to ?? -1)) continue;
+    const end = nested(from);
+    const pipe = nextPipe(from);
+    // An `@` after the first `|` belongs to a middleware if the preceding text looks like a host.
+    const isHost = /^\d{1,5}(?:[/?|]|$)/.test(text.slice(from, Math.min(end, from + 6)));
+    const to = last(from, pipe < end && (nextAt(from) < pipe || isHost) ? pipe : end);
+    if (to < 0) continue;
+    if (colon !== "") {
+      if (!isHost || param(from, to) < 0) found.push({ from, to });
+    } else if (text[from] === "@" && user !== "") found.push({ from: from - user.length, to: from });
+  }
+  return found;
+}
+
+/** The passwords that contain a character that would end a URL embedded in text. */
+export function nonStandardPasswords(uri: string): Range[] {
+  return userPasswords(uri).filter(({ from, to }) => /[|\s"]/.test(uri.slice(from, to)));
+}
+
+/** Whether a password contains an unencoded `/`, `?` or `#`, which makes the URL parse incorrectly. */
+export function isAmbiguous(url: string): boolean {
+  const text = url.replace(/\$\{[^{}]*\}/g, "x");
+  const [, authority, rest = ""] = /^[a-z][a-z0-9+._-]{0,31}:\/\/([^/?#|]*)([^|]*)/i.exec(text) ?? [];
+  if (authority === undefined) return false;
+  const colon = authority.indexOf(":");
+  if (colon >= 0 && authority.lastIndexOf("@") > colon) return /^[^#]*#[^&]*@|^[^?=]*\?[^=&]*@/.test(rest);
+  if (colon < 0) return false;
+  // `user:123/rest@host` also parses as a host, a port and a path. Only web URLs commonly have an `@` in their path.
+  if (!/^(?:http|ws)s?:/i.test(text) && /:\d+$/.test(authority) && /^[^?]*(?:\?[^=&]*)?@/.test(rest)) return true;
+  return !authority.split(",").every(isHost) && text.includes("@");
+}
+
+function isHost(text: string): boolean {
+  return /^(?:\[[^\]]*\]|[^:]*)(?::(?:\d{1,5}|\*))?$/.test(text);
+}
+
+/**
+ * Returns a function that finds the next match from an offset. Offsets must not decrease: the last match is cached,
+ * which keeps the total time linear.
+ */
+function nextMatchFinder(text: string, pattern: RegExp): (from: number) => number {
+  const regex = new RegExp(pattern.source, `${pattern.flags}g`);
+  let next = -1;
+  return (from) => {
+    if (next >= from) return next;
+    regex.lastIndex = from;
+    next = regex.exec(text)?.index ?? text.length;
+    return next;
+  };
+}
+
+/** Finds the last `@` between `from` and `limit`, or -1. Neither argument may decrease between calls. */
+function lastAtSignFinder(text: string): (from: number, limit: number) => number {
+  let cached = { limit: -1, at: -1 };
+  return (from, limit) => {
+    if (cached.limit !== limit) {
+      const index = text.slice(from, limit).lastIndexOf("@");
+      cached = { limit, at: index < 0 ? -1 : from + index };
+    }
+    return cached.at < from ? -1 : cached.at;
+  };
+}
+
+/**
+ * Finds the start of the parameter that contains the `@`, or -1 if it starts before `from`. Neither argument may
+ * decrease between calls.
+ */
+function paramStartFinder(text: string): (from: number, at: number) => number {
+  let cached = { at: -1, param: -1 };
+  return (from, at) => {
+    if (cached.at !== at) {
+      const begin = from + Math.max(0, text.slice(from, at).lastIndexOf("&"));
+      const last = [...text.slice(begin, at).matchAll(/[?&][\w.-]+=/g)].at(-1);
+      cached = { at, param: last ? begin + last.index : -1 };
+    }
+    return cached.param < from ? -1 : cached.param;
   };
 }

@@ -1,6 +1,6 @@
 import { isMap } from "@mqb/core/plugin";
-import type { SourceNode } from "../document/source-map.ts";
-import type { Environment } from "../environment.ts";
+import { entriesOf, type SourceNode } from "../document/source-map.ts";
+import type { Environment } from "../document/substitute.ts";
 import { isSecretName, isSecretPair, isSecretVariable } from "./secret-names.ts";
 import { passwordsIn } from "./uri.ts";
 
@@ -11,23 +11,22 @@ import { passwordsIn } from "./uri.ts";
 export function variableSecrets(document: unknown, root: SourceNode, environment: Environment): string[] {
   const own = ownVariables(document);
   const secrets = new Set<string>();
+  const collect = (value: string, variables: Iterable<string>, isSecret: boolean): void => {
+    const passwords = isSecret ? [value] : passwordsIn(value);
+    for (const name of variables) {
+      const text = environment[name] ?? own[name];
+      if (text === undefined || text === "") continue;
+      if (passwords.some((entry) => entry.includes(text))) secrets.add(text);
+      else if (isSecretVariable(name)) for (const part of secretParts(text)) secrets.add(part);
+    }
+  };
   const walk = (value: unknown, sourceNode: SourceNode | undefined, isSecret: boolean): void => {
     if (!sourceNode) return;
-    if (typeof value === "string") {
-      if (!sourceNode.substitution) return;
-      const passwords = isSecret ? [value] : passwordsIn(value);
-      for (const name of sourceNode.substitution.variables) {
-        const text = environment[name] ?? own[name];
-        if (text === undefined || text === "") continue;
-        if (passwords.some((entry) => entry.includes(text))) secrets.add(text);
-        else if (isSecretVariable(name)) for (const part of secretParts(text)) secrets.add(part);
-      }
-    } else if (Array.isArray(value)) {
-      for (const [index, item] of value.entries())
-        walk(item, sourceNode.children.get(index), isSecret || (index === 1 && isSecretPair(value)));
-    } else if (isMap(value)) {
-      for (const [key, item] of Object.entries(value))
-        walk(item, sourceNode.children.get(key), isSecret || isSecretName(key));
+    if (typeof value === "string" && sourceNode.substitution)
+      collect(value, sourceNode.substitution.variables, isSecret);
+    for (const [key, item] of entriesOf(value)) {
+      const isSecretMember = typeof key === "string" ? isSecretName(key) : key === 1 && isSecretPair(value);
+      walk(item, sourceNode.children.get(key), isSecret || isSecretMember);
     }
   };
   walk(document, root, false);

@@ -1,14 +1,12 @@
 import type { Registry } from "@mqb/core";
 import type { CheckedConfiguration } from "../check.ts";
 import type { Configuration } from "../document/load.ts";
-import type { Environment } from "../environment.ts";
+import type { Environment } from "../document/substitute.ts";
 import { exactJson } from "../exact.ts";
 import { createSchemas } from "../fields/schemas.ts";
 import { withoutNulls } from "../uri/canonical.ts";
-import { encodeText } from "../uri/encode.ts";
-import { toUri } from "../uri/write.ts";
-import { SecretVariables, secretPaths } from "./secrets.ts";
-import { shellQuoted } from "./shell.ts";
+import { encodeText, toUri } from "../uri/write.ts";
+import { SecretVariables, secretPaths, shellQuoted } from "./secrets.ts";
 
 /** A command line equivalent to a configuration. */
 export interface Command {

@@ -1,15 +1,13 @@
 import type { Path, Registry, RoutePlan } from "@mqb/core";
 import { findTokens } from "@mqb/core/plugin";
-import { substitute } from "../document/substitute.ts";
-import type { Environment } from "../environment.ts";
+import { type Environment, substitute } from "../document/substitute.ts";
 import { keyOfPath } from "../fields/coerce.ts";
 import type { Schemas } from "../fields/schemas.ts";
 import { walkRoute } from "../fields/walk.ts";
 import { forEachSecret } from "../redact/plan-secrets.ts";
 import { isSecretName, mayBeSecretName } from "../redact/secret-names.ts";
 import { secretParams } from "../redact/uri.ts";
-import { userInfos } from "../redact/user-info.ts";
-import { nonStandardPasswords, type Range } from "../redact/user-passwords.ts";
+import { nonStandardPasswords, type Range, userInfos } from "../redact/user-info.ts";
 
 /** Replaces secrets with variables and records their values. */
 export class SecretVariables {
@@ -148,4 +146,10 @@ function markedPaths(plan: RoutePlan): ReadonlySet<string> {
   const found = new Set<string>();
   forEachSecret([plan], (_, path) => found.add(keyOfPath(path)));
   return found;
+}
+
+/** Quotes an argument for a POSIX shell. */
+export function shellQuoted(word: string): string {
+  if (/^[A-Za-z0-9_./:=@%+,-]+$/.test(word)) return word;
+  return `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -46,20 +46,11 @@ function shapeOf(schema: ConfigSchema): UriShape {
 }
 
 function fieldOf(schema: JsonSchema, root: JsonSchema, depth: number): UriField {
-  const types = new Set<string>();
-  const choices: string[] = [];
+  const options = alternatives(schema, root);
+  const isAnything = options.some((option) => typesOf(option).length === 0);
   const members = new Map<string, UriField>();
   let anyMember: UriField | undefined;
-  let acceptsAnyString = false;
-  let isAnything = false;
-  for (const option of alternatives(schema, root)) {
-    const own = typesOf(option);
-    if (own.length === 0) isAnything = true;
-    for (const type of own) types.add(type);
-    const listed = option.enum ?? ("const" in option ? [option["const"]] : undefined);
-    if (listed) choices.push(...listed.filter((item): item is string => typeof item === "string"));
-    else if (own.includes("string")) acceptsAnyString = true;
-    if (depth >= MAX_DEPTH) continue;
+  for (const option of depth < MAX_DEPTH ? options : []) {
     for (const [name, member] of Object.entries(option.properties ?? {})) {
       if (!members.has(name)) members.set(name, fieldOf(member, root, depth + 1));
     }
@@ -69,13 +60,24 @@ function fieldOf(schema: JsonSchema, root: JsonSchema, depth: number): UriField 
   const example = exampleOf(schema);
   const valueHints = schema["x-mqb-value-hints"];
   return {
-    types: isAnything ? new Set() : types,
-    choices: acceptsAnyString || isAnything ? [] : choices,
+    types: new Set(isAnything ? [] : options.flatMap((option) => typesOf(option))),
+    choices: isAnything ? [] : choicesOf(options),
     members,
     ...(isMap(valueHints) ? { valueHints } : {}),
     ...(anyMember ? { anyMember } : {}),
     ...(example === undefined ? {} : { example }),
   };
+}
+
+/** The strings that the alternatives list, or none if one of them accepts any string. */
+function choicesOf(options: readonly JsonSchema[]): string[] {
+  const choices: string[] = [];
+  for (const option of options) {
+    const listed = option.enum ?? ("const" in option ? [option["const"]] : undefined);
+    if (listed) choices.push(...listed.filter((item): item is string => typeof item === "string"));
+    else if (typesOf(option).includes("string")) return [];
+  }
+  return choices;
 }
 
 function exampleOf(schema: JsonSchema): unknown {

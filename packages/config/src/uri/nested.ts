@@ -8,6 +8,7 @@ import {
   type MiddlewareDefinition,
   type Side,
 } from "@mqb/core/plugin";
+import { UriShapes } from "./fields.ts";
 
 type Parent = { readonly schema: ConfigSchema } & Pick<EndpointDefinition | MiddlewareDefinition, "children">;
 type Config = Record<string, unknown>;
@@ -117,4 +118,17 @@ function replaceAt(node: unknown, [key, ...rest]: readonly (string | number)[], 
   if (Array.isArray(node)) return node.map((item, index) => (index === key ? replaceAt(item, rest, value) : item));
   const map = isMap(node) ? node : {};
   return { ...map, [key]: replaceAt(map[key], rest, value) };
+}
+
+/** Base class that tracks the nesting depth for URI readers and writers. */
+export abstract class UriNesting {
+  protected readonly registry: Registry;
+  protected readonly shapes: UriShapes;
+  protected readonly depth: number;
+
+  constructor(registry: Registry, shapes = new UriShapes(), depth = 0) {
+    this.registry = registry;
+    this.shapes = shapes;
+    this.depth = depth;
+  }
 }

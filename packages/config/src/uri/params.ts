@@ -1,9 +1,9 @@
 import { nearest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import { configErrors } from "../errors.ts";
-import { convertParam } from "./convert.ts";
+import { parseInteger } from "../exact.ts";
 import type { UriField, UriShape } from "./fields.ts";
-import { FORBIDDEN_KEY } from "./literal.ts";
+import { FORBIDDEN_KEY, hasForbiddenKey, parseLiteral } from "./literal.ts";
 
 type Param = readonly [name: string, value: string];
 type Config = Record<string, unknown>;
@@ -127,4 +127,48 @@ function exampleFor(field: UriField | undefined): unknown {
 
 function encoded(text: string): string {
   return text.replace(/[%&|]/g, (item) => encodeURIComponent(item));
+}
+
+/** The converted value of a parameter, or the reason it is invalid. */
+type Converted =
+  | { readonly value: unknown }
+  /** The field requires a JSON literal. */
+  | { readonly json: "an object" | "a list" }
+  /** The value is not one of the allowed strings. */
+  | { readonly choices: readonly string[] }
+  /** The literal contains a forbidden key. */
+  | { readonly key: string };
+
+/**
+ * Converts a parameter to the type of its field. Other invalid values are passed on as strings, so that validation
+ * reports the expected type.
+ */
+function convertParam(value: string, field: UriField): Converted {
+  const accepts = (type: string): boolean => field.types.has(type);
+  const isAnything = field.types.size === 0;
+  const isStructured = accepts("object") || accepts("array") || isAnything;
+  const literal = isStructured ? parseLiteral(value) : undefined;
+  if (hasForbiddenKey(literal)) return { key: FORBIDDEN_KEY };
+  if (literal !== undefined && (isAnything || accepts(Array.isArray(literal) ? "array" : "object"))) {
+    return { value: literal };
+  }
+  if (isAnything) return { value };
+  const scalar = convertScalar(value, field);
+  if (scalar) return scalar;
+  if (field.choices.length > 0) return { choices: field.choices };
+  const isScalar = ["string", "boolean", "integer", "number"].some(accepts);
+  // A single value becomes a one-element list. A comma would be ambiguous.
+  if (accepts("array") && !accepts("object") && !isScalar && /^[^\s[{,][^,]*$/.test(value)) return { value: [value] };
+  return isStructured && !isScalar ? { json: accepts("object") ? "an object" : "a list" } : { value };
+}
+
+/** Returns `undefined` if the value is valid for none of the scalar types of the field. */
+function convertScalar(value: string, field: UriField): Converted | undefined {
+  const accepts = (type: string): boolean => field.types.has(type);
+  if (accepts("string") && (field.choices.length === 0 || field.choices.includes(value))) return { value };
+  if (accepts("boolean") && (value === "true" || value === "false")) return { value: value === "true" };
+  if ((accepts("integer") || accepts("number")) && /^[-+]?\d+$/.test(value)) return { value: parseInteger(value) };
+  if (accepts("number") && value.trim() !== "" && Number.isFinite(Number(value))) return { value: Number(value) };
+  if (accepts("null") && value === "null") return { value: null };
+  return undefined;
 }

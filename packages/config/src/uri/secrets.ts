@@ -1,8 +1,7 @@
 import { isMqbError, MqbError } from "@mqb/core/plugin";
-import { isSecretName, isSecretPair } from "../redact/secret-names.ts";
-import { secretText } from "../redact/secret-text.ts";
+import { isSecretName, isSecretPair, secretText } from "../redact/secret-names.ts";
 import { redactUri } from "../redact/uri.ts";
-import { nonStandardPasswords, userPasswords } from "../redact/user-passwords.ts";
+import { nonStandardPasswords, userPasswords } from "../redact/user-info.ts";
 import { parseLiteral } from "./literal.ts";
 
 const MASK = "***";

@@ -3,11 +3,9 @@ import type { Registry } from "@mqb/core";
 import { type EndpointDefinition, isMap, isMqbError, type SchemeDefinition, type Side } from "@mqb/core/plugin";
 import { exactJson } from "../exact.ts";
 import { canonicalEndpoint, type EndpointParts, splitEndpoint, withoutNulls } from "./canonical.ts";
-import { encodeBody, encodeQuery, encodeText, type Param } from "./encode.ts";
 import { UriReader } from "./endpoint.ts";
 import type { UriField } from "./fields.ts";
-import { mapChildren } from "./nested.ts";
-import { UriNesting } from "./nesting.ts";
+import { mapChildren, UriNesting } from "./nested.ts";
 import { parseUri } from "./parse.ts";
 
 type Config = Record<string, unknown>;
@@ -148,4 +146,27 @@ function hasMember(field: UriField | undefined, name: string): boolean {
 
 function isScalar(value: unknown): boolean {
   return ["string", "number", "bigint", "boolean"].includes(typeof value);
+}
+
+/** URI delimiters and control characters. */
+const IN_VALUE = /[%&#|$\u0000-\u001f\u007f]/g;
+const IN_NAME = /[%&#|$=?\u0000-\u001f\u007f]/g;
+/** Encode only the grammar's own delimiters in the body. The scheme receives the rest verbatim. */
+const IN_BODY = /[?|$\u0000-\u001f\u007f]/g;
+
+type Param = readonly [name: string, value: string];
+
+function encodeBody(body: string): string {
+  return body.replace(IN_BODY, encodeURIComponent);
+}
+
+/** Encodes the query of a middleware whose configuration is a string. */
+export function encodeText(text: string): string {
+  return text.replace(IN_VALUE, encodeURIComponent);
+}
+
+/** Returns `?a=1&b=2`, or an empty string. */
+function encodeQuery(params: readonly Param[]): string {
+  if (params.length === 0) return "";
+  return `?${params.map(([name, value]) => `${name.replace(IN_NAME, encodeURIComponent)}=${encodeText(value)}`).join("&")}`;
 }

@@ -42,7 +42,16 @@ export function sleep(clock: Clock, ms: number, ...signals: readonly (AbortSigna
 export function within(clock: Clock, ms: number, promise: Promise<unknown>): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const cancel = clock.timer(ms, () => resolve(false));
-    void promise.then(() => resolve(true), reject).finally(cancel);
+    promise.then(
+      () => {
+        cancel();
+        resolve(true);
+      },
+      (error: unknown) => {
+        cancel();
+        reject(error as Error);
+      },
+    );
   });
 }
 

@@ -1,4 +1,5 @@
 import {
+  AbortScope,
   ACCEPTED,
   batchOf,
   type Consumer,
@@ -170,16 +171,13 @@ class CodeConsumer extends CodeEndpointAdapter implements Consumer {
   }
 
   private async next(max: number, signal: AbortSignal): Promise<Message[]> {
-    const pendingReceive = new AbortController();
-    const stop = (): void => pendingReceive.abort(signal.reason);
-    if (signal.aborted) stop();
-    signal.addEventListener("abort", stop, { once: true });
+    const pendingReceive = new AbortScope(signal);
     this.pendingReceive = pendingReceive;
     try {
       const bodies = toIterable(await this.code.receiveBatch!(max, pendingReceive.signal), this.name);
       return Array.from(bodies, (body) => toMessage(body, `receiveBatch of "${this.name}"`));
     } finally {
-      signal.removeEventListener("abort", stop);
+      pendingReceive.release();
     }
   }
 }

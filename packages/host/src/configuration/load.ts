@@ -17,10 +17,9 @@ import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { discoverPlugins, type FoundPlugin } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
-import { rejectCode, withoutEnvironment } from "./isolation.ts";
+import { checkStdio, rejectCode, withoutEnvironment } from "./isolation.ts";
 import { type ConfigurationDocument, parseSubmitted, readConfiguration } from "./read.ts";
 import { registerReferences } from "./references.ts";
-import { checkStdio } from "./stdio.ts";
 
 /** Concurrency above 1 can reorder messages, so a route has to opt in. */
 export const ROUTE_DEFAULTS = { concurrency: 1, batch_size: 512 };

@@ -47,22 +47,30 @@ export class Snapshots {
     const { state, startedAt } = status;
     const total = status.accounting.received;
     const ended = state === "completed" || state === "stopped" || state === "failed";
-    const before = this.samples.get(status.name);
-    const seconds = before ? (now - before.at) / 1000 : 0;
-    const rate = ended ? 0 : before && seconds > 0 ? Math.max(0, total - before.total) / seconds : (before?.rate ?? 0);
+    const rate = ended ? 0 : this.rateOf(status.name, total, now);
     this.samples.set(status.name, { at: now, total, rate });
+    const { error } = status;
+    const shownError = this.showErrors || error === undefined ? error : "error";
     const uptime = startedAt === undefined ? 0 : (now - startedAt) / 1000;
     return {
       running: state === "running" || state === "standby" || state === "stopping",
       healthy: status.healthy,
       pending: status.input?.pending ?? null,
       capacity: status.input?.capacity ?? null,
-      error: status.error === undefined ? null : this.showErrors ? status.error : "error",
+      error: shownError ?? null,
       throughput: rate,
       average_throughput: uptime > 0 ? total / uptime : 0,
       message_sequence: total,
       started_at_ms: startedAt ?? null,
       outcome: ended ? state : null,
     };
+  }
+
+  /** Messages per second since the previous sample of the route. */
+  private rateOf(route: string, total: number, now: number): number {
+    const before = this.samples.get(route);
+    if (!before) return 0;
+    const seconds = (now - before.at) / 1000;
+    return seconds > 0 ? Math.max(0, total - before.total) / seconds : before.rate;
   }
 }

@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { RouteStatus } from "@mqb/core";
 import type { Logger } from "@mqb/core/plugin";
 import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
 import { hostErrors } from "../errors.ts";
 import type { Measurements } from "./exposition.ts";
-import { probe } from "./probes.ts";
 
 const DEFAULT_ADDRESS = "127.0.0.1:9090";
 const BIND_ERRORS: Readonly<Record<string, string>> = {
@@ -74,4 +74,27 @@ async function respond(
     const { status, body } = probe(path, measure().routes);
     send(status, body);
   } else send(404, "not found; use /metrics, /health, /live or /ready\n");
+}
+
+const FAILURE_CONDITIONS = {
+  /** Restarting the process does not repair an endpoint, so liveness ignores the routes. */
+  "/live": () => false,
+  /** A route that is reconnecting stays ready: an outage of a sink affects every replica alike. */
+  "/ready": ({ state }: RouteStatus) => ["idle", "connecting", "stopping", "failed"].includes(state),
+  "/health": ({ healthy }: RouteStatus) => !healthy,
+};
+
+/** Evaluates a probe. The body of a 503 has one line per route that fails it. */
+export function probe(
+  path: keyof typeof FAILURE_CONDITIONS,
+  routes: readonly RouteStatus[],
+): { status: 200 | 503; body: string } {
+  const lines = routes.filter(FAILURE_CONDITIONS[path]).map((route) => `${route.name}: ${reasonOf(route)}\n`);
+  return lines.length === 0 ? { status: 200, body: "OK\n" } : { status: 503, body: lines.join("") };
+}
+
+/** Probes need no token, so they never include the text of an error. */
+function reasonOf({ state, errorCode }: RouteStatus): string {
+  const condition = state === "running" ? "unhealthy" : state;
+  return errorCode === undefined ? condition : `${condition} ${errorCode}`;
 }

@@ -1,5 +1,13 @@
 import { formatPath, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
-import { codeOf, describeError, isMqbError, type Logger, type ProbeResult } from "@mqb/core/plugin";
+import {
+  AbortScope,
+  codeOf,
+  describeError,
+  isMqbError,
+  type Logger,
+  orAborted,
+  type ProbeResult,
+} from "@mqb/core/plugin";
 import * as z from "zod";
 import { errorsOf, load, selectRoutes } from "../configuration/load.ts";
 import { endpointsOf, type StoreReference, storesOf } from "../configuration/plan.ts";
@@ -106,22 +114,18 @@ async function runProbe(
   probe: (signal: AbortSignal) => Promise<readonly ProbeResult[]>,
 ): Promise<readonly ProbeResult[]> {
   const { clock, timeoutMs } = context;
-  const timeout = new AbortController();
-  const signal = AbortSignal.any([timeout.signal, context.signal]);
-  const cancel = clock.timer(timeoutMs, () => timeout.abort(new Error(`no response within ${timeoutMs} ms`)));
+  const scope = new AbortScope(context.signal);
+  scope.abortAfter(clock, timeoutMs, () => new Error(`no response within ${timeoutMs} ms`));
   try {
-    signal.throwIfAborted();
-    return await new Promise((resolve, reject) => {
-      signal.addEventListener("abort", () => reject(signal.reason as Error));
-      probe(signal).then(resolve, reject);
-    });
+    scope.signal.throwIfAborted();
+    return await orAborted(probe(scope.signal), scope.signal);
   } catch (error) {
     const code = codeOf(error);
     const detail = code === undefined ? describeError(error) : `${describeError(error)} [${code}]`;
     const hint = isMqbError(error) ? error.hint : undefined;
     return [{ check: "reachable", ok: false, detail, ...(hint === undefined ? {} : { hint }) }];
   } finally {
-    cancel();
+    scope.release();
   }
 }
 

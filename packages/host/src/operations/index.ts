@@ -6,10 +6,10 @@ export { configExport, configSchema, configShow, toCli } from "./config.ts";
 export { copy } from "./copy/copy.ts";
 export { dlqList, dlqReplay } from "./dlq/dlq.ts";
 export { doctor } from "./doctor.ts";
-export { dryRun } from "./dry-run/dry-run.ts";
+export { dryRun } from "./dry-run.ts";
 export { explain, routeExplain } from "./explain.ts";
 export { init } from "./init.ts";
-export { instances } from "./instances.ts";
+export { instances, serverInfo } from "./instances.ts";
 export { pluginsInfo, pluginsList } from "./plugins.ts";
 export { publish } from "./publish.ts";
 export { routeCreate, routeMessages, routeRemove, routeWait } from "./route-lifecycle.ts";
@@ -19,14 +19,13 @@ export {
   metrics,
   routePause,
   routeResume,
+  routeSend,
   routeStart,
   routeStatus,
   routeStop,
   routesList,
+  routeTap,
 } from "./routes.ts";
-export { routeSend } from "./send.ts";
-export { serverInfo } from "./server-info.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
-export { routeTap } from "./tap.ts";
 export { routeTest } from "./test/test.ts";
 export { verify } from "./verify.ts";

@@ -2,7 +2,7 @@ import * as z from "zod";
 import { hostErrors } from "../errors.ts";
 import { instancesFolder, listInstances } from "../instances/directory.ts";
 import { type InstanceRecord, instanceSchema } from "../instances/record.ts";
-import { defineOperation } from "../operation.ts";
+import { defineOperation, verbatim } from "../operation.ts";
 
 export const instances = defineOperation({
   name: "instances",
@@ -24,4 +24,13 @@ export const instances = defineOperation({
     const hideErrors = (key: string, value: unknown): unknown => (key === "error" && value !== null ? "error" : value);
     return JSON.parse(JSON.stringify(records, hideErrors)) as InstanceRecord[];
   },
+});
+
+export const serverInfo = defineOperation({
+  name: "server_info",
+  description: "Return the versions of mqb and Node.js",
+  mutates: false,
+  input: z.strictObject({}),
+  output: verbatim(z.object({ name: z.string(), version: z.string(), node: z.string() })),
+  run: async (_, { installation }) => ({ name: "mqb", version: installation.version, node: process.versions.node }),
 });

@@ -3,8 +3,7 @@ import * as z from "zod";
 import { errorsOf, invalidConfiguration, loadRunnable } from "../configuration/load.ts";
 import { hostErrors } from "../errors.ts";
 import { defineOperation } from "../operation.ts";
-import { exact, objectInput } from "./json-input.ts";
-import { messageViewSchema, toMessageView } from "./message-view.ts";
+import { exact, messageViewSchema, objectInput, toMessageView } from "./messages.ts";
 
 const messageInput = z.strictObject({
   payload: exact(z.unknown())

@@ -1,8 +1,7 @@
 import { sleep } from "@mqb/core/plugin";
 import * as z from "zod";
 import { defineOperation, verbatim } from "../operation.ts";
-import { objectInput } from "./json-input.ts";
-import { messageViewSchema, toMessageView } from "./message-view.ts";
+import { messageViewSchema, objectInput, toMessageView } from "./messages.ts";
 import { routeInput, routeSchema, toStatus } from "./routes.ts";
 
 export const routeCreate = defineOperation({
@@ -50,7 +49,7 @@ export const routeWait = defineOperation({
     const entry = supervisor.get(name);
     const started = clock.monotonic();
     const done = new AbortController();
-    await Promise.race([entry.ended, sleep(clock, timeout_ms, AbortSignal.any([signal, done.signal]))]);
+    await Promise.race([entry.ended, sleep(clock, timeout_ms, signal, done.signal)]);
     done.abort();
     return { ...toStatus(entry, clock), waited_ms: Math.round(clock.monotonic() - started) };
   },

@@ -1,8 +1,11 @@
-import type { Clock, EndpointStatus } from "@mqb/core/plugin";
+import { type Clock, describeError, type EndpointStatus, orAborted } from "@mqb/core/plugin";
 import * as z from "zod";
+import { hostErrors } from "../errors.ts";
 import { defineOperation, type Operation, verbatim } from "../operation.ts";
 import type { SupervisedRoute } from "../supervisor/route-set.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
+import { MAX_WAIT_MS } from "../supervisor/tap.ts";
+import { messageInput, messageSchema, messageViewSchema, toData, toMessage, toMessageView } from "./messages.ts";
 
 const endpointSchema = z.object({
   type: z.string(),
@@ -175,5 +178,53 @@ export const metrics = defineOperation({
     const { exposition } = await import("../metrics/exposition.ts");
     const registry = exposition(supervisor.measure());
     return { content_type: registry.contentType, text: await registry.metrics() };
+  },
+});
+
+export const routeSend = defineOperation({
+  name: "route_send",
+  description: "Send a message through a running route as if its source had delivered it",
+  mutates: true,
+  input: messageInput.extend({ name: z.string().describe("The route's name") }),
+  output: z.object({
+    id: z.string(),
+    acknowledged: z.boolean().describe("The route delivered, filtered, dead-lettered or dropped the message"),
+    error: z.string().optional().describe("Why it was not acknowledged. It is not sent again."),
+    reply: messageSchema.optional(),
+  }),
+  async run({ name, ...data }, { supervisor, redactor, signal }) {
+    const { route } = supervisor.get(name);
+    if (!route) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
+    const message = toMessage(data);
+    const { id } = message;
+    const result = await orAborted(route.inject(message), signal);
+    if (result.type === "nack") return { id, acknowledged: false, error: describeError(result.error ?? "nacked") };
+    return { id, acknowledged: true, ...(result.type === "reply" && { reply: toData(result.message, redactor) }) };
+  },
+});
+
+export const routeTap = defineOperation({
+  name: "route_tap",
+  description: "Return a sample of the messages that a route receives, after its input middlewares",
+  mutates: false,
+  input: z.strictObject({
+    name: z.string().describe("The route's name"),
+    after: z.int().min(0).optional().describe("The `cursor` of the previous result"),
+    wait_ms: z.int().min(0).max(MAX_WAIT_MS).default(0).describe("How long to wait if there is no new message"),
+  }),
+  output: z.object({
+    messages: z.array(messageViewSchema.extend({ sequence: z.number(), id: z.string(), received_at_ms: z.number() })),
+    cursor: z.number(),
+    skipped: z.number().describe("Messages since `after` that are not in the sample"),
+  }),
+  async run({ name, after, wait_ms }, { supervisor, redactor, signal }) {
+    const { samples, cursor, skipped } = await supervisor.tap(name).read(after, wait_ms, signal);
+    const messages = samples.map(({ sequence, id, receivedAt, bytes, metadata, size }) => ({
+      sequence,
+      id,
+      received_at_ms: receivedAt,
+      ...toMessageView(bytes, metadata, redactor, size),
+    }));
+    return { messages, cursor, skipped };
   },
 });

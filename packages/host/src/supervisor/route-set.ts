@@ -14,7 +14,7 @@ import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { withInstallCommands } from "../plugins/install-command.ts";
-import { Capture } from "./capture.ts";
+import { boundedMetadata, MAX_PAYLOAD_BYTES, REDACTION_MARGIN, type Sample } from "./tap.ts";
 
 interface RouteSpec extends ConfiguredRoute {
   /** The number of received messages to retain. */
@@ -285,4 +285,26 @@ function layeredRegistry(layers: () => readonly Registry[]): Registry {
     names: (what) => layers()[0]!.names(what),
     packageFor: (what, name) => layers()[0]!.packageFor(what, name),
   };
+}
+
+type CapturedMessage = Pick<Sample, "id" | "bytes" | "size" | "metadata">;
+
+/** Retains the last messages that a route received. Unlike a tap, it starts with the route and skips none. */
+class Capture {
+  readonly messages: CapturedMessage[] = [];
+
+  constructor(route: Pick<Route, "observe">, capacity: number) {
+    route.observe((batch) => {
+      for (let index = Math.max(0, batch.length - capacity); index < batch.length; index++) {
+        const payload = batch.payload(index);
+        this.messages.push({
+          id: batch.id(index),
+          bytes: Buffer.from(payload.subarray(0, MAX_PAYLOAD_BYTES + REDACTION_MARGIN)),
+          size: payload.length,
+          metadata: boundedMetadata(batch.metadata(index)),
+        });
+      }
+      this.messages.splice(0, this.messages.length - capacity);
+    });
+  }
 }

@@ -1,8 +1,8 @@
-import { existsSync } from "node:fs";
+import { existsSync, type Stats, unwatchFile, watchFile } from "node:fs";
 import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
-import { describeError, type Logger } from "@mqb/core/plugin";
-import { METRICS, MetricsRegistry } from "@mqb/sdk";
+import { type Clock, describeError, type Logger } from "@mqb/core/plugin";
+import { METRICS, MetricsRegistry, Notifier, withTimeout } from "@mqb/sdk";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import {
   errorsOf,
@@ -15,11 +15,9 @@ import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { announceRoutes } from "../instances/announce.ts";
 import type { Measurements } from "../metrics/exposition.ts";
-import { probe } from "../metrics/probes.ts";
-import { startMetricsServer } from "../metrics/server.ts";
+import { probe, startMetricsServer } from "../metrics/server.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
 import { Tap } from "./tap.ts";
-import { watchForChanges } from "./watch.ts";
 
 const STOP_TIMEOUT_MS = 10_000;
 
@@ -50,7 +48,12 @@ interface Session {
   loaded: LoadedConfiguration;
 }
 
-/** Runs the routes of the host's configuration and changes them at runtime. Changes are applied one at a time. */
+/**
+ * Runs the routes of the host's configuration and changes them at runtime.
+ *
+ * It is idle, or running from the moment `run` has loaded the configuration (`session` is set). Changes are applied one
+ * at a time, and `run` does not end on its own while one is pending, so a reload may replace every route.
+ */
 export class Supervisor {
   private readonly context: HostContext;
   private readonly taps = new Map<string, Tap>();
@@ -58,10 +61,12 @@ export class Supervisor {
   private queue: Promise<unknown> = Promise.resolve();
   private pending = 0;
   private unnamedRoutes = 0;
-  private onChange: () => void = () => {};
+  /** Notified when a route ends or a change has been applied. */
+  private readonly changed: Notifier;
 
   constructor(context: HostContext) {
     this.context = context;
+    this.changed = new Notifier(context.clock);
   }
 
   /**
@@ -80,7 +85,7 @@ export class Supervisor {
     const log = context.createLogger({ filter: parseFilter(settings.logLevel)!, format: settings.logger });
     // The warnings about a route are logged when it starts.
     for (const problem of problems) if (problem.level === "warning") log.warn(renderProblem(problem));
-    const routes = new RouteSet(loaded, context, log, () => this.onChange());
+    const routes = new RouteSet(loaded, context, log, () => this.changed.notify());
     const file = loaded.file !== undefined && existsSync(loaded.file) ? loaded.file : undefined;
     this.session = { routes, loaded, file, drain: options.drain };
 
@@ -267,7 +272,7 @@ export class Supervisor {
       .then(() => change(this.current))
       .finally(() => {
         this.pending -= 1;
-        this.onChange();
+        this.changed.notify();
       });
     this.queue = result.catch(() => {});
     return result;
@@ -289,20 +294,17 @@ export class Supervisor {
   private async supervise(routes: RouteSet, options: RunOptions, start: () => Promise<void>): Promise<void> {
     const { signal, drain, keepAlive } = options;
     const isDone = (): boolean => routes.allEnded || (drain === true && routes.list().length === 0);
-    const notify = (): void => this.onChange();
-    signal.addEventListener("abort", notify);
-    try {
-      await new Promise<void>((resolve, reject) => {
-        this.onChange = () => {
-          if (signal.aborted || (!keepAlive && this.pending === 0 && isDone())) resolve();
-        };
-        this.serialize(() => start().catch(reject)).catch(reject);
-      });
-    } catch (error) {
+    let failure: { readonly error: unknown } | undefined;
+    const fail = (error: unknown): void => {
+      failure = { error };
+    };
+    const started = this.serialize(() => start().catch(fail)).catch(fail);
+    // `onLoaded` still runs if the signal aborted earlier, and must finish before the shutdown.
+    if (signal.aborted) await started;
+    await this.changed.until(() => failure !== undefined || (!keepAlive && this.pending === 0 && isDone()), signal);
+    if (failure) {
       await routes.stopAll(0);
-      throw error;
-    } finally {
-      signal.removeEventListener("abort", notify);
+      throw failure.error;
     }
     const isSignaled = signal.aborted;
     await (isSignaled ? this.shutDown(routes) : routes.stopAll());
@@ -312,11 +314,8 @@ export class Supervisor {
 
   private shutDown(routes: RouteSet): Promise<void> {
     routes.log.info("stopping all routes");
-    return new Promise((resolve, reject) => {
-      const onTimeout = (): void => reject(hostErrors.STOP_TIMEOUT({ seconds: STOP_TIMEOUT_MS / 1000 }));
-      const cancel = this.context.clock.timer(STOP_TIMEOUT_MS, onTimeout);
-      routes.stopAll().finally(cancel).then(resolve, reject);
-    });
+    const onTimeout = (): Error => hostErrors.STOP_TIMEOUT({ seconds: STOP_TIMEOUT_MS / 1000 });
+    return withTimeout(this.context.clock, STOP_TIMEOUT_MS, routes.stopAll(), onTimeout);
   }
 }
 
@@ -337,4 +336,27 @@ function changedSettings(before: AppSettings, after: AppSettings): string[] {
   });
   const [a, b] = [flatten(before), flatten(after)];
   return Object.keys({ ...a, ...b }).filter((key) => fingerprint(a[key]) !== fingerprint(b[key]));
+}
+
+const POLL_MS = 500;
+/** Longer than the poll interval, so that consecutive saves count as one change. */
+const DEBOUNCE_MS = 600;
+
+/**
+ * Calls `onChange` after a file was written, replaced, removed or created. Polling also detects an editor's rename and
+ * works on network file systems.
+ * @returns A function that stops watching.
+ */
+function watchForChanges(path: string, clock: Clock, onChange: () => void): () => void {
+  let cancel = (): void => {};
+  const listener = (now: Stats, before: Stats): void => {
+    if (now.mtimeMs === before.mtimeMs && now.ino === before.ino && now.size === before.size) return;
+    cancel();
+    cancel = clock.timer(DEBOUNCE_MS, onChange);
+  };
+  watchFile(path, { interval: POLL_MS, persistent: false }, listener);
+  return () => {
+    unwatchFile(path, listener);
+    cancel();
+  };
 }

@@ -1,5 +1,6 @@
 import type { Route } from "@mqb/core";
-import { type Clock, type MessageBatch, type Metadata, sleep } from "@mqb/core/plugin";
+import type { Clock, MessageBatch, Metadata } from "@mqb/core/plugin";
+import { Notifier } from "@mqb/sdk";
 
 const SAMPLES_PER_SECOND = 50;
 const CAPACITY = 200;
@@ -25,7 +26,7 @@ export interface Sample {
 /** A rate-limited ring buffer of a route's recent messages, shared by all viewers. */
 export class Tap {
   private readonly clock: Clock;
-  private readonly waiting = new Set<AbortController>();
+  private readonly changed: Notifier;
   private samples: Sample[] = [];
   private observed = 0;
   private tokens = SAMPLES_PER_SECOND;
@@ -35,6 +36,7 @@ export class Tap {
 
   constructor(clock: Clock) {
     this.clock = clock;
+    this.changed = new Notifier(clock);
   }
 
   /** Observes `route` until the idle timeout, which every call restarts. */
@@ -51,12 +53,7 @@ export class Tap {
     const isKnown = after !== undefined && after <= this.observed;
     const from = isKnown ? after : (this.samples[0]?.sequence ?? this.observed + 1) - 1;
     const unread = (): Sample[] => this.samples.filter(({ sequence }) => sequence > from);
-    if (waitMs > 0 && unread().length === 0) {
-      const wake = new AbortController();
-      this.waiting.add(wake);
-      await sleep(this.clock, waitMs, AbortSignal.any([signal, wake.signal]));
-      this.waiting.delete(wake);
-    }
+    if (waitMs > 0 && unread().length === 0) await this.changed.wait(signal, waitMs);
     const samples = unread();
     return { samples, cursor: this.observed, skipped: this.observed - from - samples.length };
   }
@@ -65,7 +62,7 @@ export class Tap {
     this.stopObserving?.();
     this.cancelIdleTimer?.();
     this.samples = [];
-    this.wakeReaders();
+    this.changed.notify();
   }
 
   private sample(batch: MessageBatch): void {
@@ -88,11 +85,7 @@ export class Tap {
     if (count === 0) return;
     this.tokens -= count;
     this.samples.splice(0, this.samples.length - CAPACITY);
-    this.wakeReaders();
-  }
-
-  private wakeReaders(): void {
-    for (const wake of this.waiting) wake.abort();
+    this.changed.notify();
   }
 }
 

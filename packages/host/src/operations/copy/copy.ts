@@ -1,5 +1,5 @@
 import { coreErrors, createBridge, type Route, type RouteResult } from "@mqb/core";
-import { codeOf, describeError, type Logger, sleep } from "@mqb/core/plugin";
+import { codeOf, describeError, type Logger, onAbort, sleep } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errorChain, hintOf, hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
@@ -104,9 +104,7 @@ async function runToEnd(
   overwrites: string | undefined,
   { signal, clock, bridgeOptions }: OperationContext,
 ): Promise<RouteResult> {
-  const stop = (): void => void route.stop();
-  signal.addEventListener("abort", stop);
-  if (signal.aborted) stop();
+  const removeListener = onAbort(signal, () => void route.stop());
   try {
     if (overwrites !== undefined) bridgeOptions.assertWritable?.(overwrites);
     await (overwrites === undefined ? route.start() : overwriting(overwrites, route, clock));
@@ -114,7 +112,7 @@ async function runToEnd(
     // A failure to start is part of the route's result.
     if (!route.hasEnded) throw error;
   }
-  return await route.done.finally(() => signal.removeEventListener("abort", stop));
+  return await route.done.finally(removeListener);
 }
 
 function progressOf(route: Route): { readonly delivered: number; readonly fraction?: number } {

@@ -10,8 +10,7 @@ import {
   uriSecrets,
 } from "@mqb/config";
 import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
-import { rejectCode } from "../../configuration/isolation.ts";
-import { checkStdio } from "../../configuration/stdio.ts";
+import { checkStdio, rejectCode } from "../../configuration/isolation.ts";
 import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
 import { discoverPlugins } from "../../plugins/discover.ts";
@@ -171,8 +170,13 @@ function withFilter(input: Endpoint, expression: string, onError: CopyInput["on_
   return { ...input, middlewares: middlewares.toSpliced(index, 0, { filter }) };
 }
 
+const SIDE_NAMES: ReadonlyMap<unknown, string> = new Map([
+  ["input", "source"],
+  ["output", "target"],
+]);
+
 function formatProblem({ path, message, hint }: Problem): string {
-  const side = path[0] === "input" ? "source" : path[0] === "output" ? "target" : undefined;
+  const side = SIDE_NAMES.get(path[0]);
   const location = formatPath(side === undefined ? path : [side, ...path.slice(1)]);
   return `${location}: ${message}${hint === undefined ? "" : `; ${hint}`}`;
 }

@@ -78,5 +78,6 @@ function partsOf(input: Endpoint, registry: Registry) {
 function kindOf(before: Endpoint, after: Endpoint): ResumeKind {
   if (after === before) return "native";
   const isNew = (name: string): boolean => after[name] !== undefined && after[name] !== null;
-  return isNew("checkpoint_store") ? "external-checkpoint" : isNew("cursor_id") ? "cursor" : "native";
+  if (isNew("checkpoint_store")) return "external-checkpoint";
+  return isNew("cursor_id") ? "cursor" : "native";
 }

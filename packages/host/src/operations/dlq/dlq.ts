@@ -5,7 +5,7 @@ import * as z from "zod";
 import { errorsOf, invalidConfiguration, loadRunnable, selectRoutes } from "../../configuration/load.ts";
 import { hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
-import { messageViewSchema, toMessageView } from "../message-view.ts";
+import { messageViewSchema, toMessageView } from "../messages.ts";
 import { type DeadLetterQueue, type Letter, queuesOf } from "./queue.ts";
 import { Replay, type ReplayTarget } from "./replay.ts";
 

@@ -4,8 +4,7 @@ import { jsonEquals, parseJson } from "@mqb/json";
 import { parse } from "yaml";
 import * as z from "zod";
 import { hostErrors } from "../../errors.ts";
-import { toMessage } from "../message.ts";
-import { toMessageView } from "../message-view.ts";
+import { toMessage, toMessageView } from "../messages.ts";
 
 const scalar = z.union([z.string(), z.bigint(), z.number(), z.boolean()]).transform(String);
 const fields = z.strictObject({

@@ -11,6 +11,7 @@ import {
 } from "../../configuration/load.ts";
 import { hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
+import { runTrial } from "../trial-run.ts";
 import { differences, messageOf, parseCases, type TestCase, type Written } from "./cases.ts";
 import { type TestDouble, testRegistry } from "./registry.ts";
 
@@ -80,12 +81,7 @@ async function runCase(
   // Middlewares that persist state without a state store check this flag.
   bridge.local("mqb:test", () => true);
   const route = bridge.route<unknown>(name, { ...(config as object), concurrency: 1, exit_on_empty: true });
-  const stop = (): void => void route.stop({ graceMs: 0 });
-  signal.addEventListener("abort", stop);
-  // A failure to start is part of the route's result.
-  await route.start().catch(() => {});
-  const { outcome, error, drops } = await route.done;
-  signal.removeEventListener("abort", stop);
+  const { outcome, error, drops } = await runTrial(route, signal);
   signal.throwIfAborted();
   if (outcome === "failed") failures.push(`the route failed: ${describeError(error)}`);
   const dropped = drops.reduce((sum, { count }) => sum + count, 0);
@@ -109,7 +105,8 @@ function rolesOf(endpoint: ResolvedEndpoint, role: Role): [string, Role][] {
     endpoint.side === "output" && !endpoint.definition.structural ? [[formatPath(endpoint.path), role]] : [];
   const nested = endpoint.children.flatMap((child) => {
     const owner = endpoint.middlewares.find(({ children }) => children.includes(child));
-    return rolesOf(child, owner ? (owner.definition.deadLetters ? "dead_letters" : "request") : role);
+    if (!owner) return rolesOf(child, role);
+    return rolesOf(child, owner.definition.deadLetters ? "dead_letters" : "request");
   });
   return [...own, ...nested];
 }

@@ -1,7 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { isSecretName, type Redactor } from "@mqb/config";
-import { type Metadata, RECEIVED_PREFIX } from "@mqb/core/plugin";
+import { Message, type Metadata, RECEIVED_PREFIX } from "@mqb/core/plugin";
 import * as z from "zod";
+import { hostErrors } from "../errors.ts";
 import { verbatim } from "../operation.ts";
 import { MAX_PAYLOAD_BYTES, REDACTION_MARGIN } from "../supervisor/tap.ts";
 
@@ -53,3 +54,47 @@ function characterStart(bytes: Uint8Array, offset: number): number {
   while (start > 0 && offset - start < 3 && (bytes[start]! & 0xc0) === 0x80) start -= 1;
   return start;
 }
+
+const encodingSchema = z.enum(["utf8", "base64"]);
+
+/** A message in the result of an operation. */
+export const messageSchema = z.object({
+  id: z.string(),
+  metadata: z.record(z.string(), z.string()),
+  payload: verbatim(z.string()),
+  encoding: encodingSchema,
+});
+
+/** A message in the input of an operation. */
+export const messageInput = z.strictObject({
+  payload: z.string(),
+  encoding: encodingSchema.default("utf8").describe("The encoding of `payload`"),
+  metadata: z.record(z.string(), z.string()).default({}),
+});
+
+/** The complete message, with known secrets and credential headers redacted. */
+export function toData(message: Message, redactor: Redactor): z.output<typeof messageSchema> {
+  const size = message.payload.length;
+  const { metadata, payload, encoding } = toMessageView(message.payload, message.metadata, redactor, size, size);
+  return { id: message.id, metadata, payload, encoding };
+}
+
+export function toMessage({ payload, encoding, metadata }: z.output<typeof messageInput>): Message {
+  // Buffer.from silently skips invalid characters.
+  if (encoding === "base64" && !z.base64().safeParse(payload).success)
+    throw hostErrors.INVALID_INPUT({ message: "payload: invalid base64" });
+  return new Message(Buffer.from(payload, encoding), metadata);
+}
+
+/** JSON parsers round such integers before an operation sees them. */
+function hasRoundedInteger(value: unknown): boolean {
+  if (typeof value === "number") return Number.isInteger(value) && !Number.isSafeInteger(value);
+  return typeof value === "object" && value !== null && Object.values(value).some(hasRoundedInteger);
+}
+
+/** Rejects a JSON value whose numbers may have lost digits. */
+export function exact<Schema extends z.ZodType>(schema: Schema): Schema {
+  return schema.refine((value) => !hasRoundedInteger(value), "an integer beyond 2^53 would be rounded: use a string");
+}
+
+export const objectInput = exact(z.record(z.string(), z.unknown()));
