@@ -1,8 +1,8 @@
 import { type FindService, type InputCapabilities, type OpenContext, SOURCE_SNAPSHOT } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ChangeCapture, ChangeSettings, Dialect, SqlDatabase, SqlDriver } from "./contract.ts";
-import { driverFor } from "./driver.ts";
-import { errors } from "./errors.ts";
+import { driverFor } from "./database.ts";
+import { invalidConfig } from "./errors.ts";
 import type { TableName } from "./table-name.ts";
 
 /** The capabilities of a change source, which may read a snapshot first. */
@@ -34,7 +34,7 @@ export function changesOf(config: SqlxConfig, service: FindService): Changes | u
 
 export function captureOf({ changes, dialect }: SqlDriver): ChangeCapture {
   if (changes) return changes;
-  throw errors.UNSUPPORTED({ field: "publication", reason: `${dialect} has no publications` });
+  throw invalidConfig(`publication is not supported: ${dialect} has no publications`);
 }
 
 export function settingsOf(config: SqlxConfig, publication: string): ChangeSettings {

@@ -4,8 +4,8 @@ import { captureOf, settingsOf } from "./change-capture.ts";
 import { checkpointLocation } from "./checkpoint/checkpoint.ts";
 import { keyNames, type SqlxConfig } from "./config.ts";
 import type { SqlDriver } from "./contract.ts";
-import { driverFor } from "./driver.ts";
-import { errors } from "./errors.ts";
+import { driverFor } from "./database.ts";
+import { errors, invalidConfig } from "./errors.ts";
 import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
@@ -41,7 +41,7 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   report.diagnostics.push(...checkTls(config.tls, ["tls"], "client"));
   const driver = report.attempt("url", () => driverFor(config.url, context.service));
   const reason = driver?.validateUrl(config.url);
-  if (reason !== undefined) report.error("url", errors.INVALID_OPTION({ field: "url", reason }));
+  if (reason !== undefined) report.error("url", invalidConfig(`url: ${reason}`));
   for (const option of (driver?.unused ?? []) as readonly Option[])
     if (config[option] != null) report.unused(option, driver!.dialect);
   // Without a pool, it is the lock timeout, which may be 0.
@@ -86,34 +86,26 @@ class Report {
   }
 
   needs(option: Option, needs: string, field: string = option): void {
-    this.error(option, errors.OPTION_REQUIRED({ field, needs }));
+    this.error(option, invalidConfig(`${field} needs ${needs}`));
   }
 
   conflict(option: Option, second: string, reason: string, first: string = option): void {
-    this.error(option, errors.OPTION_CONFLICT({ first, second, reason }));
+    this.error(option, invalidConfig(`${first} cannot be combined with ${second}: ${reason}`));
   }
 
   unsupported(option: Option, reason: string, field: string = option): void {
-    this.error(option, errors.UNSUPPORTED({ field, reason }));
+    this.error(option, invalidConfig(`${field} is not supported: ${reason}`));
   }
 
   unused(option: Option, cause: string): void {
     const message = `${option} has no effect with ${cause}`;
-    this.diagnostics.push({ level: "note", path: [option], code: "MQB_SQL_UNUSED", message });
+    this.diagnostics.push({ level: "note", path: [option], code: "MQB_CONFIG_NO_EFFECT", message });
   }
 }
 
 function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, context: CheckContext): void {
-  const { table, columns, key, insert_query: insert, lookup_query: lookup } = config;
-  const hasStatement = insert != null || lookup != null;
-  if (table == null) {
-    if (insert != null && config.auto_create_table) report.needs("auto_create_table", "table");
-    if (isMirror(config) && context.routeInput && changeModeOf(config, context) === "reject")
-      report.error("table", errors.NO_DESTINATION({ target: driver?.dialect ?? "sqlx" }));
-  } else if (!isTemplated(config)) report.attempt("table", () => parseTableName(table, "table"));
-  else if (hasStatement) report.conflict("table", "a query", "the query names its own table", "a templated table");
-  else report.attempt("table", () => parseTemplate(table, process.env));
-
+  const { columns, key, insert_query: insert, lookup_query: lookup } = config;
+  checkOutputTable(config, driver, report, context);
   if (writesColumns(config)) {
     if (insert != null)
       report.conflict("columns", "insert_query", "both define what is written", `columns: ${columns}`);
@@ -123,25 +115,44 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
       report.needs(option, "columns: auto");
   if (key != null && keyNames(key).length === 0) report.needs("key", "the name of a column");
 
-  const statement =
-    insert == null ? undefined : report.attempt("insert_query", () => parseStatement(insert, "insert_query"));
-  if (statement?.tokens.length === 0) {
-    const reason = "it has no token, so every message would write the same values";
-    report.error("insert_query", errors.STATEMENT({ field: "insert_query", reason }));
-  } else if (statement && config.auto_create_table)
-    report.conflict(
-      "auto_create_table",
-      "insert_query",
-      `the table that is created has no column for ${statement.tokens[0]}`,
-    );
-  if (config.bulk_copy && driver && !driver.bulkCopy) report.unsupported("bulk_copy", `${driver.dialect} has no COPY`);
-  if (config.bulk_copy && !writesColumns(config)) checkCopyStatement(statement, report);
-
+  checkInsert(config, driver, report);
   if (lookup == null) return;
   for (const option of report.enabled(["insert_query", "columns", "auto_create_table", "bulk_copy"]))
     report.conflict(option, "lookup_query", "an output either writes or replies");
   const query = report.attempt("lookup_query", () => parseStatement(lookup, "lookup_query"));
   if (query) report.diagnostics.push(...checkLookup(query));
+}
+
+function checkOutputTable(
+  config: SqlxConfig,
+  driver: SqlDriver | undefined,
+  report: Report,
+  context: CheckContext,
+): void {
+  const { table, insert_query: insert, lookup_query: lookup } = config;
+  if (table == null) {
+    if (insert != null && config.auto_create_table) report.needs("auto_create_table", "table");
+    if (isMirror(config) && context.routeInput && changeModeOf(config, context) === "reject")
+      report.error("table", errors.NO_DESTINATION({ target: driver?.dialect ?? "sqlx" }));
+  } else if (!isTemplated(config)) report.attempt("table", () => parseTableName(table, "table"));
+  else if (insert != null || lookup != null)
+    report.conflict("table", "a query", "the query names its own table", "a templated table");
+  else report.attempt("table", () => parseTemplate(table, process.env));
+}
+
+function checkInsert(config: SqlxConfig, driver: SqlDriver | undefined, report: Report): void {
+  const { insert_query: insert } = config;
+  const statement =
+    insert == null ? undefined : report.attempt("insert_query", () => parseStatement(insert, "insert_query"));
+  if (statement?.tokens.length === 0) {
+    const reason = "it has no token, so every message would write the same values";
+    report.error("insert_query", errors.STATEMENT({ field: "insert_query", reason }));
+  } else if (statement && config.auto_create_table) {
+    const reason = `the table that is created has no column for ${statement.tokens[0]}`;
+    report.conflict("auto_create_table", "insert_query", reason);
+  }
+  if (config.bulk_copy && driver && !driver.bulkCopy) report.unsupported("bulk_copy", `${driver.dialect} has no COPY`);
+  if (config.bulk_copy && !writesColumns(config)) checkCopyStatement(statement, report);
 }
 
 function checkCopyStatement(statement: Statement | undefined, report: Report): void {

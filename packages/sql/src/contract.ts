@@ -6,7 +6,6 @@ import type {
   Consumer,
   Diagnostic,
   Logger,
-  MessageBatch,
   OpenContext,
   ProbeContext,
   ProbeResult,
@@ -286,6 +285,7 @@ export type Kind = (typeof FieldKind)[keyof typeof FieldKind];
 // biome-ignore lint/suspicious/noConfusingVoidType: an implementation without a count returns `Promise<void>`
 export type Duplicates = number | void;
 
+/** Writes rows in two ways: `bulk` from the bytes of the payloads, and `execute` from encoded values. */
 export interface PreparedInsert {
   /** Changes when a migration changes the types that the statement was prepared with. */
   readonly signature?: string;
@@ -295,33 +295,27 @@ export interface PreparedInsert {
   text(value: number, text: string): Bound;
   /** Encodes a whole payload. Throws like an encoder. */
   bytes(value: number, bytes: Uint8Array): Bound;
-  /**
-   * A faster path for a JSON array of records that have exactly the plan's columns. After a rejection, the caller
-   * retries with `execute`.
-   */
-  executeJson?(records: Buffer, signal: AbortSignal): Promise<void>;
-  /** A faster path that avoids a value per field. After a rejection, the caller retries with `execute`. */
-  writer?(): RowWriter;
-  /**
-   * Streams rows into one atomic statement. `next` writes one row, or returns `false` at the end. After a rejection,
-   * the caller retries with `execute`.
-   */
-  executeWhile?(next: (writer: Pick<RowWriter, "field" | "bound">) => boolean, signal: AbortSignal): Promise<void>;
-  /**
-   * For a plan with `payloadsInto`: inserts each payload, atomically. After a rejection, the caller retries with
-   * `execute`.
-   */
-  executePayloads?(batch: MessageBatch, signal: AbortSignal): Promise<Duplicates>;
+  /** Starts a write that needs no value per field. If it is rejected, the caller writes the rows again with `execute`. */
+  bulk?(): BulkWriter;
   /** Writes the rows in order and atomically. Does not retain the arrays. */
   execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<Duplicates>;
 }
 
 /** Receives the values of each row in order. Does not retain its arguments. */
-export interface RowWriter {
-  /** Adds a value that is not null. `execute` throws any encoding error. */
+export interface ValueWriter {
+  /** Adds a value that is not null. */
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void;
   /** Adds an encoded value or null. */
   bound(value: number, bound: Bound): void;
+}
+
+/** Collects the rows of one atomic write. `execute` throws any error of an encoder. */
+export interface BulkWriter extends ValueWriter {
+  /**
+   * Adds a whole row as a JSON object that has the plan's columns under exactly their names. A writer receives either
+   * records or values, never both. Absent if the server cannot parse records, or parses values faster.
+   */
+  record?(bytes: Buffer, start: number, end: number): void;
   /** Writes the rows atomically. Called once. */
   execute(signal: AbortSignal): Promise<Duplicates>;
 }

@@ -1,8 +1,8 @@
-import type { OpenContext, Shared, Side } from "@mqb/core/plugin";
+import type { FindService, Logger, OpenContext, Shared, Side } from "@mqb/core/plugin";
 import type { TableDescription } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, TableInfo } from "./contract.ts";
-import { errors } from "./errors.ts";
+import { errors, invalidConfig } from "./errors.ts";
 import type { TableName } from "./table-name.ts";
 
 export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
@@ -67,4 +67,36 @@ export function toDescription(table: TableInfo, system: Dialect, name?: string):
       })),
     primaryKey: table.primaryKey ?? [],
   };
+}
+
+/** The logger for objects that mqb creates in a database. The CLI shows its `info` entries without `--verbose`. */
+export function creationLog(log: Logger): Logger {
+  return log.module?.("created") ?? log;
+}
+
+interface DriverPackage {
+  readonly dialect: Dialect;
+  readonly package: string;
+}
+
+const SCHEMES: Readonly<Record<string, DriverPackage>> = {
+  postgres: { dialect: "postgres", package: "@mqb/postgres" },
+  postgresql: { dialect: "postgres", package: "@mqb/postgres" },
+  mysql: { dialect: "mysql", package: "@mqb/mysql" },
+  mariadb: { dialect: "mysql", package: "@mqb/mysql" },
+  sqlite: { dialect: "sqlite", package: "@mqb/sqlite" },
+};
+
+/** The driver for a URL's scheme. Throws a `config` error that names the package to install when there is none. */
+export function driverFor(url: string, service: FindService): SqlDriver {
+  const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(url)?.[1]?.toLowerCase();
+  if (scheme === undefined) throw invalidConfig("url: it has no scheme, such as postgres: or sqlite:");
+  const entry = Object.hasOwn(SCHEMES, scheme) ? SCHEMES[scheme] : undefined;
+  if (!entry)
+    throw invalidConfig(`unknown SQL database scheme "${scheme}:"`, {
+      hint: "use postgres, postgresql, mysql, mariadb or sqlite",
+    });
+  const driver = service(`sql:${entry.dialect}`);
+  if (!driver) throw errors.DRIVER({ scheme, package: entry.package });
+  return driver;
 }

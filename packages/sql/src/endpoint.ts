@@ -2,8 +2,8 @@ import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputC
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
-import { errors } from "./errors.ts";
-import { JSON_NULLS } from "./json-nulls.ts";
+import { invalidConfig } from "./errors.ts";
+import { CURSOR_KEY, JSON_NULLS, TABLE_KEY } from "./metadata.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
@@ -63,7 +63,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     // A replication slot stores its own position.
     if (options["publication"] != null) return { slot_name: slotFor(id), ...options };
     if (options["cursor_column"] == null)
-      throw errors.RESUME({ reason: "only a cursor has a position; set table and cursor_column" });
+      throw invalidConfig("this input cannot resume: only a cursor has a position; set table and cursor_column");
     return { cursor_id: id, ...options };
   },
 });
@@ -77,7 +77,7 @@ function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Part
     replies: false,
     stableIds: false,
     positions: isCursor ? "replayable" : "none",
-    originKeys: isCursor ? ["mqb.src.sqlx_table", "mqb.src.sqlx_cursor"] : [],
+    originKeys: isCursor ? [TABLE_KEY, CURSOR_KEY] : [],
     metadataKeys: [JSON_NULLS],
     bounded: true,
     advances: isCursor ? config.cursor_id != null : isQueue(config),

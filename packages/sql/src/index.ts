@@ -2,25 +2,33 @@ export { changeCapabilities, mirrorTargets, slotFor } from "./change-capture.ts"
 export { optionError } from "./check.ts";
 export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
-export { SQL_CONTROL_KEYS } from "./control-metadata.ts";
-export { creationLog } from "./creation-log.ts";
-export { requiringTable, toDescription } from "./database.ts";
+export { creationLog, requiringTable, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
-export { errors as sqlErrors } from "./errors.ts";
-export { afterGrace } from "./grace.ts";
+export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
-export { JSON_NULLS } from "./json-nulls.ts";
+export { JSON_NULLS, SQL_CONTROL_KEYS } from "./metadata.ts";
+export { afterGrace, endPool, poolTimeout } from "./pool.ts";
 export { failedProbe } from "./probe.ts";
 export { copyVerbatim, isInteger } from "./sink/row-text.ts";
 export { readText, wellFormed } from "./sink/values.ts";
-export { claimMethods, retryOnDeadlock } from "./source/claims.ts";
+export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";
 export { followColumns } from "./source/follow-columns.ts";
 export { cursorColumns, isUnique, orderColumns, positionOf, positionValues } from "./source/keyset.ts";
+export { aggregateText } from "./state/aggregate-store.ts";
 export { chunks } from "./state/batches.ts";
+export { positionText, positionVersion } from "./state/checkpoint-store.ts";
 export { entryOf as dedupEntry, expiredNumbers as expiredDedup, numberOf as dedupNumber } from "./state/dedup-store.ts";
 export { type SqlStoreSetup, serverStateStore, sqlStateStore } from "./state/state-store.ts";
 export { TableStore } from "./state/table-store.ts";
-export { mirrorTableName, parseTableName, qualifiedName, quoteIdentifier, type TableName } from "./table-name.ts";
+export { withPlaceholders } from "./statement/parse.ts";
+export {
+  mirrorTableName,
+  parseTableName,
+  qualifiedName,
+  quoteIdentifier,
+  quoteString,
+  type TableName,
+} from "./table-name.ts";
 export {
   compareTables,
   type SourceTable,

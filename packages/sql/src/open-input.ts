@@ -10,8 +10,7 @@ import {
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase, SqlDriver } from "./contract.ts";
-import { settingsOf, toDescription } from "./database.ts";
-import { driverFor } from "./driver.ts";
+import { driverFor, settingsOf, toDescription } from "./database.ts";
 import { errors } from "./errors.ts";
 import { tableCursorSource } from "./source/cursor.ts";
 import { queueSource } from "./source/queue.ts";

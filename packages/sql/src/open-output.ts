@@ -3,21 +3,23 @@ import {
   type ChangeMode,
   changeToApply,
   Destination,
+  errors as commonErrors,
+  kindOf,
   type OpenContext,
+  type Outcome,
   type Publisher,
   sessionKey,
+  wrapPublisher,
 } from "@mqb/sdk";
 import { type MirrorTarget, mirrorTargets } from "./change-capture.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SchemaDialect } from "./contract.ts";
-import { openDatabase } from "./database.ts";
-import { driverFor } from "./driver.ts";
-import { errors } from "./errors.ts";
+import { driverFor, openDatabase } from "./database.ts";
+import { errors, invalidConfig, rejected } from "./errors.ts";
 import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState } from "./sink/open-table.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
-import { sequentialIfStopping } from "./sink/sequential.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
 
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
@@ -94,12 +96,15 @@ function bySourceTable(
     if (table) return table;
     table = mirrorTableName(source, dialect);
     const reason = isForwarded ? validate(table) : undefined;
-    if (reason) throw errors.DESTINATION({ target, reason });
+    if (reason) throw invalidDestination(target, reason);
     const key = dialect === "sqlite" ? table.written.toLowerCase() : table.written;
     const other = sources.get(key);
     if (other !== undefined && isForwarded)
-      throw errors.DESTINATION({ target, reason: `${table.written} already receives the changes of ${other}` });
-    if (other !== undefined) throw errors.SAME_DESTINATION({ target, table: table.written, sources: [other, source] });
+      throw invalidDestination(target, `${table.written} already receives the changes of ${other}`);
+    if (other !== undefined)
+      throw invalidConfig(`${other} and ${source} would both be written to the table ${table.written} of ${target}`, {
+        hint: "mirror each schema into a database of its own",
+      });
     sources.set(key, source);
     tables.set(source, table);
     return table;
@@ -110,11 +115,15 @@ function bySourceTable(
       if (mode === "reject") changeToApply(metadata, mode);
       const source = metadata.get(CHANGE_METADATA.table);
       if (source !== undefined) return tableOf(source);
-      throw errors.DESTINATION({ target, reason: `it has no metadata ${CHANGE_METADATA.table}, and table is not set` });
+      throw invalidDestination(target, `it has no metadata ${CHANGE_METADATA.table}, and table is not set`);
     },
     expected: async () =>
       (await context.describeInput()).map((description) => [tableOf(description.name), description]),
   };
+}
+
+function invalidDestination(target: string, reason: string): Error {
+  return rejected(`the message names no valid table of ${target}: ${reason}`);
 }
 
 function byTemplate(template: string, context: OpenContext, target: string, validate: TableValidator): Routing {
@@ -130,4 +139,33 @@ function byTemplate(template: string, context: OpenContext, target: string, vali
     resolve: (batch, index) => parseTableName(destination.resolve(batch, index), "table"),
     expected: async () => [],
   };
+}
+
+/**
+ * Extends `OpenContext.stopsAtFailure` to concurrent batches. A source with a position redelivers every batch after a
+ * failed row, so the next run would collide with the rows of those that had already been inserted.
+ */
+function sequentialIfStopping(inner: Publisher, context: OpenContext, target: string): Publisher {
+  const { stopsAtFailure, routeInput, declared } = context;
+  if (!stopsAtFailure || !routeInput?.orderedCommit || declared?.ordered || declared?.idempotent) return inner;
+  let previous: Promise<unknown> = Promise.resolve();
+  let hasStopped = false;
+  return wrapPublisher(inner, {
+    send(batch, signal) {
+      const sending = previous.then(async () => {
+        if (hasStopped) throw commonErrors.NOT_ATTEMPTED({ target });
+        const outcomes = await inner.send(batch, signal);
+        hasStopped = outcomes?.some(isInvalid) ?? false;
+        return outcomes;
+      });
+      previous = sending.catch((error: unknown) => {
+        hasStopped ||= kindOf(error, "retryable") !== "retryable";
+      });
+      return sending;
+    },
+  });
+}
+
+function isInvalid(outcome: Outcome): boolean {
+  return outcome.type === "failed" && kindOf(outcome.error, "retryable") === "permanent";
 }

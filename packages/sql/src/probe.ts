@@ -1,8 +1,7 @@
 import { describeError, isMqbError, type ProbeContext, type ProbeResult, type Side } from "@mqb/core/plugin";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase } from "./contract.ts";
-import { settingsOf } from "./database.ts";
-import { driverFor } from "./driver.ts";
+import { driverFor, settingsOf } from "./database.ts";
 import { isTemplated } from "./sink/mode.ts";
 import { parseTableName } from "./table-name.ts";
 

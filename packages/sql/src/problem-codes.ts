@@ -2,5 +2,4 @@
 export const problemCodes = {
   MQB_SQL_NO_CURSOR_ID: "`cursor_column` without `cursor_id`: the position is not stored",
   MQB_SQL_LOOKUP_WRITES: "a `lookup_query` that writes",
-  MQB_SQL_UNUSED: "an option that has no effect with the database in `url`",
 };

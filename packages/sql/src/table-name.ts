@@ -1,4 +1,4 @@
-import { errors } from "./errors.ts";
+import { invalidConfig } from "./errors.ts";
 
 /** The name of a table and, optionally, its schema. */
 export interface TableName {
@@ -29,17 +29,14 @@ export function tryParseTableName(written: string): TableName | undefined {
 export function parseTableName(written: string | null | undefined, field: string): TableName {
   const name = tryParseTableName(written ?? "");
   if (name) return name;
-  throw errors.NAME({
-    field,
-    name: written ?? "",
-    rule: 'use table or schema.table, with "quotes" around a part that contains a dot',
-  });
+  const rule = 'use table or schema.table, with "quotes" around a part that contains a dot';
+  throw invalidConfig(`${field} is "${written ?? ""}": ${rule}`);
 }
 
 /** Parses the name of a table that mqb owns, which statements may use without quoting. */
 export function parsePlainTableName(written: string, field: string): TableName {
   if (/^\w+(?:\.\w+)?$/.test(written)) return parseTableName(written, field);
-  throw errors.NAME({ field, name: written, rule: "use only letters, digits, underscores and at most one dot" });
+  throw invalidConfig(`${field} is "${written}": use only letters, digits, underscores and at most one dot`);
 }
 
 /**
@@ -67,6 +64,11 @@ function unquote(part: string): string {
 /** Quotes an identifier for PostgreSQL or SQLite. */
 export function quoteIdentifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
+}
+
+/** Quotes a string for SQLite, or for PostgreSQL with `standard_conforming_strings`. */
+export function quoteString(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
 }
 
 /** Returns the table's name for use in a statement. */

@@ -35,25 +35,25 @@ describe("an input with a publication", () => {
     { timestamps: "rfc3339" },
     { select_query: "SELECT 1" },
   ])("reads no table: %j", (more) => {
-    expect(codes(more)).toEqual([`error ${Object.keys(more)[0]} MQB_SQL_OPTION_CONFLICT`]);
+    expect(codes(more)).toEqual([`error ${Object.keys(more)[0]} MQB_INVALID_CONFIG`]);
   });
 
   it("reports options that have no effect", () => {
     expect(codes({ max_connections: 3, polling_interval_ms: 5 })).toEqual([
-      "note polling_interval_ms MQB_SQL_UNUSED",
-      "note max_connections MQB_SQL_UNUSED",
+      "note polling_interval_ms MQB_CONFIG_NO_EFFECT",
+      "note max_connections MQB_CONFIG_NO_EFFECT",
     ]);
   });
 
   it("is rejected if the database has no publications", () => {
     const { changes: _, ...without } = driver;
-    expect(codes({}, { ...without, dialect: "mysql" })).toEqual(["error publication MQB_SQL_UNSUPPORTED"]);
+    expect(codes({}, { ...without, dialect: "mysql" })).toEqual(["error publication MQB_INVALID_CONFIG"]);
   });
 
   it("is required by slot_name and create_publication", () => {
     expect(codes({ publication: null, cursor_column: null, slot_name: "s", create_publication: true })).toEqual([
-      "error slot_name MQB_SQL_OPTION_REQUIRED",
-      "error create_publication MQB_SQL_OPTION_REQUIRED",
+      "error slot_name MQB_INVALID_CONFIG",
+      "error create_publication MQB_INVALID_CONFIG",
     ]);
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { SqlDatabase } from "../src/contract.ts";
-import { Closable } from "../src/state/closable.ts";
+import { Closable } from "../src/state/table-store.ts";
 
 function closable(): { database: Closable; done: string[] } {
   const done: string[] = [];

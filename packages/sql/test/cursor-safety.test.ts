@@ -30,9 +30,9 @@ describe("a cursor", () => {
   });
 
   it.each([
-    ["postgres", { cursor_safety: "none", cursor_wait_ms: 5 }, "MQB_SQL_OPTION_REQUIRED"],
-    ["postgres", { cursor_safety: "lag" }, "MQB_SQL_OPTION_REQUIRED"],
-    ["postgres", { cursor_safety: "snapshot", cursor_lag_ms: 5 }, "MQB_SQL_OPTION_REQUIRED"],
+    ["postgres", { cursor_safety: "none", cursor_wait_ms: 5 }, "MQB_INVALID_CONFIG"],
+    ["postgres", { cursor_safety: "lag" }, "MQB_INVALID_CONFIG"],
+    ["postgres", { cursor_safety: "snapshot", cursor_lag_ms: 5 }, "MQB_INVALID_CONFIG"],
   ] as const)("of %s with %j is rejected", (scheme, config, code) => {
     const found = codes(scheme, config);
     expect(found).toHaveLength(1);
@@ -41,6 +41,6 @@ describe("a cursor", () => {
 
   it("is required by cursor_safety", () => {
     const found = codes("postgres", { cursor_column: null, cursor_id: null, cursor_safety: "snapshot" });
-    expect(found).toEqual(["error cursor_safety MQB_SQL_OPTION_REQUIRED"]);
+    expect(found).toEqual(["error cursor_safety MQB_INVALID_CONFIG"]);
   });
 });

@@ -1,5 +1,5 @@
 import { compileFields } from "@mqb/json";
-import type { Encoder, Kind, RowWriter } from "../src/contract.ts";
+import type { Encoder, Kind, BulkWriter } from "../src/contract.ts";
 
 const STRINGS = [
   "",
@@ -34,7 +34,7 @@ export const EDGE_FIELDS = [
 export function copyAndEncode(
   field: string,
   encode: Encoder,
-  begin: (onRun: (text: string) => void) => RowWriter,
+  begin: (onRun: (text: string) => void) => BulkWriter,
 ): Promise<unknown[]> {
   const bytes = Buffer.from(`{"a":${field}}`);
   const finder = compileFields([["a"]]);

@@ -1,6 +1,6 @@
 import { cursorTable } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
-import { splitTable } from "../src/state/url.ts";
+import { splitTable } from "../src/state/state-store.ts";
 
 describe("the checkpoint location", () => {
   it("is a table that two sources never share", () => {

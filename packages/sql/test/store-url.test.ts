@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { splitTable } from "../src/state/url.ts";
+import { splitTable } from "../src/state/state-store.ts";
 
 describe("the URL of a store", () => {
   it("may name the table after the database", () => {

@@ -1,8 +1,8 @@
 import type { StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { SqlDatabase } from "../src/contract.ts";
-import { errors } from "../src/errors.ts";
 import { deleteRows, type Execute, TableStore } from "../src/state/table-store.ts";
 
 const entry: StateEntry = { key: "a", value: Buffer.from("there"), version: "1" };
@@ -102,14 +102,14 @@ describe("a store in a table", () => {
 
   it("retries a write after a lock conflict", async () => {
     const { store, statements } = RecordingStore.on({
-      writes: [errors.BUSY({ target: "a table", reason: "it is locked" })],
+      writes: [errors.THROTTLED({ target: "a table", reason: "it is locked" })],
     });
     expect(await store.putMany([write("a")])).toEqual([{ type: "written", version: "2" }]);
     expect(statements).toEqual(["begin", "write a", "begin", "write a"]);
   });
 
   it("backs off before the third attempt", async () => {
-    const busy = errors.BUSY({ target: "a table", reason: "it is locked" });
+    const busy = errors.THROTTLED({ target: "a table", reason: "it is locked" });
     const { store, statements, clock } = RecordingStore.on({ writes: [busy, busy] });
     const written = store.putMany([write("a")]);
     await new Promise((resolve) => setImmediate(resolve));

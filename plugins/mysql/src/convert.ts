@@ -1,5 +1,5 @@
 import { FieldKind, JsonNumber, numberText } from "@mqb/json";
-import { type Bound, type ColumnInfo, type Encoder, readText, sqlErrors } from "@mqb/sql";
+import { type Bound, type ColumnInfo, type Encoder, readText, rejected, sqlErrors } from "@mqb/sql";
 import { hexLiteral, textLiteral } from "./literal.ts";
 
 const INTEGER = /^(?:tinyint|smallint|mediumint|int|bigint)$/;
@@ -64,7 +64,8 @@ function vectorEncoder(column: string): Encoder {
       .exec(text)?.[1]
       ?.split(",")
       .map((item) => Math.fround(Number(numberIn(item))));
-    if (!numbers?.every(Number.isFinite)) throw sqlErrors.VECTOR({ column });
+    if (!numbers?.every(Number.isFinite))
+      throw rejected(`the value for the vector column ${column} is not an array of 32-bit floating-point numbers`);
     const vector = Buffer.alloc(4 * numbers.length);
     for (const [i, number] of numbers.entries()) vector.writeFloatLE(number, 4 * i);
     return hexLiteral(vector.toString("hex"));

@@ -1,8 +1,10 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
-import { cdcScheme, SQL_CONTROL_KEYS, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
+import { cdcScheme, serverStateStore, SQL_CONTROL_KEYS, type SqlDriver, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { mysqlCdc } from "./cdc/endpoint.ts";
-import { mysqlDriver } from "./driver.ts";
+import { MysqlPool } from "./client/pool.ts";
+import { parseAddress, target } from "./client/url.ts";
+import { mysqlDatabase } from "./database.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
 export type { CdcOptions } from "./cdc/config.ts";
@@ -15,6 +17,18 @@ declare module "@mqb/sdk" {
     readonly mysql_cdc: "input";
   }
 }
+
+const mysqlDriver: SqlDriver = {
+  dialect: "mysql",
+  bulkCopy: false,
+  unused: [],
+  validateUrl(url) {
+    const address = parseAddress(url);
+    return typeof address === "string" ? address : undefined;
+  },
+  target,
+  connect: async (settings, context) => mysqlDatabase(await MysqlPool.connect(settings, context)),
+};
 
 const store = serverStateStore(mysqlDriver, {
   description: "Stores entries in a table of a MySQL or MariaDB database",

@@ -90,7 +90,7 @@ describe("a pool", () => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 3000 }, async (pool) => {
       let free = (): void => {};
       const held = pool.use(() => new Promise<void>((resolve) => (free = resolve)));
-      await expect(pool.use(async () => {})).rejects.toMatchObject({ code: "MQB_SQL_BUSY", kind: "retryable" });
+      await expect(pool.use(async () => {})).rejects.toMatchObject({ code: "MQB_THROTTLED", kind: "retryable" });
       free();
       await held;
       expect(await pool.use(async (session) => (await session.query("SELECT 1")).rows)).toEqual([["1"]]);
@@ -98,14 +98,14 @@ describe("a pool", () => {
   });
 
   it.each([
-    ["its signal aborts", "MQB_SQL_BUSY"],
+    ["its signal aborts", "MQB_THROTTLED"],
     ["the pool is closed", "MQB_CLOSED"],
   ])("ends the wait for a connection when %s", async (_, code) => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 3_600_000 }, (pool) =>
       pool.use(async () => {
         const stop = new AbortController();
         const waiting = pool.use(async () => {}, stop.signal);
-        if (code === "MQB_SQL_BUSY") stop.abort();
+        if (code === "MQB_THROTTLED") stop.abort();
         else void pool.close();
         await expect(waiting).rejects.toMatchObject({ code });
       }),
@@ -130,7 +130,7 @@ describe("a pool", () => {
         const [result] = await Promise.all([sleeping, sql(`KILL CONNECTION ${id}`)]);
         return result;
       });
-      await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
+      await expect(lost).rejects.toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
       expect(await pool.use(async (session) => (await session.query("SELECT 1")).rows)).toEqual([["1"]]);
     });
   });

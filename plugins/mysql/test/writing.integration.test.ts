@@ -38,7 +38,7 @@ describe("rows written by columns", () => {
     ].map((id) => `{"id":${id}}`);
     const failed = await send(columns("big"), payloads);
     expect([...failed.keys()]).toEqual([1, 2, 3, 4, 5]);
-    expect(failed.get(1)).toMatch(/MQB_SQL_REJECTED.*out of range/i);
+    expect(failed.get(1)).toMatch(/MQB_REJECTED.*out of range/i);
     expect((await rows("SELECT id FROM big ORDER BY 1")).flat()).toEqual(["-1", "1", "100", "9223372036854775807"]);
     expect([...(await send(columns("ubig"), payloads)).keys()].sort()).toEqual([3, 4, 5, 8]);
     expect((await rows("SELECT id FROM ubig ORDER BY 1")).flat()).toEqual([
@@ -78,8 +78,8 @@ describe("rows written by columns", () => {
       '{"n":"secret"}',
     ]);
     expect([...failed.keys()].sort()).toEqual([1, 2]);
-    expect(failed.get(1)).toMatch(/^MQB_SQL_REJECTED.*Duplicate entry '…' for key/);
-    expect(failed.get(2)).toMatch(/^MQB_SQL_REJECTED.*Incorrect integer value: '…' for column.*n/);
+    expect(failed.get(1)).toMatch(/^MQB_REJECTED.*Duplicate entry '…' for key/);
+    expect(failed.get(2)).toMatch(/^MQB_REJECTED.*Incorrect integer value: '…' for column.*n/);
   });
 
   it("into a view that is not insertable fail permanently", async () => {
@@ -89,7 +89,7 @@ describe("rows written by columns", () => {
       ['{"n":1}'],
     ).catch((error: unknown) => error);
     expect(failed).toSatisfy((found: unknown) =>
-      found instanceof Map ? /^MQB_SQL_REJECTED/.test(String(found.get(0))) : kindOf(found, "end") !== "retryable",
+      found instanceof Map ? /^MQB_REJECTED/.test(String(found.get(0))) : kindOf(found, "end") !== "retryable",
     );
   });
 
@@ -199,7 +199,7 @@ describe("rows written by columns", () => {
     );
     const payloads = Array.from({ length: 30 }, (_, id) => JSON.stringify({ id, v: "x".repeat(200_000) }));
     const failed = await send(columns("parts"), payloads);
-    expect(new Set(failed.values())).toEqual(new Set([expect.stringMatching(/^MQB_SQL_BUSY.*try again/)]));
+    expect(new Set(failed.values())).toEqual(new Set([expect.stringMatching(/^MQB_THROTTLED.*try again/)]));
     expect(failed.size).toBe(30);
     expect(await rows("SELECT COUNT(*) FROM parts")).toEqual([["0"]]);
     await rows("DROP TRIGGER once");
@@ -251,7 +251,7 @@ describe("an upsert", () => {
     const payloads = ['{"id":1,"code":"a","v":10}', '{"id":3,"code":"b","v":30}', '{"id":4,"code":"d","v":40}'];
     const failed = await send({ ...columns("twice"), key: "id" }, payloads);
     expect([...failed.keys()]).toEqual([1]);
-    expect(failed.get(1)).toMatch(/MQB_SQL_REJECTED.*another row/);
+    expect(failed.get(1)).toMatch(/MQB_REJECTED.*another row/);
     expect(await rows("SELECT * FROM twice ORDER BY id")).toEqual([
       ["1", "a", "10"],
       ["2", "b", "2"],

@@ -103,8 +103,7 @@ async function readColumns(
       type: type!,
       base: base!,
       neutral: neutralType(declared!),
-      // Enums, composite types and extension types may not exist in another database.
-      portableType: builtIn === "t" ? declared! : isArray === "t" ? "text[]" : undefined,
+      portableType: portableTypeOf(declared!, builtIn === "t", isArray === "t"),
       notNull: notNull === "t",
       generated: generated === "t",
       identity: identity === "t",
@@ -185,4 +184,10 @@ export async function validateStatement<T>(prepared: Promise<T>, field: string):
     if (!/^(?:0A|22|42)/.test(String(code))) throw cause;
     throw sqlErrors.STATEMENT({ field, reason: message }, { cause });
   }
+}
+
+/** Enums, composite types and extension types may not exist in another database. */
+function portableTypeOf(declared: string, isBuiltIn: boolean, isArray: boolean): string | undefined {
+  if (isBuiltIn) return declared;
+  return isArray ? "text[]" : undefined;
 }

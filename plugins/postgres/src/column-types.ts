@@ -43,7 +43,9 @@ export function postgresType(type: ColumnType): string {
   switch (type.kind) {
     case "integer": {
       const bits = type.unsigned ? type.bits * 2 : type.bits;
-      return bits <= 16 ? "smallint" : bits === 32 ? "integer" : bits === 64 ? "bigint" : "numeric(20,0)";
+      if (bits <= 16) return "smallint";
+      if (bits === 32) return "integer";
+      return bits === 64 ? "bigint" : "numeric(20,0)";
     }
     case "float":
       return type.bits === 32 ? "real" : "double precision";

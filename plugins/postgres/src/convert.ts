@@ -9,7 +9,7 @@ import {
   readString,
   writeJson,
 } from "@mqb/json";
-import { type Encoder, sqlErrors, wellFormed } from "@mqb/sql";
+import { type Encoder, rejected, wellFormed } from "@mqb/sql";
 
 export interface PgType {
   /** The qualified name without modifiers: `pg_catalog.int4`. */
@@ -83,7 +83,8 @@ function valueEncoder(type: PgType, what: string): Encoder {
 }
 
 export function checked(text: string, what: string): string {
-  if (text.includes("\u0000")) throw sqlErrors.NUL({ what });
+  if (text.includes("\u0000"))
+    throw rejected(`${what} contains a NUL character, which the database cannot store in a string`);
   return wellFormed(text);
 }
 

@@ -104,9 +104,10 @@ async function run(client: pg.PoolClient, sql: string, values: readonly SqlValue
   let n = 0;
   // Without values, a question mark is part of a quoted name.
   const text = values.length === 0 ? sql : sql.replace(/\?/g, () => `$${++n}`);
-  const bound = values.map((value) =>
-    typeof value === "bigint" ? String(value) : value instanceof Uint8Array ? Buffer.from(value) : value,
-  );
+  const bound = values.map((value) => {
+    if (typeof value === "bigint") return String(value);
+    return value instanceof Uint8Array ? Buffer.from(value) : value;
+  });
   const { rows, fields } = await raw(client, text, bound);
   return rows.map((row) =>
     row.map((value, i) =>

@@ -1,8 +1,11 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
-import { cdcScheme, SQL_CONTROL_KEYS, serverStateStore, sqlScheme, sqlx } from "@mqb/sql";
+import { cdcScheme, serverStateStore, SQL_CONTROL_KEYS, type SqlDriver, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";
-import { postgresDriver } from "./driver.ts";
+import { changeCapture } from "./cdc/sqlx-capture.ts";
+import { PostgresPool } from "./client/pool.ts";
+import { parseAddress, target } from "./client/url.ts";
+import { postgresDatabase } from "./database.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
 export type { CdcOptions } from "./cdc/config.ts";
@@ -15,6 +18,19 @@ declare module "@mqb/sdk" {
     readonly postgres_cdc: "input";
   }
 }
+
+const postgresDriver: SqlDriver = {
+  dialect: "postgres",
+  bulkCopy: true,
+  unused: [],
+  validateUrl(url) {
+    const address = parseAddress(url);
+    return typeof address === "string" ? address : undefined;
+  },
+  target,
+  changes: changeCapture,
+  connect: async (settings, context) => postgresDatabase(await PostgresPool.connect(settings, context)),
+};
 
 const store = serverStateStore(postgresDriver, {
   description: "Stores entries in a table of a PostgreSQL database",

@@ -75,6 +75,6 @@ it.each(["text", "varchar", "json", "jsonb"])("a payload in a column of %s is it
   await values(`CREATE TABLE ${table} (payload ${type})`);
   const text = '{"a": "é\\n"}';
   const failed = await send({ url: database.url, table }, [new Message(Buffer.from([0x22, 0xff, 0x22])), text]);
-  expect([...failed]).toEqual([[0, expect.stringContaining("MQB_POSTGRES_NOT_TEXT")]]);
+  expect([...failed]).toEqual([[0, expect.stringContaining("MQB_REJECTED")]]);
   expect(await values(`SELECT payload::text FROM ${table}`)).toEqual([text]);
 });

@@ -201,7 +201,7 @@ describe("a pool", () => {
       advance(29_999);
       expect(await isPending(rejected)).toBe(true);
       advance(1);
-      await expect(rejected).rejects.toMatchObject({ code: "MQB_SQL_BUSY", kind: "retryable" });
+      await expect(rejected).rejects.toMatchObject({ code: "MQB_THROTTLED", kind: "retryable" });
       free();
       await held;
       expect(await queryValue(pool, "SELECT 1")).toBe("1");
@@ -221,20 +221,20 @@ describe("a pool", () => {
     advance(9999);
     expect(await isPending(rejected)).toBe(true);
     advance(1);
-    await expect(rejected).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
+    await expect(rejected).rejects.toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
     for (const socket of sockets) socket.destroy();
     silent.close();
   });
 
   it.each([
-    ["its signal aborts", "MQB_SQL_BUSY"],
+    ["its signal aborts", "MQB_THROTTLED"],
     ["the pool is closed", "MQB_CLOSED"],
   ])("ends the wait for a connection when %s", async (_, code) => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 3_600_000 }, (pool) =>
       pool.use(async () => {
         const stop = new AbortController();
         const waiting = pool.use(async () => {}, stop.signal);
-        if (code === "MQB_SQL_BUSY") stop.abort();
+        if (code === "MQB_THROTTLED") stop.abort();
         else void pool.close();
         await expect(waiting).rejects.toMatchObject({ code });
       }),
@@ -260,7 +260,7 @@ describe("a pool", () => {
         ]);
         return result;
       });
-      await expect(lost).rejects.toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
+      await expect(lost).rejects.toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
       expect(await queryValue(pool, "SELECT 1")).toBe("1");
     });
   });

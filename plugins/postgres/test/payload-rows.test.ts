@@ -1,7 +1,7 @@
 import { batchOf } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { expect, it } from "vitest";
-import { payloadRows } from "../src/sink/copy.ts";
+import { binaryRows } from "../src/client/copy.ts";
 
 const TEXT = "abcdefghijklmnopqrstuvwxyz";
 
@@ -16,5 +16,7 @@ it.each([
   );
   const batch = slabBatch({ bytes: Buffer.from(TEXT), starts: Uint32Array.from(starts), ends: Uint32Array.from(ends) });
   for (const one of [batch, batchOf([...batch])])
-    expect(payloadRows(one).toString("latin1")).toBe(`PGCOPY\n\xff\r\n${"\0".repeat(9)}${rows.join("")}\xff\xff`);
+    expect(binaryRows([...one].map(({ payload }) => payload)).toString("latin1")).toBe(
+      `PGCOPY\n\xff\r\n${"\0".repeat(9)}${rows.join("")}\xff\xff`,
+    );
 });

@@ -195,5 +195,5 @@ describe("the server's error for a rejected row", () => {
 
 it("a system error is not treated as a server error, whatever its code", () => {
   const error = Object.assign(new Error("write EPIPE"), { code: "EPIPE" });
-  expect(classify(error, "db")).toMatchObject({ code: "MQB_SQL_UNREACHABLE", kind: "connection" });
+  expect(classify(error, "db")).toMatchObject({ code: "MQB_UNAVAILABLE", kind: "connection" });
 });

@@ -50,7 +50,7 @@ describe.each(modes)("rows written by %s", (name, options) => {
     const payloads = ["9223372036854775807", "9223372036854775808", "18446744073709551615"].map((id) => `{"id":${id}}`);
     const failed = await send(output(`${t}_big`, options), payloads);
     expect([...failed.keys()]).toEqual([1, 2]);
-    expect(failed.get(1)).toMatch(/MQB_SQL_REJECTED.*out of range/);
+    expect(failed.get(1)).toMatch(/MQB_REJECTED.*out of range/);
     expect(await rows(`SELECT id FROM ${t}_big`)).toEqual([["9223372036854775807"]]);
     expect(await send(output(`${t}_num`, options), payloads)).toEqual(new Map());
     expect((await rows(`SELECT id FROM ${t}_num ORDER BY 1`)).flat()).toEqual([

@@ -8,10 +8,11 @@ import {
   quoteIdentifier,
   requiringTable,
   type SqlDatabase,
-  type SqlValue,
   sqlErrors,
+  type SqlValue,
   type TableInfo,
   type TableName,
+  withPlaceholders,
 } from "@mqb/sql";
 import { isTransient } from "./client/classify.ts";
 import type { Session } from "./client/session.ts";
@@ -78,7 +79,7 @@ export function sqliteDatabase(session: Session): SqlDatabase {
 
 /** Reports an invalid statement at startup. */
 async function validateStatement(session: Session, whole: readonly (string | number)[], field: string): Promise<void> {
-  const sql = whole.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
+  const sql = withPlaceholders(whole);
   // Such a statement would write a file that the host has not checked.
   if (/^[\s;]*(?:attach|vacuum)\b/i.test(sql.replace(/--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)/g, " ")))
     throw sqlErrors.STATEMENT({ field, reason: "it must not open or create another database file" });

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { PRIVATE_MODES } from "@mqb/sdk";
-import { type ConnectContext, type SqlDatabase, type SqlDriver, sqlErrors } from "@mqb/sql";
+import { type ConnectContext, invalidConfig, type SqlDatabase, type SqlDriver } from "@mqb/sql";
 import { classify, isTransient } from "./client/classify.ts";
 import { collectStatements, loadProvider } from "./client/provider.ts";
 import { BLOCKING_MS, Session } from "./client/session.ts";
@@ -53,7 +53,7 @@ interface Options extends Pick<ConnectContext, "readOnly" | "assertWritable"> {
 export async function connect(url: string, options: Options): Promise<SqlDatabase> {
   const { baseDir, create, lockTimeoutMs, writeAhead = false } = options;
   const location = parseLocation(url);
-  if (typeof location === "string") throw sqlErrors.INVALID_OPTION({ field: "url", reason: location });
+  if (typeof location === "string") throw invalidConfig(`url: ${location}`);
   const { mode } = location;
   const path = absolute(location, baseDir);
   const isNew = path !== ":memory:" && !existsSync(path);

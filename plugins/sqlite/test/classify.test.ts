@@ -15,7 +15,7 @@ it.each([
 ])("%s (%s) is retryable", (message, errcode) => {
   const error = thrown(message, errcode);
   expect(isBusy(error)).toBe(true);
-  expect(codeOf(classify(error, "db"))).toBe("MQB_SQL_BUSY");
+  expect(codeOf(classify(error, "db"))).toBe("MQB_THROTTLED");
 });
 
 it.each(["disk I/O error", "database or disk is full", "out of memory"])("%s is an environment fault", (message) => {
@@ -26,5 +26,5 @@ it.each(["disk I/O error", "database or disk is full", "out of memory"])("%s is 
 it("a row value that mentions a lock is not a lock error", () => {
   const error = thrown("CHECK constraint failed: database is locked");
   expect(isBusy(error)).toBe(false);
-  expect(codeOf(classify(error, "db"))).toBe("MQB_SQL_REJECTED");
+  expect(codeOf(classify(error, "db"))).toBe("MQB_REJECTED");
 });

@@ -38,8 +38,8 @@ describe("a lock held by another connection", () => {
     const options = { url: `sqlite://${path}`, table: "t", columns: "auto", acquire_timeout_ms: 50 };
     const failed = await send(options, ['{"a":1}', '{"a":2}']);
     expect([...failed.values()]).toEqual([
-      expect.stringMatching(/^MQB_SQL_BUSY/),
-      expect.stringMatching(/^MQB_SQL_BUSY/),
+      expect.stringMatching(/^MQB_THROTTLED/),
+      expect.stringMatching(/^MQB_THROTTLED/),
     ]);
     other.exec("COMMIT");
     other.close();
@@ -54,7 +54,7 @@ describe("a lock held by another connection", () => {
     other.exec("BEGIN EXCLUSIVE");
     const options = { url: `sqlite://${path}`, table: "t", columns: "auto" };
     await expect(send({ ...options, acquire_timeout_ms: 50 }, ['{"a":1}'])).rejects.toMatchObject({
-      code: "MQB_SQL_BUSY",
+      code: "MQB_THROTTLED",
       kind: "retryable",
     });
     const sending = send(options, ['{"a":1}']);

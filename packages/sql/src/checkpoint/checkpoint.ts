@@ -10,8 +10,7 @@ import {
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { creationLog } from "../creation-log.ts";
-import { driverFor } from "../driver.ts";
+import { creationLog, driverFor } from "../database.ts";
 import { parsePlainTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
 

@@ -1,5 +1,5 @@
-import { DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
-import type { ByteGroup, RowBuilder, RowGroup, Rows } from "./rows.ts";
+import { bisect, DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
+import type { BulkGroup, RowBuilder, RowGroup, Rows } from "./rows.ts";
 
 /** Writes a batch and records its failures and results in `attempt`. May throw only before it has written anything. */
 export type BatchWriter = (batch: MessageBatch, attempt: Attempt) => Promise<void>;
@@ -8,7 +8,11 @@ export function rowWriter(rows: RowBuilder): BatchWriter {
   return async (batch, attempt) => attempt.writeRows(await rows.build(batch, attempt.verifySchema));
 }
 
-/** One attempt to write a batch with one version of the schema. */
+/**
+ * One attempt to write a batch with one version of the schema. It writes until `stopped` is set, and then fails every
+ * remaining message with that error. A message is in `failures` or in `results`, or else it was accepted. If the route
+ * stops at a failure, no message after `firstRejected` is written.
+ */
 export class Attempt {
   /** Errors by batch index. */
   readonly failures: Map<number, unknown> = new Map();
@@ -55,46 +59,38 @@ export class Attempt {
     for (const position of positions.slice(0, count)) this.results.set(position, DEDUPLICATED);
   }
 
-  /** Runs an atomic operation on `items`. If it is rejected, retries each half in order to isolate the invalid items. */
-  async bisect<T>(
+  /** Runs an atomic operation on `items`, and isolates the invalid ones if it is rejected. */
+  write<T>(
     positions: readonly number[],
     items: readonly T[],
     execute: (items: readonly T[], positions: readonly number[]) => Promise<void>,
   ): Promise<void> {
-    if (items.length === 0) return;
-    if (this.followsRejection(positions)) {
-      const end = positions.findIndex((position) => position > this.firstRejected);
-      const error = this.notAttempted!();
-      for (const position of positions.slice(end)) this.failures.set(position, error);
-      return this.bisect(positions.slice(0, end), items.slice(0, end), execute);
-    }
-    const rejection = await this.run(positions, () => execute(items, positions));
-    if (!rejection) return;
-    if (items.length === 1) return this.fail(positions, rejection.error);
-    const middle = items.length >> 1;
-    await this.bisect(positions.slice(0, middle), items.slice(0, middle), execute);
-    await this.bisect(positions.slice(middle), items.slice(middle), execute);
+    return bisect(items, positions, {
+      write: (part, at) => this.run(at, () => execute(part, at)),
+      reject: (position, error) => this.fail([position], error),
+      stopIndex: () => this.firstRejected,
+      skip: (skipped) => {
+        const error = this.notAttempted!();
+        for (const position of skipped) this.failures.set(position, error);
+      },
+    });
   }
 
-  async writeRows({ groups, failed, rest }: Rows): Promise<void> {
+  async writeRows({ groups, failed }: Rows): Promise<void> {
     for (const [position, error] of failed) await this.fail([position], error);
-    for (const group of groups) await ("rows" in group ? this.writeValues(group) : this.writeBytes(group));
-    if (rest) await this.writeRows(await rest());
+    for (const group of groups) await ("rows" in group ? this.writeValues(group) : this.writeBulk(group));
   }
 
   private writeValues({ insert, positions, rows }: RowGroup): Promise<void> {
-    return this.bisect(positions, rows, async (part, at) => {
+    return this.write(positions, rows, async (part, at) => {
       this.skipDuplicates(at, (await insert.execute(part, this.signal)) ?? 0);
     });
   }
 
-  private async writeBytes({ positions, execute, asRows }: ByteGroup): Promise<void> {
-    const write = async () => this.skipDuplicates(positions, (await execute(this.signal)) ?? 0);
-    if (this.followsRejection(positions) || (await this.run(positions, write))) await this.writeRows(asRows());
-  }
-
-  private followsRejection(positions: readonly number[]): boolean {
-    return (positions.at(-1) ?? -1) > this.firstRejected;
+  private async writeBulk({ writer, positions, asRows }: BulkGroup): Promise<void> {
+    const write = async () => this.skipDuplicates(positions, (await writer.execute(this.signal)) ?? 0);
+    const followsRejection = (positions.at(-1) ?? -1) > this.firstRejected;
+    if (followsRejection || (await this.run(positions, write))) await this.writeRows(asRows());
   }
 
   /** Returns a permanent error to the caller and records any other. */

@@ -1,11 +1,19 @@
-import type { MessageBatch } from "@mqb/sdk";
+import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
-import type { Bound, ColumnInfo, PreparedInsert, RowWriter } from "../contract.ts";
+import type { Bound, BulkWriter, ColumnInfo, PreparedInsert } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { Mapping } from "./column-map.ts";
-import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
-import { type ByteGroup, payloadAt, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
+import {
+  type BulkGroup,
+  EncodedRow,
+  encodeEach,
+  payloadAt,
+  type RowBuilder,
+  type RowGroup,
+  type Rows,
+  rowsFor,
+} from "./rows.ts";
 
 export interface ColumnSetup extends RecordSetup {
   /** Column names as the database spells them. */
@@ -18,16 +26,45 @@ export interface ColumnSetup extends RecordSetup {
   readonly keepsOrder?: boolean;
 }
 
+/** The rows of one statement, in `writer` if the insert has one, and otherwise in `rows`. */
 interface PendingGroup {
   readonly insert: PreparedInsert;
   readonly positions: number[];
-  readonly transfer: Transfer;
   readonly rows: Bound[][];
-  readonly writer: RowWriter | undefined;
+  readonly writer: BulkWriter | undefined;
+  /** Whether the first record needed no renaming or conversion. */
+  readonly isVerbatim: boolean;
 }
 
-/** How records are passed to the driver: as JSON, as the bytes of each field, or as encoded values. */
-type Transfer = "json" | "fields" | "rows";
+/** Assigns the rows of one batch to statements. `all` is in the order of writing, and rows can join only `open` groups. */
+class Groups {
+  readonly all: PendingGroup[] = [];
+  private readonly open = new Map<PreparedInsert, PendingGroup>();
+  /** The keys in the open groups. */
+  private readonly keys = new Set<string>();
+  private readonly keepsOrder: boolean;
+
+  constructor(keepsOrder: boolean) {
+    this.keepsOrder = keepsOrder;
+  }
+
+  /** Returns the group for the next row. A repeated key starts a new statement, so that the later row wins. */
+  join(insert: PreparedInsert, isVerbatim: boolean, key: string | undefined): PendingGroup {
+    let group = this.open.get(insert);
+    const canJoin = group ? !group.writer?.record || group.isVerbatim === isVerbatim : !this.keepsOrder;
+    if (!canJoin || (key !== undefined && this.keys.has(key))) {
+      this.open.clear();
+      this.keys.clear();
+      group = undefined;
+    }
+    if (key !== undefined) this.keys.add(key);
+    if (group) return group;
+    group = { insert, positions: [], rows: [], writer: insert.bulk?.(), isVerbatim };
+    this.open.set(insert, group);
+    this.all.push(group);
+    return group;
+  }
+}
 
 /** The maximum number of cached prepared statements. */
 const MAX_PREPARED = 200;
@@ -46,64 +83,11 @@ export class ColumnRows implements RowBuilder {
     this.records = new RecordReader(setup);
   }
 
-  build(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows> {
+  async build(batch: MessageBatch, verifySchema: () => Promise<void>): Promise<Rows> {
     const isText = isSlabUtf8(batch.unsafeSlab);
-    const first = this.setup.key.length === 0 ? this.tryRead(batch, 0, isText) : undefined;
-    const insert = first && this.cachedInsert(first);
-    const buildGroups = (from: number): Promise<Rows> => this.buildGroups(batch, isText, from, verifySchema);
-    return insert?.executeWhile ? this.buildStream(batch, isText, insert, buildGroups) : buildGroups(0);
-  }
-
-  /** Streams records into a running statement, up to the first one that needs another statement. */
-  private buildStream(
-    batch: MessageBatch,
-    isText: boolean,
-    insert: PreparedInsert,
-    rest: (from: number) => Promise<Rows>,
-  ): Rows {
-    const positions: number[] = [];
-    const next = (writer: ValueWriter): boolean => {
-      const mapping = this.tryRead(batch, positions.length, isText);
-      if (!mapping || this.cachedInsert(mapping) !== insert) return false;
-      positions.push(positions.length);
-      this.records.write(writer, mapping);
-      return true;
-    };
-    const group: ByteGroup = {
-      positions,
-      execute: (signal) => insert.executeWhile!(next, signal),
-      asRows: () => this.asRows(insert, positions, batch),
-    };
-    return { groups: [group], failed: new Map(), rest: () => rest(positions.length) };
-  }
-
-  /** Returns `undefined` for a record that `buildGroups` must verify or reject. */
-  private tryRead(batch: MessageBatch, index: number, isText: boolean): Mapping | undefined {
-    try {
-      const mapping = index < batch.length ? this.read(batch, index, isText) : undefined;
-      return mapping && this.records.isVerified(mapping) ? mapping : undefined;
-    } catch {
-      return undefined;
-    }
-  }
-
-  private async buildGroups(
-    batch: MessageBatch,
-    isText: boolean,
-    from: number,
-    verifySchema: () => Promise<void>,
-  ): Promise<Rows> {
     const failed = new Map<number, unknown>();
-    const groups: (RowGroup | ByteGroup)[] = [];
-    let open = new Map<PreparedInsert, PendingGroup>();
-    // A repeated key starts a new statement, so that the later row wins.
-    let keys = new Set<string>();
-    const close = (): void => {
-      for (const group of open.values()) groups.push(this.finishGroup(group, batch));
-      open = new Map();
-      keys = new Set();
-    };
-    for (let i = from; i < batch.length; i++) {
+    const groups = new Groups(this.setup.keepsOrder === true);
+    for (let i = 0; i < batch.length; i++) {
       try {
         let mapping = this.read(batch, i, isText);
         let insert = this.cachedInsert(mapping);
@@ -113,61 +97,37 @@ export class ColumnRows implements RowBuilder {
           // A concurrent batch may have used the reader.
           mapping = this.read(batch, i, isText);
         }
-        const transfer = transferOf(insert, mapping.isExact && this.records.isVerbatim);
-        const row = transfer === "rows" ? this.row(insert, mapping) : undefined;
-        const key = this.keyOf(mapping);
-        let group = open.get(insert);
-        const canJoin = group ? group.transfer === transfer : !this.setup.keepsOrder;
-        if (!canJoin || (key !== undefined && keys.has(key))) {
-          close();
-          group = undefined;
-        }
-        if (key !== undefined) keys.add(key);
-        if (!group) {
-          const writer = transfer === "fields" ? insert.writer!() : undefined;
-          open.set(insert, (group = { insert, transfer, positions: [], rows: [], writer }));
-        }
-        group.positions.push(i);
-        if (row) group.rows.push(row);
-        else if (group.writer) this.records.write(group.writer, mapping);
+        this.add(groups, insert, mapping, batch, i);
       } catch (error) {
         failed.set(i, error);
       }
     }
-    close();
-    return { groups, failed };
+    return { groups: groups.all.map((group) => this.finishGroup(group, batch)), failed };
   }
 
-  private finishGroup(
-    { insert, transfer, positions, rows, writer }: PendingGroup,
-    batch: MessageBatch,
-  ): RowGroup | ByteGroup {
-    if (transfer === "rows") return { insert, positions, rows };
-    return {
-      positions,
-      execute: (signal) => (writer ? writer.execute(signal) : insert.executeJson!(jsonArray(batch, positions), signal)),
-      asRows: () => this.asRows(insert, positions, batch),
-    };
+  /** Adds the current record to its group. If it throws, no group has changed. */
+  private add(groups: Groups, insert: PreparedInsert, mapping: Mapping, batch: MessageBatch, index: number): void {
+    const row = insert.bulk ? undefined : this.row(insert, mapping);
+    const isVerbatim = mapping.isExact && this.records.isVerbatim;
+    const { positions, rows, writer } = groups.join(insert, isVerbatim, this.keyOf(mapping));
+    positions.push(index);
+    if (!writer) rows.push(row!);
+    else if (isVerbatim && writer.record) {
+      const { bytes, start, end } = payloadAt(batch, index);
+      writer.record(bytes, start, end);
+    } else this.records.write(writer, mapping);
   }
 
-  private asRows(insert: PreparedInsert, positions: readonly number[], batch: MessageBatch): Rows {
-    const failed = new Map<number, unknown>();
-    const valid: number[] = [];
-    const rows: Bound[][] = [];
-    for (const position of positions) {
-      try {
-        rows.push(this.row(insert, this.read(batch, position, false)));
-        valid.push(position);
-      } catch (error) {
-        failed.set(position, error);
-      }
-    }
-    return { groups: rows.length > 0 ? [{ insert, positions: valid, rows }] : [], failed };
+  private finishGroup({ insert, positions, rows, writer }: PendingGroup, batch: MessageBatch): RowGroup | BulkGroup {
+    if (!writer) return { insert, positions, rows };
+    const encode = (position: number): Bound[] => this.row(insert, this.read(batch, position, false));
+    return { writer, positions, asRows: () => rowsFor(insert, encodeEach(positions, encode)) };
   }
 
   private read(batch: MessageBatch, index: number, isText: boolean): Mapping {
     const mapping = this.records.read(batch, index, isText);
-    if (mapping.columns.length === 0) throw errors.NO_FIELD({ target: this.setup.target });
+    if (mapping.columns.length === 0)
+      throw commonErrors.REJECTED({ target: this.setup.target, reason: "no field of the payload has a column" });
     return mapping;
   }
 
@@ -205,29 +165,6 @@ export class ColumnRows implements RowBuilder {
     }
     return text;
   }
-}
-
-function transferOf(insert: PreparedInsert, isVerbatim: boolean): Transfer {
-  if (insert.executeJson && isVerbatim) return "json";
-  return insert.writer ? "fields" : "rows";
-}
-
-/** The payloads as one JSON array. */
-function jsonArray(batch: MessageBatch, positions: readonly number[]): Buffer {
-  let size = 1 + positions.length;
-  for (const position of positions) {
-    const { start, end } = payloadAt(batch, position);
-    size += end - start;
-  }
-  const array = Buffer.allocUnsafe(size);
-  let at = 0;
-  for (const position of positions) {
-    array[at] = at === 0 ? 0x5b : 0x2c;
-    const { bytes, start, end } = payloadAt(batch, position);
-    at += 1 + bytes.copy(array, at + 1, start, end);
-  }
-  array[at] = 0x5d;
-  return array;
 }
 
 function nameOf(columns: readonly ColumnInfo[]): string {

@@ -52,11 +52,19 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   if (!isEmptyNull && !checked && !convertString && !checkString) return undefined;
   return (kind, bytes, start, end) => {
     if (checked && !fitsInferred(checked, untyped, kind, bytes, start, end))
-      throw errors.INFERRED({ column: column.name, type: checked.kind });
+      throw errors.INEXACT(
+        { column: column.name, reason: `its type, ${checked.kind}, was inferred from earlier rows` },
+        { hint: "create the table first, with a text column for this field" },
+      );
     if (kind !== FieldKind.string) return undefined;
     checkString?.(bytes, start, end);
     return isEmptyNull && end - start === 2 ? NULL : convertString?.(kind, bytes, start, end);
   };
+}
+
+function reinterpreted(column: string, reason: string): Error {
+  const hint = "change the column to text, or set columns=auto to let the database convert such values";
+  return errors.INEXACT({ column, reason }, { hint });
 }
 
 /** Rejects strings that the database would accept for this column, but as another value. */
@@ -71,16 +79,13 @@ function stringCheck({
       return (bytes, start, end) => {
         // Most numbers start with another digit, and need no decoding.
         if (bytes[start + 1]! <= ZERO && PADDED_NUMBER.test(readString(bytes, start, end)))
-          throw errors.REINTERPRETED({ column, reason: "a number cannot keep its leading zero or plus sign" });
+          throw reinterpreted(column, "a number cannot keep its leading zero or plus sign");
       };
     case "date":
     case "timestamp":
       return (bytes, start, end) => {
         if (AMBIGUOUS_DATE.test(readString(bytes, start, end)))
-          throw errors.REINTERPRETED({
-            column,
-            reason: "the date is ambiguous, because it is not written as YYYY-MM-DD",
-          });
+          throw reinterpreted(column, "the date is ambiguous, because it is not written as YYYY-MM-DD");
       };
     default:
       return undefined;

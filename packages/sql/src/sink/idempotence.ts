@@ -8,7 +8,7 @@ import {
 } from "@mqb/sdk";
 import { keyNames, type SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { errors } from "../errors.ts";
+import { invalidConfig } from "../errors.ts";
 import { conflictHandling, isReadOnly } from "../statement/conflict.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
@@ -57,6 +57,10 @@ export async function keyTokens(statement: Statement, database: SqlDatabase, sig
   const info = await database.describe(parseTableName(table, "insert_query"), signal);
   const keys = (info?.uniqueKeys ?? []).map((key) => key.map((name) => name.toLowerCase()));
   const filled = keys.find((key) => key.every((name) => columns.has(name) && !nullable.has(name)));
-  if (!filled) throw errors.KEY_NOT_FILLED({ table });
+  if (!filled) {
+    const message = `required_delivery is effectively_once, but insert_query fills no unique key of ${table} with values of the message`;
+    const hint = "create a unique index on the columns that identify a message, and bind each of them to a token";
+    throw invalidConfig(message, { hint });
+  }
   return filled.flatMap((name) => columns.get(name)!);
 }

@@ -22,7 +22,7 @@ export function lookupWriter(
   return async (batch, attempt) => {
     const encoded = values.encode(batch);
     for (const [position, error] of encoded.failed) await attempt.fail([position], error);
-    await attempt.bisect(encoded.positions, encoded.rows, async (rows, positions) => {
+    await attempt.write(encoded.positions, encoded.rows, async (rows, positions) => {
       const results = await lookup.execute(rows, attempt.signal);
       for (const [i, position] of positions.entries()) {
         if (lookup.replacesInvalidUtf8 && results[i]?.includes("\ufffd"))

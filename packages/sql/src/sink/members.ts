@@ -7,6 +7,10 @@ const COMMA = 0x2c;
 const COLON = 0x3a;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
+const OPEN_ARRAY = 0x5b;
+const LOWER_F = 0x66;
+const LOWER_N = 0x6e;
+const LOWER_T = 0x74;
 
 /** The ordered member names of an object. Objects with the same names share one instance. */
 export interface Shape {
@@ -62,34 +66,33 @@ export class Members {
     let at = skipJsonWhitespace(bytes, start, end);
     if (at >= end || bytes[at] !== OPEN_OBJECT) return false;
     at = skipJsonWhitespace(bytes, at + 1, end);
-    if (bytes[at] === CLOSE_OBJECT && at < end) at++;
-    else {
-      for (;;) {
-        if (at >= end || bytes[at] !== QUOTE) return false;
-        const close = scanJsonString(bytes, at + 1, end);
-        if (close < 0) return false;
-        spans.push(at, close + 1);
-        at = skipJsonWhitespace(bytes, close + 1, end);
-        if (at >= end || bytes[at] !== COLON) return false;
-        at = skipJsonWhitespace(bytes, at + 1, end);
-        const value = at;
-        at = scanJsonValue(bytes, at, end, this.stack);
-        if (at < 0) return false;
-        this.starts.push(value);
-        this.ends.push(at);
-        at = skipJsonWhitespace(bytes, at, end);
-        if (at >= end) return false;
-        if (bytes[at] === CLOSE_OBJECT) {
-          at++;
-          break;
-        }
-        if (bytes[at] !== COMMA) return false;
-        at = skipJsonWhitespace(bytes, at + 1, end);
-      }
+    const isEmpty = at < end && bytes[at] === CLOSE_OBJECT;
+    while (!isEmpty) {
+      at = this.readMember(bytes, at, end);
+      if (at < 0 || at >= end) return false;
+      if (bytes[at] === CLOSE_OBJECT) break;
+      if (bytes[at] !== COMMA) return false;
+      at = skipJsonWhitespace(bytes, at + 1, end);
     }
-    if (skipJsonWhitespace(bytes, at, end) !== end) return false;
+    if (skipJsonWhitespace(bytes, at + 1, end) !== end) return false;
     this.shape = this.shapeOf(bytes, spans);
     return true;
+  }
+
+  /** Records one key and its value. Returns the offset after them and any whitespace, or -1 if they are invalid. */
+  private readMember(bytes: Buffer, start: number, end: number): number {
+    if (start >= end || bytes[start] !== QUOTE) return -1;
+    const close = scanJsonString(bytes, start + 1, end);
+    if (close < 0) return -1;
+    this.spans.push(start, close + 1);
+    const colon = skipJsonWhitespace(bytes, close + 1, end);
+    if (colon >= end || bytes[colon] !== COLON) return -1;
+    const valueStart = skipJsonWhitespace(bytes, colon + 1, end);
+    const valueEnd = scanJsonValue(bytes, valueStart, end, this.stack);
+    if (valueEnd < 0) return -1;
+    this.starts.push(valueStart);
+    this.ends.push(valueEnd);
+    return skipJsonWhitespace(bytes, valueEnd, end);
   }
 
   private shapeOf(bytes: Buffer, spans: readonly number[]): Shape {
@@ -109,17 +112,17 @@ export class Members {
 /** Returns the kind of the JSON value that starts at `at`. */
 export function kindAt(bytes: Buffer, at: number): Kind {
   switch (bytes[at]) {
-    case 0x22:
+    case QUOTE:
       return FieldKind.string;
-    case 0x7b:
+    case OPEN_OBJECT:
       return FieldKind.object;
-    case 0x5b:
+    case OPEN_ARRAY:
       return FieldKind.array;
-    case 0x74:
+    case LOWER_T:
       return FieldKind.true;
-    case 0x66:
+    case LOWER_F:
       return FieldKind.false;
-    case 0x6e:
+    case LOWER_N:
       return FieldKind.null;
     default:
       return FieldKind.number;

@@ -1,4 +1,4 @@
-import { type ChangeMode, changeMode } from "@mqb/sdk";
+import { type ChangeMode, changeMode, hasTokens } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 
 /** Whether the sink writes each change event to the table that the event names. */
@@ -6,9 +6,9 @@ export function isMirror(config: SqlxConfig): boolean {
   return config.table == null && config.insert_query == null && config.lookup_query == null;
 }
 
-/** Whether the table's name depends on the message. */
+/** Whether the table's name has tokens, and is resolved for each message. */
 export function isTemplated({ table }: SqlxConfig): boolean {
-  return table?.includes("${") ?? false;
+  return table != null && hasTokens(table);
 }
 
 /** Whether the sink may write fields to columns. */

@@ -1,5 +1,14 @@
 import { keyTokens } from "./idempotence.ts";
-import { changeToApply, codeOf, describeError, kindOf, type MessageBatch, MqbError, type OpenContext } from "@mqb/sdk";
+import {
+  changeToApply,
+  codeOf,
+  describeError,
+  errors as commonErrors,
+  kindOf,
+  type MessageBatch,
+  MqbError,
+  type OpenContext,
+} from "@mqb/sdk";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
@@ -7,7 +16,6 @@ import { insertedColumns, plainColumns, planInsert } from "../statement/insert.t
 import { writingVerb } from "../statement/lookup.ts";
 import { parseStatement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
-import { AddedColumns } from "./added-columns.ts";
 import { type BatchWriter, rowWriter } from "./attempt.ts";
 import { ColumnMap } from "./column-map.ts";
 import { ColumnRows } from "./column-rows.ts";
@@ -15,12 +23,11 @@ import type { FieldTypes } from "./convert.ts";
 import { lookupWriter } from "./lookup.ts";
 import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
 import { changeModeOf, writesColumns } from "./mode.ts";
-import { PayloadRows } from "./payload-rows.ts";
 import { SqlPublisher } from "./publisher.ts";
+import { payloadRows } from "./rows.ts";
 import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
-import { TemplateRows } from "./template-rows.ts";
-import { TokenValues } from "./token-values.ts";
+import { templateRows, TokenValues } from "./token-values.ts";
 import { Warnings } from "./warnings.ts";
 
 /** The state of one table that survives reconnects. */
@@ -97,7 +104,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
 
 function isDuplicateWithoutKey({ config, mode, schemaState }: Sink, error: unknown): boolean {
   if (config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
-  return codeOf(error) === errors.REJECTED.code && DUPLICATE_ROW.test(describeError(error));
+  return codeOf(error) === commonErrors.REJECTED.code && DUPLICATE_ROW.test(describeError(error));
 }
 
 /** The remedy is also in the message, because an error that wraps this one has its own hint. */
@@ -184,7 +191,7 @@ async function loadTemplate(
   const map = new ColumnMap(info?.columns ?? [], undefined);
   const columns = inserted?.columns.map((name) => map.find(name));
   const key = context.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
-  const rows = new TemplateRows(insert, new TokenValues(statement, insert, warnings, columns, key));
+  const rows = templateRows(insert, new TokenValues(statement, insert, warnings, columns, key));
   return { value: rowWriter(rows), signature: JSON.stringify([insert.signature, columns]) };
 }
 
@@ -192,7 +199,7 @@ async function payloadWriter({ database }: Sink, { sql }: TableInfo, signal: Abo
   const head = `INSERT INTO ${sql} (payload) VALUES `;
   const repeated = { head, row: ["(", 0, ")"], tail: "" };
   const plan = { kind: "template", values: 1, whole: [head, ...repeated.row], repeated, payloadsInto: sql } as const;
-  return rowWriter(new PayloadRows(await database.prepareInsert(plan, signal)));
+  return rowWriter(payloadRows(await database.prepareInsert(plan, signal)));
 }
 
 function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWriter {
@@ -250,4 +257,32 @@ function inheritedKey({ config, context, schema, warnings }: Sink, { columns, un
 
 function sameNames(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((name) => b.includes(name));
+}
+
+/** Tracks the columns that migrations have added since the route first opened the table. */
+class AddedColumns {
+  private initial: ReadonlySet<string> | undefined;
+  private added: readonly string[] = [];
+
+  update(columns: readonly ColumnInfo[]): void {
+    const names = columns.map(({ name }) => name);
+    const initial = (this.initial ??= new Set(names));
+    this.added = names.filter((name) => !initial.has(name));
+  }
+
+  /** Whether `error` is a NOT NULL violation in an added column. The message was valid before the migration. */
+  isRequiredBy(error: unknown): boolean {
+    return this.added.some((column) => violatesNotNull(error, column));
+  }
+}
+
+/** Recognizes the errors of PostgreSQL, MySQL and SQLite, in that order. */
+function violatesNotNull(error: unknown, column: string): boolean {
+  const text = describeError(error);
+  // The driver appends the column's name if the server's message is not in English.
+  if (text.includes("SQLSTATE 23502")) return text.includes(`column "${column}"`) || text.includes(`column ${column},`);
+  if (text.includes(`Field '${column}' doesn't have a default`) || text.includes(`Column '${column}' cannot be null`))
+    return true;
+  const rest = /NOT NULL constraint failed: [^.]+\.(.*)/.exec(text)?.[1];
+  return rest?.startsWith(column) === true && !/^\w/.test(rest.slice(column.length));
 }

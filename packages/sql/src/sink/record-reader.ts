@@ -1,12 +1,11 @@
 import { isUtf8 } from "node:buffer";
 import { FieldKind, framingError } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
-import type { ColumnInfo } from "../contract.ts";
-import { errors } from "../errors.ts";
-import { isJsonNull } from "../json-nulls.ts";
+import type { ColumnInfo, ValueWriter } from "../contract.ts";
+import { errors, rejected } from "../errors.ts";
+import { isJsonNull } from "../metadata.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
 import { type Converter, converterFor, type FieldTypes, isFullyChecked, jsonStringsOf } from "./convert.ts";
-import type { ValueWriter } from "./encoded-row.ts";
 import { kindAt, Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
 import { adaptValue, type Field, JSON_NULL, type ValueContext } from "./values.ts";
@@ -181,11 +180,10 @@ export class RecordReader {
         if (column.coercion?.type === "json" && isJsonNull(batch.metadata(index), field)) replacement = JSON_NULL;
       } else {
         const converted = convert?.(kind, bytes, start, end);
-        replacement = converted
-          ? (adaptValue(column, converted.kind, converted.bytes, 0, converted.bytes.length, context) ?? converted)
-          : isCoerced
-            ? adaptValue(column, kind, bytes, start, end, context)
-            : undefined;
+        if (converted)
+          replacement =
+            adaptValue(column, converted.kind, converted.bytes, 0, converted.bytes.length, context) ?? converted;
+        else if (isCoerced) replacement = adaptValue(column, kind, bytes, start, end, context);
       }
       if (replacement) (this.replacements ??= new Map()).set(i, replacement);
     }
@@ -220,8 +218,10 @@ export class RecordReader {
     const fields = new Map<string, string>();
     if (extraMember >= 0 && kindAt(bytes, starts[extraMember]!) !== FieldKind.null) {
       const inner = new Members();
-      if (!inner.read(bytes, starts[extraMember]!, ends[extraMember]!))
-        throw errors.EXTRA_COLUMN({ column: columns[index]!.name });
+      if (!inner.read(bytes, starts[extraMember]!, ends[extraMember]!)) {
+        const message = `fields cannot be collected in extra_column ${columns[index]!.name}: the payload's own value for it is not an object`;
+        throw rejected(message, { hint: "rename that field, or choose another extra_column" });
+      }
       for (const [i, name] of inner.shape.names.entries())
         fields.set(name, bytes.toString("utf8", inner.starts[i], inner.ends[i]));
     }

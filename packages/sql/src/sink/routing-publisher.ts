@@ -45,18 +45,9 @@ export class RoutingPublisher implements Publisher {
     await this.flush();
     const { target, stopsAtFailure, isRepeatable } = this.setup;
     const outcomes = new Array<Outcome | undefined>(batch.length).fill(undefined);
-    const routed: [index: number, table: SqlPublisher][] = [];
+    const routed = this.route(batch, outcomes);
     /** No message from this index on is written. */
-    let end = batch.length;
-    for (let index = 0; index < end; index++) {
-      try {
-        routed.push([index, this.publisherOf(this.setup.resolve(batch, index))]);
-      } catch (error) {
-        if (kindOf(error, "retryable") !== "permanent") throw error;
-        outcomes[index] = failed(error);
-        if (stopsAtFailure) end = index;
-      }
-    }
+    let end = stopsAtFailure ? routed.length : batch.length;
     let stopped: Outcome | undefined;
     for (const [table, all] of await group(routed, stopsAtFailure && !isRepeatable)) {
       const indices = all.filter((index) => index < end);
@@ -91,6 +82,21 @@ export class RoutingPublisher implements Publisher {
     for (const [name, value] of statuses.flatMap((status) => Object.entries(status.details ?? {})))
       details[name] = typeof value === "number" ? value + Number(details[name] ?? 0) : value;
     return { healthy: true, ...statuses.find(({ healthy }) => !healthy), target: this.setup.target, details };
+  }
+
+  /** Finds the table of each message, and fails those that name none. With `stopsAtFailure`, it ends at the first. */
+  private route(batch: MessageBatch, outcomes: (Outcome | undefined)[]): [index: number, table: SqlPublisher][] {
+    const routed: [number, SqlPublisher][] = [];
+    for (let index = 0; index < batch.length; index++) {
+      try {
+        routed.push([index, this.publisherOf(this.setup.resolve(batch, index))]);
+      } catch (error) {
+        if (kindOf(error, "retryable") !== "permanent") throw error;
+        outcomes[index] = failed(error);
+        if (this.setup.stopsAtFailure) break;
+      }
+    }
+    return routed;
   }
 
   private publisherOf(table: TableName): SqlPublisher {

@@ -2,17 +2,36 @@ import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, dottedPath, FieldKind, framingError } from "@mqb/json";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
-import type { Bound, ColumnInfo, Encoder, Kind } from "../contract.ts";
-import { errors } from "../errors.ts";
-import { isJsonNull } from "../json-nulls.ts";
+import type { Bound, ColumnInfo, Encoder, Kind, PreparedInsert, ValueWriter } from "../contract.ts";
+import { errors, rejected } from "../errors.ts";
+import { isJsonNull } from "../metadata.ts";
 import type { Statement } from "../statement/parse.ts";
-import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
+import { type Encoded, EncodedRow, encodeEach, positionsOf, type RowBuilder, rowsFor } from "./rows.ts";
 import { adaptValue, type Field, JSON_NULL, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
 interface Binding {
   readonly encoders: readonly Encoder[];
   text(value: number, text: string): Bound;
+}
+
+/** Binds the tokens of an `insert_query`. */
+export function templateRows(insert: PreparedInsert, values: TokenValues): RowBuilder {
+  return {
+    build(batch) {
+      const asRows = () => rowsFor(insert, values.encode(batch));
+      const writer = insert.bulk?.();
+      if (!writer) return asRows();
+      const isText = isSlabUtf8(batch.unsafeSlab);
+      try {
+        for (let i = 0; i < batch.length; i++) values.write(batch, i, isText, writer);
+      } catch {
+        // Row by row, only the invalid message fails.
+        return asRows();
+      }
+      return { groups: [{ writer, positions: positionsOf(batch), asRows }], failed: new Map() };
+    },
+  };
 }
 
 /** Extracts the token values of one statement in one pass over a payload. */
@@ -55,22 +74,13 @@ export class TokenValues {
   }
 
   /** Encodes one row per valid message. */
-  encode(batch: MessageBatch): { positions: number[]; rows: Bound[][]; failed: Map<number, unknown> } {
-    const positions: number[] = [];
-    const rows: Bound[][] = [];
-    const failed = new Map<number, unknown>();
+  encode(batch: MessageBatch): Encoded {
     const isText = isSlabUtf8(batch.unsafeSlab);
-    for (let i = 0; i < batch.length; i++) {
-      try {
-        const row = this.encoded.begin(this.binding.encoders);
-        this.write(batch, i, isText, this.encoded);
-        rows.push(row);
-        positions.push(i);
-      } catch (error) {
-        failed.set(i, error);
-      }
-    }
-    return { positions, rows, failed };
+    return encodeEach(positionsOf(batch), (position) => {
+      const row = this.encoded.begin(this.binding.encoders);
+      this.write(batch, position, isText, this.encoded);
+      return row;
+    });
   }
 
   /** Passes one value per token to `writer`; a missing value is NULL. Throws a permanent error for an invalid payload. */
@@ -82,7 +92,9 @@ export class TokenValues {
       const source = sources[i]!;
       const isSet =
         source.from === "metadata" ? batch.metadata(index).has(source.key) : this.fields.hasText(this.fieldIndexes[i]!);
-      if (!isSet) throw errors.KEY_TOKEN_MISSING({ token: tokens[i]! });
+      if (isSet) continue;
+      const message = `the message has no value for the key ${tokens[i]}, so a replay would insert it again`;
+      throw rejected(message, { hint: "correct the message, or add a dlq" });
     }
     for (let i = 0; i < sources.length; i++) {
       const source = sources[i]!;

@@ -1,6 +1,6 @@
 import { FieldKind, isJsonArray, JsonNumber, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
 import type { Coercion, ColumnInfo, Kind } from "../contract.ts";
-import { errors } from "../errors.ts";
+import { errors, rejected } from "../errors.ts";
 import { isInteger } from "./row-text.ts";
 import type { Loss } from "./warnings.ts";
 
@@ -33,8 +33,9 @@ const ZONED_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:Z|UT
 
 /** Rejects a string that UTF-8 cannot represent. Node would replace the surrogate with U+FFFD. */
 export function wellFormed(text: string): string {
-  if (/\p{Surrogate}/u.test(text)) throw errors.SURROGATE({});
-  return text;
+  if (!/\p{Surrogate}/u.test(text)) return text;
+  const hint = "check whether the producer truncates strings in the middle of a character";
+  throw rejected("a string contains an unpaired UTF-16 surrogate, which cannot be stored as UTF-8", { hint });
 }
 
 /** Decodes the JSON string in `bytes[start .. end)`. Throws a permanent error for an unpaired surrogate. */
@@ -72,34 +73,30 @@ export function adaptValue(
   if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
-  const text = textOf(kind, bytes, start, end);
+  if (coercion?.type === "json" && kind === FieldKind.number && coercion.rejectsNumbers)
+    return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
+  return adaptText(column, kind, textOf(kind, bytes, start, end), context);
+}
+
+/** The part of `adaptValue` that needs the text of a string or number. */
+function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueContext): Field | undefined {
+  const { coercion, name } = column;
   switch (coercion?.type) {
     case "decimal":
       if (digitsOf(text).scale <= coercion.scale) return undefined;
       throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} decimal places` });
     case "float32":
-      if (!fitsFloat32(text) || exceedsScale(text, coercion.scale, Math.fround)) context.rounded(column);
-      return undefined;
     case "float64":
-      if (!fitsFloat64(text) || exceedsScale(text, coercion.scale, Number)) context.rounded(column);
+    case "interval":
+      if (isRounded(coercion, text)) context.rounded(column);
       return undefined;
-    case "date": {
-      const [, date, time] = /^(\d{4}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
-      if (time && /[1-9]/.test(time)) throw errors.INEXACT({ column: name, reason: "it has a time of day" });
-      return date === undefined ? undefined : stringField(date);
-    }
-    case "time": {
+    case "date":
+      return adaptDate(name, text);
+    case "time":
       if (coercion.dropsDate && /^\d{4}-\d\d-\d\d/.test(text))
         throw errors.INEXACT({ column: name, reason: "it has a date" });
-      const fraction = /:\d\d\.(\d+)/.exec(text)?.[1];
-      if (fraction && /[1-9]/.test(fraction.slice(coercion.scale))) context.rounded(column);
+      if (isRounded(coercion, text)) context.rounded(column);
       return coercion.dropsZone ? toUtc(text) : undefined;
-    }
-    case "interval": {
-      const [, clock, seconds] = /:\d+\.(\d+)|\.(\d+)\s*(?:s|$)/i.exec(text) ?? [];
-      if (/[1-9]/.test((clock ?? seconds ?? "").slice(coercion.scale))) context.rounded(column);
-      return undefined;
-    }
     case "binary": {
       const isHex = context.decodesHex && kind === FieldKind.string && /^(?:[0-9a-f]{2})*$/.test(text);
       if (Buffer.byteLength(text, isHex ? "hex" : "utf8") < coercion.length)
@@ -113,19 +110,46 @@ export function adaptValue(
       if (text.endsWith(" "))
         context.report("coerced_values", `column ${name} removes trailing spaces; use VARCHAR to keep them`);
       return undefined;
-    case "year": {
-      // The zero year is the number 0 or the string "0000". The string "0" means 2000.
-      const isZero = text === (kind === FieldKind.number ? "0" : "0000");
-      if (digitsOf(text).scale <= 0 && (isZero || !(Number(text) < 100))) return undefined;
-      throw errors.INEXACT({ column: name, reason: "it is not a four-digit year" });
-    }
+    case "year":
+      return checkYear(name, kind, text);
     case "json":
-      if (kind === FieldKind.number && coercion.rejectsNumbers)
-        return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
       return kind === FieldKind.string ? adaptJsonString(name, coercion.strings, text, context) : undefined;
     default:
       return undefined;
   }
+}
+
+/** Whether a column stores fewer digits than the value has. */
+function isRounded(coercion: Coercion, text: string): boolean {
+  switch (coercion.type) {
+    case "float32":
+      return !fitsFloat32(text) || exceedsScale(text, coercion.scale, Math.fround);
+    case "float64":
+      return !fitsFloat64(text) || exceedsScale(text, coercion.scale, Number);
+    case "time": {
+      const fraction = /:\d\d\.(\d+)/.exec(text)?.[1];
+      return fraction !== undefined && /[1-9]/.test(fraction.slice(coercion.scale));
+    }
+    case "interval": {
+      const [, clock, seconds] = /:\d+\.(\d+)|\.(\d+)\s*(?:s|$)/i.exec(text) ?? [];
+      return /[1-9]/.test((clock ?? seconds ?? "").slice(coercion.scale));
+    }
+    default:
+      return false;
+  }
+}
+
+function adaptDate(column: string, text: string): Field | undefined {
+  const [, date, time] = /^(\d{4}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
+  if (time && /[1-9]/.test(time)) throw errors.INEXACT({ column, reason: "it has a time of day" });
+  return date === undefined ? undefined : stringField(date);
+}
+
+function checkYear(column: string, kind: Kind, text: string): undefined {
+  // The zero year is the number 0 or the string "0000". The string "0" means 2000.
+  const isZero = text === (kind === FieldKind.number ? "0" : "0000");
+  if (digitsOf(text).scale <= 0 && (isZero || !(Number(text) < 100))) return undefined;
+  throw errors.INEXACT({ column, reason: "it is not a four-digit year" });
 }
 
 /** Applies the checks and conversions of a scalar column to each element of a JSON array. */

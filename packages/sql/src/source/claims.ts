@@ -1,12 +1,39 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import { kindOf } from "@mqb/core/plugin";
-import type { Claim, SqlQueue } from "../contract.ts";
+import { kindOf, sleep, systemClock } from "@mqb/core/plugin";
+import type { Claim, ColumnInfo, SqlQueue } from "../contract.ts";
+import { errors } from "../errors.ts";
 
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 50;
 
 interface Transactional<Connection> {
   transaction<T>(work: (connection: Connection) => Promise<T>, signal?: AbortSignal): Promise<T>;
+}
+
+/** How a database names the columns and types of a queue table. */
+interface QueueDialect {
+  readonly isInteger: (type: string) => boolean;
+  /** Column names are not case-sensitive. */
+  readonly ignoresCase?: boolean;
+}
+
+/**
+ * Returns the types of the columns that a queue needs.
+ * @throws A `config` error if one is missing, or if `id` is not an integer.
+ */
+export function queueTypes(
+  columns: readonly Pick<ColumnInfo, "name" | "type">[],
+  target: string,
+  { isInteger, ignoresCase }: QueueDialect,
+): { readonly payload: string; readonly lockedUntil: string } {
+  const typeOf = (wanted: string): string => {
+    const column = columns.find(({ name }) => (ignoresCase ? name.toLowerCase() : name) === wanted);
+    if (column) return column.type;
+    throw errors.NO_COLUMN({ field: "a queue", column: wanted, target, columns: columns.map(({ name }) => name) });
+  };
+  const id = typeOf("id");
+  if (!isInteger(id))
+    throw errors.STATEMENT({ field: "table", reason: `a queue needs an integer id, but the id of ${target} is ${id}` });
+  return { payload: typeOf("payload"), lockedUntil: typeOf("locked_until") };
 }
 
 /**
@@ -44,6 +71,6 @@ export async function retryOnDeadlock<T>(work: () => Promise<T>): Promise<T> {
     } catch (error) {
       if (attempt === MAX_ATTEMPTS || kindOf(error, "connection") !== "retryable") throw error;
     }
-    await sleep(RETRY_DELAY_MS);
+    await sleep(systemClock, RETRY_DELAY_MS);
   }
 }

@@ -1,7 +1,7 @@
 import { type ConnectorContext, sessionKey } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase, TableInfo } from "../contract.ts";
-import { driverFor } from "../driver.ts";
+import { driverFor } from "../database.ts";
 import { quoteIdentifier, type TableName } from "../table-name.ts";
 import { findColumn } from "./keyset.ts";
 

@@ -13,9 +13,8 @@ import {
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { Fences, PreparedPages, SqlDatabase } from "../contract.ts";
-import { toDescription } from "../database.ts";
-import { driverFor } from "../driver.ts";
-import { errors } from "../errors.ts";
+import { driverFor, toDescription } from "../database.ts";
+import { errors, invalidConfig } from "../errors.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
 import { hasNulls, warnAboutCursor } from "./cursor-warnings.ts";
@@ -121,9 +120,6 @@ async function prepareFences(context: Context, pages: PreparedPages): Promise<Fe
   if (safety === "none" || (safety == null && context.draining && id == null)) return undefined;
   const fences = await pages.prepareFences?.(context.signal);
   if (safety === "snapshot" && fences?.limitation !== undefined)
-    throw errors.UNSUPPORTED({
-      field: "cursor_safety: snapshot",
-      reason: `${fences.limitation}; use cursor_safety: lag`,
-    });
+    throw invalidConfig(`cursor_safety: snapshot is not supported: ${fences.limitation}; use cursor_safety: lag`);
   return fences;
 }

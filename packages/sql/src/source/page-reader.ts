@@ -3,7 +3,7 @@ import { compileFields, type FieldFinder, FieldKind, numberText, readString } fr
 import type { MessageBatch, Metadata, Page, PassRows, PassStart } from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { JSON_NULLS } from "../json-nulls.ts";
+import { CURSOR_KEY, JSON_NULLS, TABLE_KEY } from "../metadata.ts";
 import type { Warnings } from "../sink/warnings.ts";
 import type { Horizon } from "./horizon.ts";
 import { positionOf } from "./keyset.ts";
@@ -177,8 +177,8 @@ export class PageReader {
     return {
       metadata: (index) =>
         new Map([
-          ["mqb.src.sqlx_table", table],
-          ["mqb.src.sqlx_cursor", values[index]!],
+          [TABLE_KEY, table],
+          [CURSOR_KEY, values[index]!],
         ]),
     };
   }

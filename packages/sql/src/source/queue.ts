@@ -1,7 +1,7 @@
 import { type ConnectorContext, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
-import { driverFor } from "../driver.ts";
+import { driverFor } from "../database.ts";
 import { parseTableName } from "../table-name.ts";
 
 const LEASE_MS = 60_000;

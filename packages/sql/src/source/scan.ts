@@ -17,7 +17,7 @@ import {
 } from "@mqb/sdk";
 import type { PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { JSON_NULLS } from "../json-nulls.ts";
+import { JSON_NULLS } from "../metadata.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { reportAmbiguous } from "./page-reader.ts";
 

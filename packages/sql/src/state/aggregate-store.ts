@@ -45,7 +45,7 @@ export class AggregateStore extends TableStore {
     const results = new Array<WriteResult>(writes.length);
     for (const group of groups) {
       for (const chunk of chunks(inKeyOrder(group, writes))) {
-        const rows = chunk.map((i) => [storedKey(writes[i]!.key), textOf(writes[i]!)] as const);
+        const rows = chunk.map((i) => [storedKey(writes[i]!.key), aggregateText(writes[i]!)] as const);
         const versions = await this.put(execute, rows, chunk, writes);
         for (const [n, i] of chunk.entries()) {
           const version = versions.get(rows[n]![0]);
@@ -90,7 +90,8 @@ function versionNumber({ expectedVersion }: StateWrite): bigint {
   return /^\d{1,18}$/.test(expectedVersion!) ? BigInt(expectedVersion!) : -1n;
 }
 
-function textOf({ key, value, expiresAt }: StateWrite): string {
+/** Returns the value of a write as a string. Throws a `permanent` error if it has an expiry. */
+export function aggregateText({ key, value, expiresAt }: StateWrite): string {
   if (expiresAt !== undefined) throw errors.STORE_VALUE({ key, reason: "an aggregate table does not support expiry" });
   return Buffer.from(value).toString("utf8");
 }

@@ -1,10 +1,18 @@
-import { type Clock, kindOf, type StateEntry, type StateWrite, sleep, type WriteResult } from "@mqb/core/plugin";
+import {
+  backoffDelay,
+  type Clock,
+  kindOf,
+  sleep,
+  type StateEntry,
+  type StateWrite,
+  type WriteResult,
+} from "@mqb/core/plugin";
 
 /** The maximum number of keys or writes per statement. */
 const MAX_BATCH_SIZE = 500;
 /** Attempts for a transaction that conflicts with another one. */
 const MAX_ATTEMPTS = 12;
-const MAX_BACKOFF_MS = 200;
+const BACKOFF = { initialMs: 4, maxMs: 200, jitter: 1 };
 
 export function* chunks<T>(items: readonly T[], size: number = MAX_BATCH_SIZE): Generator<readonly T[]> {
   for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
@@ -53,7 +61,7 @@ export async function retryOnConflict<T>(clock: Clock, work: () => Promise<T>): 
       return await work();
     } catch (error) {
       if (attempt === MAX_ATTEMPTS || kindOf(error, "permanent") !== "retryable") throw error;
-      if (attempt > 1) await sleep(clock, Math.random() * Math.min(2 ** attempt, MAX_BACKOFF_MS));
+      if (attempt > 1) await sleep(clock, backoffDelay(BACKOFF, attempt - 2));
     }
   }
 }

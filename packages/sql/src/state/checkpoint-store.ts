@@ -30,19 +30,16 @@ export class CheckpointStore extends TableStore {
     return results;
   }
 
-  private async put(execute: Execute, { key, value, expectedVersion, expiresAt }: StateWrite): Promise<WriteResult> {
-    if (expiresAt !== undefined)
-      throw errors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
-    const text = Buffer.from(value).toString("utf8");
-    if (!Buffer.from(text).equals(value))
-      throw errors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
+  private async put(execute: Execute, write: StateWrite): Promise<WriteResult> {
+    const { key, value, expectedVersion } = write;
+    const text = positionText(write);
     const current = (await this.read(execute, [key])).get(key);
     if (expectedVersion !== undefined && expectedVersion !== (current?.version ?? null)) {
       return current ? { type: "conflict", current } : { type: "conflict" };
     }
     const upsert = `INSERT INTO ${this.table} ("cursor_id", "last_value") VALUES (?, ?) ON CONFLICT ("cursor_id") DO UPDATE SET "last_value" = excluded."last_value"`;
     await execute(upsert, [key, text]);
-    return { type: "written", version: versionOf(value) };
+    return { type: "written", version: positionVersion(value) };
   }
 
   protected async read(execute: Execute, keys: readonly string[]): Promise<Map<string, StateEntry>> {
@@ -52,13 +49,21 @@ export class CheckpointStore extends TableStore {
       for (const [key, text] of await execute(select, chunk)) {
         if (typeof text !== "string") continue;
         const value = Buffer.from(text);
-        found.set(String(key), { key: String(key), value, version: versionOf(value) });
+        found.set(String(key), { key: String(key), value, version: positionVersion(value) });
       }
     }
     return found;
   }
 }
 
-function versionOf(value: Uint8Array): string {
+/** Returns the value of a write as a string. Throws a `permanent` error if a table of positions cannot store it. */
+export function positionText({ key, value, expiresAt }: StateWrite): string {
+  if (expiresAt !== undefined) throw errors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
+  const text = Buffer.from(value).toString("utf8");
+  if (!Buffer.from(text).equals(value)) throw errors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
+  return text;
+}
+
+export function positionVersion(value: Uint8Array): string {
   return createHash("sha256").update(value).digest("hex").slice(0, 32);
 }

@@ -8,16 +8,14 @@ import {
   type StoreOptions,
   silentLogger,
 } from "@mqb/core/plugin";
-import { cursorTable, fitIdentifier } from "@mqb/sdk";
+import { cursorTable, errors as commonErrors, fitIdentifier } from "@mqb/sdk";
 import type { SqlDatabase, SqlDriver, SqlStateStore, TableInfo, TablePurpose } from "../contract.ts";
 import { settingsOf } from "../database.ts";
-import { errors } from "../errors.ts";
 import { parsePlainTableName, quoteIdentifier, type TableName } from "../table-name.ts";
 import { AggregateStore } from "./aggregate-store.ts";
 import { CheckpointStore } from "./checkpoint-store.ts";
 import { DedupStore } from "./dedup-store.ts";
 import { EntryStore } from "./entry-store.ts";
-import { splitTable } from "./url.ts";
 
 export interface SqlStoreSetup {
   readonly description: string;
@@ -73,8 +71,8 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
           ? purposeOf(info)
           : (layout ?? (name.table.startsWith("mqb_cursors_") ? "positions" : "entries"));
         if (purpose === undefined || (layout !== undefined && purpose !== layout)) {
-          throw errors.STORE_URL({
-            url: target,
+          throw commonErrors.INVALID_CONFIG({
+            target: `the state store ${target}`,
             reason: `the table ${name.table} does not have the columns of a state table`,
           });
         }
@@ -161,6 +159,48 @@ function defaultTable(url: string, options: StoreOptions | undefined): string {
 
 function storeTable(name: string, target: string): TableName {
   if (!/^[A-Za-z0-9_]+$/.test(name))
-    throw errors.STORE_URL({ url: target, reason: `"${name}" is not a valid table name` });
+    throw commonErrors.INVALID_CONFIG({
+      target: `the state store ${target}`,
+      reason: `"${name}" is not a valid table name`,
+    });
   return parsePlainTableName(name, "table");
+}
+
+export interface StoreTable {
+  /** The URL of the database. */
+  readonly url: string;
+  readonly table?: string;
+}
+
+/**
+ * Splits the table from a store's URL: `?table=name`, or the path segment after the database, as in
+ * `postgres://host/db/name`.
+ */
+export function splitTable(storeUrl: string): StoreTable {
+  const [head, query = ""] = splitOnce(storeUrl, "?");
+  const params = query.split("&").filter((param) => param !== "");
+  const parameter = (name: string): string | undefined => {
+    const param = params.find((candidate) => candidate.startsWith(`${name}=`));
+    return param === undefined ? undefined : decodeURIComponent(param.slice(name.length + 1));
+  };
+  const named = parameter("table");
+  const inPath = named === undefined ? tableInPath(head) : undefined;
+  const base = inPath === undefined ? head : head.slice(0, head.lastIndexOf("/"));
+  const others = params.filter((param) => !param.startsWith("table="));
+  const table = named ?? inPath;
+  return {
+    url: others.length > 0 ? `${base}?${others.join("&")}` : base,
+    ...(table === undefined ? {} : { table }),
+  };
+}
+
+function tableInPath(head: string): string | undefined {
+  // A SQLite path names a file. A path with an @ may contain part of a password, which must not be shown.
+  if (/^sqlite:/i.test(head)) return undefined;
+  return /^[a-z]+:\/\/[^/]*\/[^/]+\/([^/@]+)$/i.exec(head)?.[1];
+}
+
+function splitOnce(text: string, at: string): [string, string?] {
+  const index = text.indexOf(at);
+  return index < 0 ? [text] : [text.slice(0, index), text.slice(index + 1)];
 }

@@ -1,7 +1,7 @@
 import type { Clock, StateEntry, StateStore, StateWrite, WriteResult } from "@mqb/core/plugin";
+import { errors as commonErrors, systemClock, within } from "@mqb/sdk";
 import type { SqlDatabase } from "../contract.ts";
 import { chunks, placeholders, retryOnConflict, withCurrent } from "./batches.ts";
-import { Closable } from "./closable.ts";
 
 export type Execute = SqlDatabase["execute"];
 
@@ -107,4 +107,38 @@ export async function deleteRows(
 ): Promise<void> {
   for (const chunk of chunks([...new Set(keys)].sort(), batchSize))
     await execute(`DELETE FROM ${table} WHERE ${key} IN (${placeholders(chunk)})`, chunk);
+}
+
+/** Grace period for operations in flight when the store closes. */
+const CLOSE_TIMEOUT_MS = 500;
+
+/** Guards the database of a store. After `close`, operations in flight finish and new ones are rejected. */
+export class Closable {
+  private readonly database: SqlDatabase;
+  private readonly running = new Set<Promise<unknown>>();
+  private closing: Promise<void> | undefined;
+
+  constructor(database: SqlDatabase) {
+    this.database = database;
+  }
+
+  async use<T>(work: (database: SqlDatabase) => Promise<T>): Promise<T> {
+    if (this.closing) throw commonErrors.CLOSED({ target: "the state store" });
+    const running = work(this.database);
+    this.running.add(running);
+    try {
+      return await running;
+    } finally {
+      this.running.delete(running);
+    }
+  }
+
+  close(): Promise<void> {
+    return (this.closing ??= this.end());
+  }
+
+  private async end(): Promise<void> {
+    if (this.running.size > 0) await within(systemClock, CLOSE_TIMEOUT_MS, Promise.allSettled(this.running));
+    await this.database.close();
+  }
 }

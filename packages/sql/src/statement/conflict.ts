@@ -44,6 +44,7 @@ const UNRECOGNIZED: ReplayHazard = {
   reason: "has an insert_query that is not known to be idempotent",
   remedy: `write INSERT INTO table (columns) VALUES (…) and ${ADD_CLAUSE}`,
 };
+const NO_CLAUSE: ReplayHazard = { reason: "inserts a repeated message again", remedy: `${ADD_CLAUSE} to insert_query` };
 const NO_TARGET: ReplayHazard = {
   reason: "has an insert_query that does not name its key, so a repeated row may not conflict",
   remedy: "name the key, as in ON CONFLICT (id) DO NOTHING",
@@ -55,6 +56,37 @@ export function conflictHandling(statement: Statement): ConflictHandling | Repla
   if (words.take("insert", "or") || words.take("replace")) return NO_TARGET;
   const ignores = words.take("insert", "ignore", "into");
   if (!ignores && !words.take("insert", "into")) return UNRECOGNIZED;
+  const insert = readInsert(words, statement);
+  if (!insert) return UNRECOGNIZED;
+  const { table, inserted, alias } = insert;
+  const pure = [...inserted].filter(([, value]) => isPure(value));
+  const columns = new Map(pure.map(([name, value]) => [name, tokensIn(value)]));
+  const nullable = new Set(pure.filter(([, value]) => mayBeNull(value)).map(([name]) => name));
+
+  let target: string[] | undefined;
+  if (words.take("on", "conflict")) {
+    target = words.list()?.map(targetName);
+    if (!target) return NO_TARGET;
+    const hazard = keyHazard(target, columns, nullable);
+    if (hazard) return hazard;
+  }
+  const updates = target ? words.take("do", "update", "set") : words.take("on", "duplicate", "key", "update");
+  if (!updates && !(target ? words.take("do", "nothing") : ignores))
+    return target || !words.isAtEnd() ? UNRECOGNIZED : NO_CLAUSE;
+
+  const assignments = updates ? splitAtCommas(words.until("where", "returning", ";")) : [];
+  const overwrites = overwrittenTokens(assignments, inserted, columns, alias);
+  if ("reason" in overwrites) return overwrites;
+  const condition = words.take("where") ? words.until("returning", ";") : [];
+  if (!words.isAtEnd() || !callsOnlyPureFunctions(condition)) return UNRECOGNIZED;
+  return { table, columns, nullable, target, overwrites: [...overwrites, ...tokensIn(condition)] };
+}
+
+/** Consumes `table (columns) VALUES (…)`. `alias` is the name by which a conflict clause refers to the new row. */
+function readInsert(
+  words: WordReader,
+  statement: Statement,
+): { table: string; inserted: ReadonlyMap<string, Words>; alias: string } | undefined {
   const start = words.at;
   words.until("(", "as");
   const table = wordsOf(statement, (text) => text)
@@ -63,36 +95,35 @@ export function conflictHandling(statement: Statement): ConflictHandling | Repla
   if (words.take("as")) words.until("(");
   const names = words.list()?.map(([name]) => nameOf(name));
   const values = words.take("values") ? words.list() : undefined;
-  if (!names || values?.length !== names.length) return UNRECOGNIZED;
+  if (!names || values?.length !== names.length) return undefined;
   const alias = words.take("as") ? words.until("on").join("") : "excluded";
-  const inserted = new Map(names.map((name, i) => [name, values[i]!]));
-  const pure = [...inserted].filter(([, value]) => isPure(value));
-  const columns = new Map(pure.map(([name, value]) => [name, tokensIn(value)]));
-  const nullable = new Set(pure.filter(([, value]) => mayBeNull(value)).map(([name]) => name));
+  return { table, inserted: new Map(names.map((name, i) => [name, values[i]!])), alias };
+}
 
-  let target: string[] | undefined;
-  if (words.take("on", "conflict")) {
-    target = words.list()?.map((column) => (column.length === 1 ? nameOf(column[0]) : column.join("")));
-    if (!target) return NO_TARGET;
-    const generated = target.find((name) => !columns.has(name));
-    if (generated !== undefined) {
-      const reason = `has an insert_query whose key "${generated}" does not come from the message`;
-      return { reason, remedy: "bind the key to a token, such as ${payload:id}" };
-    }
-    const optional = target.find((name) => nullable.has(name));
-    if (optional !== undefined) {
-      const reason = `has an insert_query whose key "${optional}" may be NULL, which never conflicts`;
-      return { reason, remedy: "bind the key to a token, such as ${payload:id}" };
-    }
-  }
-  const updates = target ? words.take("do", "update", "set") : words.take("on", "duplicate", "key", "update");
-  if (!updates && !(target ? words.take("do", "nothing") : ignores)) {
-    if (target || !words.isAtEnd()) return UNRECOGNIZED;
-    return { reason: "inserts a repeated message again", remedy: `${ADD_CLAUSE} to insert_query` };
-  }
+/** Returns why a repeated message may not conflict in these columns. */
+function keyHazard(
+  target: readonly string[],
+  columns: ConflictHandling["columns"],
+  nullable: ConflictHandling["nullable"],
+): ReplayHazard | undefined {
+  const remedy = "bind the key to a token, such as ${payload:id}";
+  const generated = target.find((name) => !columns.has(name));
+  if (generated !== undefined)
+    return { reason: `has an insert_query whose key "${generated}" does not come from the message`, remedy };
+  const optional = target.find((name) => nullable.has(name));
+  if (optional === undefined) return undefined;
+  return { reason: `has an insert_query whose key "${optional}" may be NULL, which never conflicts`, remedy };
+}
 
+/** Returns the tokens that the assignments write over an existing row, or why repeating them may change it. */
+function overwrittenTokens(
+  assignments: readonly Words[],
+  inserted: ReadonlyMap<string, Words>,
+  columns: ConflictHandling["columns"],
+  alias: string,
+): number[] | ReplayHazard {
   const overwrites: number[] = [];
-  for (const [column, equals, ...value] of updates ? splitAtCommas(words.until("where", "returning", ";")) : []) {
+  for (const [column, equals, ...value] of assignments) {
     const name = nameOf(column);
     if (equals === "=" && isColumn(value, name, alias)) continue;
     if (equals !== "=" || !columns.has(name) || !restoresInserted(name, value, inserted.get(name)!, alias)) {
@@ -101,9 +132,7 @@ export function conflictHandling(statement: Statement): ConflictHandling | Repla
     }
     overwrites.push(...columns.get(name)!);
   }
-  const condition = words.take("where") ? words.until("returning", ";") : [];
-  if (!words.isAtEnd() || !callsOnlyPureFunctions(condition)) return UNRECOGNIZED;
-  return { table, columns, nullable, target, overwrites: [...overwrites, ...tokensIn(condition)] };
+  return overwrites;
 }
 
 /** Whether a statement is a query that calls no unknown function, which could write. */
@@ -178,6 +207,11 @@ function nameOf(word: Word | undefined): string {
   return String(word)
     .replace(/^["`]|["`]$/g, "")
     .toLowerCase();
+}
+
+/** A conflict target is a column or an expression. */
+function targetName(words: Words): string {
+  return words.length === 1 ? nameOf(words[0]) : words.join("");
 }
 
 function tokensIn(words: Words): number[] {

@@ -72,7 +72,10 @@ function valuesTuple(outline: string): { readonly start: number; readonly end: n
 
 function depthAt(outline: string, end: number): number {
   let depth = 0;
-  for (let at = 0; at < end; at++) depth += outline[at] === "(" ? 1 : outline[at] === ")" ? -1 : 0;
+  for (let at = 0; at < end; at++) {
+    if (outline[at] === "(") depth++;
+    else if (outline[at] === ")") depth--;
+  }
   return depth;
 }
 

@@ -1,6 +1,6 @@
 import { parseTemplate, type TokenSource } from "@mqb/sdk";
 import type { StatementPieces } from "../contract.ts";
-import { errors } from "../errors.ts";
+import { invalidConfig } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";
 
 /** The source of a token's value. */
@@ -66,7 +66,7 @@ export function parseStatement(sql: string, field: string): Statement {
     const inside = kind === "quoted" ? /(?<!\$)\$\{\s*(?:payload|metadata|message|gen)\s*:[^}]*\}?/.exec(part) : null;
     if (inside) {
       const reason = "a value cannot be bound inside quotes; remove them";
-      throw errors.TOKEN({ field, token: inside[0], reason });
+      throw invalidToken(field, inside[0], reason);
     }
     text += kind === "comment" ? " " : part.replaceAll("$${", "${");
     outline += kind === "comment" ? " " : "''";
@@ -75,8 +75,13 @@ export function parseStatement(sql: string, field: string): Statement {
   return { pieces, sources, tokens, outline };
 }
 
+function invalidToken(field: string, token: string, reason: string): Error {
+  const hint = "tokens are ${payload:field} and ${metadata:key}; $${ writes ${ itself";
+  return invalidConfig(`${field} contains ${token}: ${reason}`, { hint });
+}
+
 function sourceOf(token: string, isOpen: boolean, field: string): ValueSource {
-  const invalid = (reason: string): Error => errors.TOKEN({ field, token, reason });
+  const invalid = (reason: string): Error => invalidToken(field, token, reason);
   if (isOpen) throw invalid("the closing } is missing");
   const [segment] = parseTemplate(token, {});
   if (segment === undefined || typeof segment === "string") throw invalid("it is not a valid token");
@@ -87,4 +92,9 @@ function sourceOf(token: string, isOpen: boolean, field: string): ValueSource {
   if (source.from === "payload" && source.path.length === 0) throw invalid("it names no field");
   if (source.from === "metadata" && source.key === "") throw invalid("it names no key");
   return source;
+}
+
+/** Returns a statement with a question mark for each value. */
+export function withPlaceholders(pieces: StatementPieces): string {
+  return pieces.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
 }

@@ -1,6 +1,6 @@
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDriver, TableInfo } from "../contract.ts";
-import { errors } from "../errors.ts";
+import { errors, invalidConfig } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";
 
 const field = "select_query";
@@ -15,15 +15,15 @@ export function checkSelect(
 ): void {
   if (sql == null) return;
   if (driver && driver.dialect !== "postgres")
-    throw errors.UNSUPPORTED({ field, reason: `it is for PostgreSQL only, and this is ${driver.dialect}` });
+    throw invalidConfig(`${field} is not supported: it is for PostgreSQL only, and this is ${driver.dialect}`);
   if (cursor != null) {
     const reason = "it fetches rows of a queue; for a cursor create a view and name it as table";
-    throw errors.OPTION_CONFLICT({ first: field, second: "cursor_column", reason });
+    throw invalidConfig(`${field} cannot be combined with cursor_column: ${reason}`);
   }
   const code = codeOf(sql);
   const parameters = new Set(code.match(/(?<![\w$])\$\d+/g));
   if (parameters.size !== 1 || !parameters.has("$1"))
-    throw errors.OPTION_REQUIRED({ field, needs: "$1 for the batch size, as in LIMIT $1, and no other parameter" });
+    throw invalidConfig(`${field} needs $1 for the batch size, as in LIMIT $1, and no other parameter`);
   if (/;\s*\S/.test(code)) throw errors.STATEMENT({ field, reason: "it is more than one statement" });
 }
 
@@ -47,11 +47,9 @@ export function checkedQuery(config: SqlxConfig): string | undefined {
   if (query == null) return undefined;
   const other = (["cursor_column", "select_query", "delete_after_read"] as const).find((name) => config[name]);
   if (other)
-    throw errors.OPTION_CONFLICT({
-      first: "query",
-      second: other,
-      reason: "a query runs once; to poll it, create a view and set table",
-    });
+    throw invalidConfig(
+      `query cannot be combined with ${other}: a query runs once; to poll it, create a view and set table`,
+    );
   const code = codeOf(query);
   if (/;\s*\S/.test(code) || !/^[\s(]*(?:select|with|values|table)\b/i.test(code))
     throw errors.STATEMENT({ field: "query", reason: "it must be a single SELECT statement" });

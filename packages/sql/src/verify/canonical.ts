@@ -29,7 +29,7 @@ export function columnCanonicalizer(compareAs: ColumnInfo, stored: ColumnInfo | 
 function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | undefined): Canonicalizer {
   switch (compareAs?.kind) {
     case "boolean":
-      return (value) => (TRUE.has(text(value)) ? "1" : FALSE.has(text(value)) ? "0" : text(value));
+      return (value) => canonicalBoolean(text(value));
     case "integer":
     case "decimal":
       return (value) => (typeof value === "boolean" ? String(Number(value)) : canonicalNumber(text(value)));
@@ -52,8 +52,10 @@ function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | u
       return (value) => canonicalJson(deserialize(value, stored)).toString();
     case "array": {
       const element = canonicalizer(compareAs.element, compareAs.element);
-      const convert = (value: JsonValue): unknown =>
-        value === null ? null : isJsonArray(value) ? value.map(convert) : element(value);
+      const convert = (value: JsonValue): unknown => {
+        if (value === null) return null;
+        return isJsonArray(value) ? value.map(convert) : element(value);
+      };
       return (value) => JSON.stringify(convert(deserialize(value, stored)));
     }
     default:
@@ -102,4 +104,9 @@ function trimFraction(fraction: string): string {
   let end = fraction.length;
   while (fraction[end - 1] === "0") end--;
   return end > 1 ? fraction.slice(0, end) : "";
+}
+
+function canonicalBoolean(value: string): string {
+  if (TRUE.has(value)) return "1";
+  return FALSE.has(value) ? "0" : value;
 }

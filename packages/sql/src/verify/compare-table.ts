@@ -137,7 +137,9 @@ function toExample(
   const [keyValues, before, after] = [key, source.values, target.values].map(
     (json) => JSON.parse(json ?? "[]") as (string | null)[],
   );
-  const kind = target.count === 0 ? "missing" : source.count === 0 ? "extra" : "changed";
+  let kind: RowDifference["kind"] = "changed";
+  if (target.count === 0) kind = "missing";
+  else if (source.count === 0) kind = "extra";
   return {
     kind,
     key: JSON.stringify(Object.fromEntries(keys.map(({ name }, i) => [name, keyValues![i]]))),

@@ -1,5 +1,5 @@
-import { isMqbError, type MqbError } from "@mqb/sdk";
-import { sqlErrors } from "@mqb/sql";
+import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
+import { rejectedStatement, sqlErrors } from "@mqb/sql";
 
 /** The server is unreachable, full or shutting down: https://mariadb.com/docs/server/reference/error-codes */
 const LOST = new Set([1040, 1053, 1079, 1080, 1152, 1158, 1159, 1160, 1161, 1184, 1927, 2006, 2013, 4031]);
@@ -40,13 +40,13 @@ export function classify(error: unknown, target: string): MqbError {
   // Causes are logged too, so they must not contain row values.
   const options = { cause: reason === message ? error : Object.assign(new Error(reason), { errno, sqlState }) };
   if (typeof sqlState !== "string" || typeof errno !== "number" || LOST.has(errno))
-    return sqlErrors.UNREACHABLE(failure, options);
+    return commonErrors.UNAVAILABLE(failure, options);
   if (ACCESS.has(errno)) return sqlErrors.ACCESS_DENIED(failure, options);
-  if (BUSY.has(errno) || sqlState.startsWith("40")) return sqlErrors.BUSY(failure, options);
-  if (INVALID_ROW.has(errno)) return sqlErrors.REJECTED(failure, options);
+  if (BUSY.has(errno) || sqlState.startsWith("40")) return commonErrors.THROTTLED(failure, options);
+  if (INVALID_ROW.has(errno)) return rejectedStatement(failure, options);
   if (ENVIRONMENT.has(errno) || ENVIRONMENT_STATE.test(sqlState)) return sqlErrors.ENVIRONMENT(failure, options);
-  if (INVALID_ROW_STATE.test(sqlState)) return sqlErrors.REJECTED(failure, options);
-  return sqlErrors.BUSY(failure, options);
+  if (INVALID_ROW_STATE.test(sqlState)) return rejectedStatement(failure, options);
+  return commonErrors.THROTTLED(failure, options);
 }
 
 /** Whether the statement is invalid regardless of its values. */

@@ -1,8 +1,7 @@
 import { connect, isIP, type Socket } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { tlsFailure } from "@mqb/net";
-import { errors as commonErrors, orAborted } from "@mqb/sdk";
-import { afterGrace, type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
+import { errors as commonErrors, Notifier, orAborted, systemClock } from "@mqb/sdk";
+import { afterGrace, type ConnectContext, type ConnectSettings, endPool, invalidConfig, poolTimeout } from "@mqb/sql";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
 import { Session } from "./session.ts";
@@ -13,27 +12,25 @@ export type Isolation = "READ COMMITTED" | "READ UNCOMMITTED";
 
 /** Reports an unreachable server before the acquire timeout expires. */
 const CONNECT_MS = 10_000;
-/** Grace period for queries in flight when the pool closes. */
-const CLOSE_MS = 1000;
 
 type Limits = Pick<
   ConnectSettings,
   "maxConnections" | "minConnections" | "acquireTimeoutMs" | "idleTimeoutMs" | "maxLifetimeMs" | "testBeforeAcquire"
 >;
 
-interface Waiter {
-  readonly take: (session: Session | undefined) => void;
-}
-
-/** The connections to one database. */
+/**
+ * The connections to one database. Each is opening, in `idle` or in `used`, and `size` counts all three and never
+ * exceeds `maxConnections`. A connection that is lost or too old is closed when it is released. After `close`, no
+ * connection becomes idle, and callers that wait for one are rejected.
+ */
 export class MysqlPool {
   readonly target: string;
   private readonly limits: Limits;
   private readonly open: () => Promise<Session>;
   private readonly idle = new Map<Session, NodeJS.Timeout>();
   private readonly used = new Set<Session>();
-  private readonly waiting: Waiter[] = [];
-  /** The number of open and opening connections. */
+  /** Notified when a connection or its capacity becomes free. Callers wake in the order in which they began to wait. */
+  private readonly released = new Notifier(systemClock);
   private size = 0;
   private closing: Promise<void> | undefined;
 
@@ -47,7 +44,7 @@ export class MysqlPool {
   static async connect(settings: ConnectSettings, context: ConnectContext): Promise<MysqlPool> {
     const target = targetOf(settings.url);
     const address = parseAddress(settings.url);
-    if (typeof address === "string") throw sqlErrors.INVALID_OPTION({ field: "url", reason: address });
+    if (typeof address === "string") throw invalidConfig(`url: ${address}`);
     const transports = await transportsTo(address, settings, context);
     for (const [n, transport] of transports.entries()) {
       const options = optionsOf(address, settings, transport);
@@ -62,7 +59,7 @@ export class MysqlPool {
           throw tlsFailure(error, target, settings.tls) ?? classify(error, target);
       }
     }
-    throw sqlErrors.UNREACHABLE({ target, reason: "no transport is available" });
+    throw commonErrors.UNAVAILABLE({ target, reason: "no transport is available" });
   }
 
   /** Runs `work` on one connection, which is discarded if it breaks. */
@@ -92,21 +89,27 @@ export class MysqlPool {
   ): Promise<T> {
     return this.use(async (session) => {
       await session.query(`SET TRANSACTION ISOLATION LEVEL ${isolation}`);
-      await session.query("START TRANSACTION");
-      try {
-        const result = await work(session);
-        await session.query("COMMIT");
-        return result;
-      } catch (error) {
-        const classified = classify(error, this.target);
-        if (classified.kind !== "connection") {
-          await session.query("ROLLBACK").catch((lost: Error) => {
-            session.lost ??= lost;
-          });
-        }
-        throw classified;
-      }
+      return await this.inTransaction(session, work);
     }, signal);
+  }
+
+  /** Like `transaction`, for a session of `use`, and with the session's isolation level. */
+  async inTransaction<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
+    await session.query("START TRANSACTION");
+    try {
+      const result = await work(session);
+      await session.query("COMMIT");
+      return result;
+    } catch (error) {
+      const classified = classify(error, this.target);
+      // After a `connection` error, `use` closes the connection, which also rolls back.
+      if (classified.kind !== "connection") {
+        await session.query("ROLLBACK").catch((lost: Error) => {
+          session.lost ??= lost;
+        });
+      }
+      throw classified;
+    }
   }
 
   close(): Promise<void> {
@@ -114,12 +117,27 @@ export class MysqlPool {
   }
 
   private async acquire(signal: AbortSignal | undefined): Promise<Session> {
-    const end = performance.now() + this.limits.acquireTimeoutMs;
-    for (;;) {
-      if (this.closing) throw commonErrors.CLOSED({ target: this.target });
-      const session = this.takeIdle() ?? (await this.openOrWait(end, signal));
-      if (session && (await this.isUsable(session))) return session;
+    let deadline = performance.now() + this.limits.acquireTimeoutMs;
+    const stopWaiting = afterGrace(signal, () => {
+      deadline = 0;
+      this.released.notify();
+    });
+    try {
+      while (!this.closing) {
+        if (this.idle.size > 0 || this.size < this.limits.maxConnections) {
+          const session = this.takeIdle() ?? (await this.openAnother());
+          if (session && (await this.isUsable(session))) return session;
+          continue;
+        }
+        const remainingMs = deadline - performance.now();
+        if (remainingMs <= 0) throw poolTimeout(this.target);
+        // Not `until`: its later continuation would let the releasing caller take the connection again.
+        await this.released.wait(undefined, remainingMs);
+      }
+    } finally {
+      stopWaiting();
     }
+    throw commonErrors.CLOSED({ target: this.target });
   }
 
   private takeIdle(): Session | undefined {
@@ -132,41 +150,19 @@ export class MysqlPool {
     return session;
   }
 
-  /** Opens a connection, or waits for one to be released. */
-  private async openOrWait(end: number, signal: AbortSignal | undefined): Promise<Session | undefined> {
-    if (this.size < this.limits.maxConnections) {
-      this.size++;
-      try {
-        const session = await this.open();
-        this.used.add(session);
-        if (!this.closing) return session;
-        this.release(session);
-        return undefined;
-      } catch (error) {
-        this.freeSlot();
-        throw classify(error, this.target);
-      }
+  /** Returns `undefined` if the pool has closed in the meantime. */
+  private async openAnother(): Promise<Session | undefined> {
+    this.size++;
+    try {
+      const session = await this.open();
+      this.used.add(session);
+      if (!this.closing) return session;
+      this.release(session);
+      return undefined;
+    } catch (error) {
+      this.freeSlot();
+      throw classify(error, this.target);
     }
-    return new Promise((resolve, reject) => {
-      const stopTimers = (): void => {
-        clearTimeout(timer);
-        stopWaiting();
-      };
-      const waiting: Waiter = {
-        take: (session) => {
-          stopTimers();
-          resolve(session);
-        },
-      };
-      const onTimeout = (): void => {
-        stopTimers();
-        this.waiting.splice(this.waiting.indexOf(waiting), 1);
-        reject(sqlErrors.BUSY({ target: this.target, reason: "timed out waiting for a pooled connection" }));
-      };
-      const timer = setTimeout(onTimeout, end - performance.now());
-      const stopWaiting = afterGrace(signal, onTimeout);
-      this.waiting.push(waiting);
-    });
   }
 
   private async isUsable(session: Session): Promise<boolean> {
@@ -189,11 +185,8 @@ export class MysqlPool {
       this.freeSlot();
       return;
     }
-    const next = this.waiting.shift();
-    if (next) {
-      this.used.add(session);
-      next.take(session);
-    } else this.addIdle(session);
+    this.addIdle(session);
+    this.released.notify();
   }
 
   private addIdle(session: Session): void {
@@ -211,7 +204,7 @@ export class MysqlPool {
   /** Frees the capacity of a closed connection. */
   private freeSlot(): void {
     this.size--;
-    this.waiting.shift()?.take(undefined);
+    this.released.notify();
   }
 
   private async openInitial(signal: AbortSignal): Promise<void> {
@@ -231,23 +224,19 @@ export class MysqlPool {
     }
   }
 
-  private async end(): Promise<void> {
-    for (const waiting of this.waiting.splice(0)) waiting.take(undefined);
+  private end(): Promise<void> {
+    this.released.notify();
     const idle = [...this.idle];
     this.idle.clear();
     for (const [, timer] of idle) clearTimeout(timer);
-    const late = new AbortController();
-    const forceClose = sleep(CLOSE_MS, undefined, { signal: late.signal }).then(
-      () => {
-        for (const session of this.used) session.destroy();
-        for (const [session] of idle) session.destroy();
-      },
-      () => {},
-    );
-    await Promise.all(idle.map(([session]) => session.end()));
-    while (this.used.size > 0) await sleep(5);
-    late.abort();
-    await forceClose;
+    const ended = Promise.all([
+      ...idle.map(([session]) => session.end()),
+      this.released.until(() => this.used.size === 0),
+    ]);
+    return endPool(ended, () => {
+      for (const session of this.used) session.destroy();
+      for (const [session] of idle) session.destroy();
+    });
   }
 }
 

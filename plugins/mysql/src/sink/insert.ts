@@ -1,4 +1,11 @@
-import { type InsertPlan, type PreparedInsert, sqlErrors, type TableInfo } from "@mqb/sql";
+import {
+  type InsertPlan,
+  type PreparedInsert,
+  rejectedStatement,
+  sqlErrors,
+  type TableInfo,
+  withPlaceholders,
+} from "@mqb/sql";
 import { isStatementError } from "../client/classify.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
@@ -6,7 +13,7 @@ import { columnEncoder, kindOf, tokenEncoder } from "../convert.ts";
 import { bytesLiteral, quoteName, textLiteral } from "../literal.ts";
 import { checkAutoIncrement } from "./auto-increment.ts";
 import { fragmentsAround, LiteralRows, type LiteralStatement } from "./literal-rows.ts";
-import { checkSize, interpolate, type Repeated, statementsOf, withPlaceholders } from "./statement.ts";
+import { checkSize, interpolate, type Repeated, statementsOf } from "./statement.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
@@ -100,7 +107,7 @@ function multiRowInsert(
   return {
     ...binding,
     encoders,
-    ...(around && { writer: () => new LiteralRows({ around, encoders, kinds, run: execute }) }),
+    ...(around && { bulk: () => new LiteralRows({ around, encoders, kinds, run: execute }) }),
     execute: (rows, signal) =>
       execute(
         rows.map((row) => interpolate(repeated.row, row)),
@@ -120,7 +127,7 @@ function executeMany(pool: MysqlPool, repeated: Repeated, skipsDuplicates: boole
         await pool.use((session) => checkAutoIncrement(session, repeated.head, pool.target), signal);
       if (cause?.errno !== SEVERAL_ROWS || !repeated.tail.includes(RAISE_KEY_CONFLICT)) throw error;
       const reason = "the row conflicts with another row in a unique index other than key";
-      throw sqlErrors.REJECTED({ target: pool.target, reason }, { cause });
+      throw rejectedStatement({ target: pool.target, reason }, { cause });
     }
   };
 }
@@ -136,28 +143,13 @@ function run(
   return pool.use(async (session) => {
     const statements = statementsFor(session);
     if (statements.length === 1) return await runAll(session, statements);
-    return await inTransaction(session, () => runAll(session, statements));
+    return await pool.inTransaction(session, () => runAll(session, statements));
   }, signal);
 }
 
 async function runAll(session: Session, statements: readonly string[]): Promise<number> {
   let affected = 0;
   for (const sql of statements) affected += (await session.query(sql)).affectedRows;
-  return affected;
-}
-
-async function inTransaction(session: Session, work: () => Promise<number>): Promise<number> {
-  await session.query("START TRANSACTION");
-  let affected: number;
-  try {
-    affected = await work();
-  } catch (error) {
-    await session.query("ROLLBACK").catch((lost: Error) => {
-      session.lost ??= lost;
-    });
-    throw error;
-  }
-  await session.query("COMMIT");
   return affected;
 }
 

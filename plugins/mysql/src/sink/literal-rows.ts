@@ -7,7 +7,7 @@ import {
   type Encoder,
   isInteger,
   type Kind,
-  type RowWriter,
+  type BulkWriter,
   type StatementPieces,
 } from "@mqb/sql";
 import type { Kind as ColumnKind } from "../convert.ts";
@@ -37,7 +37,7 @@ export function fragmentsAround(row: StatementPieces, values: number): string[] 
 }
 
 /** Writes tuples of literals. Fields that their encoder would not change are copied without encoding. */
-export class LiteralRows implements RowWriter {
+export class LiteralRows implements BulkWriter {
   private readonly statement: LiteralStatement;
   private readonly out = new GrowingBuffer();
   private readonly tuples: string[] = [];

@@ -1,4 +1,4 @@
-import { type Bound, type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
+import { type Bound, type PreparedLookup, sqlErrors, type StatementPieces, withPlaceholders } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Field, Session } from "../client/session.ts";
 import { tokenEncoder } from "../convert.ts";
@@ -6,7 +6,7 @@ import { quoteName, textLiteral } from "../literal.ts";
 import { validateStatement } from "./insert.ts";
 import { hasOwnLimit, isOrdered, typesDependOnValues } from "./query-shape.ts";
 import { isReal, ResultJson } from "./result-json.ts";
-import { checkSize, interpolate, withPlaceholders } from "./statement.ts";
+import { checkSize, interpolate } from "./statement.ts";
 
 type Rows = Parameters<PreparedLookup["execute"]>[0];
 

@@ -1,4 +1,4 @@
-import { type Bound, type StatementPieces, sqlErrors } from "@mqb/sql";
+import { type Bound, rejectedStatement, type StatementPieces } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 
 /** A statement whose VALUES tuple is repeated for each row. */
@@ -19,11 +19,6 @@ export function interpolate(pieces: StatementPieces, row: readonly Bound[]): str
     text += typeof piece === "string" ? piece : ((row[piece] as string | null | undefined) ?? "NULL");
   }
   return text;
-}
-
-/** A statement with a question mark for each value. */
-export function withPlaceholders(pieces: StatementPieces): string {
-  return pieces.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
 }
 
 /**
@@ -57,5 +52,5 @@ export function checkSize(sql: string, { maxPacket }: Session, target: string): 
   const bytes = sql.length > maxPacket >> 2 ? Buffer.byteLength(sql) : 0;
   if (bytes <= maxPacket - 16) return sql;
   const reason = `a row of ${bytes} bytes is longer than max_allowed_packet (${maxPacket})`;
-  throw sqlErrors.REJECTED({ target, reason });
+  throw rejectedStatement({ target, reason });
 }

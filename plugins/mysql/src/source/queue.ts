@@ -1,4 +1,4 @@
-import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors } from "@mqb/sql";
+import { type Claim, claimMethods, queueTypes, retryOnDeadlock, type SqlQueue } from "@mqb/sql";
 import type { MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
@@ -6,25 +6,9 @@ import { textLiteral } from "../literal.ts";
 
 /** Reads a table as a queue. The expiry time of a lease, in UTC, also identifies its owner. */
 export function openQueue(pool: MysqlPool, { sql, columns }: MysqlTable): SqlQueue {
-  const { target } = pool;
-  const typeOf = (name: string): string => {
-    const column = columns.find((candidate) => candidate.name.toLowerCase() === name);
-    if (column) return column.type;
-    throw sqlErrors.NO_COLUMN({
-      field: "a queue",
-      column: name,
-      target,
-      columns: columns.map((column) => column.name),
-    });
-  };
-  if (!/^(?:tinyint|smallint|mediumint|int|bigint)\b/.test(typeOf("id"))) {
-    throw sqlErrors.STATEMENT({
-      field: "table",
-      reason: `a queue needs an integer id, but the id of ${target} is ${typeOf("id")}`,
-    });
-  }
-  typeOf("payload");
-  const precision = /\((\d)\)/.exec(typeOf("locked_until"))?.[1] ?? "0";
+  const isInteger = (type: string): boolean => /^(?:tinyint|smallint|mediumint|int|bigint)\b/.test(type);
+  const types = queueTypes(columns, pool.target, { isInteger, ignoresCase: true });
+  const precision = /\((\d)\)/.exec(types.lockedUntil)?.[1] ?? "0";
   const expiryAfter = (ms: number): string =>
     `CAST(UTC_TIMESTAMP(6) + INTERVAL ${Math.round(ms)} * 1000 MICROSECOND AS DATETIME(${precision}))`;
   const free = "locked_until IS NULL OR locked_until < UTC_TIMESTAMP(6)";

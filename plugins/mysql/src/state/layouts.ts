@@ -1,6 +1,6 @@
-import { createHash, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import type { StateWrite } from "@mqb/sdk";
-import { dedupEntry, dedupNumber, expiredDedup, sqlErrors } from "@mqb/sql";
+import { aggregateText, dedupEntry, dedupNumber, expiredDedup, positionText, positionVersion } from "@mqb/sql";
 import type { Cell } from "../client/session.ts";
 import { bytesLiteral, textLiteral } from "../literal.ts";
 import { POSITION_COLUMNS } from "./positions.ts";
@@ -83,14 +83,10 @@ export const POSITIONS: Layout = {
   state([text]) {
     if (text == null) return undefined;
     const value = Buffer.from(text);
-    return { value, version: createHash("sha256").update(value).digest("hex").slice(0, 32) };
+    return { value, version: positionVersion(value) };
   },
-  encode({ key, value, expiresAt }) {
-    if (expiresAt !== undefined)
-      throw sqlErrors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
-    const text = Buffer.from(value).toString("utf8");
-    if (!Buffer.from(text).equals(value))
-      throw sqlErrors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
+  encode(write) {
+    const text = positionText(write);
     return { literals: [textLiteral(text)], state: POSITIONS.state([text])! };
   },
 };
@@ -105,10 +101,8 @@ export const AGGREGATE: Layout = {
   keepsExpiredVersion: false,
   state: ([text, version]) =>
     String(version) === "0" ? undefined : { value: Buffer.from(text!), version: String(version) },
-  encode({ key, value, expiresAt }, current) {
-    if (expiresAt !== undefined)
-      throw sqlErrors.STORE_VALUE({ key, reason: "an aggregate table does not support expiry" });
+  encode(write, current) {
     const version = String(BigInt(current?.version ?? 0) + 1n);
-    return { literals: [textLiteral(Buffer.from(value).toString("utf8")), version], state: { value, version } };
+    return { literals: [textLiteral(aggregateText(write)), version], state: { value: write.value, version } };
   },
 };

@@ -1,5 +1,5 @@
-import { isMqbError, type MqbError } from "@mqb/sdk";
-import { sqlErrors } from "@mqb/sql";
+import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
+import { rejectedStatement, sqlErrors } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { isSqlState, redactServerError, type ServerErrorFields } from "./redact.ts";
 
@@ -26,15 +26,15 @@ export function classify(error: unknown, target: string): MqbError {
   const { code } = error as { readonly code?: unknown };
   if (NO_PASSWORD.test(reason)) return sqlErrors.ACCESS_DENIED({ target, reason: "a password is required" }, options);
   if (SESSION_MISMATCH.test(String(code)) || NO_OPTIONS.test(reason)) return errors.POOLER(failure, options);
-  if (!isSqlState(code) || LOST.test(code)) return sqlErrors.UNREACHABLE(failure, options);
+  if (!isSqlState(code) || LOST.test(code)) return commonErrors.UNAVAILABLE(failure, options);
   if (ACCESS.test(code)) return sqlErrors.ACCESS_DENIED(failure, options);
   const serverError = error as ServerErrorFields;
   // A missing partition is reported as a check violation.
   if (serverError.routine === "ExecFindPartition") return sqlErrors.ENVIRONMENT(failure, options);
-  if (isInvalidValue(serverError)) return sqlErrors.REJECTED(failure, options);
+  if (isInvalidValue(serverError)) return rejectedStatement(failure, options);
   if (ENVIRONMENT.test(code)) return sqlErrors.ENVIRONMENT(failure, options);
-  if (INVALID_ROW.test(code)) return sqlErrors.REJECTED(failure, options);
-  return sqlErrors.BUSY(failure, options);
+  if (INVALID_ROW.test(code)) return rejectedStatement(failure, options);
+  return commonErrors.THROTTLED(failure, options);
 }
 
 /** Detects errors that one value caused although their SQLSTATE class usually describes the environment. */

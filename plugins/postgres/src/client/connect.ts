@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import type { MqbError } from "@mqb/sdk";
-import { type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
+import { errors as commonErrors, type MqbError } from "@mqb/sdk";
+import { type ConnectContext, type ConnectSettings, invalidConfig, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
 import { lastRows } from "./query.ts";
 import { transportsTo } from "./tls.ts";
@@ -48,7 +48,7 @@ export async function candidatesOf(
   context: Pick<ConnectContext, "baseDir" | "path">,
 ): Promise<Candidates> {
   const address = parseAddress(settings.url);
-  if (typeof address === "string") throw sqlErrors.INVALID_OPTION({ field: "url", reason: address });
+  if (typeof address === "string") throw invalidConfig(`url: ${address}`);
   const { parameters } = address;
   const { options, channel_binding: binding = "disable", target_session_attrs: wanted = "any" } = parameters;
   const user = settings.username ?? address.username;
@@ -107,7 +107,7 @@ export async function tryCandidates<T>(
       }
     }
   }
-  throw sqlErrors.UNREACHABLE({ target, reason: reasons.join("; ") });
+  throw commonErrors.UNAVAILABLE({ target, reason: reasons.join("; ") });
 }
 
 /** Runs `connect` and checks the server's role, within the candidate's timeout. Closes the socket on failure. */

@@ -1,7 +1,6 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { tlsFailure } from "@mqb/net";
-import { errors as commonErrors, type MqbError, orAborted } from "@mqb/sdk";
-import { afterGrace, type ConnectContext, type ConnectSettings, sqlErrors } from "@mqb/sql";
+import { AbortScope, errors as commonErrors, type MqbError, orAborted } from "@mqb/sdk";
+import { afterGrace, type ConnectContext, type ConnectSettings, endPool, poolTimeout } from "@mqb/sql";
 import type pg from "pg";
 import { classify } from "./classify.ts";
 import {
@@ -16,12 +15,14 @@ import { poolClient } from "./pool-client.ts";
 import { isBehindPooler } from "./query.ts";
 import { target as targetOf } from "./url.ts";
 
-/** Grace period for queries in flight when the pool closes. */
-const CLOSE_MS = 1000;
 /** A pooler may run each transaction on another server connection, so each one carries its settings. */
 const BEGIN_BEHIND_POOLER = `BEGIN; ${setStatements("LOCAL")}`;
 
-/** The connections to one database. */
+/**
+ * The connections to one database, on top of the driver's pool. It is open until `close`, which rejects the callers that
+ * wait for a connection and destroys the connections in `used` after a grace period. A client is in `used` while
+ * `work` runs on it, and one that had a `connection` error is never reused.
+ */
 export class PostgresPool {
   readonly target: string;
   private readonly pool: pg.Pool;
@@ -31,7 +32,8 @@ export class PostgresPool {
   private current: Candidate;
   private selecting: Promise<void> | undefined;
   private readonly used = new Set<pg.PoolClient>();
-  private readonly waiting = new Set<(error: Error) => void>();
+  /** Aborts when the pool closes. */
+  private readonly lifetime = new AbortScope();
   private closing: Promise<void> | undefined;
 
   private constructor(driver: Pick<typeof pg, "Client" | "Pool">, settings: ConnectSettings, candidates: Candidates) {
@@ -147,7 +149,7 @@ export class PostgresPool {
   private async acquire(signal: AbortSignal | undefined): Promise<pg.PoolClient> {
     for (;;) {
       const client = await this.connect(signal).catch((error: unknown) => {
-        throw this.isFull(error) ? this.busy(error) : classify(error, this.target);
+        throw this.isFull(error) ? poolTimeout(this.target, error) : classify(error, this.target);
       });
       if (!this.settings.testBeforeAcquire) return client;
       try {
@@ -161,44 +163,26 @@ export class PostgresPool {
   }
 
   /** An ended driver pool does not reject pending requests, which would otherwise wait until they time out. */
-  private connect(signal: AbortSignal | undefined): Promise<pg.PoolClient> {
-    let stopWaiting: () => void;
-    return new Promise<pg.PoolClient>((resolve, reject) => {
-      this.waiting.add(reject);
-      stopWaiting = afterGrace(signal, () => {
-        this.waiting.delete(reject);
-        reject(this.busy());
-      });
-      this.connectWithFailover().then(
-        (client) => {
-          if (this.waiting.delete(reject)) resolve(client);
-          else client.release();
-        },
-        (error) => {
-          this.waiting.delete(reject);
-          reject(error);
-        },
-      );
-    }).finally(() => stopWaiting());
+  private async connect(signal: AbortSignal | undefined): Promise<pg.PoolClient> {
+    const scope = new AbortScope(this.lifetime.signal);
+    const stopWaiting = afterGrace(signal, () => scope.abort(poolTimeout(this.target)));
+    const connecting = this.connectWithFailover();
+    try {
+      return await orAborted(connecting, scope.signal);
+    } catch (error) {
+      connecting.then((late) => late.release()).catch(() => {});
+      throw error;
+    } finally {
+      stopWaiting();
+      scope.release();
+    }
   }
 
-  private busy(cause?: unknown): Error {
-    return sqlErrors.BUSY({ target: this.target, reason: "timed out waiting for a pooled connection" }, { cause });
-  }
-
-  private async end(): Promise<void> {
+  private end(): Promise<void> {
     const ended = this.pool.end();
-    for (const onTimeout of this.waiting) onTimeout(commonErrors.CLOSED({ target: this.target }));
-    this.waiting.clear();
-    const timer = new AbortController();
-    const timedOut = sleep(CLOSE_MS, undefined, { signal: timer.signal }).then(
-      () => {
-        for (const client of this.used) destroyConnection(client);
-      },
-      () => {},
-    );
-    await ended;
-    timer.abort();
-    await timedOut;
+    this.lifetime.abort(commonErrors.CLOSED({ target: this.target }));
+    return endPool(ended, () => {
+      for (const client of this.used) destroyConnection(client);
+    });
   }
 }

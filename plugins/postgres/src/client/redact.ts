@@ -57,11 +57,7 @@ export function isSqlState(code: unknown): code is string {
  */
 export function redactServerError(error: ServerErrorFields): string {
   const { code, schema, table, column, dataType, constraint } = error;
-  const summary = isUserDefined(error)
-    ? "a database function raised an error, whose message may contain row values"
-    : isEnglish(error)
-      ? redactEnglish(error)
-      : redactLocalized(error);
+  const summary = summaryOf(error);
   const details = [keyOf(error), functionOf(error)].filter((item) => item !== undefined);
   const redacted = [summary, ...details].join(" ");
   const names = [
@@ -168,4 +164,9 @@ function functionOf({ where }: ServerErrorFields): string | undefined {
   if (typeof where !== "string") return undefined;
   const [, name, line] = /^PL\/pgSQL function ([^\n]+\)) line (\d+) at [^\n]*/.exec(where) ?? [];
   return name === undefined ? undefined : `function ${name} line ${line}`;
+}
+
+function summaryOf(error: ServerErrorFields): string {
+  if (isUserDefined(error)) return "a database function raised an error, whose message may contain row values";
+  return isEnglish(error) ? redactEnglish(error) : redactLocalized(error);
 }

@@ -7,15 +7,15 @@ import {
   type Encoder,
   isInteger,
   type Kind,
-  type RowWriter,
+  type BulkWriter,
 } from "@mqb/sql";
 import { type Conversion, quoteElement } from "../convert.ts";
 
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const COMMA = 0x2c;
-const FIRST_CHUNK_BYTES = 8 * 1024;
-const CHUNK_BYTES = 20 * 1024;
+const OPEN_ARRAY = 0x5b;
+const CLOSE_ARRAY = 0x5d;
 const COPY_ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", "\t": "\\t", "\n": "\\n", "\r": "\\r" };
 
 /** One statement that takes rows as text. */
@@ -28,7 +28,7 @@ export interface TextStatement {
 }
 
 /** Writes rows in the server's text format. Fields whose JSON is already in that format are copied without encoding. */
-export class TextRows implements RowWriter {
+export class TextRows implements BulkWriter {
   private readonly statement: TextStatement;
   private readonly isLines: boolean;
   private readonly texts: GrowingBuffer[];
@@ -76,17 +76,6 @@ export class TextRows implements RowWriter {
     );
   }
 
-  /** Yields the lines of the rows that `next` writes, in chunks. Propagates encoder errors. */
-  *parts(next: (writer: RowWriter) => boolean): Generator<Buffer> {
-    // The first chunk is small, because the server is idle until it arrives.
-    for (let size = FIRST_CHUNK_BYTES, more = true; more; size = CHUNK_BYTES) {
-      const text = (this.texts[0] = new GrowingBuffer(size + FIRST_CHUNK_BYTES));
-      while (more && text.length < size) more = next(this);
-      if (this.failure !== undefined) throw this.failure;
-      yield text.written();
-    }
-  }
-
   private textOf(value: number): GrowingBuffer {
     return this.texts[this.isLines ? 0 : value]!;
   }
@@ -94,6 +83,29 @@ export class TextRows implements RowWriter {
   private delimiterAfter(value: number): number {
     if (!this.isLines) return COMMA;
     return value === this.statement.encoders.length - 1 ? LINE_FEED : TAB;
+  }
+}
+
+/** Also takes whole records, which it passes to another statement as one JSON array. */
+export class RecordRows extends TextRows {
+  private readonly records = new GrowingBuffer();
+  private readonly runRecords: (json: Buffer, signal: AbortSignal) => Promise<void>;
+
+  constructor(statement: TextStatement, runRecords: (json: Buffer, signal: AbortSignal) => Promise<void>) {
+    super(statement);
+    this.runRecords = runRecords;
+  }
+
+  record(bytes: Buffer, start: number, end: number): void {
+    const { records } = this;
+    records.byte(records.length === 0 ? OPEN_ARRAY : COMMA);
+    records.copy(bytes, start, end);
+  }
+
+  override async execute(signal: AbortSignal): Promise<Duplicates> {
+    if (this.records.length === 0) return await super.execute(signal);
+    this.records.byte(CLOSE_ARRAY);
+    await this.runRecords(this.records.written(), signal);
   }
 }
 

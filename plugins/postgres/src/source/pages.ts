@@ -9,6 +9,7 @@ import {
   type PreparedPages,
   type PreparedScan,
   quoteIdentifier,
+  quoteString,
   type ScanSource,
   sqlErrors,
   type TableInfo,
@@ -21,7 +22,7 @@ import { withoutQuotes } from "../convert.ts";
 import { type UserType, UserTypes } from "../user-types.ts";
 import { prepareFences } from "./fences.ts";
 import { COPY_FORMAT, type PageColumn, PageRows } from "./page-rows.ts";
-import { literal, pageColumns } from "./row-json.ts";
+import { pageColumns } from "./row-json.ts";
 
 const INTEGER = /^pg_catalog\.int[248]$/;
 const NO_CURSOR = /^pg_catalog\.(?:float[48]|bytea|jsonb?|bool|point|line|lseg|box|path|polygon|circle|xml|_.*)$/;
@@ -122,5 +123,5 @@ function baseOf({ base, type }: ColumnInfo): string {
 
 /** COPY takes no parameters, so a position is a literal of the column's type. */
 function literalOf(value: string, column: ColumnInfo): string {
-  return `${literal(value)}::${INTEGER.test(baseOf(column)) ? "int8" : column.type}`;
+  return `${quoteString(value)}::${INTEGER.test(baseOf(column)) ? "int8" : column.type}`;
 }

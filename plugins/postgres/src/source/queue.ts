@@ -1,29 +1,13 @@
-import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
+import { type Claim, claimMethods, queueTypes, retryOnDeadlock, type SqlQueue, type TableInfo } from "@mqb/sql";
 import type { PostgresPool } from "../client/pool.ts";
 import { arrayOf, lastRows, type RawResult, raw } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
 export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQueue {
-  const { target } = pool;
-  const typeOf = (name: string): string => {
-    const column = columns.find((candidate) => candidate.name === name);
-    if (column) return withoutQuotes(column.type);
-    throw sqlErrors.NO_COLUMN({
-      field: "a queue",
-      column: name,
-      target,
-      columns: columns.map((column) => column.name),
-    });
-  };
-  if (!/^pg_catalog\.int[248]$/.test(typeOf("id"))) {
-    throw sqlErrors.STATEMENT({
-      field: "table",
-      reason: `a queue needs an integer id, but the id of ${target} is ${typeOf("id")}`,
-    });
-  }
-  typeOf("locked_until");
-  const bytes = typeOf("payload") === "pg_catalog.bytea" ? "t.payload" : "convert_to(t.payload::text, 'UTF8')";
+  const unquoted = columns.map(({ name, type }) => ({ name, type: withoutQuotes(type) }));
+  const types = queueTypes(unquoted, pool.target, { isInteger: (type) => /^pg_catalog\.int[248]$/.test(type) });
+  const bytes = types.payload === "pg_catalog.bytea" ? "t.payload" : "convert_to(t.payload::text, 'UTF8')";
   const free = "locked_until IS NULL OR locked_until < now()";
   const claimSql = (max: number, leaseMs: number): string =>
     `WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} FOR UPDATE SKIP LOCKED) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;

@@ -78,11 +78,6 @@ function arrayJson(c: string, elements: string, holdsJson = false): string {
   return `CASE WHEN ${hasBounds}${isAmbiguous} THEN to_json(${c}::text)::text ELSE to_jsonb(${elements})::text END`;
 }
 
-/** Quotes a string. Requires `standard_conforming_strings`. */
-export function literal(text: string): string {
-  return `'${text.replaceAll("'", "''")}'`;
-}
-
 /** RFC 3339 has no infinity and no year before 1, so such times use PostgreSQL's format. */
 function timeJson(c: string, formatted: string): string {
   return `CASE WHEN ${c} IS NULL THEN NULL WHEN isfinite(${c}) AND ${c} >= '0001-01-01' THEN '"' || ${formatted} || '"' ELSE to_json(${c}::text)::text END`;

@@ -1,5 +1,5 @@
-import { isMqbError, type MqbError } from "@mqb/sdk";
-import { sqlErrors } from "@mqb/sql";
+import { errors as commonErrors, isMqbError, type MqbError } from "@mqb/sdk";
+import { rejectedStatement, sqlErrors } from "@mqb/sql";
 
 const BUSY = 5;
 const LOCKED = 6;
@@ -29,13 +29,13 @@ export function classify(error: unknown, target: string): MqbError {
   if (isMqbError(error)) return error;
   const reason = (error as Error).message;
   const code = primaryCode(error);
-  if (isBusy(error)) return sqlErrors.BUSY({ target, reason }, { cause: error });
+  if (isBusy(error)) return commonErrors.THROTTLED({ target, reason }, { cause: error });
   if (isTransient(error) || UNUSABLE.includes(code ?? 0) || SCHEMA_MISMATCH.test(reason))
     return sqlErrors.ENVIRONMENT({ target, reason }, { cause: error });
   if (code === MISUSE || /database is not open|statement has been finalized/i.test(reason)) {
-    return sqlErrors.UNREACHABLE({ target, reason }, { cause: error });
+    return commonErrors.UNAVAILABLE({ target, reason }, { cause: error });
   }
-  return sqlErrors.REJECTED({ target, reason }, { cause: error });
+  return rejectedStatement({ target, reason }, { cause: error });
 }
 
 /** Whether the error may be temporary. Also accepts the result of `classify`. */

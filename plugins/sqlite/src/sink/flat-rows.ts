@@ -1,7 +1,7 @@
 import { isAscii } from "node:buffer";
 import { FieldKind } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import { type Bound, copyVerbatim, type Duplicates, type Encoder, type Kind, type RowWriter } from "@mqb/sql";
+import { type Bound, copyVerbatim, type Duplicates, type Encoder, type Kind, type BulkWriter } from "@mqb/sql";
 
 /** Well below the maximum string length. */
 const MAX_DECODE_BYTES = 1 << 24;
@@ -17,7 +17,7 @@ export interface FlatStatement {
  * Collects the values of all rows in one array. Strings are decoded together, because decoding each costs more than
  * inserting it.
  */
-export class FlatRows implements RowWriter {
+export class FlatRows implements BulkWriter {
   private readonly statement: FlatStatement;
   private readonly values: Bound[] = [];
   private readonly text = new GrowingBuffer();

@@ -1,4 +1,3 @@
-import type { MessageBatch } from "@mqb/sdk";
 import {
   type Bound,
   type Duplicates,
@@ -54,17 +53,16 @@ export function prepareInsert(session: Session, plan: InsertPlan): PreparedInser
     encoders,
     text: (_value, text) => textValue(text),
     bytes: (_value, bytes) => bytes,
-    ...(width > 0 && { writer: () => new FlatRows({ encoders, storesVerbatim, run }) }),
-    ...(plan.kind === "template" &&
-      plan.payloadsInto !== undefined && { executePayloads: (batch) => run(payloadsOf(batch)) }),
-    execute: (rows) => run(rows.flat(), rows.length),
+    ...(width > 0 && { bulk: () => new FlatRows({ encoders, storesVerbatim, run }) }),
+    execute: (rows) => run(flatten(rows), rows.length),
   };
 }
 
-function payloadsOf(batch: MessageBatch): Uint8Array[] {
-  const payloads = new Array<Uint8Array>(batch.length);
-  for (let i = 0; i < batch.length; i++) payloads[i] = batch.payload(i);
-  return payloads;
+/** `Array.prototype.flat` is several times slower. */
+function flatten(rows: readonly (readonly Bound[])[]): Bound[] {
+  const values: Bound[] = [];
+  for (const row of rows) for (const value of row) values.push(value);
+  return values;
 }
 
 export function valuesOf(order: readonly number[], row: readonly Bound[]): Bound[] {

@@ -1,4 +1,4 @@
-import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
+import { chunks, type Claim, queueTypes, type SqlQueue, type TableInfo } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 import { affinityOf } from "../convert.ts";
 import { textAsBytes } from "./row-json.ts";
@@ -9,34 +9,17 @@ const MAX_IDS = 500;
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
 export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQueue {
-  const { target } = session;
-  for (const name of ["id", "payload", "locked_until"]) {
-    if (columns.some((column) => column.name.toLowerCase() === name)) continue;
-    const names = columns.map((column) => column.name);
-    throw sqlErrors.NO_COLUMN({ field: "a queue", column: name, target, columns: names });
-  }
-  const id = columns.find(({ name }) => name.toLowerCase() === "id")!;
-  if (affinityOf(id.type) !== "integer") {
-    throw sqlErrors.STATEMENT({
-      field: "table",
-      reason: `a queue needs an integer id, but the id of ${target} is ${id.type}`,
-    });
-  }
+  queueTypes(columns, session.target, { isInteger: (type) => affinityOf(type) === "integer", ignoresCase: true });
   const free = `locked_until IS NULL OR locked_until <= ${NOW}`;
   const lease = (ms: number): string => `+${(ms / 1000).toFixed(3)} seconds`;
-  const updateLeased = async (
-    ids: readonly string[],
-    token: string,
-    statement: (placeholders: string) => string,
-    first: unknown[],
-  ): Promise<void> => {
-    await session.transaction(() => {
-      for (let at = 0; at < ids.length; at += MAX_IDS) {
-        const chunk = ids.slice(at, at + MAX_IDS).map(BigInt);
-        session.prepare(statement(chunk.map(() => "?").join(", "))).run(...first, ...chunk, token);
+  /** Runs an UPDATE or DELETE for the rows that still have this lease. */
+  const changeLeased = (statement: string, values: readonly string[], ids: readonly string[], token: string) =>
+    session.transaction(() => {
+      for (const chunk of chunks(ids.map(BigInt), MAX_IDS)) {
+        const isLeased = `id IN (${chunk.map(() => "?").join(", ")}) AND locked_until = ?`;
+        session.prepare(`${statement} WHERE ${isLeased}`).run(...values, ...chunk, token);
       }
     });
-  };
   return {
     async claim(max, leaseMs) {
       // Checking first avoids taking the write lock for an empty queue.
@@ -63,28 +46,11 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
       return { ids: rows.map(([item]) => String(item)), payloads: rows.map(([, payload]) => bytesOf(payload)) };
     },
     takeUncertain: () => [],
-    remove: ({ token }, ids) =>
-      updateLeased(
-        ids,
-        token,
-        (placeholders) => `DELETE FROM ${sql} WHERE id IN (${placeholders}) AND locked_until = ?`,
-        [],
-      ),
-    release: ({ token }, ids) =>
-      updateLeased(
-        ids,
-        token,
-        (placeholders) => `UPDATE ${sql} SET locked_until = NULL WHERE id IN (${placeholders}) AND locked_until = ?`,
-        [],
-      ),
+    remove: ({ token }, ids) => changeLeased(`DELETE FROM ${sql}`, [], ids, token),
+    release: ({ token }, ids) => changeLeased(`UPDATE ${sql} SET locked_until = NULL`, [], ids, token),
     async renew(claim, ids, leaseMs): Promise<Claim> {
       const [token] = (await session.use(() => session.prepare(`SELECT ${LATER}`).get(lease(leaseMs)))) as [string];
-      await updateLeased(
-        ids,
-        claim.token,
-        (placeholders) => `UPDATE ${sql} SET locked_until = ? WHERE id IN (${placeholders}) AND locked_until = ?`,
-        [token],
-      );
+      await changeLeased(`UPDATE ${sql} SET locked_until = ?`, [token], ids, claim.token);
       return { ...claim, token };
     },
     async pending() {

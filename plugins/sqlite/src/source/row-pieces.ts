@@ -1,4 +1,4 @@
-import { type ColumnInfo, quoteIdentifier } from "@mqb/sql";
+import { type ColumnInfo, quoteIdentifier, quoteString } from "@mqb/sql";
 import { affinityOf, holdsBytes } from "../convert.ts";
 import { quotesNumbers, valueText } from "./row-json.ts";
 
@@ -57,7 +57,7 @@ export class RowPieces {
 
 /** Returns the literal that precedes a column's value. */
 export function keyLiteral({ name }: ColumnInfo, position: number): string {
-  return textLiteral(`${position === 0 ? "{" : ","}${JSON.stringify(name)}:`);
+  return quoteString(`${position === 0 ? "{" : ","}${JSON.stringify(name)}:`);
 }
 
 /** The value of a column as JSON. `real` is the expression for a real, `ambiguous` that for an ambiguous value. */
@@ -79,8 +79,4 @@ function textOrBytes(info: ColumnInfo, ambiguous: string): string {
 function holdsReals(type: string): boolean {
   const affinity = affinityOf(type);
   return affinity === "real" || (affinity === "numeric" && !quotesNumbers(type));
-}
-
-function textLiteral(text: string): string {
-  return `'${text.replaceAll("'", "''")}'`;
 }

@@ -1,10 +1,10 @@
 import { hash } from "node:crypto";
-import { type ChangeEvent, type MessageBatch, readChangeEvent } from "@mqb/sdk";
+import { type ChangeEvent, errors as commonErrors, type MessageBatch, readChangeEvent } from "@mqb/sdk";
 import type { Bound, ColumnInfo, Encoder, KeyedTable, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import type { Mapping } from "../column-map.ts";
-import { EncodedRow } from "../encoded-row.ts";
 import { RecordReader, type RecordSetup } from "../record-reader.ts";
+import { EncodedRow } from "../rows.ts";
 
 /** Encoded values by column. */
 export type Row = ReadonlyMap<ColumnInfo, Bound>;
@@ -105,7 +105,8 @@ export class ChangeReader {
         reason: `it has no primary key, so ${operation} events cannot be applied; add one, set key, or set apply_changes: false to append them`,
       });
     const write = await this.readWrite(batch, index, undefined, verifySchema);
-    if (write.row.size === 0) throw errors.NO_FIELD({ target: this.setup.info.sql });
+    if (write.row.size === 0)
+      throw commonErrors.REJECTED({ target: this.setup.info.sql, reason: "no field of the payload has a column" });
     return operation === "delete" ? { type: "remove", row: write.row } : write;
   }
 

@@ -32,7 +32,7 @@ export class ChangeWriter {
         await attempt.fail([i], error);
       }
     }
-    await attempt.bisect([...valid.keys()], [...valid.values()], async (changes, positions) => {
+    await attempt.write([...valid.keys()], [...valid.values()], async (changes, positions) => {
       try {
         const remaining = journal.skipApplied(changes);
         await this.commit(journal, remaining, signal);

@@ -6,6 +6,7 @@ import {
   type ColumnDescription,
   type ColumnType,
   describeError,
+  errors as commonErrors,
   type MessageBatch,
   type OpenContext,
   readChangeEvent,
@@ -13,7 +14,7 @@ import {
 } from "@mqb/sdk";
 import { keyNames, type SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract.ts";
-import { creationLog } from "../../creation-log.ts";
+import { creationLog } from "../../database.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import { ColumnMap } from "../column-map.ts";
@@ -131,7 +132,8 @@ export class TableSchema {
     const message = batch.select(Uint32Array.of(index));
     const [group] = groupByFields(message);
     if (!group) return framingError(batch.payload(index)) ?? errors.NOT_AN_OBJECT({ what: "not a JSON object" });
-    if (group.fields.length === 0) return errors.NO_FIELD({ target });
+    if (group.fields.length === 0)
+      return commonErrors.REJECTED({ target, reason: "no field of the payload has a column" });
     const column = this.primaryKey(batch).find((name) => !group.fields.includes(name));
     return column === undefined ? this.rejectionOf(group.fields) : errors.KEY_MISSING({ column });
   }

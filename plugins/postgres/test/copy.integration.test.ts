@@ -18,7 +18,7 @@ let tables = 0;
 
 /** A sink on one connection that has prepared its statement, and its empty table. */
 async function opened(mode: string) {
-  const table = `streamed_${tables++}`;
+  const table = `copied_${tables++}`;
   const execute = async (query: string) => (await sql(query.replaceAll("@", table), database.url)).flat();
   await execute("CREATE TABLE @ (id int, note text CHECK (note <> 'refused'))");
   const insert_query = `INSERT INTO ${table} (id, note) VALUES (\${payload:id}, \${payload:note})`;
@@ -39,7 +39,7 @@ async function opened(mode: string) {
   return { execute, failedOf, [Symbol.asyncDispose]: () => publisher.close() };
 }
 
-describe.each(["columns", "insert_query"])("a streamed COPY with %s", (mode) => {
+describe.each(["columns", "insert_query"])("a COPY with %s", (mode) => {
   it.each([
     ["the server rejects", ',"note":"refused"', false],
     ["cannot be encoded", ',"note":"\\u0000"', false],

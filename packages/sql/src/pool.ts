@@ -1,0 +1,31 @@
+/** The timeouts that the connection pools of database servers have in common. */
+import { errors, type MqbError, onAbort, systemClock, within } from "@mqb/sdk";
+
+/** Grace period for work in flight after its signal aborts. */
+const ABORT_GRACE_MS = 300;
+/** Grace period for queries in flight when a pool closes. */
+const CLOSE_GRACE_MS = 1000;
+
+/** Calls `onTimeout` 300 ms after `signal` aborts. Returns a function that cancels the call. */
+export function afterGrace(signal: AbortSignal | undefined, onTimeout: () => void): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const removeListener = onAbort(signal, () => {
+    timer = setTimeout(onTimeout, ABORT_GRACE_MS);
+  });
+  return () => {
+    removeListener();
+    clearTimeout(timer);
+  };
+}
+
+/** Waits until a pool has ended. Calls `destroy` if that takes more than a second, which must make `ended` settle. */
+export async function endPool(ended: Promise<unknown>, destroy: () => void): Promise<void> {
+  if (await within(systemClock, CLOSE_GRACE_MS, ended)) return;
+  destroy();
+  await ended;
+}
+
+/** The `retryable` error for a pool whose connections are all in use. */
+export function poolTimeout(target: string, cause?: unknown): MqbError {
+  return errors.THROTTLED({ target, reason: "timed out waiting for a pooled connection" }, { cause });
+}
