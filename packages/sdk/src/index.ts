@@ -10,16 +10,15 @@ export { type Connector, type ConnectorOptions, defineConnector, probeClient } f
 export * from "./connector/provision.ts";
 export type * from "./connector/types.ts";
 export type { UriOptions } from "./connector/uri.ts";
+export { Diagnostics } from "./diagnostics.ts";
 export type { Durations } from "./durations.ts";
 export * from "./errors.ts";
 export { decimal, type FieldMeta, field, formatField, integer, MAX_TIMER_MS, milliseconds } from "./fields.ts";
 export * from "./file-modes.ts";
 export * from "./headers.ts";
 export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
-export * from "./mapped-batch.ts";
 export { outgoingMetadata, withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
-export * from "./middleware.ts";
 export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reconnecting-publisher.ts";
 export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";

@@ -25,7 +25,6 @@ import { ResultWriter } from "./result.ts";
 import { StateCache } from "./states/cache.ts";
 
 const MAX_KEYS = 1_000_000;
-const LEASE_ID = sessionKey<string>("lease id");
 const CACHES = sessionKey<readonly StateCache[]>("states");
 
 export const aggregate = defineMiddleware({

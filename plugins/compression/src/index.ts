@@ -1,8 +1,7 @@
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
-import { compression } from "./definition.ts";
+import { compression } from "./compression.ts";
 
-export type { CompressionConfig } from "./config.ts";
-export { errors } from "./errors.ts";
+export { type CompressionConfig, errors } from "./compression.ts";
 
 /** The middleware `compression`. */
 const plugin: Plugin = definePlugin({

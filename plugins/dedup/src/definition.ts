@@ -2,7 +2,8 @@ import { randomBytes } from "node:crypto";
 import { realpath } from "node:fs/promises";
 import {
   type CheckContext,
-  type Consumer,
+  inputStage,
+  type Stage,
   type Diagnostic,
   defineMiddleware,
   type InputCapabilities,
@@ -12,7 +13,7 @@ import {
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
-import { Deduplicator } from "./consumer.ts";
+import { Deduplicator } from "./stage.ts";
 import { errors } from "./errors.ts";
 import { KeyHash } from "./key/hash.ts";
 import { KeyReader } from "./key/reader.ts";
@@ -22,7 +23,7 @@ import { parseLocation, type StoreLocation } from "./location.ts";
 import type { StoredReply } from "./log/log.ts";
 import { openFolder } from "./log/open.ts";
 import { Claims } from "./shared/claims.ts";
-import { SharedDeduplicator } from "./shared/consumer.ts";
+import { SharedDeduplicator } from "./shared/stage.ts";
 import { KeyEncoder } from "./shared/key-encoder.ts";
 import { Table } from "./table/table.ts";
 
@@ -40,17 +41,13 @@ export const deduplication = defineMiddleware({
   effects: () => ({}),
   preservesPayload: true,
   unsafeBufferReuse: true,
-  input: open,
+  input: inputStage(open),
   // A stored key hides its message from the next run.
   inputCapabilities: (inner, { store }) => ({ ...inner, advances: inner.advances || !store?.startsWith("memory:") }),
   check,
 });
 
-async function open(
-  inner: Consumer,
-  settings: DeduplicationSettings,
-  context: MiddlewareContext<InputCapabilities>,
-): Promise<Consumer> {
+async function open(settings: DeduplicationSettings, context: MiddlewareContext<InputCapabilities>): Promise<Stage> {
   const { key, ttl_seconds, replay_response } = settings;
   // Validate the key before opening anything.
   if (key != null) parseKey(key, process.env);
@@ -62,12 +59,12 @@ async function open(
       context.clock,
     );
     const keys = new KeyEncoder(key ?? undefined, process.env);
-    return new SharedDeduplicator(inner, { claims, keys, ttlMs }, context);
+    return new SharedDeduplicator({ claims, keys, ttlMs }, context);
   }
   const { keyStore, release } = await openLocalStore(location, context);
   const hash = new KeyHash(keyStore.seed);
   const keys = new KeyReader(key ?? undefined, hash, process.env);
-  return new Deduplicator(inner, { keyStore, keys, hash, ttlMs, replays: replay_response ?? false, release }, context);
+  return new Deduplicator({ keyStore, keys, hash, ttlMs, replays: replay_response ?? false, release }, context);
 }
 
 interface Opened {

@@ -7,7 +7,9 @@ export class Reservation {
   isSettled = false;
   /** 1 for each new message that failed. Undefined if all were accepted. */
   private failed: Uint8Array | undefined;
-  private waiting: (() => void)[] | undefined;
+  /** Created for the first waiter. */
+  private settled: Promise<void> | undefined;
+  private wake: (() => void) | undefined;
 
   constructor(id: number, first: number) {
     this.id = id;
@@ -17,9 +19,7 @@ export class Reservation {
   settle(failed: Uint8Array | undefined): void {
     this.failed = failed;
     this.isSettled = true;
-    // Listeners remove themselves.
-    for (const wake of [...(this.waiting ?? [])]) wake();
-    this.waiting = undefined;
+    this.wake?.();
   }
 
   /** Whether an entry's message was accepted. Valid once settled. */
@@ -27,13 +27,11 @@ export class Reservation {
     return this.failed?.[number - this.first] !== 1;
   }
 
-  /** Registers a listener and returns a function that removes it. */
-  onSettled(wake: () => void): () => void {
-    const waiting = (this.waiting ??= []);
-    waiting.push(wake);
-    return () => {
-      const at = waiting.indexOf(wake);
-      if (at >= 0) waiting.splice(at, 1);
-    };
+  /** Call it only while the reservation is not settled. */
+  whenSettled(): Promise<void> {
+    this.settled ??= new Promise((resolve) => {
+      this.wake = resolve;
+    });
+    return this.settled;
   }
 }

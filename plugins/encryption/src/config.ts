@@ -40,6 +40,7 @@ export const encryptionSchema = z
 
 /** The options before defaults are applied. */
 export type EncryptionConfig = z.input<typeof encryptionSchema>;
+export type EncryptionSettings = z.output<typeof encryptionSchema>;
 
 declare module "@mqb/sdk" {
   interface MiddlewareConfigs {

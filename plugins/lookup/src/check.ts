@@ -4,7 +4,7 @@ import { type ConfiguredLookup, configuredLookups, type LookupSettings, pathOf }
 import { errors } from "./errors.ts";
 import { overlap, parseInto } from "./into.ts";
 import { CacheKey } from "./key.ts";
-import { compiler } from "./templates.ts";
+import { compiler } from "./request.ts";
 
 const FROM_OPTIONS = ["into", "metadata", "payload", "cache"] as const;
 
@@ -23,7 +23,7 @@ export function check(settings: LookupSettings, { children }: CheckContext): rea
 
 function checkTemplates({ settings, at }: ConfiguredLookup): readonly Diagnostic[] {
   const { metadata, payload, cache } = settings;
-  const compile = compiler({ clock: systemClock, session: new Map() }, "");
+  const compile = compiler(systemClock, { next: 0 });
   return [
     ...Object.entries(metadata ?? {}).flatMap(([key, text]) => diagnose([...at, "metadata", key], () => compile(text))),
     ...(payload == null ? [] : diagnose([...at, "payload"], () => compile(payload))),

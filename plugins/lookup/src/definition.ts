@@ -1,6 +1,11 @@
 import { formatPath } from "@mqb/json";
 import {
+  inputStage,
+  outputStage,
+  type Side,
+  type StageFactory,
   type CheckContext,
+  sessionKey,
   defineMiddleware,
   isMap,
   type MessageEffects,
@@ -11,36 +16,30 @@ import {
 import { ResultCache } from "./cache.ts";
 import { check } from "./check.ts";
 import { LookupClient } from "./client.ts";
-import {
-  type CacheSettings,
-  type ConfiguredLookup,
-  configuredLookups,
-  type LookupSettings,
-  lookupSchema,
-  pathOf,
-} from "./config.ts";
-import { lookupConsumer } from "./consumer.ts";
-import { openAll } from "./endpoints.ts";
-import { Enricher, type Lookup } from "./enricher.ts";
+import { type ConfiguredLookup, configuredLookups, type LookupSettings, lookupSchema, pathOf } from "./config.ts";
+import { lookupStage, openAll } from "./stage.ts";
+import type { Lookup } from "./enricher.ts";
 import { parseInto } from "./into.ts";
 import { CacheKey } from "./key.ts";
-import { lookupPublisher } from "./publisher.ts";
-import { RequestBuilder } from "./request.ts";
-import { compiler } from "./templates.ts";
+import { compiler, RequestBuilder } from "./request.ts";
+
+/** The state of one lookup that survives reconnects. */
+interface LookupState {
+  /** For `${gen:counter}`. */
+  readonly counter: { next: number };
+  readonly results: ResultCache | undefined;
+}
+
+/** By the config path of the lookup. */
+const STATES = sessionKey<Map<string, LookupState>>("lookups");
 
 export const lookup = defineMiddleware({
   description: "Queries other endpoints for each message and writes the results into the payload",
   schema: lookupSchema,
   readOnly: true,
   effects,
-  async input(inner, settings, context) {
-    const lookups = await openLookups(settings, context);
-    return lookupConsumer(inner, new Enricher(lookups, settings), lookups, context);
-  },
-  async output(inner, settings, context) {
-    const lookups = await openLookups(settings, context);
-    return lookupPublisher(inner, new Enricher(lookups, settings), lookups, context);
-  },
+  input: inputStage(stageFactory("input")),
+  output: outputStage(stageFactory("output")),
   children: (settings) =>
     configuredLookups(settings).map((configured) => ({
       path: pathOf(configured),
@@ -49,6 +48,10 @@ export const lookup = defineMiddleware({
     })),
   check,
 });
+
+function stageFactory(side: Side): StageFactory<LookupSettings> {
+  return async (settings, context) => lookupStage(await openLookups(settings, context), settings, side);
+}
 
 function effects(settings: LookupSettings, { children }: CheckContext): MessageEffects {
   const paths = configuredLookups(settings).map((configured) => parseInto(configured.settings.into));
@@ -85,7 +88,11 @@ async function openLookup(
   const relative = pathOf(configured);
   const path = `${context.path}.${relative}`;
   const { into, from, cache } = configured.settings;
-  const compile = compiler(context, relative);
+  const states = session.ensure(STATES, () => new Map());
+  if (!states.has(relative))
+    states.set(relative, { counter: { next: 0 }, results: cache ? new ResultCache(cache) : undefined });
+  const { counter, results } = states.get(relative)!;
+  const compile = compiler(clock, counter);
   const requests = new RequestBuilder(configured.settings, compile);
   const keys = cache == null ? undefined : new CacheKey(cache.key, compile);
   const endpoint = withStatus(from);
@@ -101,18 +108,10 @@ async function openLookup(
     concurrency,
     timeoutMs: timeout_ms ?? undefined,
     isDryRun: context.readOnly === true,
-    cache: cache && keys && { results: getCache(session, relative, cache), keys },
+    cache: results && keys && { results, keys },
     clock,
   });
   return { into: parseInto(into), client };
-}
-
-/** Survives reconnects. */
-function getCache(session: Map<string, unknown>, relative: string, settings: CacheSettings): ResultCache {
-  const key = `results of ${relative}`;
-  const cache = (session.get(key) as ResultCache | undefined) ?? new ResultCache(settings);
-  session.set(key, cache);
-  return cache;
 }
 
 /** Makes an http endpoint pass its status through, so that 404 is a result and not a failure. */

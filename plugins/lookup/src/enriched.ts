@@ -1,15 +1,5 @@
-import type { InvalidMessage, MessageBatch, Metadata, OnError } from "@mqb/sdk";
+import type { Rejection, MessageBatch, Metadata, OnError, StageResult } from "@mqb/sdk";
 import { fieldsFrom, GrowingBuffer, type Slab, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
-
-/** The result of enriching a batch. */
-export interface Enriched {
-  /** The messages that continue. */
-  readonly batch: MessageBatch;
-  /** Their original indexes, or undefined if all continue. */
-  readonly kept: Uint32Array | undefined;
-  /** In ascending order. Other removed messages were filtered by `on_missing: drop`. */
-  readonly failed: readonly InvalidMessage[];
-}
 
 const FOUND = "lookup.found";
 const ERROR = "lookup.error";
@@ -31,7 +21,7 @@ export class EnrichedBatch {
   private count = 0;
   /** The end of the last kept payload in `out`. */
   private end = 0;
-  private readonly failed: InvalidMessage[] = [];
+  private readonly failed: Rejection[] = [];
   private reasons: Map<number, string> | undefined;
 
   /** `names` are the target fields; empty if the result replaces the payload. `growth` is the expected size ratio. */
@@ -69,7 +59,7 @@ export class EnrichedBatch {
     this.failed.push({ index, error, onError });
   }
 
-  finish(): Enriched {
+  finish(): StageResult {
     const { input, failed, count, terminator } = this;
     const kept = count < input.length ? this.keptIndices.slice(0, count) : undefined;
     failed.sort((a, b) => a.index - b.index);
@@ -79,7 +69,7 @@ export class EnrichedBatch {
       ends: kept ? this.ends.slice(0, count) : this.ends,
       ...(terminator ? { terminator } : {}),
     };
-    return { batch: slabBatch(slab, this.fields(), input.shared), kept, failed };
+    return { batch: slabBatch(slab, this.fields(), input.shared), origins: kept, rejected: failed };
   }
 
   private fields(): SlabFields {

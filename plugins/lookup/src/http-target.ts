@@ -1,5 +1,5 @@
 import type { MessageBatch, Template } from "@mqb/sdk";
-import type { Compile } from "./templates.ts";
+import type { Compile } from "./request.ts";
 
 /** Everything before the first `?` that is not inside a token. */
 const PATH_PART = /^(?:\$\{[^}]*\}|[^?])*/;

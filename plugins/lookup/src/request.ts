@@ -1,10 +1,26 @@
-import type { Template } from "@mqb/sdk";
-import { asBuffer, batchOf, Message, type MessageBatch, type Metadata, RECEIVED_PREFIX } from "@mqb/sdk";
+import {
+  asBuffer,
+  batchOf,
+  Message,
+  type MessageBatch,
+  type Metadata,
+  RECEIVED_PREFIX,
+  type Clock,
+  Template,
+  type TemplateOptions,
+} from "@mqb/sdk";
 import { type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 import type { EntrySettings } from "./config.ts";
 import { compileHttpQuery, HttpPathTemplate } from "./http-target.ts";
 import { HTTP_STATUS } from "./result.ts";
-import type { Compile } from "./templates.ts";
+
+/** Compiles a template. Throws a `config` error. */
+export type Compile = (text: string, options?: Pick<TemplateOptions, "json" | "encode">) => Template;
+
+/** Returns the compiler for one lookup's templates, which share `counter`. */
+export function compiler(clock: Clock, counter: TemplateOptions["counter"]): Compile {
+  return (text, options) => new Template(text, { ...options, clock, counter, env: process.env });
+}
 
 /**
  * Metadata that a request does not inherit: it would redirect the request, be mistaken for the response status, or

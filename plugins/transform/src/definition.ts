@@ -1,18 +1,26 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type JsonValue, parseJson } from "@mqb/json";
-import { type CheckContext, type Diagnostic, defineMiddleware, isMqbError, type OpenContext } from "@mqb/sdk";
+import {
+  batchStage,
+  type CheckContext,
+  type Diagnostic,
+  defineMiddleware,
+  isMqbError,
+  type OpenContext,
+  sessionKey,
+} from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { type TransformSettings, transformSchema } from "./config.ts";
-import { transformReceived } from "./consumer.ts";
 import { errors } from "./errors.ts";
 import { ExpressionStage } from "./expression.ts";
 import { toJsonValue } from "./json-value.ts";
 import { checkRule, compileMapping } from "./mapping.ts";
-import { transformSent } from "./publisher.ts";
 import { type CompiledSchema, compileSchema } from "./schema/compile.ts";
 import { type SchemaOptions, SchemaStage } from "./schema/stage.ts";
 import { Transformer } from "./transformer.ts";
+
+const SCHEMA = sessionKey<JsonValue>("schema");
 
 export const transform = defineMiddleware({
   description: "Reshapes JSON: a mapping, an expression and a schema that coerces and validates, in this order",
@@ -25,14 +33,7 @@ export const transform = defineMiddleware({
     },
   }),
   unsafeBufferReuse: true,
-  async input(inner, settings, context) {
-    const transformer = await open(settings, context);
-    return transformer ? transformReceived(inner, transformer, context) : inner;
-  },
-  async output(inner, settings, context) {
-    const transformer = await open(settings, context);
-    return transformer ? transformSent(inner, transformer, context) : inner;
-  },
+  ...batchStage(open),
   check,
 });
 
@@ -61,7 +62,7 @@ async function loadSchema(settings: TransformSettings, context: OpenContext): Pr
 
 /** Reads the file once per run, so that a reconnect does not change the schema. */
 async function readSchema(file: string, { baseDir, session }: OpenContext): Promise<JsonValue> {
-  const cached = session.get("schema") as JsonValue | undefined;
+  const cached = session.get(SCHEMA);
   if (cached !== undefined) return cached;
   let bytes: Buffer;
   try {
@@ -75,7 +76,7 @@ async function readSchema(file: string, { baseDir, session }: OpenContext): Prom
   } catch (cause) {
     throw errors.SCHEMA_FILE_JSON({ file }, { cause });
   }
-  session.set("schema", schema);
+  session.set(SCHEMA, schema);
   return schema;
 }
 

@@ -3,10 +3,8 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type CommandResult, command, parseJson } from "@mqb/handlers";
 import {
-  ACCEPTED,
   batchOf,
   defineMiddleware,
-  FILTERED,
   failed,
   type Handler,
   handlerEffects,
@@ -14,8 +12,10 @@ import {
   kindOf,
   Message,
   type OpenContext,
-  type Outcome,
-  wrapPublisher,
+  outputStage,
+  type Rejection,
+  type Stage,
+  sessionKey,
 } from "@mqb/sdk";
 import * as z from "zod";
 import { errors } from "./errors.ts";
@@ -50,45 +50,50 @@ const handlerSchema = z
 export type HandlerConfig = z.input<typeof handlerSchema>;
 type Settings = z.output<typeof handlerSchema>;
 
+const HANDLER = sessionKey<Handler>("handler");
+
 export const handler = defineMiddleware<Settings>({
   description: "Calls a function of a TypeScript or JavaScript module for each message, and sends what it returns",
   schema: handlerSchema,
   loadsCode: true,
   readOnly: ({ pure }) => pure === true || "its code could have any effect; if it has none, set pure: true",
   effects: ({ deterministic }) => handlerEffects(deterministic ?? false),
-  async output(inner, settings, context) {
-    const handle = await load(settings, context);
-    return wrapPublisher(inner, {
-      unsafePrepareSend() {},
-      async send(batch, signal) {
-        const outcomes = new Array<Outcome>(batch.length).fill(FILTERED);
-        const results: Message[] = [];
-        const origins: number[] = [];
-        for (let index = 0; index < batch.length; index++) {
-          try {
-            signal.throwIfAborted();
-            const message = new ExactMessage(batch.payload(index), batch.metadata(index), batch.id(index));
-            const result = await handle(message);
-            if (!result) continue;
-            results.push(inheritOrigin(result, message, context.routeInput?.originKeys));
-            origins.push(index);
-          } catch (cause) {
-            // An unclassified error is named after the module; one with a kind keeps it.
-            const isRetryable = kindOf(cause, "retryable") === "retryable";
-            const where = { file: settings.file, id: batch.id(index) };
-            outcomes[index] = failed(isRetryable ? errors.HANDLER_FAILED(where, { cause }) : cause);
-          }
-        }
-        if (results.length === 0) return outcomes;
-        const sent = await inner
-          .send(batchOf(results), signal)
-          .catch((error: unknown) => results.map(() => failed(error)));
-        for (const [at, index] of origins.entries()) outcomes[index] = sent?.[at] ?? ACCEPTED;
-        return outcomes;
-      },
-    });
-  },
+  output: outputStage(open),
 });
+
+async function open(settings: Settings, context: OpenContext): Promise<Stage> {
+  const handle = await load(settings, context);
+  return {
+    async process(batch, { signal }) {
+      const results: Message[] = [];
+      const origins: number[] = [];
+      const rejected: Rejection[] = [];
+      // Unlike a rejection under `on_error: fail`, these do not hold back later messages, which would interrupt `retry`.
+      const retryable = new Map<number, Error>();
+      for (let index = 0; index < batch.length; index++) {
+        try {
+          signal.throwIfAborted();
+          const message = new ExactMessage(batch.payload(index), batch.metadata(index), batch.id(index));
+          const result = await handle(message);
+          if (!result) continue;
+          results.push(inheritOrigin(result, message, context.routeInput?.originKeys));
+          origins.push(index);
+        } catch (cause) {
+          // An unclassified error is named after the module; one with a kind keeps it.
+          if (kindOf(cause, "retryable") !== "retryable") rejected.push({ index, error: cause });
+          else retryable.set(index, errors.HANDLER_FAILED({ file: settings.file, id: batch.id(index) }, { cause }));
+        }
+      }
+      return {
+        batch: batchOf(results),
+        origins: Uint32Array.from(origins),
+        rejected,
+        onSent: (outcomes) =>
+          outcomes?.map((outcome, index) => (retryable.has(index) ? failed(retryable.get(index)) : outcome)),
+      };
+    },
+  };
+}
 
 /** A module may be unable to import mqb's packages, so the obvious `message.json()` must not round 64-bit ids. */
 class ExactMessage extends Message {
@@ -99,7 +104,7 @@ class ExactMessage extends Message {
 
 /** Imports the module once per run of the route, so that its state survives a reconnect. */
 async function load({ file: name, export: key }: Settings, { baseDir, session }: OpenContext): Promise<Handler> {
-  const loaded = session.get("handler") as Handler | undefined;
+  const loaded = session.get(HANDLER);
   if (loaded) return loaded;
   const exports = await importFile(resolve(baseDir, name)).catch((cause: unknown) => {
     throw errors.HANDLER_IMPORT({ file: name }, { cause });
@@ -107,7 +112,7 @@ async function load({ file: name, export: key }: Settings, { baseDir, session }:
   const exported = exports[key ?? "default"];
   if (typeof exported !== "function") throw errors.HANDLER_EXPORT({ file: name, name: key ?? "default" });
   const handle = command(exported as (message: Message) => CommandResult);
-  session.set("handler", handle);
+  session.set(HANDLER, handle);
   return handle;
 }
 

@@ -5,7 +5,8 @@ import {
   CHANGE_METADATA,
   defineMiddleware,
   field,
-  flatMapBatch,
+  batchStage,
+  eachMessage,
   idFromBytes,
   integer,
   Message,
@@ -42,7 +43,7 @@ export const split = defineMiddleware<Settings>({
   description: "Creates one message per item of a JSON array. The source is acknowledged when all parts are",
   schema: splitSchema,
   readOnly: true,
-  ...flatMapBatch(createSplitter),
+  ...batchStage((settings: Settings) => eachMessage(createSplitter(settings))),
   effects: () => ({
     writes: {
       payload: ["payload"],

@@ -29,7 +29,7 @@ describe("schema_file", () => {
       message: expect.stringContaining("s.json"),
     });
     await writeFile(dir.file("s.json"), '{"properties":{"n":{"type":"number","default":1.50}}}');
-    const context = fakeContext({ baseDir: dir.path, session: new Map() });
+    const context = fakeContext({ baseDir: dir.path });
     const sink = new CollectingPublisher();
     for (const _ of [1, 2]) {
       const publisher = await definition.output!(sink, { schema_file: "s.json" }, context);

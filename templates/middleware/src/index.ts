@@ -1,6 +1,6 @@
-import { API_VERSION, defineMiddleware, definePlugin, flatMapBatch } from "@mqb/sdk";
+import { API_VERSION, batchStage, defineMiddleware, definePlugin } from "@mqb/sdk";
 import { postmarkSchema } from "./config.ts";
-import { createMarker } from "./middleware.ts";
+import { createStage } from "./middleware.ts";
 
 export type { PostmarkConfig } from "./config.ts";
 
@@ -13,7 +13,7 @@ export default definePlugin({
       schema: postmarkSchema,
       readOnly: true,
       effects: () => ({ writes: { metadata: ["metadata"] } }),
-      ...flatMapBatch(createMarker),
+      ...batchStage(createStage),
     }),
   },
 });

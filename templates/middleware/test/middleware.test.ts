@@ -1,10 +1,12 @@
 import { Message } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
-import { createMarker } from "../src/middleware.ts";
+import { addMark } from "../src/middleware.ts";
 
 function apply(once: boolean, metadata: Record<string, string>) {
-  const step = createMarker({ mark: "berlin", key: "postmark", once });
-  return step(new Message("a", new Map(Object.entries(metadata)))).map((result) => Object.fromEntries(result.metadata));
+  const message = new Message("a", new Map(Object.entries(metadata)));
+  return addMark(message, { mark: "berlin", key: "postmark", once }).map((result) =>
+    Object.fromEntries(result.metadata),
+  );
 }
 
 describe("postmark", () => {

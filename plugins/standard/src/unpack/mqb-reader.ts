@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { errors } from "../errors.ts";
-import { HAS_IDS, HAS_METADATA, HEADER_BYTES, ID_BYTES, MAGIC, VERSION } from "../pack/layout.ts";
+import { HAS_IDS, HAS_METADATA, HEADER_BYTES, ID_BYTES, MAGIC, VERSION } from "../pack-format.ts";
 import type { FrameReader } from "./frame-reader.ts";
 
 /** Maximum LEB128 size of a 64-bit number. */

@@ -1,14 +1,13 @@
-import { batchOf, Message } from "@mqb/core/plugin";
+import { batchOf, type Consumer, Message } from "@mqb/core/plugin";
 import { fakeContext, ScriptedConsumer } from "@mqb/testkit";
-import { type UnpackConfig, unpackSchema } from "../../src/unpack/config.ts";
-import { UnpackingConsumer } from "../../src/unpack/consumer.ts";
+import { type UnpackConfig, unpack, unpackSchema } from "../../src/unpack/definition.ts";
 import { NEVER } from "../setup.ts";
 
 /** An `unpack` around a scripted source. */
 export function unpackedSource(config: UnpackConfig = {}) {
   const source = new ScriptedConsumer();
   const context = fakeContext();
-  return { source, context, consumer: new UnpackingConsumer(source, unpackSchema.parse(config), context) };
+  return { source, context, consumer: unpack.input!(source, unpackSchema.parse(config), context) as Consumer };
 }
 
 /** Returns the output of `unpack` for one payload. */

@@ -1,18 +1,19 @@
 import {
+  AbortScope,
   ACK,
-  type Clock,
-  type Consumer,
-  type Delivery,
   type Disposition,
-  type EndpointStatus,
   type InputCapabilities,
   type Message,
   type MessageBatch,
   type MiddlewareContext,
   nack,
+  orAborted,
   reply,
+  type Stage,
+  type StageResult,
+  sessionKey,
+  within,
 } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
 import { closedError, errors } from "./errors.ts";
 import type { KeyHash } from "./key/hash.ts";
 import type { KeyReader } from "./key/reader.ts";
@@ -21,7 +22,8 @@ import type { Reservation } from "./reservation.ts";
 import { ReserveResult } from "./table/table.ts";
 
 /** How long a duplicate waits for the first message's result before it is nacked. */
-const MAX_WAIT_MS = 5 * 60_000;
+export const MAX_WAIT_MS = 5 * 60_000;
+const WARNED_KEYLESS = sessionKey("warned about missing keys");
 
 export interface DeduplicationOptions {
   readonly keyStore: KeyStore;
@@ -34,10 +36,7 @@ export interface DeduplicationOptions {
   readonly release: () => Promise<void>;
 }
 
-export type DeduplicationContext = Pick<
-  MiddlewareContext<InputCapabilities>,
-  "accounting" | "below" | "clock" | "log" | "route" | "session"
->;
+export type DeduplicationContext = MiddlewareContext<InputCapabilities>;
 
 /** A duplicate of a message in flight. It gets that message's disposition. */
 interface Duplicate {
@@ -49,7 +48,7 @@ interface Duplicate {
 
 /** The classification of a batch. */
 interface Classified {
-  readonly delivery: Delivery;
+  readonly batch: MessageBatch;
   readonly reservation: Reservation;
   /** The indexes of the new messages, or undefined if all are new. */
   readonly kept: Uint32Array | undefined;
@@ -62,60 +61,46 @@ interface Classified {
  * Passes on messages whose key is new. A key is reserved from receipt to commit, and stored after the sink accepts the
  * message and before the source is acked. Duplicates are acked, or share the result of a first message that is still in
  * flight.
+ *
+ * `reservations` holds one entry for each uncommitted delivery. Closing releases their keys, and no commit reaches the source
+ * after that, so the source redelivers exactly the messages whose keys may not be stored.
  */
-export class Deduplicator implements Consumer {
-  readonly status?: () => EndpointStatus;
-  private readonly inner: Consumer;
+export class Deduplicator implements Stage {
   private readonly options: DeduplicationOptions;
   private readonly context: DeduplicationContext;
-  private readonly clock: Clock;
   private readonly reservations = new Set<Reservation>();
-  private readonly closing = new AbortController();
+  private readonly closing = new AbortScope();
   private words = new Uint32Array(0);
-  private closed: Promise<void> | undefined;
 
-  constructor(inner: Consumer, options: DeduplicationOptions, context: DeduplicationContext) {
-    this.inner = inner;
+  constructor(options: DeduplicationOptions, context: DeduplicationContext) {
     this.options = options;
     this.context = context;
-    this.clock = context.clock;
-    if (inner.status) this.status = () => inner.status!();
   }
 
-  async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    const delivery = await this.inner.receive(max, signal);
-    if (delivery.batch.length === 0) return delivery;
-    const classified = this.classify(delivery);
-    const { batch } = delivery;
+  process(batch: MessageBatch): StageResult {
+    const classified = this.classify(batch);
     const { kept } = classified;
-    const commit = (keptDispositions?: readonly Disposition[]): Promise<void> =>
-      this.commit(classified, keptDispositions);
-    const unsafeRecycle = (): void => delivery.unsafeRecycle?.();
-    if (!kept) return { batch, commit, unsafeRecycle };
-    const selected = batch.select(kept);
-    return { batch: selected, commit, unsafeRecycle };
+    return {
+      batch: kept ? batch.select(kept) : batch,
+      origins: kept,
+      counted: true,
+      onCommit: (dispositions) => this.commit(classified, dispositions),
+    };
   }
 
-  close(): Promise<void> {
-    this.closed ??= this.shutdown();
-    return this.closed;
-  }
-
-  private async shutdown(): Promise<void> {
+  beforeClose(): void {
     this.closing.abort();
     for (const reservation of this.reservations) this.options.keyStore.release(reservation);
     this.reservations.clear();
-    try {
-      await this.inner.close();
-    } finally {
-      await this.options.release();
-    }
   }
 
-  private classify(delivery: Delivery): Classified {
-    const { batch } = delivery;
+  close(): Promise<void> {
+    return this.options.release();
+  }
+
+  private classify(batch: MessageBatch): Classified {
     const { keyStore, replays } = this.options;
-    const now = this.clock.now();
+    const now = this.context.clock.now();
     const reservation = keyStore.begin(batch.length, now);
     this.reservations.add(reservation);
     const waiting: Duplicate[] = [];
@@ -135,7 +120,7 @@ export class Deduplicator implements Consumer {
     }
     const duplicates = batch.length - reservation.count - waiting.length;
     if (duplicates > 0) this.context.accounting.settle("deduplicated", duplicates);
-    return { delivery, reservation, kept: kept?.subarray(0, reservation.count), waiting, replied };
+    return { batch, reservation, kept: kept?.subarray(0, reservation.count), waiting, replied };
   }
 
   /** Hashes the whole batch first (four words per key), so that the table lookups can overlap in the CPU. */
@@ -149,30 +134,33 @@ export class Deduplicator implements Consumer {
       if (!keys.read(at)) keyless++;
       for (let i = 0; i < 4; i++) words[4 * at + i] = hash.words[i]!;
     }
-    if (keyless > 0) this.warnMissingKeys(keyless, batch);
+    if (keyless > 0) warnMissingKeys(keyless, batch.length, this.context);
     return words;
   }
 
-  private async commit(classified: Classified, keptDispositions: readonly Disposition[] | undefined): Promise<void> {
-    const { delivery, reservation, kept, waiting, replied } = classified;
+  /** Stores the keys of the accepted messages, and returns the dispositions with those of the duplicates. */
+  private async commit(
+    classified: Classified,
+    given: readonly Disposition[] | undefined,
+  ): Promise<readonly Disposition[] | undefined> {
+    const { batch, reservation, kept, waiting, replied } = classified;
     if (this.closing.signal.aborted) throw closedError();
+    const ofKept = given && kept ? Array.from(kept, (at) => given[at]!) : given;
     const stored = this.options.keyStore.settle(reservation, {
-      failed: failedOf(keptDispositions),
-      replies: this.options.replays ? repliesOf(keptDispositions) : undefined,
-      expiresAt: this.clock.now() + this.options.ttlMs,
+      failed: failedOf(ofKept),
+      replies: this.options.replays ? repliesOf(ofKept) : undefined,
+      expiresAt: this.context.clock.now() + this.options.ttlMs,
     });
     if (stored) await stored;
     this.reservations.delete(reservation);
     // The source is closed. It redelivers these messages, which are then recognized.
     if (this.closing.signal.aborted) throw closedError();
-    if (!kept) return await delivery.commit(keptDispositions);
-    if (waiting.length === 0 && replied.length === 0 && !keptDispositions) return await delivery.commit();
-    const dispositions = new Array<Disposition>(delivery.batch.length).fill(ACK);
-    for (let i = 0; keptDispositions && i < kept.length; i++) dispositions[kept[i]!] = keptDispositions[i]!;
+    if (waiting.length === 0 && replied.length === 0) return given;
+    const dispositions = given?.slice() ?? new Array<Disposition>(batch.length).fill(ACK);
     for (const [at, number] of replied) await this.replay(dispositions, at, number);
-    if (waiting.length > 0) await this.resolveDuplicates(waiting, dispositions, delivery.batch);
+    if (waiting.length > 0) await this.resolveDuplicates(waiting, dispositions, batch);
     if (this.closing.signal.aborted) throw closedError();
-    await delivery.commit(dispositions.every((item) => item === ACK) ? undefined : dispositions);
+    return dispositions;
   }
 
   /** Waits for the first messages, and nacks the duplicates of those that failed. */
@@ -206,42 +194,23 @@ export class Deduplicator implements Consumer {
   }
 
   /** Resolves when all reservations are settled, on timeout, or on close. */
-  private waitUntilSettled(waiting: readonly Duplicate[]): Promise<void> {
+  private async waitUntilSettled(waiting: readonly Duplicate[]): Promise<void> {
     const open = new Set(waiting.map((item) => item.reservation).filter((reservation) => !reservation.isSettled));
-    if (open.size === 0) return Promise.resolve();
-    return new Promise((resolve) => {
-      const { signal } = this.closing;
-      const cleanups: (() => void)[] = [];
-      const done = (): void => {
-        for (const cleanup of cleanups) cleanup();
-        resolve();
-      };
-      for (const reservation of open) {
-        const wake = (): void => {
-          open.delete(reservation);
-          if (open.size === 0) done();
-        };
-        cleanups.push(reservation.onSettled(wake));
-      }
-      cleanups.push(this.clock.timer(MAX_WAIT_MS, done));
-      signal.addEventListener("abort", done, { once: true });
-      cleanups.push(() => signal.removeEventListener("abort", done));
-    });
+    if (open.size === 0) return;
+    const settled = Promise.all(Array.from(open, (reservation) => reservation.whenSettled()));
+    await within(this.context.clock, MAX_WAIT_MS, orAborted(settled, this.closing.signal)).catch(() => {});
   }
 
   private async replay(dispositions: Disposition[], at: number, number: number): Promise<void> {
     const storedReply: Message | undefined = await this.options.keyStore.readReply(number);
     if (storedReply) dispositions[at] = reply(storedReply);
   }
+}
 
-  /** Warns once per route, then logs at debug level. */
-  private warnMissingKeys(count: number, batch: MessageBatch): void {
-    const { log, route, session } = this.context;
-    const text = `${count} of ${batch.length} messages lack a value of the deduplication key, so their message id is used`;
-    if (session.get("keyless")) log.debug(text, { route });
-    else log.warn(text, { route });
-    session.set("keyless", true);
-  }
+/** Warns once per route, then logs at debug level. */
+export function warnMissingKeys(count: number, total: number, { log, route, session }: DeduplicationContext): void {
+  const text = `${count} of ${total} messages lack a value of the deduplication key, so their message id is used`;
+  log[session.first(WARNED_KEYLESS) ? "warn" : "debug"](text, { route });
 }
 
 /** Returns the indexes `0..count` in an array of `length`. */
@@ -251,7 +220,8 @@ function leadingIndices(count: number, length: number): Uint32Array {
   return positions;
 }
 
-function failedOf(keptDispositions: readonly Disposition[] | undefined): Uint8Array | undefined {
+/** Returns 1 for each nacked message, or undefined if there is none. */
+export function failedOf(keptDispositions: readonly Disposition[] | undefined): Uint8Array | undefined {
   if (!keptDispositions?.some((item) => item.type === "nack")) return undefined;
   return Uint8Array.from(keptDispositions, (item) => (item.type === "nack" ? 1 : 0));
 }

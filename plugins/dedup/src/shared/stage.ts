@@ -1,6 +1,17 @@
-import { ACK, type Consumer, type Delivery, type Disposition, type EndpointStatus, nack, sleep } from "@mqb/sdk";
-import type {} from "@mqb/sdk/unstable";
-import type { DeduplicationContext } from "../consumer.ts";
+import {
+  AbortScope,
+  ACK,
+  bestEffort,
+  type Disposition,
+  EMPTY_BATCH,
+  type MessageBatch,
+  nack,
+  type Stage,
+  type StageCall,
+  type StageResult,
+  sleep,
+} from "@mqb/sdk";
+import { type DeduplicationContext, failedOf, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
 import { closedError, errors, storeUnavailable } from "../errors.ts";
 import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";
 import type { KeyEncoder } from "./key-encoder.ts";
@@ -9,8 +20,6 @@ const RENEW_MS = 1500;
 const POLL_MS = 100;
 /** The timeout for releasing keys on close. */
 const RELEASE_TIMEOUT_MS = 500;
-/** How long a duplicate waits for the first message's result before it is nacked. */
-const MAX_WAIT_MS = 5 * 60_000;
 
 interface SharedOptions {
   readonly claims: Claims;
@@ -37,84 +46,68 @@ interface Duplicate {
 /**
  * Passes on messages whose key is new in a shared store. A key is reserved from receipt to commit, with a five-second
  * lease that the process renews.
+ *
+ * `deliveries` holds the claim of each uncommitted delivery, and the renewal timer runs while it is not empty. After a store
+ * error, the current batch is nacked and the next read fails, so that the route reconnects. No commit that stores keys reaches
+ * the source after closing has begun.
  */
-export class SharedDeduplicator implements Consumer {
-  readonly status?: () => EndpointStatus;
-  private readonly inner: Consumer;
+export class SharedDeduplicator implements Stage {
+  readonly uninterruptible = true;
   private readonly options: SharedOptions;
   private readonly context: DeduplicationContext;
   private readonly deliveries = new Set<InFlight>();
-  private readonly closing = new AbortController();
+  private readonly closing = new AbortScope();
   private cancelRenewal: (() => void) | undefined;
-  private closed: Promise<void> | undefined;
   /** The last store error. */
   private lastError: unknown;
 
-  constructor(inner: Consumer, options: SharedOptions, context: DeduplicationContext) {
-    this.inner = inner;
+  constructor(options: SharedOptions, context: DeduplicationContext) {
     this.options = options;
     this.context = context;
-    if (inner.status) this.status = () => inner.status!();
   }
 
-  async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+  beforeRead({ max }: StageCall): number {
     if (this.lastError !== undefined) throw storeUnavailable(this.lastError);
-    const delivery = await this.inner.receive(max, signal);
-    if (delivery.batch.length === 0) return delivery;
+    return max;
+  }
+
+  async process(batch: MessageBatch): Promise<StageResult> {
     try {
-      return await this.classify(delivery);
+      return await this.classify(batch);
     } catch (error) {
-      return this.nackAll(delivery, error);
+      return this.nackAll(batch.length, error);
     }
+  }
+
+  /** Releases the keys in flight. Best effort, because unreleased keys expire after five seconds. */
+  async beforeClose(): Promise<void> {
+    this.closing.abort();
+    this.cancelRenewal?.();
+    const releases = Array.from(this.deliveries, async (inFlight) => {
+      await this.options.claims.settle(inFlight.claim, allFailed(inFlight), 0).catch(() => {});
+      this.finish(inFlight, allFailed(inFlight));
+    });
+    await bestEffort(this.context.clock, RELEASE_TIMEOUT_MS, () => Promise.all(releases));
+    for (const inFlight of this.deliveries) this.finish(inFlight, allFailed(inFlight));
   }
 
   close(): Promise<void> {
-    this.closed ??= this.end();
-    return this.closed;
-  }
-
-  private async end(): Promise<void> {
-    this.closing.abort();
-    this.cancelRenewal?.();
-    await this.releaseAll([...this.deliveries]);
-    try {
-      await this.inner.close();
-    } finally {
-      await this.options.claims.close();
-    }
-  }
-
-  /** Best effort, because unreleased keys expire after five seconds. */
-  private async releaseAll(deliveries: readonly InFlight[]): Promise<void> {
-    const freed = new AbortController();
-    const all = deliveries.map(async (inFlight) => {
-      const failed = new Uint8Array(inFlight.claim.keys.length).fill(1);
-      await this.options.claims.settle(inFlight.claim, failed, 0).catch(() => {});
-      this.finish(inFlight, failed);
-    });
-    await Promise.race([Promise.all(all), sleep(this.context.clock, RELEASE_TIMEOUT_MS, freed.signal)]);
-    freed.abort();
-    for (const inFlight of this.deliveries) this.finish(inFlight, new Uint8Array(inFlight.claim.keys.length).fill(1));
+    return this.options.claims.close();
   }
 
   /** Nacks the whole delivery in commit order, then makes the route reconnect. */
-  private nackAll(delivery: Delivery, error: unknown): Delivery {
+  private nackAll(length: number, error: unknown): StageResult {
     this.lastError = error;
-    const { length } = delivery.batch;
     this.count("nacked", length);
     // Not a failure of the messages, which a source might count toward a delivery limit.
     const dispositions = new Array<Disposition>(length).fill(nack(storeUnavailable(error)));
-    return {
-      batch: delivery.batch.select(new Uint32Array(0)),
-      commit: () => delivery.commit(dispositions),
-    };
+    return { batch: EMPTY_BATCH, origins: new Uint32Array(0), counted: true, onCommit: () => dispositions };
   }
 
-  private async classify(delivery: Delivery): Promise<Delivery> {
-    const { batch } = delivery;
+  private async classify(batch: MessageBatch): Promise<StageResult> {
     const { claims, keys } = this.options;
     const encodedKeys = keys.encode(batch);
-    if (keys.keyless > 0) this.warnMissingKeys(keys.keyless, batch.length);
+    if (keys.keyless > 0) warnMissingKeys(keys.keyless, batch.length, this.context);
     const firstIndex = new Map<string, number>();
     // Snapshot the deliveries in flight, because they can settle during the store request.
     const before = new Map<string, InFlight>();
@@ -136,26 +129,24 @@ export class SharedDeduplicator implements Consumer {
       else if (others.get(key) !== "seen") waiting.push({ at, key, inFlight: undefined });
     }
     this.count("deduplicated", batch.length - kept.length - waiting.length);
-    const commit = (keptDispositions?: readonly Disposition[]): Promise<void> =>
-      this.commit(delivery, inFlight, kept, waiting, keptDispositions);
-    const unsafeRecycle = (): void => delivery.unsafeRecycle?.();
-    if (kept.length === batch.length) return { batch, commit, unsafeRecycle };
-    const selected = batch.select(Uint32Array.from(kept));
-    return { batch: selected, commit, unsafeRecycle };
+    const origins = kept.length < batch.length ? Uint32Array.from(kept) : undefined;
+    return {
+      batch: origins ? batch.select(origins) : batch,
+      origins,
+      counted: true,
+      onCommit: async (given) => {
+        await this.storeKeys(inFlight, failedOf(given && kept.map((at) => given[at]!)));
+        if (waiting.length === 0) return given;
+        const dispositions = given?.slice() ?? new Array<Disposition>(batch.length).fill(ACK);
+        await this.resolveDuplicates(waiting, dispositions);
+        return dispositions;
+      },
+    };
   }
 
-  private async commit(
-    delivery: Delivery,
-    inFlight: InFlight,
-    kept: readonly number[],
-    waiting: readonly Duplicate[],
-    keptDispositions: readonly Disposition[] | undefined,
-  ): Promise<void> {
+  /** `failed` is in the order of the kept messages, like the claim's keys. */
+  private async storeKeys(inFlight: InFlight, failed: Uint8Array | undefined): Promise<void> {
     if (this.closing.signal.aborted) throw closedError();
-    const failed = keptDispositions?.some(isNack)
-      ? Uint8Array.from(keptDispositions, (item) => (isNack(item) ? 1 : 0))
-      : undefined;
-    // The claim's keys are in the order of the kept messages.
     const expiresAt = this.context.clock.now() + this.options.ttlMs;
     try {
       const takenOver =
@@ -163,16 +154,10 @@ export class SharedDeduplicator implements Consumer {
       if (takenOver > 0) this.warnTakenOver(takenOver);
       this.finish(inFlight, failed);
     } catch (error) {
-      this.finish(inFlight, new Uint8Array(inFlight.claim.keys.length).fill(1));
+      this.finish(inFlight, allFailed(inFlight));
       throw storeUnavailable(error);
     }
     if (this.closing.signal.aborted) throw closedError();
-    if (kept.length === delivery.batch.length) return await delivery.commit(keptDispositions);
-    const dispositions = new Array<Disposition>(delivery.batch.length).fill(ACK);
-    for (let i = 0; keptDispositions && i < kept.length; i++) dispositions[kept[i]!] = keptDispositions[i]!;
-    if (waiting.length > 0) await this.resolveDuplicates(waiting, dispositions);
-    if (this.closing.signal.aborted) throw closedError();
-    await delivery.commit(dispositions.every((item) => item === ACK) ? undefined : dispositions);
   }
 
   private begin(claim: Claim): InFlight {
@@ -206,7 +191,7 @@ export class SharedDeduplicator implements Consumer {
       if (accepted) deduplicated++;
       else dispositions[at] = nack(errors.FIRST_FAILED({}));
     }
-    if (this.closing.signal.aborted) return;
+    if (this.closing.signal.aborted) throw closedError();
     this.count("deduplicated", deduplicated);
     this.count("nacked", waiting.length - deduplicated);
   }
@@ -262,17 +247,8 @@ export class SharedDeduplicator implements Consumer {
       { route },
     );
   }
-
-  /** Warns once per route, then logs at debug level. */
-  private warnMissingKeys(count: number, total: number): void {
-    const { log, route, session } = this.context;
-    const text = `${count} of ${total} messages lack a value of the deduplication key, so their message id is used`;
-    if (session.get("keyless")) log.debug(text, { route });
-    else log.warn(text, { route });
-    session.set("keyless", true);
-  }
 }
 
-function isNack({ type }: Disposition): boolean {
-  return type === "nack";
+function allFailed({ claim }: InFlight): Uint8Array {
+  return new Uint8Array(claim.keys.length).fill(1);
 }

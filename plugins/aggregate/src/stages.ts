@@ -1,0 +1,253 @@
+import {
+  ACK,
+  asError,
+  backoffDelay,
+  errors as commonErrors,
+  type Disposition,
+  EMPTY_BATCH,
+  failed,
+  type InputCapabilities,
+  kindOf,
+  type Logger,
+  type MessageBatch,
+  type MiddlewareContext,
+  nack,
+  type OnError,
+  type OpenContext,
+  type Outcome,
+  orAborted,
+  type Rejection,
+  type Stage,
+  type StageCall,
+  type StageResult,
+  sleep,
+} from "@mqb/sdk";
+import { errors } from "./errors.ts";
+import type { AggregatedBatch, Mode } from "./modes/mode.ts";
+import type { Result } from "./result.ts";
+
+type InputContext = MiddlewareContext<InputCapabilities>;
+
+const BACKOFF = { initialMs: 10, maxMs: 1000 };
+/** A drain fails after this many consecutive attempts without progress. */
+const MAX_DRAIN_ATTEMPTS = 10;
+const NO_MESSAGES: StageResult = { batch: EMPTY_BATCH, origins: new Uint32Array(0) };
+
+/**
+ * Whether invalid messages are nacked while the route continues, as REFERENCE specifies for `on_error: fail` with a broker.
+ * A bounded source would never get past them, so there the route stops.
+ */
+export function requeuesInvalid(onError: OnError | undefined, { below }: InputContext): boolean {
+  return onError === "fail" && below.redelivery !== "none" && !below.bounded && !below.listener;
+}
+
+/**
+ * Aggregates received messages, and acks them once their states are stored.
+ *
+ * It backs off before each read while `attemptsWithoutProgress` is positive. Reads are numbered, and a nack or an ack changes
+ * that count only if its read began after the last counted nack, so deliveries that were in flight together are one attempt.
+ */
+export class AggregateInput implements Stage {
+  readonly uninterruptible = true;
+  private readonly mode: Mode;
+  private readonly onError: OnError | undefined;
+  private readonly context: InputContext;
+  private readonly reporter: Reporter;
+  private attemptsWithoutProgress = 0;
+  private reads = 0;
+  /** The number of reads at the time of the last counted nack. */
+  private readsAtNack = 0;
+  /** The cause of the last nack. */
+  private lastError = "";
+
+  constructor(mode: Mode, onError: OnError | undefined, context: InputContext) {
+    this.mode = mode;
+    this.onError = onError;
+    this.context = context;
+    this.reporter = new Reporter(context.log, context.route);
+  }
+
+  beforeRead(call: StageCall): number | Promise<number> {
+    return this.attemptsWithoutProgress > 0 ? this.backOff(call) : this.beginRead(call.max);
+  }
+
+  async process(batch: MessageBatch): Promise<StageResult> {
+    const read = this.reads - 1;
+    let aggregated: AggregatedBatch;
+    try {
+      aggregated = await this.mode.run(batch);
+    } catch (error) {
+      return this.nackAll(batch.length, read, asError(error));
+    }
+    this.reporter.report(aggregated);
+    const { rejected, stored } = aggregated;
+    const requeues = rejected.length > 0 && requeuesInvalid(this.onError, this.context);
+    if (requeues) {
+      this.context.accounting.settle("nacked", rejected.length);
+      this.reporter.requeued(aggregated);
+    }
+    return {
+      batch: aggregated.batch,
+      origins: aggregated.kept,
+      rejected: requeues ? undefined : rejectionsOf(aggregated, this.onError),
+      counted: requeues,
+      onCommit: async (dispositions) => {
+        try {
+          if (stored) await stored;
+        } catch (error) {
+          this.reporter.failed(asError(error), batch.length, this.recordNoProgress(read, asError(error).message));
+          return new Array<Disposition>(batch.length).fill(nack(error));
+        }
+        if (requeues) return this.requeue(rejected, dispositions ?? new Array(batch.length).fill(ACK), read);
+        if (read >= this.readsAtNack) this.attemptsWithoutProgress = 0;
+        return dispositions;
+      },
+    };
+  }
+
+  /** A commit may be waiting for the write in progress. */
+  beforeClose(): Promise<void> {
+    return this.mode.close();
+  }
+
+  private beginRead(max: number): number {
+    this.reads += 1;
+    return max;
+  }
+
+  private async backOff({ max, signal }: StageCall): Promise<number> {
+    const { clock, draining } = this.context;
+    const attempts = this.attemptsWithoutProgress;
+    if (draining && attempts >= MAX_DRAIN_ATTEMPTS)
+      throw errors.NO_PROGRESS({ times: attempts, reason: this.lastError });
+    return (await sleep(clock, backoffDelay(BACKOFF, attempts - 1), signal)) ? this.beginRead(max) : 0;
+  }
+
+  /** Nacks the invalid messages, and backs off if the source does not advance. */
+  private requeue(invalid: Result["rejected"], others: readonly Disposition[], read: number): Disposition[] {
+    const { reason } = invalid[0]!;
+    const nacked = nack(errors.INVALID_MESSAGE({ reason }));
+    const dispositions = others.slice();
+    for (const { index } of invalid) dispositions[index] = nacked;
+    const noProgress = this.context.below.orderedCommit
+      ? dispositions[0]!.type === "nack"
+      : dispositions.every(({ type }) => type === "nack");
+    if (noProgress) this.recordNoProgress(read, reason);
+    else this.attemptsWithoutProgress = 0;
+    return dispositions;
+  }
+
+  /** Records a delivery without progress. Returns true if it counts as a new attempt. */
+  private recordNoProgress(read: number, reason: string): boolean {
+    this.lastError = reason;
+    if (read < this.readsAtNack) return false;
+    this.readsAtNack = this.reads;
+    this.attemptsWithoutProgress += 1;
+    return true;
+  }
+
+  /** Nacks the whole batch after a store failure. */
+  private nackAll(length: number, read: number, error: Error): StageResult {
+    const { accounting, below, draining } = this.context;
+    // The route handles failed drains and unreadable states.
+    if (kindOf(error, "permanent") !== "retryable") throw error;
+    if (draining) throw commonErrors.UNAVAILABLE({ target: "the state store of aggregate" }, { cause: error });
+    const isNew = this.recordNoProgress(read, error.message);
+    accounting.settle(below.redelivery === "none" ? "dropped" : "nacked", length);
+    this.reporter.failed(error, length, isNew);
+    return { ...NO_MESSAGES, counted: true, onCommit: () => new Array<Disposition>(length).fill(nack(error)) };
+  }
+}
+
+/**
+ * Aggregates messages before they are sent, and reports their outcomes once their states are stored. Those that cannot be
+ * aggregated fail permanently, so that a `dlq` receives them.
+ */
+export function aggregateOutput(mode: Mode, { log, route }: OpenContext): Stage {
+  const reporter = new Reporter(log, route);
+  return {
+    async process(batch, { signal }) {
+      const allFailed = (error: unknown): Outcome[] => new Array<Outcome>(batch.length).fill(failed(error));
+      let aggregated: AggregatedBatch;
+      try {
+        aggregated = await orAborted(mode.run(batch), signal);
+      } catch (error) {
+        // Retrying does not fix an unreadable state.
+        if (signal.aborted || kindOf(error, "permanent") !== "retryable") throw error;
+        return { ...NO_MESSAGES, onSent: () => allFailed(error) };
+      }
+      reporter.report(aggregated);
+      const { stored } = aggregated;
+      return {
+        batch: aggregated.batch,
+        origins: aggregated.kept,
+        rejected: rejectionsOf(aggregated),
+        async onSent(outcomes, sending) {
+          try {
+            if (stored) await orAborted(stored, sending);
+            return outcomes;
+          } catch (error) {
+            if (sending.aborted) throw error;
+            reporter.failed(asError(error), batch.length);
+            return allFailed(error);
+          }
+        },
+      };
+    },
+    beforeClose: () => mode.close(),
+  };
+}
+
+function rejectionsOf({ rejected }: Result, onError?: OnError): Rejection[] {
+  return rejected.map(({ index, reason }) => ({ index, error: errors.INVALID_MESSAGE({ reason }), onError }));
+}
+
+/** Logs late, skipped and rejected messages. Conditions that can affect every message are warned about once. */
+class Reporter {
+  private readonly log: Logger;
+  private readonly route: string;
+  private warnedLate = false;
+  private warnedSkipped = false;
+
+  constructor(log: Logger, route: string) {
+    this.log = log;
+    this.route = route;
+  }
+
+  report({ late, skipped, reasons }: Result): void {
+    const { log, route } = this;
+    if (late !== undefined && !this.warnedLate) {
+      this.warnedLate = true;
+      log.warn(
+        `messages arrive out of order; aggregate weights them by their lateness and marks them with mqb.aggregate.late, first for ${late}`,
+        { route },
+      );
+    }
+    if (skipped !== undefined && !this.warnedSkipped) {
+      this.warnedSkipped = true;
+      log.warn(
+        `messages pass without entries that aggregate cannot compute, marked with mqb.aggregate.skipped, first without ${skipped}: ${reasons[0]}`,
+        { route },
+      );
+    }
+    for (const reason of reasons) log.debug(`aggregate skipped entries of a message: ${reason}`, { route });
+  }
+
+  requeued({ rejected }: Result): void {
+    const [first] = rejected;
+    this.log.warn(
+      `aggregate cannot process ${rejected.length} message(s); they are nacked. The first one: ${first!.reason}`,
+      {
+        route: this.route,
+      },
+    );
+  }
+
+  /** `isNew` is false for further batches that the same failure nacks. */
+  failed(error: Error, length: number, isNew = true): void {
+    this.log[isNew ? "warn" : "debug"](`aggregate nacked ${length} message(s): ${error.message}`, {
+      route: this.route,
+      error,
+    });
+  }
+}
