@@ -29,3 +29,8 @@ export function isLoopback(host: string): boolean {
   loopback.addSubnet("::ffff:127.0.0.0", 104, "ipv6");
   return loopback.check(address, "ipv6");
 }
+
+/** Redacts everything between the scheme and the last `@`. Also works on malformed URLs. */
+export function maskLogin(url: string): string {
+  return url.replace(/^((?:[a-z][a-z0-9+.-]*:)?\/\/)?.*@/is, "$1***@");
+}

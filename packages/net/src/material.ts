@@ -2,8 +2,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { createSecureContext, type SecureContext } from "node:tls";
-import { missingIdentityField } from "./check.ts";
-import type { TlsConfig, TlsRole } from "./config.ts";
+import { missingIdentityField, type TlsConfig, type TlsRole } from "./config.ts";
 import { errors } from "./errors.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 

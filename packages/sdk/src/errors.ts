@@ -1,4 +1,12 @@
-import { defineErrors, type ErrorKind, errorRow, findMqbError, isMqbError, type MqbError } from "@mqb/core/plugin";
+import {
+  type Diagnostic,
+  defineErrors,
+  type ErrorKind,
+  errorRow,
+  findMqbError,
+  isMqbError,
+  type MqbError,
+} from "@mqb/core/plugin";
 
 /** Parameters of every common error. */
 export interface Failure {
@@ -17,7 +25,8 @@ function common(kind: ErrorKind, message: (target: string) => string, hint?: str
 }
 
 /**
- * Errors shared by all connectors. The code implies the kind: only `MESSAGE_TOO_LARGE` and the rejections blame the message.
+ * Errors shared by all connectors. The code implies the kind: only `MESSAGE_TOO_LARGE`, `INVALID_RESPONSE` and the rejections
+ * fail the message. The `REQUEST_*` codes concern one request, and unlike `TIMEOUT` and `UNAVAILABLE` cause no reconnect.
  * @example
  * throw errors.NOT_FOUND({ target, reason: "the queue does not exist" }, { cause, hint: "create the queue" });
  */
@@ -40,6 +49,9 @@ export const errors = defineErrors("MQB", {
   UNAVAILABLE: common("connection", (target) => `${target} is unavailable`),
   TIMEOUT: common("connection", (target) => `${target} did not respond in time`),
   THROTTLED: common("retryable", (target) => `${target} is busy or full`),
+  REQUEST_TIMEOUT: common("retryable", (target) => `a request to ${target} timed out`),
+  REQUEST_FAILED: common("retryable", (target) => `a request to ${target} failed`),
+  INVALID_RESPONSE: common("permanent", (target) => `invalid response from ${target}`),
   MESSAGE_TOO_LARGE: common(
     "permanent",
     (target) => `the message is too large for ${target}`,
@@ -123,4 +135,14 @@ export function classifyError(
     SOCKET_ERRORS.get((error as { code?: unknown } | undefined)?.code) ??
     fallback;
   return typeof result === "string" ? errors[result]({ target }, { cause: error }) : result;
+}
+
+/**
+ * Converts an error that was caught in a component's `check` to a diagnostic at `path`.
+ * @throws The error itself if it is not an mqb error, because that is a bug and not a problem of the configuration.
+ */
+export function diagnosticOf(path: Diagnostic["path"], error: unknown): Diagnostic {
+  if (!isMqbError(error)) throw error;
+  const { code, message, hint } = error;
+  return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };
 }

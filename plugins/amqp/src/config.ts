@@ -1,5 +1,5 @@
 import { checkTls, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 
 /** The limit of AMQP's short strings: names, routing keys and most properties. */
@@ -80,39 +80,36 @@ export function checkName(name: string): string | undefined {
   return Buffer.byteLength(name) > MAX_NAME_BYTES ? `it is longer than ${MAX_NAME_BYTES} bytes` : undefined;
 }
 
-export function isTemplate(name: string | null | undefined): boolean {
-  return name?.includes("${") ?? false;
-}
-
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   const { tls } = config;
-  const diagnostics = tls?.key_file ? [...checkTls(tls, ["tls"], "client")] : [];
-  const report = (level: Diagnostic["level"], path: string, message: string): void => {
-    diagnostics.push({ level, path: path.split("."), code: errors.INVALID_CONFIG.code, message });
-  };
+  const report = new Diagnostics(tls?.key_file ? checkTls(tls, ["tls"], "client") : []);
+  checkUrl(config, report);
+  for (const name of ["queue", "exchange", "routing_key"] as const) {
+    const isRoutingKey = name === "routing_key" || (name === "queue" && !config.subscribe_mode);
+    const problem = checkName(config[name] ?? "");
+    if (problem) report.error(name, `${name} is invalid: ${problem}`);
+    if (hasTokens(config[name] ?? "") && !(side === "output" && isRoutingKey))
+      report.error(name, "only the routing key of an output can be a template");
+  }
+  if (side === "input" && config.routing_key != null && !config.exchange && !config.subscribe_mode)
+    report.error("routing_key", "routing_key binds the queue to an exchange, so it requires exchange");
+  if (config.request_reply && config.delayed_ack)
+    report.error("delayed_ack", "delayed_ack cannot be combined with request_reply");
+  if (tls?.accept_invalid_certs)
+    report.noEffect("tls.accept_invalid_certs", "amqp: tls.accept_invalid_certs is ignored; set tls.ca_file instead");
+  return report.all;
+}
+
+function checkUrl(config: Config, report: Diagnostics): void {
   // An unencoded password can parse as a port and parameters, whose names would then appear in a warning.
   const url = /^amqps?:\/\/[^/?#@]*:[^/?#@]*[/?#].*@/s.test(config.url) ? undefined : parseUrl(config.url);
   if (!url) {
     const remedy = config.url.includes("@") ? "; percent-encode any /, ? or # in the password" : "";
-    report("error", "url", `expected one broker, such as amqp://host:5672/vhost or amqps://host${remedy}`);
+    report.error("url", `expected one broker, such as amqp://host:5672/vhost or amqps://host${remedy}`);
   }
   for (const [name, value] of url?.searchParams ?? []) {
-    if (!URL_PARAMETERS.includes(name)) report("warning", "url", `the URL parameter "${name}" is unknown and ignored`);
+    if (!URL_PARAMETERS.includes(name)) report.warning("url", `the URL parameter "${name}" is unknown and ignored`);
     else if (!(name === "auth_mechanism" ? /^(plain|external)$/i : /^\d{1,9}$/).test(value))
-      report("error", "url", `"${name}" must be ${name === "auth_mechanism" ? "plain or external" : "an integer"}`);
+      report.error("url", `"${name}" must be ${name === "auth_mechanism" ? "plain or external" : "an integer"}`);
   }
-  for (const name of ["queue", "exchange", "routing_key"] as const) {
-    const isRoutingKey = name === "routing_key" || (name === "queue" && !config.subscribe_mode);
-    const problem = checkName(config[name] ?? "");
-    if (problem) report("error", name, `${name} is invalid: ${problem}`);
-    if (isTemplate(config[name]) && !(side === "output" && isRoutingKey))
-      report("error", name, "only the routing key of an output can be a template");
-  }
-  if (side === "input" && config.routing_key != null && !config.exchange && !config.subscribe_mode)
-    report("error", "routing_key", "routing_key binds the queue to an exchange, so it requires exchange");
-  if (config.request_reply && config.delayed_ack)
-    report("error", "delayed_ack", "delayed_ack cannot be combined with request_reply");
-  if (tls?.accept_invalid_certs)
-    report("warning", "tls.accept_invalid_certs", "amqp: tls.accept_invalid_certs is ignored; set tls.ca_file instead");
-  return diagnostics;
 }

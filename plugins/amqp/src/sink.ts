@@ -113,10 +113,8 @@ async function requestReply(publisher: Publisher, { client, config, clock, targe
     });
     try {
       const outcomes = await publisher.publish(requests, signal);
-      const deadline = clock.monotonic() + config.request_timeout_ms;
       const isWaiting = (): boolean => outcomes.some((outcome, i) => outcome.type === "accepted" && !replies[i]);
-      while (isWaiting() && !closed && !signal.aborted && clock.monotonic() < deadline)
-        await arrived.wait(signal, deadline - clock.monotonic());
+      await arrived.until(() => closed || !isWaiting(), signal, config.request_timeout_ms);
       return outcomes.map((outcome, i) => {
         if (replies[i]) return replied(replies[i]);
         if (outcome.type === "failed") return outcome;

@@ -3,6 +3,7 @@ import {
   type ConnectorContext,
   errors,
   freshId,
+  hasTokens,
   type ProbeContext,
   type ProbeResult,
   provision,
@@ -10,7 +11,7 @@ import {
 } from "@mqb/sdk";
 import type { Channel, Replies } from "amqplib";
 import type { Client } from "./client.ts";
-import { type Config, isTemplate, parseUrl } from "./config.ts";
+import { type Config, parseUrl } from "./config.ts";
 import { ACCESS_REFUSED, NOT_FOUND, replyCode } from "./errors.ts";
 
 type Context = ConnectorContext<Config, Client>;
@@ -107,7 +108,7 @@ export async function declareInput(context: Context): Promise<string> {
 
 /** Whether an output addresses one queue by its name, and not by a routing key or template. */
 function namesQueue(config: Config): boolean {
-  return !config.subscribe_mode && config.routing_key == null && !isTemplate(config.queue);
+  return !config.subscribe_mode && config.routing_key == null && !hasTokens(config.queue ?? "");
 }
 
 /** Creates what an output needs. The bindings of an existing exchange are left to its consumers. */

@@ -1,8 +1,8 @@
 import type { SNS } from "@aws-sdk/client-sns";
 import type { QueueAttributeName, SQS } from "@aws-sdk/client-sqs";
 import { createAgent } from "@mqb/net/http-client";
-import { type ConnectContext, errors } from "@mqb/sdk";
-import { type Config, isTemplate, QUEUE_URL } from "./config.ts";
+import { type ConnectContext, errors, hasTokens } from "@mqb/sdk";
+import { type Config, QUEUE_URL } from "./config.ts";
 import { codeFor } from "./errors.ts";
 
 /** Longer than the longest long poll. */
@@ -41,14 +41,14 @@ export async function connect(config: Config, context: ConnectContext): Promise<
       const { SQS } = await import("@aws-sdk/client-sqs");
       const region = /[/.]sqs(?:-fips)?\.([a-z]+(?:-[a-z]+)+-\d+)\./.exec(queueUrl)?.[1];
       sqs = new SQS({ ...(await clientOptions(config, context, region, QUEUE_URL.exec(queueUrl)![1]!)), logger });
-      if (!isTemplate(queueUrl)) visibilityTimeout = await sumAttributes(sqs, queueUrl, ["VisibilityTimeout"], signal);
+      if (!hasTokens(queueUrl)) visibilityTimeout = await sumAttributes(sqs, queueUrl, ["VisibilityTimeout"], signal);
       if (side === "input") maxReceiveCount = await readMaxReceiveCount(sqs, queueUrl, signal);
     }
     if (topicArn && side === "output") {
       const { SNS } = await import("@aws-sdk/client-sns");
       const region = topicArn.split(":")[3];
       sns = new SNS(await clientOptions(config, context, region, `https://sns.${region}.amazonaws.com`));
-      if (!isTemplate(topicArn))
+      if (!hasTokens(topicArn))
         await sns.getTopicAttributes({ TopicArn: topicArn }, { abortSignal: signal }).catch(ignoreDenied);
     }
     return { sqs, sns, visibilityTimeout, maxReceiveCount };

@@ -1,5 +1,5 @@
 import { proxySchema } from "@mqb/net/http-client";
-import { type CheckContext, type Diagnostic, errors, field, integer } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer } from "@mqb/sdk";
 import * as z from "zod";
 
 /** The maximum number of messages in one request. */
@@ -69,44 +69,44 @@ export type Config = z.output<typeof schema>;
 export const QUEUE_URL = /^(https?:\/\/[^\s/?#@$]+\/(?:[\w.-]+\/)*)([^/]+|\$\{.+)$/;
 export const TOPIC_ARN = /^(arn:[\w-]+:sns:[\w-]+:\w+:)(.+)$/;
 
-export const isTemplate = (text: string): boolean => text.includes("${");
-
 /** Returns why a queue or topic name is invalid. */
 export function nameProblem(name: string): string | undefined {
   return /^[\w-]{1,256}(\.fifo)?$/.test(name) ? undefined : "a name consists of letters, digits, - and _";
 }
 
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {
-  const diagnostics: Diagnostic[] = [];
-  const report = (name: keyof Config, message: string, hint: string, level: Diagnostic["level"] = "error"): void => {
-    diagnostics.push({ level, path: [name], code: errors.INVALID_CONFIG.code, message, hint });
-  };
+  const report = new Diagnostics();
   const isValid = (text: string, pattern: RegExp): boolean => {
     const name = pattern.exec(text)?.[2];
-    return name !== undefined && ((side === "output" && isTemplate(name)) || !nameProblem(name));
+    return name !== undefined && ((side === "output" && hasTokens(name)) || !nameProblem(name));
   };
   const { queue_url, topic_arn, endpoint_url, access_key, secret_key } = config;
   const queueHint = "set queue_url to https://sqs.REGION.amazonaws.com/ACCOUNT/NAME";
   if (!queue_url && side === "input")
-    report("queue_url", "an aws input requires queue_url", `${queueHint}; to read an SNS topic, subscribe a queue`);
-  else if (!queue_url && !topic_arn) report("queue_url", "an aws output requires queue_url or topic_arn", queueHint);
-  if (queue_url && !isValid(queue_url, QUEUE_URL)) report("queue_url", "invalid queue URL", queueHint);
+    report.error(
+      "queue_url",
+      "an aws input requires queue_url",
+      `${queueHint}; to read an SNS topic, subscribe a queue`,
+    );
+  else if (!queue_url && !topic_arn)
+    report.error("queue_url", "an aws output requires queue_url or topic_arn", queueHint);
+  if (queue_url && !isValid(queue_url, QUEUE_URL)) report.error("queue_url", "invalid queue URL", queueHint);
   if (topic_arn && !isValid(topic_arn, TOPIC_ARN))
-    report("topic_arn", "invalid topic ARN", "use arn:aws:sns:REGION:ACCOUNT:NAME");
+    report.error("topic_arn", "invalid topic ARN", "use arn:aws:sns:REGION:ACCOUNT:NAME");
   if (endpoint_url && !(/^https?:\/\//.test(endpoint_url) && URL.canParse(endpoint_url)))
-    report("endpoint_url", "invalid endpoint URL", "use http://host:port or https://host:port");
+    report.error("endpoint_url", "invalid endpoint URL", "use http://host:port or https://host:port");
   if (!access_key !== !secret_key || (config.session_token && !access_key)) {
     const hint = "set both, or remove the credentials to use the AWS SDK's credential chain";
-    report(access_key ? "secret_key" : "access_key", "access_key and secret_key are required together", hint);
+    report.error(access_key ? "secret_key" : "access_key", "access_key and secret_key are required together", hint);
   }
-  if (config.message_deduplication_id && !isTemplate(config.message_deduplication_id)) {
+  if (config.message_deduplication_id && !hasTokens(config.message_deduplication_id)) {
     const message = "a constant deduplication id would discard every message but the first";
-    report("message_deduplication_id", message, "use a template such as ${payload:id}");
+    report.error("message_deduplication_id", message, "use a template such as ${payload:id}");
   }
   const names = [queue_url, topic_arn].filter((name) => typeof name === "string");
   if (config.message_deduplication_id && !names.some(mayBeFifo))
-    report("message_deduplication_id", "only FIFO queues and topics deduplicate", "remove it", "warning");
-  return diagnostics;
+    report.noEffect("message_deduplication_id", "only FIFO queues and topics deduplicate", "remove it");
+  return report.all;
 }
 
 export function mayBeFifo(destination: string): boolean {

@@ -7,20 +7,21 @@ import {
   Destination,
   failed,
   HeaderEncoder,
+  hasTokens,
   type MessageBatch,
   type Metadata,
   type Outcome,
 } from "@mqb/sdk";
 import { type Client, sumAttributes } from "./client.ts";
-import { type Config, isTemplate, MAX_ENTRIES, mayBeFifo, nameProblem, QUEUE_URL, TOPIC_ARN } from "./config.ts";
+import { type Config, MAX_ENTRIES, mayBeFifo, nameProblem, QUEUE_URL, TOPIC_ARN } from "./config.ts";
 import {
   type Content,
   GROUP_ID,
   MAX_ATTRIBUTES,
   MAX_MESSAGE_BYTES,
   RESTORED_GROUP_ID,
-  toContent,
   TRACE_HEADER,
+  toContent,
 } from "./convert.ts";
 import { entryError, type FailedEntry } from "./errors.ts";
 
@@ -114,7 +115,7 @@ export const sink = batchSink<Config, Client, Outgoing>({
         return outcomes;
       },
       ...(client.sqs &&
-        !isTemplate(config.queue_url!) && {
+        !hasTokens(config.queue_url!) && {
           backlog: () => sumAttributes(client.sqs!, config.queue_url!, ["ApproximateNumberOfMessages"]),
         }),
     };

@@ -39,6 +39,10 @@ const clamp = (value: number, min: number, max: number): number => Math.min(Math
 
 const receiveCount = ({ Attributes }: SqsMessage): number => Number(Attributes?.ApproximateReceiveCount ?? 1);
 
+/**
+ * Reads an SQS queue. A received message stays hidden, because the lease renews its visibility timeout, until it is deleted or
+ * made visible again. A message whose id is in `rejected` never enters the route again.
+ */
 class QueuePoller implements Poller<SqsMessage> {
   readonly intervalMs: number;
   readonly lease: Poller<SqsMessage>["lease"];

@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { formatAddress, readTls } from "@mqb/net";
-import { type ConnectContext, errors, orAborted } from "@mqb/sdk";
+import { type ConnectContext, errors, onAbort, orAborted } from "@mqb/sdk";
 import { type Config, parseUrl } from "./config.ts";
 import { wire } from "./protocol.ts";
 
@@ -95,7 +95,7 @@ export class Channel {
   exchange(path: string, requests: readonly Uint8Array[], options: CallOptions): Promise<Exchange> {
     return new Promise((resolve) => {
       const call = this.client.makeBidiStreamRequest(path, encode, decode, ...callArguments(options));
-      const release = cancelOnAbort(call, options.signal);
+      const release = onAbort(options.signal, () => call.cancel());
       const responses: Buffer[] = [];
       call.on("data", (response: Buffer) => responses.push(response));
       onEnd(call, (error) => {
@@ -119,7 +119,7 @@ export class Channel {
     let release: (() => void) | undefined;
     return new Promise<Buffer>((resolve, reject) => {
       const call = start((error, response) => (error ? reject(error) : resolve(response!)));
-      release = cancelOnAbort(call, options.signal);
+      release = onAbort(options.signal, () => call.cancel());
     }).finally(() => release?.());
   }
 }
@@ -169,11 +169,4 @@ export function callMetadata(config: Config, target: string): grpc.Metadata {
 
 function callArguments({ metadata, timeoutMs }: CallOptions): [grpc.Metadata, grpc.CallOptions] {
   return [metadata ?? new grpc.Metadata(), timeoutMs ? { deadline: Date.now() + timeoutMs } : {}];
-}
-
-function cancelOnAbort(call: grpc.Call, signal: AbortSignal | undefined): () => void {
-  const cancel = (): void => call.cancel();
-  if (signal?.aborted) cancel();
-  signal?.addEventListener("abort", cancel);
-  return () => signal?.removeEventListener("abort", cancel);
 }

@@ -11,6 +11,7 @@ import {
   type CheckContext,
   checkTrust,
   type Diagnostic,
+  Diagnostics,
   errors,
   field,
   integer,
@@ -163,65 +164,74 @@ export function targetOf(config: Config): string {
 const CALL_METADATA = ["metadata", "binary_metadata", "bearer_token", "api_key"] as const;
 const CREDENTIAL = /key|token|auth|secret|password|cookie/i;
 
+type Option = keyof Config;
+
+/** The options among `options` that are set and not empty. */
+function used(config: Config, options: readonly Option[]): Option[] {
+  return options.filter((option) => {
+    const value = config[option];
+    return typeof value === "object" ? Object.keys(value ?? {}).length > 0 : Boolean(value);
+  });
+}
+
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   const { secure } = parseUrl(config);
   const isServer = config.server_mode;
   const dynamic = isDynamic(config);
-  const tls = { ...config.tls, required: secure };
-  const diagnostics = [...checkTls(tls, ["tls"], isServer ? "listener" : "client")];
-  const report = (level: Diagnostic["level"], option: string, message: string, hint: string) =>
-    diagnostics.push({ level, path: option.split("."), code: errors.INVALID_CONFIG.code, message, hint });
-  const isSet = (option: keyof Config): boolean => {
-    const value = config[option];
-    return typeof value === "object" ? Object.keys(value ?? {}).length > 0 : Boolean(value);
+  const report = new Diagnostics(
+    checkTls({ ...config.tls, required: secure }, ["tls"], isServer ? "listener" : "client"),
+  );
+  const forbid = (options: readonly Option[], why: string, hint = "remove it"): void => {
+    for (const option of used(config, options)) report.error(option, `grpc.${option} ${why}`, hint);
   };
-  const forbid = (level: Diagnostic["level"], options: readonly (keyof Config)[], why: string, hint = "remove it") => {
-    for (const option of options.filter(isSet)) report(level, option, `grpc.${option} ${why}`, hint);
+  const ignore = (options: readonly Option[], why: string, hint = "remove it"): void => {
+    for (const option of used(config, options)) report.noEffect(option, `grpc.${option} ${why}`, hint);
   };
 
-  if (config.tls?.required && /^http:/i.test(config.url) && !isServer) {
-    report("error", "url", "tls.required contradicts the http:// URL", "use https://");
-  }
-  if (tls.accept_invalid_certs && !isServer) {
-    const message = "a grpc client does not support tls.accept_invalid_certs";
-    report("error", "tls.accept_invalid_certs", message, "set tls.ca_file to the server's CA");
-  }
+  if (!isServer) checkClientSecurity(config, secure, report);
   if (side === "output") {
-    forbid("error", ["server_mode"], "applies only to an input");
-    if (config.request !== undefined && config.request !== null) {
+    forbid(["server_mode"], "applies only to an input");
+    if (config.request != null) {
       const message = "grpc.request is invalid on an output, where the published messages are the requests";
-      report("error", "request", message, "remove it");
+      report.error("request", message, "remove it");
     }
   } else if (/\$\{(?:metadata|payload):/.test(config.topic ?? "")) {
-    report("error", "topic", "the topic of an input cannot be a template", "name one topic");
+    report.error("topic", "the topic of an input cannot be a template", "name one topic");
   }
   if (dynamic) {
     for (const option of ["service_name", "method_name"] as const) {
       if (!config[option])
-        report("error", option, `grpc.${option} is required in dynamic mode`, "name the method to call");
+        report.error(option, `grpc.${option} is required in dynamic mode`, "name the method to call");
     }
   } else {
     const hint = "set descriptor_set_path, proto_path or reflection";
-    forbid("error", ["service_name", "method_name", ...(isServer ? [] : CALL_METADATA)], "requires dynamic mode", hint);
-    forbid("warning", ["idle_stream_timeout_ms", "request"], "has no effect outside dynamic mode");
+    forbid(["service_name", "method_name", ...(isServer ? [] : CALL_METADATA)], "requires dynamic mode", hint);
+    ignore(["idle_stream_timeout_ms", "request"], "has no effect outside dynamic mode");
   }
   if (isServer) {
-    forbid("error", CALL_METADATA, "is not verified by a server", "require client certificates with tls.ca_file");
-    if (!hasLocalDescriptor(config)) forbid("error", ["reflection"], "cannot describe the method of a server");
-    const unused = ["initial_stream_window_size", "initial_connection_window_size", "consumer_id"] as const;
-    forbid("warning", unused, "has no effect on a server");
+    forbid(CALL_METADATA, "is not verified by a server", "require client certificates with tls.ca_file");
+    if (!hasLocalDescriptor(config)) forbid(["reflection"], "cannot describe the method of a server");
+    ignore(
+      ["initial_stream_window_size", "initial_connection_window_size", "consumer_id"],
+      "has no effect on a server",
+    );
     const trust = { trusted: config.trust_metadata, authenticated: secure && Boolean(config.tls?.ca_file) };
-    diagnostics.push(...checkTrust(trust, "require client certificates with tls.ca_file"));
-  } else if (dynamic) {
-    const keys = Object.keys({ ...config.metadata, ...config.binary_metadata });
-    if (!secure && (config.bearer_token || config.api_key || keys.some((key) => CREDENTIAL.test(key)))) {
-      report("error", "url", "grpc sends credentials only over TLS", "use an https:// URL");
-    }
+    report.all.push(...checkTrust(trust, "require client certificates with tls.ca_file"));
+  } else if (side === "input") ignore(["trust_metadata", "max_buffered_bytes"], "has no effect without server_mode");
+  ignore(["timeout_ms"], "is deprecated", "use connect_timeout_ms and request_timeout_ms");
+  ignore(["server_streaming"], "is deprecated and ignored");
+  return report.all;
+}
+
+function checkClientSecurity(config: Config, secure: boolean, report: Diagnostics): void {
+  if (config.tls?.required && /^http:/i.test(config.url))
+    report.error("url", "tls.required contradicts the http:// URL", "use https://");
+  if (config.tls?.accept_invalid_certs) {
+    const message = "a grpc client does not support tls.accept_invalid_certs";
+    report.error("tls.accept_invalid_certs", message, "set tls.ca_file to the server's CA");
   }
-  if (side === "input" && !isServer) {
-    forbid("warning", ["trust_metadata", "max_buffered_bytes"], "has no effect without server_mode");
-  }
-  forbid("warning", ["timeout_ms"], "is deprecated", "use connect_timeout_ms and request_timeout_ms");
-  forbid("warning", ["server_streaming"], "is deprecated and ignored");
-  return diagnostics;
+  const keys = Object.keys({ ...config.metadata, ...config.binary_metadata });
+  const hasCredentials = config.bearer_token || config.api_key || keys.some((key) => CREDENTIAL.test(key));
+  if (hasCredentials && !secure && isDynamic(config))
+    report.error("url", "grpc sends credentials only over TLS", "use an https:// URL");
 }

@@ -2,10 +2,6 @@ import type { ServiceError } from "@grpc/grpc-js";
 import { defineErrors, errorRow, errors, type Failure, type MqbError } from "@mqb/sdk";
 
 export const grpcErrors = defineErrors("MQB_GRPC", {
-  NOT_ACCEPTED: errorRow<Failure>({
-    kind: "retryable",
-    message: ({ target, reason }) => `${target} did not accept the message: ${reason}`,
-  }),
   CALL_FAILED: errorRow<Failure>({
     kind: "permanent",
     message: ({ target, reason }) => `the call of ${target} failed: ${reason}`,
@@ -59,7 +55,7 @@ export function classify(error: unknown, target: string): MqbError | undefined {
     case "UNKNOWN":
     case "ABORTED":
     case "INTERNAL":
-      return grpcErrors.NOT_ACCEPTED(failure);
+      return errors.REQUEST_FAILED(failure);
     default:
       return errors.UNAVAILABLE(failure);
   }

@@ -1,5 +1,5 @@
-import { setMaxListeners } from "node:events";
 import {
+  AbortScope,
   ACCEPTED,
   type ConnectorContext,
   Destination,
@@ -49,7 +49,7 @@ function bridgeWriter(context: Context): Writer<Request> {
   const notAccepted = (reason: string): Outcome => {
     if (reason.startsWith(REJECTION_PREFIX)) return failed(errors.REJECTED({ target, reason }));
     const isUnrouted = /^No route for topic/.test(reason);
-    return failed((isUnrouted ? errors.NOT_FOUND : grpcErrors.NOT_ACCEPTED)({ target, reason }));
+    return failed((isUnrouted ? errors.NOT_FOUND : errors.REQUEST_FAILED)({ target, reason }));
   };
 
   async function publish(records: readonly Request[], signal: AbortSignal): Promise<Outcome[]> {
@@ -136,8 +136,8 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
   }
 
   async function callEach(records: readonly Request[], parent: AbortSignal): Promise<Outcome[]> {
-    const signal = AbortSignal.any([parent]);
-    setMaxListeners(0, signal);
+    const scope = new AbortScope(parent);
+    const { signal } = scope;
     const deadline = clock.monotonic() + (config.overall_timeout_ms ?? Infinity);
     const outcomes = new Array<Outcome>(records.length);
     let transient: Outcome | undefined;
@@ -151,7 +151,7 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
         const permanent = blame(error, [record.bytes]);
         outcomes[index] = permanent ? failed(permanent) : (transient = failed(error));
       }
-    });
+    }).finally(() => scope.release());
     return outcomes;
   }
 

@@ -4,13 +4,13 @@ import {
   type ConnectorContext,
   describeError,
   errors,
-  idFromBytes,
   type Inbox,
+  idFromBytes,
   Message,
   type MessageId,
   orAborted,
-  sessionKey,
   type Subscription,
+  sessionKey,
   withTimeout,
 } from "@mqb/sdk";
 import { type Channel, callMetadata, inParallel, onEnd } from "./client.ts";

@@ -7,6 +7,7 @@ import {
   displayUrl,
   type EndpointDefinition,
   errors,
+  hasTokens,
   type ProbeResult,
   probeClient,
   type Role,
@@ -55,7 +56,7 @@ export function bulkConnector<Config>({ expand, resume, ...options }: Options<Co
     },
     check(config, { route, side }) {
       const api = expand(config, route);
-      const isTemplate = side === "input" && api.product?.probePath.includes("${");
+      const isTemplate = side === "input" && hasTokens(api.product?.probePath ?? "");
       return [...check(api, side), ...toDiagnostics(["", isTemplate && "an input cannot read from a template"])];
     },
     sink: adapt((api) => (api.query ? query : sink)),
@@ -93,7 +94,7 @@ const PROBE: Parameters<typeof probeClient<Api, ProbeResult[]>>[0] = {
   client: {
     async connect(api, context) {
       const { side, signal, target } = context;
-      const path = api.product?.probePath.includes("${") ? undefined : api.product?.probePath;
+      const path = hasTokens(api.product?.probePath ?? "") ? undefined : api.product?.probePath;
       const client = await openClient(api, context);
       try {
         const response = await client.request(path ? { path: encodeURI(path), signal } : { method: "OPTIONS", signal });

@@ -1,7 +1,7 @@
 import { JsonNumber, type JsonValue, writeJson } from "@mqb/json";
 import type { HttpRequest } from "@mqb/net/http-client";
+import { errors, type MqbError } from "@mqb/sdk";
 import type { Read } from "./config.ts";
-import { readErrors } from "./errors.ts";
 import { at, textOf, tryParse } from "./json.ts";
 
 /** The position of a finished scan. */
@@ -16,7 +16,8 @@ export function formatPosition(cursor: JsonValue, offset = 0): string {
 export function cursorOf(position: string | undefined, read: Read): JsonValue {
   if (position !== undefined) return at(tryParse(position), "/at") ?? null;
   const start = read.cursor?.start;
-  return start == null ? (isCounting(read) ? JsonNumber.of(0) : null) : tryParse(JSON.stringify(start))!;
+  if (start != null) return tryParse(JSON.stringify(start))!;
+  return isCounting(read) ? JsonNumber.of(0) : null;
 }
 
 /** Whether the cursor is the number of items read. */
@@ -29,10 +30,9 @@ export function advance(cursor: JsonValue, count: number, last: JsonValue | unde
   const { item, add } = read.cursor ?? {};
   const value = item == null ? cursor : at(last, item);
   const increment = item == null ? count : add;
-  if (value == null) throw readErrors.INVALID_RESPONSE({ target, reason: `an item has no cursor at "${item}"` });
+  if (value == null) throw invalidResponse(target, `an item has no cursor at "${item}"`);
   if (increment == null) return value;
-  if (!/^-?\d+$/.test(textOf(value)))
-    throw readErrors.INVALID_RESPONSE({ target, reason: "the cursor is not an integer" });
+  if (!/^-?\d+$/.test(textOf(value))) throw invalidResponse(target, "the cursor is not an integer");
   const sum = BigInt(textOf(value)) + BigInt(increment);
   return typeof value === "string" ? String(sum) : JsonNumber.of(sum);
 }
@@ -47,4 +47,9 @@ export function readRequest(read: Read, cursor: JsonValue, limit: number): HttpR
   if (read.body == null) return { method: read.method ?? "GET", path };
   const body = fill(read.body, writeJson(cursor).toString());
   return { method: read.method ?? "POST", path, body, headers: { "content-type": "application/json" } };
+}
+
+/** The error for a response that does not match the `read` block. */
+export function invalidResponse(target: string, reason: string): MqbError {
+  return errors.INVALID_RESPONSE({ target, reason }, { hint: "compare the read block with the server's response" });
 }

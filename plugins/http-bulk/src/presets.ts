@@ -1,5 +1,5 @@
 import { toHttpUrl } from "@mqb/net/http-client";
-import { type ErrorCode, field, integer } from "@mqb/sdk";
+import { type ErrorCode, field, hasTokens, integer } from "@mqb/sdk";
 import * as z from "zod";
 import { type Api, isIndexName, type Product } from "./api.ts";
 import {
@@ -166,7 +166,7 @@ export function elasticsearch(config: z.output<typeof elasticsearchSchema>): Api
     classify(failure) {
       const error = ["", "/index", "/update", "/delete"].map((action) => at(failure, `${action}/error`)).find(Boolean);
       const type = at(error, "/type");
-      if (type === "invalid_index_name_exception" && !index.includes("${")) return "UNAVAILABLE";
+      if (type === "invalid_index_name_exception" && !hasTokens(index)) return "UNAVAILABLE";
       return ELASTICSEARCH_INDEX_FAULT.test(textOf(at(error, "/reason") ?? ""))
         ? "UNAVAILABLE"
         : ELASTICSEARCH_ERRORS.get(type);

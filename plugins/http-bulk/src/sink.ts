@@ -37,6 +37,10 @@ export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
   open: (context) => new BulkWriter(context),
 });
 
+/**
+ * Writes documents in bulk requests. Consecutive writes of one kind form a run, up to the limit of a request, and a request
+ * never spans two runs, so that writes are applied in order. Each batch starts a new run.
+ */
 class BulkWriter implements Writer<Entry> {
   readonly limits: { readonly bytes: number };
   private readonly context: ConnectorContext<Api, HttpClient>;
@@ -64,13 +68,16 @@ class BulkWriter implements Writer<Entry> {
     const write = this.converter.convert(batch, index);
     const kind = write.move ? "move" : write.kind;
     if (kind !== this.run.kind || this.run.remaining === 0) {
-      const { config } = this.context;
-      const isAlone = kind === "move" || kind === "truncate";
-      const limit = isAlone ? 1 : kind === "delete" ? config.delete?.max_ids : config[kind]?.max_documents;
-      this.run = { number: this.run.number + 1, kind, remaining: limit ?? Infinity };
+      this.run = { number: this.run.number + 1, kind, remaining: this.maxPerRequest(kind) ?? Infinity };
     }
     this.run.remaining -= 1;
     return { write, run: this.run.number };
+  }
+
+  private maxPerRequest(kind: WriteKind | "move"): number | null | undefined {
+    const { config } = this.context;
+    if (kind === "move" || kind === "truncate") return 1;
+    return kind === "delete" ? config.delete?.max_ids : config[kind]?.max_documents;
   }
 
   sizeOf({ write }: Entry): number {

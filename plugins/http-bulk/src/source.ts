@@ -16,8 +16,7 @@ import {
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
-import { advance, cursorOf, END, formatPosition, isCounting, readRequest } from "./cursor.ts";
-import { readErrors } from "./errors.ts";
+import { advance, cursorOf, END, formatPosition, invalidResponse, isCounting, readRequest } from "./cursor.ts";
 import { arrayAt, at, numberOf, textOf, tryParse } from "./json.ts";
 import { StreamReader } from "./stream.ts";
 
@@ -73,6 +72,10 @@ interface FetchedPage {
   readonly next: string;
 }
 
+/**
+ * Reads one page per request. The position is the only state that matters: `page` is a cache, which is used while the position
+ * points into it, and is fetched again otherwise.
+ */
 class PageReader implements CursorReader {
   private readonly rules: Read;
   private readonly context: ConnectorContext<Api, HttpClient>;
@@ -166,6 +169,6 @@ class PageReader implements CursorReader {
   }
 
   private invalid(reason: string): Error {
-    return readErrors.INVALID_RESPONSE({ target: this.context.target, reason });
+    return invalidResponse(this.context.target, reason);
   }
 }

@@ -3,8 +3,7 @@ import { createSplitter, type HttpClient, type HttpStream, type Splitter, type S
 import { batchOf, type ConnectorContext, type CursorReader, errors, Message, type Page } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
-import { advance, cursorOf, formatPosition, readRequest } from "./cursor.ts";
-import { readErrors } from "./errors.ts";
+import { advance, cursorOf, formatPosition, invalidResponse, readRequest } from "./cursor.ts";
 import { textOf, tryParse } from "./json.ts";
 
 const MAX_ITEM_BYTES = 64 * 1024 * 1024;
@@ -69,7 +68,7 @@ export class StreamReader implements CursorReader {
       // An unterminated event may be truncated. The server sends it again after the reconnect.
       return this.rules.stream === "sse" ? [] : splitter.end();
     } catch {
-      throw readErrors.INVALID_RESPONSE({ target: this.context.target, reason: "a line or event exceeds 64 MiB" });
+      throw invalidResponse(this.context.target, "a line or event exceeds 64 MiB");
     }
   }
 

@@ -1,96 +1,79 @@
 import { checkTls } from "@mqb/net";
 import { parseListenAddress } from "@mqb/net/http-listener";
-import { type CheckContext, checkTrust, type Diagnostic, isMqbError, type Side } from "@mqb/sdk";
+import { type CheckContext, checkTrust, type Diagnostic, Diagnostics, diagnosticOf, errors, type Side } from "@mqb/sdk";
 import type { HttpConfig } from "./config.ts";
 import { parseTarget } from "./sink/target.ts";
-import { checkStreamable } from "./source/streamable.ts";
 import { encodeValue, FRAMING } from "./wire/headers.ts";
 
 export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnostic[] {
-  const role = side === "input" ? "listener" : "client";
-  return [
-    ...(side === "input" ? checkInput(config) : checkOutput(config)),
-    ...checkTls(config.tls, ["tls"], role),
-    ...checkHeaders(config, side),
-  ];
+  const report = new Diagnostics();
+  if (side === "input") checkInput(config, report);
+  else checkOutput(config, report);
+  report.all.push(...checkTls(config.tls, ["tls"], side === "input" ? "listener" : "client"));
+  checkHeaders(config, side, report);
+  return report.all;
 }
 
-function checkInput(config: HttpConfig): Diagnostic[] {
-  const diagnostics = diagnose("url", () => parseListenAddress(config.url));
-  diagnostics.push(...diagnose("receive_streamable", () => checkStreamable(config)));
+function checkInput(config: HttpConfig, report: Diagnostics): void {
+  attempt("url", () => parseListenAddress(config.url), report);
+  attempt("receive_streamable", () => checkStreamable(config), report);
   // A webhook signature does not count, because it covers only the body.
   const authenticated = Boolean(config.basic_auth ?? (config.tls?.required && config.tls.ca_file));
   const remedy = "set basic_auth, or require client certificates with tls.ca_file";
-  diagnostics.push(...checkTrust({ trusted: config.trust_metadata, authenticated }, remedy));
+  report.all.push(...checkTrust({ trusted: config.trust_metadata, authenticated }, remedy));
   if (config.workers > 0) {
-    diagnostics.push({
-      level: "note",
-      path: ["workers"],
-      code: "MQB_HTTP_WORKERS",
-      message: `"workers" has no effect: one thread serves all connections`,
-      hint: "for more cores start several processes that share the port: MQ_BRIDGE_HTTP_REUSEPORT",
-    });
+    const hint = "for more cores start several processes that share the port: MQ_BRIDGE_HTTP_REUSEPORT";
+    report.noEffect("workers", `"workers" has no effect: one thread serves all connections`, hint, "note");
   }
   if (config.tls?.required !== true && /^https:/i.test(config.url)) {
-    diagnostics.push({
-      level: "error",
-      path: ["url"],
-      code: "MQB_HTTP_TLS",
-      message: `"url" begins with https://, but TLS is not enabled`,
-      hint: "set tls.required, cert_file and key_file",
-    });
+    const hint = "set tls.required, cert_file and key_file";
+    report.error("url", `"url" begins with https://, but TLS is not enabled`, hint);
   }
-  return diagnostics;
 }
 
-function checkOutput(config: HttpConfig): Diagnostic[] {
-  const diagnostics = diagnose("url", () => parseTarget(config.url));
+function checkOutput(config: HttpConfig, report: Diagnostics): void {
+  attempt("url", () => parseTarget(config.url), report);
   const hasHeader = Object.keys(config.custom_headers ?? {}).some((name) => name.toLowerCase() === "authorization");
   if (config.oauth2 && (config.basic_auth || hasHeader)) {
     const message = `"oauth2" cannot be combined with "basic_auth" or an Authorization header in "custom_headers"`;
-    diagnostics.push({
-      level: "error",
-      path: ["oauth2"],
-      code: "MQB_HTTP_HEADER",
-      message,
-      hint: "remove one of them",
-    });
+    report.error("oauth2", message, "remove one of them");
   }
   const method = config.method?.toUpperCase();
-  if (method === "CONNECT" || method === "TRACE") {
-    diagnostics.push({
-      level: "error",
-      path: ["method"],
-      code: "MQB_HTTP_METHOD",
-      message: `requests are not sent with the method ${method}`,
-    });
+  if (method === "CONNECT" || method === "TRACE")
+    report.error("method", `requests are not sent with the method ${method}`);
+}
+
+function checkHeaders(config: HttpConfig, side: Side, report: Diagnostics): void {
+  for (const [name, value] of Object.entries(config.custom_headers ?? {})) {
+    const path = ["custom_headers", name];
+    const header = `the header "${name}" of custom_headers`;
+    const lower = name.toLowerCase();
+    if (lower === "authorization" && side === "output" && config.basic_auth != null)
+      report.error(path, `"basic_auth" and ${header} are both credentials`, "remove one of them");
+    else if (FRAMING.has(lower) || lower === "host") report.error(path, `${header} is set by the connection itself`);
+    else if (encodeValue(value) === undefined)
+      report.error(path, `${header} has a value with a line break or control character`);
   }
-  return diagnostics;
 }
 
-function checkHeaders(config: HttpConfig, side: Side): Diagnostic[] {
-  return Object.entries(config.custom_headers ?? {}).flatMap(([name, value]): Diagnostic[] => {
-    const isDuplicate = name.toLowerCase() === "authorization" && side === "output" && config.basic_auth != null;
-    if (isDuplicate) {
-      const message = `"basic_auth" and the header "${name}" of custom_headers are both credentials`;
-      const hint = "remove one of them";
-      return [{ level: "error", path: ["custom_headers", name], code: "MQB_HTTP_HEADER", message, hint }];
-    }
-    const framing = FRAMING.has(name.toLowerCase()) || name.toLowerCase() === "host";
-    if (!framing && encodeValue(value) !== undefined) return [];
-    const reason = framing ? "is set by the connection itself" : "has a value with a line break or control character";
-    const message = `the header "${name}" of custom_headers ${reason}`;
-    return [{ level: "error", path: ["custom_headers", name], code: "MQB_HTTP_HEADER", message }];
-  });
-}
-
-function diagnose(field: string, read: () => unknown): Diagnostic[] {
+function attempt(option: string, read: () => unknown, report: Diagnostics): void {
   try {
     read();
-    return [];
   } catch (error) {
-    if (!isMqbError(error)) throw error;
-    const { code, message, hint } = error;
-    return [{ level: "error", path: [field], code, message, ...(hint === undefined ? {} : { hint }) }];
+    report.all.push(diagnosticOf([option], error));
   }
+}
+
+const STREAM_CONFLICTS = [
+  ["webhook_signature", "messages would be delivered before the signature of the whole body is verified"],
+  ["fire_and_forget", "the response consists of the replies to the items"],
+  ["compression_enabled", "a streamed response is not compressed"],
+] as const;
+
+/** @throws `INVALID_CONFIG` for an option that is incompatible with `receive_streamable`. */
+export function checkStreamable(config: HttpConfig): void {
+  const conflict = config.receive_streamable && STREAM_CONFLICTS.find(([option]) => config[option]);
+  if (!conflict) return;
+  const reason = `"${conflict[0]}" cannot be combined with receive_streamable: ${conflict[1]}`;
+  throw errors.INVALID_CONFIG({ target: "the http input", reason }, { hint: "remove one of them" });
 }

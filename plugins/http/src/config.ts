@@ -4,7 +4,7 @@ import { oauth2Schema, proxySchema } from "@mqb/net/http-client";
 import { originsSchema } from "@mqb/net/http-listener";
 import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";
-import { signatureSchema } from "./webhook/config.ts";
+import { signatureSchema } from "./webhook.ts";
 
 const name = z.string().regex(/^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/, { error: "expected the name of a header" });
 const methodName = z.string().regex(/^[A-Za-z][A-Za-z-]*$/, { error: "expected an HTTP method" });

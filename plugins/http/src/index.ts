@@ -1,7 +1,6 @@
 import { definePlugin } from "@mqb/sdk";
 import type { HttpOptions } from "./config.ts";
-import { controlMetadata } from "./control-metadata.ts";
-import { http } from "./endpoint.ts";
+import { controlMetadata, http } from "./endpoint.ts";
 import { httpScheme, httpsScheme } from "./uri.ts";
 
 export type { HttpConfig, HttpOptions } from "./config.ts";

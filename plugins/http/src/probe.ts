@@ -1,9 +1,7 @@
-import { createServer } from "node:net";
-import { type Address, formatAddress, readTls } from "@mqb/net";
+import { formatAddress, readTls } from "@mqb/net";
 import { basicAuthorization, HttpClient } from "@mqb/net/http-client";
-import { parseListenAddress } from "@mqb/net/http-listener";
-import type { ProbeContext, ProbeResult } from "@mqb/sdk";
-import { codeOf, describeError, errors } from "@mqb/sdk";
+import { listenError, parseListenAddress } from "@mqb/net/http-listener";
+import { codeOf, describeError, errors, type ProbeContext, type ProbeResult } from "@mqb/sdk";
 import type { HttpConfig } from "./config.ts";
 import { reasonOf } from "./errors.ts";
 import { parseTarget, type Target } from "./sink/target.ts";
@@ -25,21 +23,19 @@ async function probeListener(config: HttpConfig, context: ProbeContext): Promise
   } catch (error) {
     results.push({ check: "certificate", ok: false, detail: reasonOf(error) });
   }
-  const reason = await listenError(address);
-  if (reason === undefined) results.push({ check: "reachable", ok: true, detail: `${display} is available`, identity });
+  const error = await listenError(address);
+  if (!error) results.push({ check: "reachable", ok: true, detail: `${display} is available`, identity });
   else {
     const hint = "stop the other program, or use another port";
-    results.push({ check: "reachable", ok: false, detail: `cannot listen on ${display}: ${reason}`, hint, identity });
+    results.push({
+      check: "reachable",
+      ok: false,
+      detail: `cannot listen on ${display}: ${reasonOf(error)}`,
+      hint,
+      identity,
+    });
   }
   return results;
-}
-
-function listenError({ host, port }: Address): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once("error", (error) => resolve(reasonOf(error)));
-    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(undefined)));
-  });
 }
 
 /** Sends `OPTIONS`, which has no side effects. */

@@ -3,7 +3,7 @@ import { Codings } from "@mqb/codecs/content-encoding";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { stubServer, sendRequest, forever, type Listening, listening, sink } from "./support.ts";
+import { forever, type Listening, listening, sendRequest, sink, stubServer } from "./support.ts";
 
 const codings = new Codings();
 const text = "a compressible payload ".repeat(100);
@@ -143,7 +143,7 @@ describe("a sink", () => {
       const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
       expect(outcome, path).toMatchObject({
         type: "failed",
-        error: { code: "MQB_HTTP_INVALID_RESPONSE", kind: "permanent" },
+        error: { code: "MQB_INVALID_RESPONSE", kind: "permanent" },
       });
     }
   });

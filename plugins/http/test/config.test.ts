@@ -27,51 +27,51 @@ describe("a configuration", () => {
   });
 
   it.each([
-    ["input", { url: "8080" }, "error MQB_LISTENER_INVALID_ADDRESS input.http.url"],
-    ["input", { url: "h:99999" }, "error MQB_LISTENER_INVALID_ADDRESS input.http.url"],
-    ["input", { url: "[h]:80" }, "error MQB_LISTENER_INVALID_ADDRESS input.http.url"],
-    ["input", { url: "https://h:443" }, "error MQB_HTTP_TLS input.http.url"],
-    ["input", { url: "h:80", workers: 4 }, "note MQB_HTTP_WORKERS input.http.workers"],
+    ["input", { url: "8080" }, "error MQB_INVALID_URL input.http.url"],
+    ["input", { url: "h:99999" }, "error MQB_INVALID_URL input.http.url"],
+    ["input", { url: "[h]:80" }, "error MQB_INVALID_URL input.http.url"],
+    ["input", { url: "https://h:443" }, "error MQB_INVALID_CONFIG input.http.url"],
+    ["input", { url: "h:80", workers: 4 }, "note MQB_CONFIG_NO_EFFECT input.http.workers"],
     ["input", { url: "h:443", tls: { required: true } }, "error MQB_TLS_IDENTITY input.http.tls.required"],
     [
       "input",
       { url: "h:80", receive_streamable: true, webhook_signature: { scheme: "github", secret: "s" } },
-      "error MQB_HTTP_STREAM_CONFLICT input.http.receive_streamable",
+      "error MQB_INVALID_CONFIG input.http.receive_streamable",
     ],
     [
       "input",
       { url: "h:80", receive_streamable: true, fire_and_forget: true },
-      "error MQB_HTTP_STREAM_CONFLICT input.http.receive_streamable",
+      "error MQB_INVALID_CONFIG input.http.receive_streamable",
     ],
     [
       "input",
       { url: "h:80", receive_streamable: true, compression_enabled: true },
-      "error MQB_HTTP_STREAM_CONFLICT input.http.receive_streamable",
+      "error MQB_INVALID_CONFIG input.http.receive_streamable",
     ],
     [
       "input",
       { url: "h:80", custom_headers: { "Content-Length": "1" } },
-      "error MQB_HTTP_HEADER input.http.custom_headers.Content-Length",
+      "error MQB_INVALID_CONFIG input.http.custom_headers.Content-Length",
     ],
     ["output", { url: "example.com" }, "error MQB_INVALID_URL output.http.url"],
     ["output", { url: "ftp://example.com" }, "error MQB_INVALID_URL output.http.url"],
     ["output", { url: "http://h/#part" }, "error MQB_INVALID_URL output.http.url"],
-    ["output", { url: "http://h", method: "CONNECT" }, "error MQB_HTTP_METHOD output.http.method"],
+    ["output", { url: "http://h", method: "CONNECT" }, "error MQB_INVALID_CONFIG output.http.method"],
     ["output", { url: "https://h", tls: { key_file: "k" } }, "error MQB_TLS_IDENTITY output.http.tls.key_file"],
     [
       "output",
       { url: "http://h", custom_headers: { a: "b\nc: d" } },
-      "error MQB_HTTP_HEADER output.http.custom_headers.a",
+      "error MQB_INVALID_CONFIG output.http.custom_headers.a",
     ],
     [
       "output",
       { url: "http://h", basic_auth: ["u", "p"], custom_headers: { Authorization: "Bearer t" } },
-      "error MQB_HTTP_HEADER output.http.custom_headers.Authorization",
+      "error MQB_INVALID_CONFIG output.http.custom_headers.Authorization",
     ],
     [
       "output",
       { url: "http://h", custom_headers: { host: "evil" } },
-      "error MQB_HTTP_HEADER output.http.custom_headers.host",
+      "error MQB_INVALID_CONFIG output.http.custom_headers.host",
     ],
   ] as const)("of an %s is invalid: %j", (side, http, expected) => {
     expect(problemsOf(side, http)).toContain(expected);

@@ -6,9 +6,9 @@ import { createServer, Socket } from "node:net";
 import { batchOf, type Clock, Message, type MqbError, systemClock } from "@mqb/core/plugin";
 import { fakeContext, freePort, testCertificates } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
-import plugin, { http } from "../src/index.ts";
 import { httpSchema } from "../src/config.ts";
-import { stubServer, forever, sink } from "./support.ts";
+import plugin, { http } from "../src/index.ts";
+import { forever, sink, stubServer } from "./support.ts";
 
 const single = batchOf([new Message("x")]);
 
@@ -169,7 +169,7 @@ describe("a connection", () => {
     });
     await using opened = await sink({ url: server.url, request_timeout_ms: 40 });
     expect((await opened.end.send(single, forever()))![0]).toMatchObject({
-      error: { code: "MQB_HTTP_TIMEOUT", kind: "retryable" },
+      error: { code: "MQB_REQUEST_TIMEOUT", kind: "retryable" },
     });
   });
 

@@ -1,6 +1,6 @@
 import { type Disposition, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { HttpDelivery } from "../src/source/delivery.ts";
+import { HttpDelivery } from "../src/source/consumer.ts";
 import type { Entry } from "../src/source/entry.ts";
 
 function entry(

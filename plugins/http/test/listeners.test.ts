@@ -4,7 +4,7 @@ import standard from "@mqb/standard";
 import { CollectingPublisher, fakePlugin, freePort } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin, { type HttpOptions } from "../src/index.ts";
-import { sendRequest, portOf, stub } from "./support.ts";
+import { portOf, sendRequest, stub } from "./support.ts";
 
 const registry = createRegistry([plugin, standard]);
 
@@ -52,7 +52,7 @@ describe("routes that share a listener", () => {
       () => undefined,
       (thrown: unknown) => thrown,
     );
-    expect(codeOf(error)).toBe("MQB_LISTENER_MOUNT_CONFLICT");
+    expect(codeOf(error)).toBe("MQB_INVALID_CONFIG");
     for (const named of ["one", "two", "POST /x", String(set.port)]) expect(String(error)).toContain(named);
     expect((await sendRequest(`${set.url}/x`)).text).toBe("one");
   });
@@ -61,7 +61,7 @@ describe("routes that share a listener", () => {
     await using set = await routes({ one: { path: "/x" }, two: { path: "/y", server_protocol: "http1_only" } });
     await set.all[0]!.start();
     await expect(set.all[1]!.start()).rejects.toThrow(
-      /"one" and "two" share the listener .* differ in server_protocol/,
+      /127.0.0.1:\d+: the routes "one" and "two" share the listener and differ in server_protocol/,
     );
   });
 

@@ -6,7 +6,7 @@ import { type RequestOptions, request as sendSecure } from "node:https";
 import { connect } from "node:net";
 import { CollectingPublisher, fakePlugin, testCertificates } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { sendRequest, bodyOf, listening, raw, source } from "./support.ts";
+import { bodyOf, listening, raw, sendRequest, source } from "./support.ts";
 
 const pem = testCertificates();
 const tls = { required: true, cert_file: pem.server.cert, key_file: pem.server.key };
@@ -155,7 +155,7 @@ describe("sharing the port between processes", () => {
         await using first = await opening;
         await using second = await source({ url: `127.0.0.1:${first.port}` });
         expect(second.port).toBe(first.port);
-      } else await expect(opening).rejects.toMatchObject({ code: "MQB_LISTENER_REUSE_PORT", kind: "config" });
+      } else await expect(opening).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
     } finally {
       delete process.env["MQ_BRIDGE_HTTP_REUSEPORT"];
     }

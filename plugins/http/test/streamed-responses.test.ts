@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { batchOf, codeOf, Message, MqbError } from "@mqb/core/plugin";
 import { CollectingPublisher, FakeClock, fakePlugin, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { stubServer, forever, sink } from "./support.ts";
+import { forever, sink, stubServer } from "./support.ts";
 
 async function streaming(respond: (response: ServerResponse) => void, clock?: FakeClock, options = {}) {
   const items = new CollectingPublisher();
@@ -194,7 +194,7 @@ describe("the items of a streamed response", () => {
     const [compressed] = (await set.end.send(batchOf([request]), forever()))!;
     expect(compressed).toMatchObject({
       type: "failed",
-      error: { code: "MQB_HTTP_INVALID_RESPONSE", kind: "permanent" },
+      error: { code: "MQB_INVALID_RESPONSE", kind: "permanent" },
     });
     await using bad = await streaming((response) => response.writeHead(503).end("busy"));
     expect((await bad.end.send(batchOf([request]), forever()))![0]).toMatchObject({ error: { code: "MQB_THROTTLED" } });

@@ -2,8 +2,8 @@ import { createHmac } from "node:crypto";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { signatureCheck, signer } from "../src/webhook/check.ts";
-import { sendRequest, forever, type Listening, listening, sink, source } from "./support.ts";
+import { signatureCheck, signer } from "../src/webhook.ts";
+import { forever, type Listening, listening, sendRequest, sink, source } from "./support.ts";
 
 function listenInto(publisher: CollectingPublisher, input = {}, middlewares: unknown[] = []): Promise<Listening> {
   return listening(input, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher } })], middlewares });
@@ -35,7 +35,7 @@ describe("a signed request", () => {
 
   it("cannot be combined with receive_streamable", async () => {
     const options = { receive_streamable: true, webhook_signature: { scheme: "github", secret: SECRET } } as const;
-    await expect(source(options)).rejects.toMatchObject({ code: "MQB_HTTP_STREAM_CONFLICT", kind: "config" });
+    await expect(source(options)).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
   });
 
   it("is verified with the Stripe scheme, including multiple signatures and expiry", () => {

@@ -27,17 +27,22 @@ export const forkHelper: StartHelper = (onResponse, onExit) => {
   return { send: (request) => child.send(request), kill: () => child.kill("SIGKILL") };
 };
 
+const LIBRARY_PATHS: Partial<Record<NodeJS.Platform, string>> = { win32: "PATH", darwin: "DYLD_LIBRARY_PATH" };
+
 function helperEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const { MQB_IBM_MQ_LIB: library, MQ_INSTALLATION_PATH: installation } = env;
   const isWindows = process.platform === "win32";
   const directory = library ? dirname(library) : installation && join(installation, isWindows ? "bin64" : "lib64");
   if (!directory) return env;
-  const variable = isWindows ? "PATH" : process.platform === "darwin" ? "DYLD_LIBRARY_PATH" : "LD_LIBRARY_PATH";
+  const variable = LIBRARY_PATHS[process.platform] ?? "LD_LIBRARY_PATH";
   const path = [directory, env[variable]].filter(Boolean).join(delimiter);
   return { ...env, [variable]: path, MQIJS_PREFER_INSTALLED_LIBRARY: "1" };
 }
 
-/** The asynchronous interface to a session in a helper. */
+/**
+ * The asynchronous interface to a session in a helper. The helper responds in the order of the calls. Once it has ended, every
+ * pending and later call gets `lastResponse`, a failure.
+ */
 export class Client {
   private readonly helper: Helper;
   private readonly target: string;

@@ -1,4 +1,4 @@
-import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 
 /** The largest message that IBM MQ supports. */
@@ -69,21 +69,17 @@ export function queueProblem(name: string): string | undefined {
 }
 
 export function check(config: Config, context: CheckContext): Diagnostic[] {
-  const diagnostics: Diagnostic[] = [];
-  const report = (level: Diagnostic["level"], path: string, message: string, hint: string): void => {
-    diagnostics.push({ level, path: path.split("."), code: errors.INVALID_CONFIG.code, message, hint });
-  };
+  const report = new Diagnostics();
   if (!connectionName(config.url))
-    report("error", "url", "invalid connection name", "use host(port); put credentials in username and password");
+    report.error("url", "invalid connection name", "use host(port); put credentials in username and password");
   const name = destinationOf(config, context);
-  const problem = config.topic || (context.side === "output" && name.includes("${")) ? undefined : queueProblem(name);
-  if (problem) report("error", "queue", problem, "set queue to a name such as DEV.QUEUE.1");
+  const problem = config.topic || (context.side === "output" && hasTokens(name)) ? undefined : queueProblem(name);
+  if (problem) report.error("queue", problem, "set queue to a name such as DEV.QUEUE.1");
   if (config.tls?.required && !config.tls.cipher_spec)
-    report("error", "tls.cipher_spec", "TLS requires tls.cipher_spec", "use the CipherSpec of the channel");
-  if (config.password && !config.username)
-    report("error", "password", "a password requires a user name", "set username");
-  if (config.topic && config.queue) report("warning", "queue", "queue has no effect with topic", "remove one of them");
+    report.error("tls.cipher_spec", "TLS requires tls.cipher_spec", "use the CipherSpec of the channel");
+  if (config.password && !config.username) report.error("password", "a password requires a user name", "set username");
+  if (config.topic && config.queue) report.noEffect("queue", "queue has no effect with topic", "remove one of them");
   if (config.internal_buffer_size)
-    report("note", "internal_buffer_size", "internal_buffer_size has no effect", "remove it");
-  return diagnostics;
+    report.noEffect("internal_buffer_size", "internal_buffer_size has no effect", "remove it", "note");
+  return report.all;
 }

@@ -1,9 +1,24 @@
-import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import { API_VERSION, type ControlKey, defineConnector, definePlugin, hasTokens, type Plugin } from "@mqb/sdk";
 import { Client, type StartHelper } from "./client.ts";
 import { type Config, check, connectionName, destinationOf, schema } from "./config.ts";
-import { controlMetadata } from "./control.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
+
+/** The metadata that the endpoint interprets. */
+const controlMetadata: readonly ControlKey[] = [
+  {
+    key: "mqb.src.ibmmq_expiry",
+    effect: "the queue manager discards the message after that many tenths of a second",
+    enabledBy: "an ibmmq input",
+    hostileValue: "1",
+  },
+  {
+    key: "mqb.src.ibmmq_*",
+    effect: "restores the message descriptor and the properties",
+    enabledBy: "an ibmmq input",
+    hostileValue: "1",
+  },
+];
 
 export function createPlugin(startHelper: StartHelper): Plugin {
   const connector = defineConnector<Config, Client>({
@@ -32,7 +47,7 @@ export function createPlugin(startHelper: StartHelper): Plugin {
     async probe(context) {
       const { client, config, side, target } = context;
       const name = destinationOf(config, context);
-      if (name.includes("${")) return [];
+      if (hasTokens(name)) return [];
       await client.call(side === "input" ? "openInput" : "openOutput", name);
       return [{ check: "exists", ok: true, detail: `opened ${target} for ${side}` }];
     },

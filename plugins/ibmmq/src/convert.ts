@@ -39,11 +39,15 @@ const FIELDS: readonly (readonly [keyof Descriptor, string, ((text: string) => u
 
 const isSet = (bytes: Buffer | undefined): bytes is Buffer => bytes?.some((byte) => byte !== 0) ?? false;
 
+function fieldText(value: unknown): string {
+  if (!Buffer.isBuffer(value)) return String(value).trimEnd();
+  return isSet(value) ? value.toString("hex") : "";
+}
+
 export function toMessage({ descriptor, data }: MqMessage, queue: string): Message {
   const metadata = new Map([[`${PREFIX}queue`, queue]]);
   for (const [field, name] of FIELDS) {
-    const value = descriptor[field] ?? "";
-    const text = Buffer.isBuffer(value) ? (isSet(value) ? value.toString("hex") : "") : String(value).trimEnd();
+    const text = fieldText(descriptor[field] ?? "");
     if (text !== "") metadata.set(PREFIX + name, text);
   }
   const length = headerLength(descriptor, data);

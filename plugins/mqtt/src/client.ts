@@ -32,7 +32,10 @@ export interface Publication extends Content {
   readonly dynamicTopic: boolean;
 }
 
-/** One connection to a broker. It does not reconnect and does not acknowledge messages by itself. */
+/**
+ * One connection to a broker. It does not reconnect and does not acknowledge messages by itself. At most `window` publications
+ * are unconfirmed, over all callers. While it is paused, at most one received message waits in `blocked`, and the socket is not read.
+ */
 export class Client {
   readonly mqtt: MqttClient;
   readonly ack: (packet: IPublishPacket) => void;

@@ -1,6 +1,15 @@
 import { createHash } from "node:crypto";
 import { type Address, checkTls, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, field, formatField, integer, type ProbeContext } from "@mqb/sdk";
+import {
+  type CheckContext,
+  type Diagnostic,
+  Diagnostics,
+  field,
+  formatField,
+  hasTokens,
+  integer,
+  type ProbeContext,
+} from "@mqb/sdk";
 import * as z from "zod";
 import { filterProblem, stringProblem, topicProblem } from "./topic.ts";
 
@@ -135,32 +144,29 @@ export function clientIdOf(config: Config, context: ProbeContext): string | unde
 }
 
 export function check(config: Config, context: CheckContext): Diagnostic[] {
-  const diagnostics = [...checkTls(config.tls, ["tls"], "client")];
-  const report = (level: Diagnostic["level"], name: keyof Config, message: string, hint: string): void => {
-    diagnostics.push({ level, path: [name], code: errors.INVALID_CONFIG.code, message, hint });
-  };
+  const report = new Diagnostics(checkTls(config.tls, ["tls"], "client"));
   const broker = brokerOf(config);
-  if (!broker) report("error", "url", "invalid MQTT URL", "use mqtt://host:port or mqtts://host:port, without a path");
+  if (!broker) report.error("url", "invalid MQTT URL", "use mqtt://host:port or mqtts://host:port, without a path");
   if (broker?.password !== undefined && broker.username === undefined)
-    report("error", "password", "a password requires a user name", "set username");
+    report.error("password", "a password requires a user name", "set username");
   const topic = topicOf(config, context);
-  const isTemplate = context.side === "output" && topic.includes("${");
-  const problem = context.side === "input" ? filterProblem(topic) : isTemplate ? undefined : topicProblem(topic);
-  if (problem) report("error", "topic", `invalid topic: ${problem}`, "use a topic such as sensors/1/temperature");
+  const validate = context.side === "input" ? filterProblem : topicProblem;
+  const problem = context.side === "output" && hasTokens(topic) ? undefined : validate(topic);
+  if (problem) report.error("topic", `invalid topic: ${problem}`, "use a topic such as sensors/1/temperature");
   const idProblem = stringProblem(config.client_id ?? "");
-  if (idProblem) report("error", "client_id", `invalid client_id: ${idProblem}`, "use letters, digits and hyphens");
+  if (idProblem) report.error("client_id", `invalid client_id: ${idProblem}`, "use letters, digits and hyphens");
   if (topic.startsWith("$share/") && context.side === "input" && !config.client_id && !config.clean_session) {
     const message = "replicas of this route have the same default client id and would disconnect each other";
-    report("warning", "topic", message, "set a different client_id for each member of the shared subscription");
+    report.warning("topic", message, "set a different client_id for each member of the shared subscription");
   }
-  if (config.qos > 2) report("warning", "qos", `qos ${config.qos} acts as 1`, "use 0, 1 or 2");
+  if (config.qos > 2) report.warning("qos", `qos ${config.qos} acts as 1`, "use 0, 1 or 2");
   if (config.protocol === "v3" && typeof config.session_expiry_interval === "number") {
     const message = "session_expiry_interval has no effect with MQTT 3.1.1";
-    report("warning", "session_expiry_interval", message, "remove it, or use protocol: v5");
+    report.noEffect("session_expiry_interval", message, "remove it, or use protocol: v5");
   }
   if (config.protocol === "v3" && config.preserve_expiration) {
     const message = "preserve_expiration has no effect with MQTT 3.1.1";
-    report("warning", "preserve_expiration", message, "remove it, or use protocol: v5");
+    report.noEffect("preserve_expiration", message, "remove it, or use protocol: v5");
   }
-  return diagnostics;
+  return report.all;
 }

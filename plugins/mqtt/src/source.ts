@@ -29,7 +29,7 @@ export const source = pushSource<Config, Client, IPublishPacket>({
   }),
   hints: (config) => ({
     scaling: config.topic?.startsWith("$share/") ? "shared" : "independent",
-    durableSetting: config.qos === 0 ? "qos: 1" : config.delayed_ack ? "delayed_ack: false" : "clean_session: false",
+    durableSetting: durableSetting(config),
     ephemeralSetting: config.qos === 0 ? "qos: 0" : ephemeralSetting(config),
   }),
   toMessage: (packet, { config }) => toMessage(packet, config),
@@ -131,4 +131,9 @@ async function reply(
     if (!denied && kindOf(error, "connection") !== "permanent") throw error;
     log.error(`cannot send the reply to ${JSON.stringify(topic.slice(0, 200))}`, { error });
   }
+}
+
+function durableSetting({ qos, delayed_ack }: Config): string {
+  if (qos === 0) return "qos: 1";
+  return delayed_ack ? "delayed_ack: false" : "clean_session: false";
 }

@@ -1,8 +1,8 @@
 import { checkTls } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, type MqbError } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, diagnosticOf, hasTokens } from "@mqb/sdk";
 import type { NatsConfig } from "./config.ts";
 import { parseServers } from "./servers.ts";
-import { isTemplate, nameProblem, subjectProblem } from "./subjects.ts";
+import { nameProblem, subjectProblem } from "./subjects.ts";
 
 type Field = keyof NatsConfig;
 
@@ -15,53 +15,48 @@ const STREAM_FIELDS = [
 ] as const;
 
 export function check(config: NatsConfig, { side }: CheckContext): readonly Diagnostic[] {
-  return [
-    ...checkUrl(config),
-    ...checkNames(config, side),
-    ...checkCredentials(config),
-    ...checkTls(config.tls, ["tls"], "client"),
-    ...(side === "input" ? checkInput(config) : []),
-    ...checkUnused(config, side),
-  ];
-}
-
-function* checkUrl({ url }: NatsConfig): Iterable<Diagnostic> {
+  const report = new Diagnostics();
   try {
-    parseServers(url);
+    parseServers(config.url);
   } catch (error) {
-    const { code, message, hint } = error as MqbError;
-    yield { level: "error", path: ["url"], code, message, ...(hint && { hint }) };
+    report.all.push(diagnosticOf(["url"], error));
   }
+  checkNames(config, side, report);
+  checkCredentials(config, report);
+  report.all.push(...checkTls(config.tls, ["tls"], "client"));
+  if (side === "input") checkInput(config, report);
+  checkUnused(config, side, report);
+  return report.all;
 }
 
-function* checkNames(config: NatsConfig, side: CheckContext["side"]): Iterable<Diagnostic> {
+function checkNames(config: NatsConfig, side: CheckContext["side"], report: Diagnostics): void {
   const checkSubject = (subject: string): string | undefined => {
-    if (!isTemplate(subject)) return subjectProblem(subject, { wildcards: true });
+    if (!hasTokens(subject)) return subjectProblem(subject, { wildcards: true });
     if (side === "input") return "only an output can use a template";
     return subjectProblem(subject.replace(/\$\{[^}]*\}/g, "x"));
   };
   for (const field of ["subject", "stream", "durable"] as const) {
     const value = config[field];
     const problem = value && (field === "subject" ? checkSubject(value) : nameProblem(value));
-    if (problem) yield invalid(field, `nats.${field} ${JSON.stringify(value)} is invalid: ${problem}`);
+    if (problem) report.error(field, `nats.${field} ${JSON.stringify(value)} is invalid: ${problem}`);
   }
 }
 
-function* checkCredentials(config: NatsConfig): Iterable<Diagnostic> {
+function checkCredentials(config: NatsConfig, report: Diagnostics): void {
   const methods = ["creds_file", "nkey_seed", "token", "username"] as const;
   const [first, second] = methods.filter((field) => config[field] != null);
-  if (first === "token" && second) yield noEffect(second, "token takes precedence");
+  if (first === "token" && second) noEffect(report, second, "token takes precedence");
   else if (second)
-    yield invalid(second, `nats.${first} and nats.${second} are mutually exclusive`, "remove one of them");
-  else if (config.password != null && config.username == null) yield noEffect("password", "username is not set");
+    report.error(second, `nats.${first} and nats.${second} are mutually exclusive`, "remove one of them");
+  else if (config.password != null && config.username == null) noEffect(report, "password", "username is not set");
 }
 
-function* checkInput(config: NatsConfig): Iterable<Diagnostic> {
+function checkInput(config: NatsConfig, report: Diagnostics): void {
   if (config.stream == null) {
     const hint = config.no_jetstream
       ? "with no_jetstream any name will do: it names the queue group that the readers share"
       : "name the JetStream stream that captures the subject";
-    yield invalid("stream", "a nats input needs a stream: nats.stream is missing", hint);
+    report.error("stream", "a nats input needs a stream: nats.stream is missing", hint);
   }
   const conflicts = [
     ["max_deliveries", "no_jetstream"],
@@ -70,28 +65,20 @@ function* checkInput(config: NatsConfig): Iterable<Diagnostic> {
   ] as const;
   for (const [field, other] of conflicts) {
     if (config[field] != null && config[other])
-      yield invalid(field, `nats.${field} cannot be combined with ${other}`, "remove one of them");
+      report.error(field, `nats.${field} cannot be combined with ${other}`, "remove one of them");
   }
 }
 
-function checkUnused(config: NatsConfig, side: CheckContext["side"]): Diagnostic[] {
-  const unused = (fields: readonly Field[], reason: string): Diagnostic[] =>
-    fields.filter((field) => config[field]).map((field) => noEffect(field, reason));
-  const diagnostics = config.no_jetstream ? unused([...STREAM_FIELDS, "deliver_policy"], "no_jetstream is set") : [];
-  if (side === "input") return diagnostics;
-  if (!config.request_reply) return [...diagnostics, ...unused(["request_timeout_ms"], "request_reply is not set")];
-  return config.no_jetstream ? diagnostics : unused([...STREAM_FIELDS, "stream"], "request_reply uses core NATS");
-}
-
-function invalid(field: Field, message: string, hint?: string): Diagnostic {
-  return { level: "error", path: [field], code: errors.INVALID_CONFIG.code, message, ...(hint && { hint }) };
-}
-
-function noEffect(field: Field, reason: string): Diagnostic {
-  return {
-    level: "warning",
-    path: [field],
-    code: "MQB_NATS_NO_EFFECT",
-    message: `nats.${field} has no effect: ${reason}`,
+function checkUnused(config: NatsConfig, side: CheckContext["side"], report: Diagnostics): void {
+  const unused = (fields: readonly Field[], reason: string): void => {
+    for (const field of fields) if (config[field]) noEffect(report, field, reason);
   };
+  if (config.no_jetstream) unused([...STREAM_FIELDS, "deliver_policy"], "no_jetstream is set");
+  if (side === "input") return;
+  if (!config.request_reply) unused(["request_timeout_ms"], "request_reply is not set");
+  else if (!config.no_jetstream) unused([...STREAM_FIELDS, "stream"], "request_reply uses core NATS");
+}
+
+function noEffect(report: Diagnostics, field: Field, reason: string): void {
+  report.noEffect(field, `nats.${field} has no effect: ${reason}`);
 }

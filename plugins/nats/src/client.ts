@@ -1,9 +1,16 @@
-import { setMaxListeners } from "node:events";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { readTls, tlsFailure } from "@mqb/net";
-import { type ClientOptions, type ConnectContext, classifyError, errors, type MqbError, orAborted } from "@mqb/sdk";
+import {
+  AbortScope,
+  type ClientOptions,
+  type ConnectContext,
+  classifyError,
+  errors,
+  type MqbError,
+  orAborted,
+} from "@mqb/sdk";
 import type * as Nats from "nats";
 import type { NatsConfig } from "./config.ts";
 import { classify } from "./errors.ts";
@@ -27,14 +34,13 @@ export function permissionDenied(target: string, { operation, subject }: Denial)
 export class NatsClient {
   readonly nats: typeof Nats;
   readonly connection: Nats.NatsConnection;
-  private readonly failure = new AbortController();
+  private readonly failure = new AbortScope();
   private readonly denialListeners = new Set<(denial: Denial) => void>();
   private nextFlush: Promise<void> | undefined;
 
   constructor(nats: typeof Nats, connection: Nats.NatsConnection, { target, fail }: ConnectContext) {
     this.nats = nats;
     this.connection = connection;
-    setMaxListeners(0, this.failure.signal);
     const lost = (cause: unknown): void => {
       this.failure.abort(
         classifyError(cause ?? errors.CONNECTION_LOST({ target }), target, classify, "CONNECTION_LOST"),

@@ -3,15 +3,6 @@ import type { ApiError, NatsError } from "nats";
 
 /** Errors whose kind or meaning has no common code. */
 export const natsErrors = defineErrors("MQB_NATS", {
-  NO_RESPONDER: errorRow<{ subject: string }>({
-    kind: "retryable",
-    message: (p) => `no responder is subscribed to ${p.subject}`,
-  }),
-  REQUEST_TIMEOUT: errorRow<{ subject: string; ms: number }>({
-    kind: "retryable",
-    message: (p) => `a request to ${p.subject} got no response within ${p.ms} ms`,
-    hint: "raise request_timeout_ms, or check the responder",
-  }),
   SUBJECT_MISMATCH: errorRow<{ pattern: string; reason: string }>({
     kind: "connection",
     message: (p) => `the message's own subject cannot be used for the output subject ${p.pattern}: ${p.reason}`,

@@ -1,4 +1,4 @@
-import { type ConnectorContext, failed, Notifier, type Outcome } from "@mqb/sdk";
+import { type ConnectorContext, failed, Notifier, type Outcome, onAbort } from "@mqb/sdk";
 import type { Msg } from "nats";
 import type { NatsClient } from "./client.ts";
 import { type HeaderRecord, toRawHeaders } from "./raw-headers.ts";
@@ -45,7 +45,7 @@ export class Requests<Item extends Outgoing> {
   private readonly batches = new Map<number, PendingBatch<Item>>();
   private readonly capacityFreed: Notifier;
   private readonly unsubscribe: () => void;
-  private readonly connectionLost = (): void => this.failWhere(this.context.client.closed.reason, () => true);
+  private readonly stopWatching: () => void;
   private inFlight = 0;
   private nextId = 0;
   private inboxError: Error | undefined;
@@ -63,13 +63,14 @@ export class Requests<Item extends Outgoing> {
       },
     });
     this.unsubscribe = () => subscription.unsubscribe();
-    client.closed.addEventListener("abort", this.connectionLost);
+    this.stopWatching = onAbort(client.closed, () => this.failWhere(client.closed.reason, () => true));
   }
 
   async send(records: readonly Item[], signal: AbortSignal): Promise<Outcome[]> {
     const { client, clock } = this.context;
-    while (this.inFlight > 0 && this.inFlight + records.length > MAX_IN_FLIGHT && !signal.aborted)
-      await this.capacityFreed.wait(signal);
+    // Checked again after each wait, because another batch may have taken the capacity first.
+    const hasCapacity = (): boolean => this.inFlight === 0 || this.inFlight + records.length <= MAX_IN_FLIGHT;
+    while (!hasCapacity() && !signal.aborted) await this.capacityFreed.wait(signal);
     signal.throwIfAborted();
     client.closed.throwIfAborted();
     if (this.inboxError) throw this.inboxError;
@@ -102,7 +103,7 @@ export class Requests<Item extends Outgoing> {
   }
 
   close(): void {
-    this.context.client.closed.removeEventListener("abort", this.connectionLost);
+    this.stopWatching();
     this.unsubscribe();
   }
 

@@ -3,8 +3,8 @@ import {
   batchSink,
   type ConnectorContext,
   DEDUPLICATED,
-  describeError,
   Destination,
+  describeError,
   errors,
   failed,
   hashId,
@@ -15,8 +15,8 @@ import {
   type Publisher,
   replied,
   type Sink,
-  wrapPublisher,
   type Writer,
+  wrapPublisher,
 } from "@mqb/sdk";
 import type { ApiError, Msg } from "nats";
 import { type NatsClient, permissionDenied } from "./client.ts";
@@ -130,10 +130,14 @@ function openTransport(context: Context, codec: HeaderCodec): Transport {
       new Requests<NatsRecord>(context, {
         timeoutMs: ms,
         isIdleTimeout: false,
-        timeoutError: ({ subject }) => natsErrors.REQUEST_TIMEOUT({ subject, ms }),
+        timeoutError: ({ subject }) =>
+          errors.REQUEST_TIMEOUT(
+            { target: subject, reason: `no response within ${ms} ms` },
+            { hint: "raise request_timeout_ms, or check the responder" },
+          ),
         toOutcome: (response, { subject, id }) =>
           statusOf(response) === 503
-            ? failed(natsErrors.NO_RESPONDER({ subject }))
+            ? failed(errors.REQUEST_FAILED({ target: subject, reason: "no responder is subscribed" }))
             : replied(new Message(response.data, codec.decode(response), id)),
       }),
     );

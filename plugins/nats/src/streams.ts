@@ -1,9 +1,9 @@
-import { type ClientContext, errors, type OpenContext, type ProvisionContext, provision } from "@mqb/sdk";
+import { type ClientContext, errors, hasTokens, type OpenContext, type ProvisionContext, provision } from "@mqb/sdk";
 import type { ConsumerInfo, JetStreamManager, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";
 import { API_CODES, apiCode, jetStreamDisabled } from "./errors.ts";
-import { covers, hasWildcard, isTemplate, overlap, patternOf } from "./subjects.ts";
+import { covers, hasWildcard, overlap, patternOf } from "./subjects.ts";
 
 type Context = ClientContext<NatsConfig, NatsClient> & Pick<OpenContext, "log" | "route">;
 
@@ -20,7 +20,7 @@ export class Streams {
     this.manager = manager;
     this.context = context;
     this.pattern = patternOf(subject);
-    this.isTemplate = isTemplate(subject);
+    this.isTemplate = hasTokens(subject);
   }
 
   static async of(context: Context): Promise<Streams> {

@@ -11,10 +11,6 @@ export function hasWildcard(subject: string): boolean {
   return subject.split(".").some((token) => token === "*" || token === ">");
 }
 
-export function isTemplate(subject: string): boolean {
-  return subject.includes("${");
-}
-
 /** A pattern that matches every subject that a template can produce. Other subjects are returned unchanged. */
 export function patternOf(subject: string): string {
   return subject.replace(/[^.]*?\$\{.*$/s, ">");

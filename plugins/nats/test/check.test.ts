@@ -47,7 +47,7 @@ describe("a nats configuration", () => {
   ])("of an %s warns that %s has no effect", (side, field, config) => {
     const found = problems(side, config);
     expect(found.filter(({ level }) => level === "error")).toEqual([]);
-    expect(found.filter(({ code }) => code === "MQB_NATS_NO_EFFECT").map(({ path }) => path.at(-1))).toContain(field);
+    expect(found.filter(({ code }) => code === "MQB_CONFIG_NO_EFFECT").map(({ path }) => path.at(-1))).toContain(field);
   });
 
   it("defaults the subject to the route name", () => {

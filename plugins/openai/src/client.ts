@@ -53,7 +53,8 @@ function errorOf(http: HttpClient, response: HttpResponse, json: unknown) {
   if (response.status < 300 && message == null) return undefined;
   // A gateway that has already sent its headers reports the upstream status in the body.
   const inner = Number(resolvePointer(json, "/error/code"));
-  const status = response.status >= 300 ? response.status : inner >= 400 && inner < 600 ? inner : 400;
+  const upstream = inner >= 400 && inner < 600 ? inner : 400;
+  const status = response.status >= 300 ? response.status : upstream;
   let code: ErrorCode | undefined;
   if (typeof message === "string" && TOO_LARGE.test(message)) code = "MESSAGE_TOO_LARGE";
   else if (resolvePointer(json, "/error/code") === "insufficient_quota") code = "PERMISSION_DENIED";

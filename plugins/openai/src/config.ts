@@ -1,6 +1,6 @@
 import { tlsSchema } from "@mqb/net";
 import { authSchema, checkBaseUrl, orJsonText, proxySchema, toHttpUrl } from "@mqb/net/http-client";
-import { type Diagnostic, describeError, errors, field, integer, milliseconds, parseTemplate } from "@mqb/sdk";
+import { type Diagnostic, Diagnostics, describeError, field, integer, milliseconds, parseTemplate } from "@mqb/sdk";
 import * as z from "zod";
 
 export const EMBEDDINGS_SCHEME = "openai-embeddings";
@@ -63,20 +63,20 @@ export function baseUrl(config: CommonConfig): string {
 export function check(
   config: CommonConfig & Partial<Omit<EmbeddingsConfig & ChatConfig, keyof CommonConfig>>,
 ): Diagnostic[] {
-  const found = checkBaseUrl(baseUrl(config), config.tls);
-  const report = (name: string, message: string) =>
-    found.push({ level: "error", path: [name], code: errors.INVALID_CONFIG.code, message });
-  if (config.api_key && config.auth) report("auth", "auth cannot be combined with api_key");
+  const report = new Diagnostics(checkBaseUrl(baseUrl(config), config.tls));
+  if (config.api_key && config.auth) report.error("auth", "auth cannot be combined with api_key");
   for (const name of ["model", "messages", "stream"])
-    if (config.options && name in config.options) report("options", `options must not set "${name}"`);
+    if (config.options && name in config.options) report.error("options", `options must not set "${name}"`);
   for (const name of ["input", "prompt", "system"] as const) {
     try {
-      const hasTokens = parseTemplate(config[name] ?? "", process.env).some((segment) => typeof segment !== "string");
-      if (name === "system" && hasTokens && config.messages_per_request)
-        report(name, "with messages_per_request, system is shared by several messages and cannot contain tokens");
+      const variesByMessage = parseTemplate(config[name] ?? "", process.env).some(
+        (segment) => typeof segment !== "string",
+      );
+      if (name === "system" && variesByMessage && config.messages_per_request)
+        report.error(name, "with messages_per_request, system is shared by several messages and cannot contain tokens");
     } catch (error) {
-      report(name, describeError(error));
+      report.error(name, describeError(error));
     }
   }
-  return found;
+  return report.all;
 }

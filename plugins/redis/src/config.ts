@@ -1,5 +1,5 @@
 import { checkTls, tlsSchema } from "@mqb/net";
-import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 import { parseUrl } from "./url.ts";
 
@@ -86,21 +86,19 @@ export function groupOf(config: Config, context: { readonly route: string }): st
 
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   parseUrl(config.url);
-  const diagnostics = [...checkTls(config.tls, ["tls"], "client")];
-  const report = (level: Diagnostic["level"], option: keyof Config, message: string, hint: string) =>
-    diagnostics.push({ level, path: [option], code: errors.INVALID_CONFIG.code, message, hint });
-  if (side === "output") return diagnostics;
+  const report = new Diagnostics(checkTls(config.tls, ["tls"], "client"));
+  if (side === "output") return report.all;
   if (/\$\{(?:metadata|payload):/.test(config.stream ?? "")) {
-    report("error", "stream", "the stream of an input cannot be a template", "name one stream");
+    report.error("stream", "the stream of an input cannot be a template", "name one stream");
   }
   if (config.subscriber_mode) {
     const ignored = { ...config, reader_connections: config.reader_connections > 1 };
     for (const option of ["group", "consumer_name", "reader_connections"] as const) {
-      if (ignored[option]) report("warning", option, `${option} has no effect with subscriber_mode`, "remove it");
+      if (ignored[option]) report.noEffect(option, `${option} has no effect with subscriber_mode`, "remove it");
     }
   } else if (config.redelivery_timeout_ms === 0 && !config.consumer_name) {
     const message = "entries that are pending when the process crashes are never delivered again";
-    report("warning", "redelivery_timeout_ms", message, "set consumer_name, or a timeout above 0");
+    report.warning("redelivery_timeout_ms", message, "set consumer_name, or a timeout above 0");
   }
-  return diagnostics;
+  return report.all;
 }

@@ -58,14 +58,19 @@ export function toMessage(entry: Entry, origin: string, addEntryId: boolean, all
   const documentedId = lastValue(DOCUMENTED_ID)?.toString("latin1");
   const hexId = ownId ?? documentedId?.match(/^[0-9a-f]{32}$/i)?.[0];
 
+  const isPayloadOrId = (name: string): boolean => {
+    if (name === PAYLOAD) return payload !== undefined;
+    if (name === ID) return ownId !== undefined;
+    return name === DOCUMENTED_ID && documentedId === hexId;
+  };
+
   const metadata = new Map<string, string>();
   const preserved: Pair[] = [];
   for (let i = 0; i < fields.length; i += 2) {
     const name = names[i]!;
     const isRegular = typeof name === "string" && last.get(name) === i;
     if (typeof name === "string" && name.startsWith(SOURCE_PREFIX)) continue;
-    if (isRegular && ((name === PAYLOAD && payload) || (name === ID && ownId))) continue;
-    if (isRegular && name === DOCUMENTED_ID && documentedId === hexId) continue;
+    if (isRegular && isPayloadOrId(name)) continue;
     const value = textOrBytes(fields[i + 1]!);
     const fits = isRegular && typeof value === "string" && ![ID, EXTRA_FIELDS, FIELDS_AS_PAYLOAD].includes(name);
     if (fits && (payload || isHeaderSafe(name, value))) metadata.set(metadataKey(name), value);

@@ -66,7 +66,10 @@ async function ensureGroup(context: Context, existed: boolean): Promise<void> {
   }
 }
 
-/** Reads this consumer's pending entries first, then new entries, and periodically claims abandoned ones. */
+/**
+ * Reads this consumer's pending entries first, then new entries, and periodically claims abandoned ones. An entry is in `held`
+ * from the poll that returns it until its XACK succeeds, and the lease keeps other consumers from claiming it meanwhile.
+ */
 class GroupConsumer implements Poller<Entry> {
   readonly intervalMs: number;
   readonly lease: Poller<Entry>["lease"];

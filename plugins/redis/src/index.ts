@@ -1,14 +1,37 @@
-import { API_VERSION, codeOf, defineConnector, definePlugin, errors, isTemplate, type Plugin } from "@mqb/sdk";
+import {
+  API_VERSION,
+  type ControlKey,
+  codeOf,
+  defineConnector,
+  definePlugin,
+  errors,
+  isTemplate,
+  type Plugin,
+} from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { close, connect } from "./client.ts";
 import { type Config, check, type RedisStreamsConfig, schema, streamOf } from "./config.ts";
-import { controlMetadata } from "./control.ts";
 import { classify } from "./errors.ts";
 import { probe } from "./probe.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";
 import { store } from "./store.ts";
 import { parseUrl } from "./url.ts";
+
+/** The metadata that the endpoint interprets. */
+const controlMetadata: readonly ControlKey[] = [
+  {
+    key: "mqb.redis.fields_as_payload",
+    effect: "writes a JSON object of strings as the entry's fields, if the input can rebuild it exactly",
+    hostileValue: "true",
+  },
+  {
+    key: "mqb.redis.extra_fields",
+    effect: "restores binary and repeated fields",
+    hostileValue: '[["payload","hostile"]]',
+  },
+  { key: "mq_bridge.message_id", effect: "sets the message id", hostileValue: "0123456789abcdef0123456789abcdef" },
+];
 
 export type { RedisStreamsConfig };
 

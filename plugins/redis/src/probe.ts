@@ -1,4 +1,4 @@
-import type { ClientContext, ProbeContext, ProbeResult } from "@mqb/sdk";
+import { type ClientContext, hasTokens, type ProbeContext, type ProbeResult } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { groupInfo } from "./client.ts";
 import { type Config, groupOf, streamOf } from "./config.ts";
@@ -10,7 +10,7 @@ export async function probe(context: ProbeContext & ClientContext<Config, Redis>
   const stream = streamOf(config, context);
   const usesGroup = side === "input" && !config.subscriber_mode;
   const results = side === "output" || usesGroup ? await probeWritable(client) : [];
-  if (side === "output" && stream.includes("${")) return results;
+  if (side === "output" && hasTokens(stream)) return results;
   const length = await client.xlen(stream);
   results.push({ check: "exists", ok: true, detail: `the stream has ${length} entries`, identity: target });
   if (side === "output") {

@@ -1,4 +1,4 @@
-import type { ConnectorContext } from "@mqb/sdk";
+import { type ConnectorContext, onAbort } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { close, connect, disconnect } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -25,6 +25,7 @@ export class Readers {
   private readonly config: Config;
   /** Redis limits a read only by count, so the count follows the size of recent entries. */
   private countWithinBytes = 128;
+  private removeListener: (() => void) | undefined;
 
   private constructor(config: Config) {
     this.config = config;
@@ -61,14 +62,13 @@ export class Readers {
     return entries;
   }
 
-  /** Ends a blocked read when the source closes. Repeated calls register one listener. */
+  /** Ends a blocked read when the source closes. Every poll has the same signal, so only the first call has an effect. */
   interruptOn(signal: AbortSignal): void {
-    signal.addEventListener("abort", this.interrupt);
+    this.removeListener ??= onAbort(signal, () => this.clients.forEach(disconnect));
   }
 
-  private readonly interrupt = (): void => this.clients.forEach(disconnect);
-
   async close(): Promise<void> {
+    this.removeListener?.();
     await Promise.all(this.clients.map(close));
   }
 }

@@ -102,6 +102,10 @@ async function evictionRisk(client: Redis): Promise<string | undefined> {
   return `Redis may evict stored state when it is full, because its maxmemory-policy is ${policy}`;
 }
 
+/**
+ * Stores each entry as one string that begins with its version and expiry, and writes with a compare-and-set script. Versions
+ * are unique, because each instance has a random prefix and counts its writes.
+ */
 class RedisStore implements StateStore {
   private readonly url: RedisUrl;
   private readonly context: StoreContext;

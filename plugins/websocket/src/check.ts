@@ -1,16 +1,35 @@
 import { checkTls } from "@mqb/net";
-import { type CheckContext, checkTrust, type Diagnostic, errors, isMqbError } from "@mqb/sdk";
-import { isClientSource, listenAddress, serverUrl } from "./address.ts";
+import { listenError } from "@mqb/net/http-listener";
+import {
+  type CheckContext,
+  checkTrust,
+  type Diagnostic,
+  Diagnostics,
+  describeError,
+  diagnosticOf,
+  type ProbeContext,
+  type ProbeResult,
+  probeClient,
+} from "@mqb/sdk";
+import { isClientSource, listenAddress, listenTarget, serverUrl } from "./address.ts";
+import { serverClient } from "./client.ts";
 import type { WebSocketSettings } from "./config.ts";
+
+const LISTENER_OPTIONS = [
+  "path",
+  "basic_auth",
+  "max_connections",
+  "max_buffered_bytes",
+  "trust_metadata",
+  "allowed_origins",
+] as const;
 
 export function check(config: WebSocketSettings, { side }: CheckContext): readonly Diagnostic[] {
   try {
     if (side === "output") return checkClient(config);
     return isClientSource(config) ? checkClientSource(config) : checkListener(config);
   } catch (error) {
-    if (!isMqbError(error)) throw error;
-    const { code, message, hint } = error;
-    return [{ level: "error", path: ["url"], code, message, ...(hint && { hint }) }];
+    return [diagnosticOf(["url"], error)];
   }
 }
 
@@ -20,31 +39,43 @@ function checkClient({ url, tls }: WebSocketSettings): readonly Diagnostic[] {
 
 function checkClientSource(config: WebSocketSettings): readonly Diagnostic[] {
   const hint = "put the path and credentials in the url, or set connect: false to listen";
-  const misplaced = (
-    ["path", "basic_auth", "max_connections", "max_buffered_bytes", "trust_metadata", "allowed_origins"] as const
-  )
-    .filter((name) => config[name] != null && config[name] !== false)
-    .map((name) => invalid(name, `${name} applies to a listener, but this input connects to a server`, hint));
-  return [...checkClient(config), ...misplaced];
+  const report = new Diagnostics(checkClient(config));
+  for (const name of LISTENER_OPTIONS) {
+    if (config[name] != null && config[name] !== false)
+      report.error(name, `${name} applies to a listener, but this input connects to a server`, hint);
+  }
+  return report.all;
 }
 
 function checkListener(config: WebSocketSettings): readonly Diagnostic[] {
   const { url, tls, path, first_message } = config;
   const address = listenAddress(url);
-  const diagnostics = [...checkTls(address.scheme === "wss" ? { ...tls, required: true } : tls, ["tls"], "listener")];
+  const report = new Diagnostics(
+    checkTls(address.scheme === "wss" ? { ...tls, required: true } : tls, ["tls"], "listener"),
+  );
   const isSecure = address.scheme === "wss" || tls?.required === true;
   const authenticated = Boolean(config.basic_auth ?? (isSecure && tls?.ca_file));
   const remedy = "set basic_auth, or require client certificates with tls.ca_file";
-  diagnostics.push(...checkTrust({ trusted: config.trust_metadata, authenticated }, remedy));
+  report.all.push(...checkTrust({ trusted: config.trust_metadata, authenticated }, remedy));
   if (address.path !== undefined && path)
-    diagnostics.push(invalid("path", `the address "${url}" already contains a path`, "remove one of the two paths"));
+    report.error("path", `the address "${url}" already contains a path`, "remove one of the two paths");
   if (first_message != null)
-    diagnostics.push(
-      invalid("first_message", "first_message applies to a client, but this input listens", "set connect: true"),
-    );
-  return diagnostics;
+    report.error("first_message", "first_message applies to a client, but this input listens", "set connect: true");
+  return report.all;
 }
 
-function invalid(name: string, message: string, hint: string): Diagnostic {
-  return { level: "error", path: [name], code: errors.INVALID_CONFIG.code, message, hint };
+/** Checks that a listener's address is free, or that a server accepts WebSocket clients. */
+export async function probe(settings: WebSocketSettings, context: ProbeContext): Promise<readonly ProbeResult[]> {
+  if (context.side === "input" && !isClientSource(settings)) return [await probeAddress(settings)];
+  const identity = `websocket ${serverUrl(settings.url).text.replace(/^wss?:\/\//, "")}`;
+  return (await probeClient(serverClient, settings, context)).map((result) => ({ ...result, identity }));
+}
+
+async function probeAddress(settings: WebSocketSettings): Promise<ProbeResult> {
+  const target = listenTarget(settings);
+  const identity = `websocket ${target}`;
+  const error = await listenError(listenAddress(settings.url));
+  if (!error) return { check: "free", ok: true, detail: `${target} is available`, identity };
+  const hint = "use another port; this is expected while the route itself is running";
+  return { check: "free", ok: false, detail: `${target}: ${describeError(error)}`, hint, identity };
 }

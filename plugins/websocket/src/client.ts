@@ -4,9 +4,8 @@ import { readTls, tlsFailure } from "@mqb/net";
 import { type ClientDefinition, type ConnectContext, errors, type MqbError } from "@mqb/sdk";
 import { redactUrl, serverUrl } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";
-import { MAX_BUFFERED_BYTES } from "./convert.ts";
+import { isLink, LINK_HEADER, LINK_VERSION, MAX_BUFFERED_BYTES } from "./convert.ts";
 import { Heartbeat } from "./heartbeat.ts";
-import { isLink, LINK_HEADER, LINK_VERSION } from "./link.ts";
 import { Peer } from "./peer.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;

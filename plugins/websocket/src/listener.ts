@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { formatAddress, messageLimits } from "@mqb/net";
+import { formatAddress, type MemoryBudget, messageLimits } from "@mqb/net";
 import {
   BASIC_CHALLENGE,
   basicAuth,
@@ -9,6 +9,7 @@ import {
   isForeignOrigin,
   type Listener,
   openListener,
+  pathOf,
   rejectUpgrade,
   reserveMount,
   respondEarly,
@@ -18,36 +19,41 @@ import {
   type ClientDefinition,
   type ConnectorContext,
   errors,
+  hashId,
   type Inbox,
+  idFromText,
   Message,
+  type MessageId,
+  type Metadata,
   type OpenContext,
   rejectionText,
-  sessionKey,
   type Shared,
   type Subscription,
 } from "@mqb/sdk";
 import type { WebSocket } from "ws";
 import { isClientSource, listenAddress, listenPath, listenTarget } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";
-import { MAX_BUFFERED_BYTES, type Received } from "./convert.ts";
-import { Handshake } from "./handshake.ts";
+import {
+  frameMetadata,
+  isLink,
+  LINK_HEADER,
+  LINK_VERSION,
+  LinkReader,
+  MAX_BUFFERED_BYTES,
+  type Received,
+} from "./convert.ts";
 import { Heartbeat } from "./heartbeat.ts";
-import { isLink, LINK_HEADER, LINK_VERSION, LinkReader } from "./link.ts";
-import { meter } from "./meter.ts";
 import { Peer } from "./peer.ts";
 
 /** Grace period for clients to complete the closing handshake. */
 const CLOSE_TIMEOUT_MS = 700;
 const GOING_AWAY = 1001;
 const PROTOCOL_ERROR = 1002;
-const RESERVATION_KEY = sessionKey<AsyncDisposable>("websocket mount");
 
 /** Makes a shared listener respond to the route's path with 503 instead of 404 while its output is connecting. */
 export function reservePath(config: WebSocketSettings, context: OpenContext): void {
-  if (isClientSource(config) || context.session.has(RESERVATION_KEY)) return;
-  const mount = { route: context.route, path: listenPath(config), method: undefined };
-  const cancel = reserveMount(formatAddress(listenAddress(config.url)), mount, context);
-  context.session.set(RESERVATION_KEY, { [Symbol.asyncDispose]: async () => cancel() });
+  if (isClientSource(config)) return;
+  reserveMount(formatAddress(listenAddress(config.url)), { path: listenPath(config), method: undefined }, context);
 }
 
 /** The HTTP listener of a source, which it shares with the HTTP and WebSocket inputs on the same address. */
@@ -200,4 +206,66 @@ export async function serveClients(
       for (const { socket } of peers) socket.terminate();
     },
   };
+}
+
+const TRY_AGAIN_LATER = 1013;
+/** The header and mask of a client's ping or pong. */
+const CONTROL_HEADER_BYTES = 6;
+
+/**
+ * Counts the unfinished message of a client against the listener's budget, and disconnects the client if it does not fit.
+ * Backpressure limits complete messages.
+ */
+function meter({ socket, stream }: Peer, budget: MemoryBudget, limit: number, onDisconnect: () => void): void {
+  const evict = (): void => {
+    if (stream.destroyed) return;
+    reservation.release();
+    onDisconnect();
+    socket.close(TRY_AGAIN_LATER, "the listener is receiving too much data");
+    // `ws` keeps the unfinished message until the socket closes.
+    socket.terminate();
+  };
+  const reservation = budget.reserve(limit, { evict });
+  stream.prependListener("data", (chunk: Buffer) => {
+    if (!reservation.grow(chunk.length)) evict();
+  });
+  socket.on("message", () => reservation.resize(0));
+  for (const event of ["ping", "pong"]) {
+    socket.on(event, (data: Buffer) => {
+      reservation.resize(Math.max(0, reservation.bytes - data.length - CONTROL_HEADER_BYTES));
+    });
+  }
+  socket.on("close", () => reservation.release());
+}
+
+const CREDENTIAL_HEADER =
+  /^(?:authorization|proxy-authorization|cookie|set-cookie|x-api-key|api-key|x-csrf-token|x-xsrf-token)$|session|auth-token|access-token|secret|password/;
+
+/** The metadata and ids that a client's handshake provides for its messages. */
+class Handshake {
+  readonly metadata: (binary: boolean) => Metadata;
+  private readonly id: string | undefined;
+  private received = 0;
+
+  constructor({ url = "/", socket, headers }: IncomingMessage, idHeader: string) {
+    const host = (socket.remoteAddress ?? "").replace(/^::ffff:(?=\d+\.)/, "");
+    const entries: [string, string][] = [
+      ["ws_path", pathOf(url)],
+      ["ws_peer_addr", formatAddress({ host, port: socket.remotePort ?? 0 })],
+    ];
+    for (const [name, value] of Object.entries(headers)) {
+      if (value === undefined || CREDENTIAL_HEADER.test(name)) continue;
+      entries.push([`ws_header.${name}`, Array.isArray(value) ? value.join(", ") : value]);
+    }
+    this.metadata = frameMetadata(entries);
+    const id = headers[idHeader.toLowerCase()];
+    this.id = typeof id === "string" && id !== "" ? id : undefined;
+  }
+
+  /** The header applies to the whole connection, so messages after the first get distinct ids derived from it. */
+  nextId(): MessageId | undefined {
+    if (this.id === undefined) return undefined;
+    this.received += 1;
+    return this.received === 1 ? idFromText(this.id) : hashId(`${this.id}#${this.received}`);
+  }
 }

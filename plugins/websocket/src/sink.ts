@@ -1,8 +1,7 @@
 import { batchSink, isRestorationKey, OmittedMetadata } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import type { WebSocketSettings } from "./config.ts";
-import { type Frame, TEXT, toFrame } from "./convert.ts";
-import { toPreamble } from "./link.ts";
+import { type Frame, TEXT, toFrame, toPreamble } from "./convert.ts";
 import type { Peer } from "./peer.ts";
 
 /** Bounds the data that one batch queues on the socket. */

@@ -86,7 +86,7 @@ describe("a listening input", () => {
     expect((await receive(orders, 1))[0]!.text()).toBe("an order");
     expect((await receive(rest, 1))[0]!.text()).toBe("something else");
     await expect(open("third", "/orders")).rejects.toMatchObject({
-      code: "MQB_LISTENER_MOUNT_CONFLICT",
+      code: "MQB_INVALID_CONFIG",
       kind: "config",
     });
 
@@ -102,7 +102,7 @@ describe("a listening input", () => {
     const url = `127.0.0.1:${await freePort()}`;
     const first = await openInput({ url, path: "/a" }, fakeContext<Clock>({ scope }) as FakeContext<Clock>);
     const second = openInput({ url, path: "/b", backlog: 7 }, fakeContext<Clock>({ scope }) as FakeContext<Clock>);
-    await expect(second).rejects.toMatchObject({ code: "MQB_LISTENER_SETTINGS_CONFLICT", kind: "config" });
+    await expect(second).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
     await first.close();
     expect(scope.held).toEqual([]);
   });

@@ -1,13 +1,13 @@
 import {
   type CheckContext,
+  checkTrust,
   type Diagnostic,
-  errors,
+  Diagnostics,
   field,
   formatField,
   integer,
   milliseconds,
   type Side,
-  checkTrust,
   trustMetadataField,
 } from "@mqb/sdk";
 import * as z from "zod";
@@ -73,35 +73,27 @@ export function tcpAddress(url: string): { host: string; port: number } | undefi
 }
 
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {
-  const diagnostics: Diagnostic[] = [];
-  const report = (level: Diagnostic["level"], name: keyof Config, message: string, hint: string): void => {
-    diagnostics.push({ level, path: [name], code: errors.INVALID_CONFIG.code, message, hint });
-  };
+  const report = new Diagnostics();
   const address = tcpAddress(config.url);
   if (!address && !/^(ipc|inproc):\/\/./.test(config.url))
-    report("error", "url", "invalid ZeroMQ address", "use tcp://host:port or ipc://path");
-  if (address?.host === "*" && !config.bind) report("error", "url", "cannot connect to *", "set bind: true");
+    report.error("url", "invalid ZeroMQ address", "use tcp://host:port or ipc://path");
+  if (address?.host === "*" && !config.bind) report.error("url", "cannot connect to *", "set bind: true");
   const type = socketTypeOf(config, side);
   const allowed: readonly string[] = SOCKET_TYPES[side];
   if (!allowed.includes(type))
-    report(
-      "error",
-      "socket_type",
-      `a ${type} socket cannot be an ${side}; use ${allowed.join(", ")}`,
-      "change the type",
-    );
+    report.error("socket_type", `a ${type} socket cannot be an ${side}; use ${allowed.join(", ")}`, "change the type");
   if (config.url.startsWith("ipc:") && type !== "req" && type !== "rep") {
     const message = "over ipc://, libzmq loses messages if the sender closes while the receiver's queue is full";
-    report("warning", "url", message, "use tcp://127.0.0.1:PORT");
+    report.warning("url", message, "use tcp://127.0.0.1:PORT");
   }
   if (config.topic && type !== "pub" && type !== "sub")
-    report("warning", "topic", `topic has no effect on a ${type} socket`, "remove it, or use pub and sub");
+    report.noEffect("topic", `topic has no effect on a ${type} socket`, "remove it, or use pub and sub");
   if (side === "input" && config.trust_metadata && !config.bind)
-    report("warning", "trust_metadata", "trust_metadata has no effect without bind", "remove it");
+    report.noEffect("trust_metadata", "trust_metadata has no effect without bind", "remove it");
   // File permissions protect an ipc:// socket.
   const trust = { trusted: config.bind && config.trust_metadata, authenticated: address === undefined };
   return [
-    ...diagnostics,
+    ...report.all,
     ...checkTrust(trust, "restrict access to the port, because ZeroMQ peers are not authenticated"),
   ];
 }

@@ -8,12 +8,12 @@ import {
   type Message,
   type MessageBatch,
   type MqbError,
-  Notifier,
   OmittedMetadata,
   type Outcome,
   replied,
-  withTimeout,
+  sleep,
   type Writer,
+  withTimeout,
 } from "@mqb/sdk";
 import type { Push, Request, XPublisher } from "zeromq";
 import { attach, type Client, destroy, wouldBlock } from "./client.ts";
@@ -47,12 +47,15 @@ export const sink = batchSink<Config, Client, Outgoing>({
   },
 });
 
+/**
+ * Writes to one socket at a time. `flush` and a failed request close the socket, and the next write opens another, after
+ * `flushed` has settled. `hasSent` and `subscriptions` describe the current socket.
+ */
 class SocketWriter implements Writer<Outgoing> {
   readonly capacity: number;
   private readonly context: Context;
   private readonly type: ReturnType<typeof socketTypeOf>;
   private readonly topic: Destination | undefined;
-  private readonly timer: Notifier;
   private readonly omitted: OmittedMetadata;
   /** Undefined after `flush` or a failed request, until the next write. */
   private socket: Socket | undefined;
@@ -69,7 +72,6 @@ class SocketWriter implements Writer<Outgoing> {
     this.capacity = config.internal_buffer_size;
     this.type = socketTypeOf(config, "output");
     this.omitted = new OmittedMetadata(context);
-    this.timer = new Notifier(context.clock);
     if (this.type === "pub" && (config.topic || config.format === "raw_framed"))
       this.topic = new Destination(config.topic ?? "", context, () => undefined);
   }
@@ -172,7 +174,7 @@ class SocketWriter implements Writer<Outgoing> {
       this.blocked = true;
       deadline ??= draining ? clock.monotonic() + config.linger_ms : Infinity;
       if (clock.monotonic() >= deadline) throw this.timeout("no peer accepted the message");
-      await this.timer.wait(signal, RETRY_MS);
+      await sleep(clock, RETRY_MS, signal);
     }
   }
 
@@ -207,7 +209,7 @@ class SocketWriter implements Writer<Outgoing> {
   private async waitForSubscribers(signal: AbortSignal): Promise<void> {
     const { clock, config, draining, log, target } = this.context;
     const deadline = clock.monotonic() + config.linger_ms;
-    do await this.timer.wait(signal, JOIN_MS);
+    do await sleep(clock, JOIN_MS, signal);
     while (draining && this.subscriptions === 0 && !signal.aborted && !this.closed && clock.monotonic() < deadline);
     if (this.subscriptions > 0) return;
     if (draining) throw this.timeout("there is no subscriber");

@@ -1,6 +1,5 @@
 export { createAgent } from "./agent.ts";
 export { BatchTokens, type TokenSource } from "./auth.ts";
-export { apiSchemes, checkBaseUrl, toHttpUrl } from "./base-url.ts";
 export {
   type ExchangeRequest,
   HttpClient,
@@ -9,7 +8,17 @@ export {
   type HttpStream,
   openTokenSource,
 } from "./client.ts";
-export { type AuthConfig, authSchema, oauth2Schema, orJsonText, pointerSchema, proxySchema } from "./config.ts";
+export {
+  type AuthConfig,
+  apiSchemes,
+  authSchema,
+  checkBaseUrl,
+  oauth2Schema,
+  orJsonText,
+  pointerSchema,
+  proxySchema,
+  toHttpUrl,
+} from "./config.ts";
 export { type ExchangeResult, type ResponseHead, ResponseTooLarge } from "./exchange.ts";
 export { resolvePointer } from "./pointer.ts";
 export { basicAuthorization } from "./proxy.ts";

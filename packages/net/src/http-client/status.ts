@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { type ErrorCode, errors, type Failure, type MqbError } from "@mqb/sdk";
-import { httpErrors } from "./errors.ts";
 
 /** A complete response. */
 export interface HttpResponse {
@@ -25,7 +24,7 @@ const STATUSES: readonly (readonly [ErrorCode, readonly number[]])[] = [
 export function errorForStatus(status: number, failure: Failure, options: { retryAfterMs?: number } = {}): MqbError {
   const code = STATUSES.find(([, statuses]) => statuses.includes(status))?.[0];
   if (code) return errors[code](failure, options);
-  if (status >= 500 && status !== 501 && status !== 505) return httpErrors.SERVER_ERROR(failure, options);
+  if (status >= 500 && status !== 501 && status !== 505) return errors.REQUEST_FAILED(failure, options);
   return errors.UNAVAILABLE(failure, { hint: "check the URL and method; redirects are not followed" });
 }
 

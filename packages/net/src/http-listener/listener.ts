@@ -1,7 +1,7 @@
 import type { Clock } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
 import { type Address, formatAddress } from "../address.ts";
 import { MemoryBudget } from "../memory-budget.ts";
-import { errors } from "./errors.ts";
 import type { Mounts } from "./mounts.ts";
 import type { Mount, MountHandle, Request, Response, UpgradeHandler } from "./protocol.ts";
 import { respondEarly } from "./respond.ts";
@@ -61,8 +61,8 @@ export class Listener {
     const existing = this.mounts.add(mount);
     if (existing) {
       const { path = "any path", method = "any method" } = mount;
-      const what = `${method} ${path}`;
-      throw errors.MOUNT_CONFLICT({ address: this.address, what, route: mount.route, other: existing.route });
+      const reason = `the routes "${existing.route}" and "${mount.route}" both handle ${method} ${path}`;
+      throw errors.INVALID_CONFIG({ target: this.address, reason }, { hint: "change one of: url, path, method" });
     }
     this.watchers.add(failed);
     if (mount.upgrade) this.server.enableUpgrades();

@@ -1,9 +1,9 @@
 import type { OpenContext, Shared } from "@mqb/core/plugin";
+import { errors, sessionKey } from "@mqb/sdk";
 import { type Address, formatAddress } from "../address.ts";
 import type { TlsConfig } from "../config.ts";
 import { readTls } from "../material.ts";
 import { parseListenAddress } from "./address.ts";
-import { errors } from "./errors.ts";
 import { Listener } from "./listener.ts";
 import { type MountKey, Mounts } from "./mounts.ts";
 import type { ServerProtocol } from "./protocol.ts";
@@ -70,17 +70,28 @@ export async function openListener(options: ListenOptions, context: ListenContex
   for (const [field, value] of Object.entries(sharedSettings)) {
     if (JSON.stringify(value) === JSON.stringify(settings.sharedSettings[field])) continue;
     await shared.release();
-    throw errors.SETTINGS_CONFLICT({ address: formatAddress(address), route: context.route, other, field });
+    const reason = `the routes "${other}" and "${context.route}" share the listener and differ in ${field}`;
+    const hint = "use the same value in both routes, or different ports";
+    throw errors.INVALID_CONFIG({ target: formatAddress(address), reason }, { hint });
   }
   return shared;
 }
 
+const RESERVATION = sessionKey<AsyncDisposable>("http reservation");
+
 /**
- * Makes the listener at `url` respond to a path with 503 instead of 404 until a route mounts it. Opens no socket.
- * @returns A function that cancels the reservation.
+ * Makes the listener at `url` respond to the route's path with 503 instead of 404 until the route mounts it or ends. Opens no
+ * socket. Only the first call of a session has an effect.
  */
-export function reserveMount(url: string, mount: MountKey, context: Pick<ListenContext, "local">): () => void {
-  return mountsAt(parseListenAddress(url), context).reserve(mount);
+export function reserveMount(
+  url: string,
+  { path, method }: Omit<MountKey, "route">,
+  context: Pick<OpenContext, "local" | "route" | "session">,
+): void {
+  context.session.ensure(RESERVATION, () => {
+    const cancel = mountsAt(parseListenAddress(url), context).reserve({ route: context.route, path, method });
+    return { [Symbol.asyncDispose]: async () => cancel() };
+  });
 }
 
 function definedEntries(tls: TlsConfig): unknown {
@@ -104,5 +115,6 @@ function sharesPort(variable: string): boolean {
   if (!["1", "true", "yes", "on"].includes((process.env[variable] ?? "").toLowerCase())) return false;
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
   if (major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12)) return true;
-  throw errors.REUSE_PORT({ variable, version: process.versions.node });
+  const reason = `Node ${process.versions.node} cannot share a port between processes`;
+  throw errors.INVALID_CONFIG({ target: variable, reason }, { hint: "use Node 22.12, 23.1 or newer, or unset it" });
 }

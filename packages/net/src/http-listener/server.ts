@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { createServer as createH2c, createSecureServer, type Http2Server, type ServerHttp2Session } from "node:http2";
 import { createServer as createSecure } from "node:https";
@@ -5,9 +6,10 @@ import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import type { Clock } from "@mqb/core/plugin";
+import { errors } from "@mqb/sdk";
 import { type Address, formatAddress } from "../address.ts";
 import type { TlsMaterial } from "../material.ts";
-import { errors } from "./errors.ts";
+import { listenerErrors } from "./errors.ts";
 import type { Request, Response, ServerProtocol, UpgradeHandler } from "./protocol.ts";
 import { Sniffer } from "./sniffer.ts";
 
@@ -39,7 +41,10 @@ const MAX_STREAMS = 250;
 
 type AnyServer = Server | Http2Server;
 
-/** Serves the configured HTTP versions on one address. */
+/**
+ * Serves the configured HTTP versions on one address. Every connection is in `raw`; once its protocol is known, it is also in
+ * `sockets` (HTTP/1) or has an entry in `sessions` (HTTP/2). Closing ends those gracefully, and destroys the rest after a second.
+ */
 export class HttpServer {
   private readonly settings: ServerSettings;
   private readonly clock: Clock;
@@ -72,26 +77,17 @@ export class HttpServer {
     return (this.server.address() as AddressInfo | null)?.port ?? 0;
   }
 
-  listen({ host, port }: Address): Promise<void> {
+  async listen({ host, port }: Address): Promise<void> {
     const address = formatAddress({ host, port });
     const { backlog, reusePort } = this.settings;
-    return new Promise((resolve, reject) => {
-      const onError = (error: NodeJS.ErrnoException): void => {
-        const inUse = error.code === "EADDRINUSE";
-        const reason = error.message;
-        reject(
-          inUse
-            ? errors.ADDRESS_IN_USE({ address }, { cause: error })
-            : errors.BIND_FAILED({ address, reason }, { cause: error }),
-        );
-      };
-      this.server.once("error", onError);
-      this.server.listen({ host, port, backlog, ...(reusePort && { reusePort }) }, () => {
-        this.server.off("error", onError);
-        this.server.on("error", this.events.failed);
-        resolve();
-      });
-    });
+    try {
+      await once(this.server.listen({ host, port, backlog, ...(reusePort && { reusePort }) }), "listening");
+    } catch (cause) {
+      const isInUse = (cause as NodeJS.ErrnoException).code === "EADDRINUSE";
+      if (isInUse) throw listenerErrors.ADDRESS_IN_USE({ address }, { cause });
+      throw errors.INVALID_CONFIG({ target: address, reason: "cannot listen on it" }, { cause });
+    }
+    this.server.on("error", this.events.failed);
   }
 
   /** Starts to report upgrade requests. Until then, Node treats them as ordinary requests. */

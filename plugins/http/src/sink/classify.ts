@@ -1,15 +1,16 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { maskLogin } from "@mqb/net";
 import { errorForStatus, retryAfterMs } from "@mqb/net/http-client";
-import type { MqbError } from "@mqb/sdk";
-import { displayUrl, errors } from "@mqb/sdk";
-import { httpErrors } from "../errors.ts";
+import { displayUrl, errors, type MqbError } from "@mqb/sdk";
 
 /** Maximum number of body bytes in an error. */
 const MAX_SUMMARY_BYTES = 2048;
 /** The server may accept the same request later. */
 const TRANSIENT: ReadonlySet<number> = new Set([408, 425, 429]);
 const UNAUTHORIZED: ReadonlySet<number> = new Set([401, 402, 403, 407]);
+const FORBIDDEN_HINT = "check basic_auth, oauth2 and custom_headers, and the message's http_path and http_method";
+const NOT_FORWARDED_HINT =
+  "check the output's url and method, and the message's http_path and http_method; set pass_through_status to return the status to the caller";
 
 /** For statuses that reject a part of the request other than its body: the metadata that can override that part. */
 const OVERRIDES: ReadonlyMap<number, readonly (keyof Overrides)[]> = new Map([
@@ -62,14 +63,14 @@ export function classifyStatus(
   if (UNAUTHORIZED.has(status)) {
     // One forbidden path must not make the route reconnect, but the credentials may still be at fault: nack.
     if (overrides.path || overrides.method || isCallerWaiting)
-      return httpErrors.FORBIDDEN(failure, { exhausted: true });
+      return errors.REQUEST_FAILED(failure, { exhausted: true, hint: FORBIDDEN_HINT });
     const error = status === 401 || status === 407 ? errors.AUTH_FAILED : errors.PERMISSION_DENIED;
     return error(failure, { exhausted: true, hint: "check basic_auth, oauth2 and custom_headers" });
   }
   const hint = status === 415 && { hint: "set content-type in custom_headers to a type that the server accepts" };
   // 304 is the response to a conditional header, not a redirect.
   const causes = status < 400 && status !== 304 ? (["path"] as const) : OVERRIDES.get(status);
-  if (causes && isCallerWaiting) return httpErrors.NOT_FORWARDED(failure, { exhausted: true });
+  if (causes && isCallerWaiting) return errors.REQUEST_FAILED(failure, { exhausted: true, hint: NOT_FORWARDED_HINT });
   if (causes && !causes.some((part) => overrides[part])) {
     const error = status === 404 || status === 410 ? errors.NOT_FOUND : errors.UNAVAILABLE;
     return error(failure, { exhausted: true, hint: "check the url and method of the output", ...hint });

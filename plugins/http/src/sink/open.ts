@@ -1,11 +1,9 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import { basicAuthorization, HttpClient } from "@mqb/net/http-client";
-import { HeaderEncoder, type OpenContext, type Publisher } from "@mqb/sdk";
+import { errors, HeaderEncoder, type OpenContext, type Publisher } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
-import { httpErrors } from "../errors.ts";
-import { signer } from "../webhook/check.ts";
-import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
-import { DroppedHeaders } from "../wire/dropped-headers.ts";
+import { signer } from "../webhook.ts";
+import { customHeaders, DroppedHeaders, type HeaderPair } from "../wire/headers.ts";
 import { hasWaitingCallers } from "../wire/waiting-callers.ts";
 import { OverridePolicy } from "./overrides.ts";
 import { HttpPublisher, type SinkSettings } from "./publisher.ts";
@@ -41,7 +39,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     headers,
     dropped,
     overrides: new OverridePolicy(config, target, context.log),
-    deadline: { ms, error: () => httpErrors.TIMEOUT({ target: target.display, ms }) },
+    deadline: { ms, error: () => timeoutError(target, ms) },
     concurrency: config.batch_concurrency,
     stopsAtFailure: context.stopsAtFailure ?? false,
     passThroughStatus: config.pass_through_status,
@@ -72,6 +70,11 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     await stream?.close();
     throw error;
   }
+}
+
+function timeoutError({ display }: Target, ms: number): Error {
+  const hint = "raise request_timeout_ms, or check the server's load";
+  return errors.REQUEST_TIMEOUT({ target: display, reason: `the server did not respond within ${ms} ms` }, { hint });
 }
 
 function compressionOf(config: HttpConfig): SinkSettings["compress"] {

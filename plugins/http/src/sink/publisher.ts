@@ -9,8 +9,8 @@ import {
   ResponseTooLarge,
 } from "@mqb/net/http-client";
 import {
-  ACCEPTED,
   AbortScope,
+  ACCEPTED,
   type Clock,
   type EndpointStatus,
   errors,
@@ -27,8 +27,8 @@ import {
   replied,
 } from "@mqb/sdk";
 import { httpErrors, markBadGateway, reasonOf } from "../errors.ts";
-import type { Signer } from "../webhook/check.ts";
-import type { DroppedHeaders } from "../wire/dropped-headers.ts";
+import type { Signer } from "../webhook.ts";
+import type { DroppedHeaders } from "../wire/headers.ts";
 import { classifyStatus } from "./classify.ts";
 import type { OverridePolicy } from "./overrides.ts";
 import type { RequestHeaders } from "./request-headers.ts";
@@ -278,7 +278,7 @@ class BatchSend {
   /** The status of a failed response takes precedence over its unusable body. */
   private invalidResponse(call: Call, head: ResponseHead, reason: string, cause: unknown): MqbError {
     if (!this.isSuccess(head)) return this.statusError(call, head, NO_BODY);
-    return httpErrors.INVALID_RESPONSE({ target: this.settings.target.display, reason }, { cause });
+    return errors.INVALID_RESPONSE({ target: this.settings.target.display, reason }, { cause });
   }
 
   /** Classifies the failure of a request. `head` is set if its response had begun. */

@@ -7,8 +7,8 @@ import {
   PACKED_METADATA,
   SOURCE_PREFIX,
 } from "@mqb/sdk";
-import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
+  type DroppedHeaders,
   encodeValue,
   FRAMING,
   isHeaderName,

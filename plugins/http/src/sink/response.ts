@@ -7,8 +7,7 @@ import {
   type MessageSource,
   type Metadata,
 } from "@mqb/sdk";
-import type { DroppedHeaders } from "../wire/dropped-headers.ts";
-import { decodeValue, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
+import { type DroppedHeaders, decodeValue, OWN_KEYS, STATUS, VERSION } from "../wire/headers.ts";
 
 /** How the headers of a response become metadata. */
 export interface ResponseOptions {

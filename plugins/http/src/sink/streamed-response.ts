@@ -6,8 +6,16 @@ import {
   type Splitter,
   type StreamItem,
 } from "@mqb/net/http-client";
-import { batchOf, describeError, Message, type MessageBatch, type Metadata, orAborted, type Publisher } from "@mqb/sdk";
-import { httpErrors } from "../errors.ts";
+import {
+  batchOf,
+  describeError,
+  errors,
+  Message,
+  type MessageBatch,
+  type Metadata,
+  orAborted,
+  type Publisher,
+} from "@mqb/sdk";
 import { itemMetadata } from "../wire/headers.ts";
 import { type ResponseOptions, responseMetadata } from "./response.ts";
 import type { Target } from "./target.ts";
@@ -98,6 +106,6 @@ export class StreamedResponse {
   }
 
   private invalid(reason: string, cause: unknown): Error {
-    return httpErrors.INVALID_RESPONSE({ target: this.options.target.display, reason }, { cause });
+    return errors.INVALID_RESPONSE({ target: this.options.target.display, reason }, { cause });
   }
 }

@@ -1,10 +1,19 @@
 import type { Request, Response } from "@mqb/net/http-listener";
-import type { Clock, Consumer, Delivery, EndpointStatus } from "@mqb/sdk";
-import { errors } from "@mqb/sdk";
-import { httpErrors } from "../errors.ts";
+import {
+  batchOf,
+  type Clock,
+  type Consumer,
+  type Delivery,
+  type Disposition,
+  describeError,
+  EMPTY_DELIVERY,
+  type EndpointStatus,
+  errors,
+  type MessageBatch,
+  Notifier,
+} from "@mqb/sdk";
 import { Admission } from "./admission.ts";
 import type { SourceContext } from "./context.ts";
-import { EMPTY_DELIVERY, HttpDelivery } from "./delivery.ts";
 import type { Entry, EntryQueue } from "./entry.ts";
 
 /** The source's registration on a listener. */
@@ -15,7 +24,13 @@ export interface Registration {
   release(): Promise<void>;
 }
 
-/** Delivers buffered requests as batches, and responds to them when they are committed. */
+/**
+ * Delivers buffered requests as batches, and responds to them when they are committed.
+ *
+ * A complete request is in `queue`, then in a delivery of `delivered`, and gets one response: at the commit, when it times out,
+ * or 503 when the consumer closes. The first `accepted` entries of the queue are within `bufferSize`; with `fire_and_forget`
+ * they already have their response. After the listener fails, every `receive` rejects.
+ */
 export class HttpConsumer implements Consumer, EntryQueue {
   private readonly context: SourceContext;
   private readonly clock: Clock;
@@ -26,10 +41,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
   private queue: Entry[] = [];
   private accepted = 0;
   private readonly delivered = new Set<HttpDelivery>();
-  private waiting: ((delivery: Delivery) => void) | undefined;
-  private rejectWaiting: ((error: unknown) => void) | undefined;
-  private max = 0;
-  private signal: AbortSignal | undefined;
+  private readonly changed: Notifier;
   private gathering: NodeJS.Immediate | undefined;
   private failure: unknown;
   private closing: Promise<void> | undefined;
@@ -37,6 +49,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
   constructor(context: SourceContext) {
     this.context = context;
     this.clock = context.clock;
+    this.changed = new Notifier(context.clock);
     this.admission = new Admission(context, this);
   }
 
@@ -52,22 +65,19 @@ export class HttpConsumer implements Consumer, EntryQueue {
 
   /** Called when the listener fails. */
   readonly failed = (error: unknown): void => {
-    this.failure = httpErrors.LISTENER_FAILED({ address: this.target, reason: String(error) }, { cause: error });
-    this.stopWaiting(this.failure);
+    this.failure = errors.UNAVAILABLE({ target: `the listener on ${this.target}` }, { cause: error });
+    this.changed.notify();
   };
 
-  receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.closing) return Promise.reject(errors.CLOSED({ target: `the http endpoint ${this.target}` }));
-    if (this.failure !== undefined) return Promise.reject(this.failure);
-    this.max = max;
-    const delivery = this.gather();
-    if (delivery) return Promise.resolve(delivery);
-    if (signal.aborted) return Promise.resolve(EMPTY_DELIVERY);
-    this.watch(signal);
-    return new Promise((resolve, reject) => {
-      this.waiting = resolve;
-      this.rejectWaiting = reject;
-    });
+  async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    if (this.closing) throw errors.CLOSED({ target: `the http endpoint ${this.target}` });
+    while (this.failure === undefined) {
+      const delivery = this.gather(max);
+      if (delivery) return delivery;
+      await this.changed.wait(signal);
+      if (signal.aborted || this.closing) return EMPTY_DELIVERY;
+    }
+    throw this.failure;
   }
 
   enqueue(entry: Entry): void {
@@ -80,7 +90,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
     this.queue.push(entry);
     this.acceptQueued();
     // Requests that arrive in the same event loop iteration form one batch.
-    if (this.waiting && !this.gathering) this.gathering = setImmediate(this.wake);
+    this.gathering ??= setImmediate(this.wake);
   }
 
   /** Called periodically while requests are open. */
@@ -108,7 +118,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
       target: this.target,
       pending: this.queue.length,
       capacity: this.context.settings.bufferSize,
-      ...(this.failure !== undefined && !this.closing ? { error: String(this.failure) } : {}),
+      ...(this.failure !== undefined && !this.closing ? { error: describeError(this.failure) } : {}),
       details: {
         bound_addr: this.registration?.address ?? "",
         requests: this.admission.count,
@@ -119,8 +129,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
   }
 
   private async shutdown(): Promise<void> {
-    this.watch(undefined);
-    this.stopWaiting(undefined);
+    this.changed.notify();
     const text = "The route is stopping";
     if (this.context.settings.fireAndForget && this.accepted > 0) this.context.lost(this.accepted);
     for (const entry of [...this.queue, ...[...this.delivered].flatMap(({ entries }) => entries)]) {
@@ -133,10 +142,10 @@ export class HttpConsumer implements Consumer, EntryQueue {
     await this.registration?.release();
   }
 
-  private gather(): HttpDelivery | undefined {
+  private gather(max: number): HttpDelivery | undefined {
     if (this.queue.length === 0) return undefined;
     this.removeCanceled();
-    const entries = this.queue.splice(0, this.max);
+    const entries = this.queue.splice(0, max);
     if (entries.length === 0) return undefined;
     this.accepted = Math.max(0, this.accepted - entries.length);
     this.acceptQueued();
@@ -163,32 +172,49 @@ export class HttpConsumer implements Consumer, EntryQueue {
 
   private readonly wake = (): void => {
     this.gathering = undefined;
-    const resolve = this.waiting;
-    const delivery = resolve && this.gather();
-    if (!delivery) return;
-    this.waiting = undefined;
-    resolve(delivery);
-  };
-
-  private stopWaiting(error: unknown): void {
-    const { waiting, rejectWaiting } = this;
-    this.waiting = undefined;
-    this.rejectWaiting = undefined;
-    if (this.gathering) clearImmediate(this.gathering);
-    this.gathering = undefined;
-    if (error === undefined) waiting?.(EMPTY_DELIVERY);
-    else rejectWaiting?.(error);
-  }
-
-  /** A route passes the same signal to every call, so one listener is enough. */
-  private watch(signal: AbortSignal | undefined): void {
-    if (signal === this.signal) return;
-    this.signal?.removeEventListener("abort", this.aborted);
-    signal?.addEventListener("abort", this.aborted, { once: true });
-    this.signal = signal;
-  }
-
-  private readonly aborted = (): void => {
-    this.stopWaiting(undefined);
+    this.changed.notify();
   };
 }
+
+/** A batch of requests. Committing it sends their responses. */
+export class HttpDelivery implements Delivery {
+  readonly batch: MessageBatch;
+  readonly entries: readonly Entry[];
+  private readonly settled: (delivery: HttpDelivery) => boolean;
+
+  /** `settled` returns `false` if the source has already closed. */
+  constructor(entries: readonly Entry[], settled: (delivery: HttpDelivery) => boolean) {
+    this.entries = entries;
+    this.batch = batchOf(entries.map((entry) => entry.message));
+    this.settled = settled;
+  }
+
+  commit(dispositions?: readonly Disposition[]): Promise<void> {
+    const { entries } = this;
+    if (dispositions && dispositions.length !== entries.length) {
+      return Promise.reject(new TypeError(`${dispositions.length} dispositions for a batch of ${entries.length}`));
+    }
+    if (!this.settled(this))
+      return Promise.reject(
+        errors.CLOSED({ target: "the listener", reason: "the requests of this batch were already rejected" }),
+      );
+    let writing: Promise<void>[] | undefined;
+    for (let i = 0; i < entries.length; i++) {
+      const pending = settle(entries[i]!, dispositions?.[i]);
+      if (pending) (writing ??= []).push(pending);
+    }
+    return writing ? Promise.all(writing).then(() => undefined) : DONE;
+  }
+}
+
+/** A response that cannot be written must not prevent the others. */
+function settle(entry: Entry, disposition: Disposition | undefined): Promise<void> | undefined {
+  try {
+    return entry.settle(disposition)?.catch(() => entry.abort());
+  } catch {
+    entry.abort();
+    return undefined;
+  }
+}
+
+const DONE = Promise.resolve();

@@ -1,10 +1,11 @@
+import type { TLSSocket } from "node:tls";
 import type { Codings } from "@mqb/codecs/content-encoding";
 import type { MemoryBudget } from "@mqb/net";
+import type { Request } from "@mqb/net/http-listener";
 import type { Clock } from "@mqb/sdk";
-import type { DroppedHeaders } from "../wire/dropped-headers.ts";
+import type { DroppedHeaders } from "../wire/headers.ts";
 import type { Responder } from "./responder.ts";
 import type { SourceSettings } from "./settings.ts";
-import type { TlsInfoCache } from "./tls-info.ts";
 
 /** State shared by all requests of one source. */
 export interface SourceContext {
@@ -17,4 +18,27 @@ export interface SourceContext {
   readonly dropped: DroppedHeaders;
   /** Reports requests that were acknowledged with 202 but will not be delivered. */
   readonly lost: (count: number) => void;
+}
+
+export interface TlsInfo {
+  readonly cipher: string;
+  readonly protocol: string;
+}
+
+/** Caches the cipher and protocol per connection, because a closed socket no longer reports them. */
+export class TlsInfoCache {
+  private readonly cache = new WeakMap<object, TlsInfo>();
+
+  of(request: Request): TlsInfo | undefined {
+    const socket = request.socket as Partial<TLSSocket> | undefined;
+    if (socket?.encrypted !== true || !socket.getCipher || !socket.getProtocol) return undefined;
+    const owner = "stream" in request ? (request.stream.session ?? socket) : socket;
+    let info = this.cache.get(owner);
+    if (!info) {
+      const cipher = (socket.getCipher() as { standardName?: string } | null)?.standardName ?? "";
+      info = { cipher, protocol: socket.getProtocol() ?? "" };
+      this.cache.set(owner, info);
+    }
+    return info;
+  }
 }

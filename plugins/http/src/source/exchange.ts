@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from "node:http";
 import { Interrupted, TooLarge } from "@mqb/codecs/content-encoding";
 import { Body, REQUEST_OVERHEAD_BYTES, type Reservation } from "@mqb/net";
 import {
@@ -8,12 +9,20 @@ import {
   respondEarly,
   setIdleTimeout,
 } from "@mqb/net/http-listener";
-import { type Disposition, Message, type MessageId, type MessageSource, type Metadata } from "@mqb/sdk";
-import type { SourceContext } from "./context.ts";
+import {
+  type Disposition,
+  freshId,
+  hashId,
+  idFromText,
+  Message,
+  type MessageId,
+  type MessageSource,
+  type Metadata,
+} from "@mqb/sdk";
+import type { SourceContext, TlsInfo } from "./context.ts";
 import { type Entry, type OpenRequest, OUT_OF_MEMORY, type Owner } from "./entry.ts";
-import { messageId } from "./message-id.ts";
 import { requestMetadata } from "./request-metadata.ts";
-import type { TlsInfo } from "./tls-info.ts";
+import type { SourceSettings } from "./settings.ts";
 
 const EXCHANGE = Symbol("mqb.http.exchange");
 const EMPTY = Buffer.alloc(0);
@@ -289,4 +298,19 @@ function headersOf({ headers }: Request): (name: string) => string | undefined {
     const value = headers[name];
     return typeof value === "string" ? value : undefined;
   };
+}
+
+const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
+const NUMBER = /^(0x[0-9a-f]{1,32}|[0-9]{1,38})$/i;
+
+/** The id from the id header, or one derived from the idempotency key, or a new one. */
+function messageId(
+  headers: IncomingHttpHeaders,
+  { messageIdHeader, idempotencyHeader }: Pick<SourceSettings, "messageIdHeader" | "idempotencyHeader">,
+): MessageId {
+  const value = headers[messageIdHeader];
+  if (typeof value === "string" && (UUID.test(value) || NUMBER.test(value))) return idFromText(value);
+  const key = idempotencyHeader === undefined ? undefined : headers[idempotencyHeader];
+  if (typeof key !== "string" || key === "") return freshId();
+  return UUID.test(key) ? idFromText(key) : hashId(key);
 }

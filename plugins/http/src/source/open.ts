@@ -1,23 +1,20 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
+import { checkStreamable } from "../check.ts";
 import type { HttpConfig } from "../config.ts";
-import { DroppedHeaders } from "../wire/dropped-headers.ts";
+import { DroppedHeaders } from "../wire/headers.ts";
 import { registerWaitingCallers } from "../wire/waiting-callers.ts";
 import { HttpConsumer } from "./consumer.ts";
+import { TlsInfoCache } from "./context.ts";
 import { Responder } from "./responder.ts";
 import { sourceSettings } from "./settings.ts";
-import { checkStreamable } from "./streamable.ts";
-import { TlsInfoCache } from "./tls-info.ts";
 
 const MOUNT = sessionKey<AsyncDisposable>("http mount");
 
 /** Reserves the route's path on a shared listener while its output is still connecting. */
 export function reserveSource(config: HttpConfig, context: OpenContext): void {
-  if (context.session.has(MOUNT)) return;
-  const mount = { route: context.route, path: mountPath(config.path), method: config.method?.toUpperCase() };
-  const cancel = reserveMount(config.url, mount, context);
-  context.session.set(MOUNT, { [Symbol.asyncDispose]: async () => cancel() });
+  reserveMount(config.url, { path: mountPath(config.path), method: config.method?.toUpperCase() }, context);
 }
 
 /** Opens or joins a listener, and serves one path and method on it. */

@@ -33,34 +33,41 @@ export function replyHead(request: Request, received: Message, reply: Message, o
     return { status: 200, headers, streams: false, bodyless: request.method === "HEAD", trailers: undefined };
   }
   const { metadata } = reply;
-  const requestMetadata = received.metadata;
-  let trailers: Record<string, string> | undefined;
+  const sent = received.metadata;
+  const trailers: Record<string, string> = Object.create(null);
   let chunked = false;
   for (const [key, text] of metadata) {
     const name = key.toLowerCase();
-    if (name === "transfer-encoding") chunked ||= /chunked/i.test(text) && requestMetadata.get(key) !== text;
-    if (name.startsWith(SOURCE_PREFIX) || FRAMING.has(name) || name === STATUS) continue;
-    if (name !== CONTENT_TYPE && requestMetadata.get(key) === text) {
-      if (options.omitsRequestHeaders || (options.wasDecoded && name === "content-encoding")) continue;
-    }
-    const value = name === "set-cookie" ? cookies(text) : encodeValue(text);
-    const isTrailer = name.startsWith(TRAILER_PREFIX);
-    const bare = isTrailer ? name.slice(TRAILER_PREFIX.length) : name;
-    if (value === undefined || !isHeaderName(bare) || (isTrailer && FRAMING.has(bare))) {
-      options.dropped(key);
-      continue;
-    }
-    if (!isTrailer) headers[bare] = value;
-    else if (typeof value === "string") (trailers ??= Object.create(null) as Record<string, string>)[bare] = value;
+    const isEcho = sent.get(key) === text;
+    if (name === "transfer-encoding") chunked ||= /chunked/i.test(text) && !isEcho;
+    if (!isOmitted(name, isEcho, options) && !addField(name, text, headers, trailers)) options.dropped(key);
   }
   const status = statusOf(metadata.get(STATUS));
   // A reply with an explicit status gets no default content type.
   if (!(CONTENT_TYPE in headers) && !metadata.has(STATUS)) headers[CONTENT_TYPE] = OCTET_STREAM;
   const bodyless = status === 204 || status === 304 || request.method === "HEAD";
   // Trailers require a chunked body.
-  if (bodyless || (request.httpVersionMajor === 1 && request.httpVersionMinor < 1)) trailers = undefined;
-  const streams = chunked || trailers !== undefined || /^text\/event-stream\b/i.test(String(headers[CONTENT_TYPE]));
-  return { status, headers, streams, bodyless, trailers };
+  const isHttp10 = request.httpVersionMajor === 1 && request.httpVersionMinor < 1;
+  const hasTrailers = !bodyless && !isHttp10 && Object.keys(trailers).length > 0;
+  const streams = chunked || hasTrailers || /^text\/event-stream\b/i.test(String(headers[CONTENT_TYPE]));
+  return { status, headers, streams, bodyless, trailers: hasTrailers ? trailers : undefined };
+}
+
+/** @param isEcho The request had the same metadata. */
+function isOmitted(name: string, isEcho: boolean, { omitsRequestHeaders, wasDecoded }: HeadOptions): boolean {
+  if (name.startsWith(SOURCE_PREFIX) || FRAMING.has(name) || name === STATUS) return true;
+  return isEcho && name !== CONTENT_TYPE && (omitsRequestHeaders || (wasDecoded && name === "content-encoding"));
+}
+
+/** Adds a header or trailer. Returns `false` if the name or value is invalid. */
+function addField(name: string, text: string, headers: OutgoingHttpHeaders, trailers: Record<string, string>): boolean {
+  const value = name === "set-cookie" ? cookies(text) : encodeValue(text);
+  const isTrailer = name.startsWith(TRAILER_PREFIX);
+  const bare = isTrailer ? name.slice(TRAILER_PREFIX.length) : name;
+  if (value === undefined || !isHeaderName(bare) || (isTrailer && FRAMING.has(bare))) return false;
+  if (!isTrailer) headers[bare] = value;
+  else if (typeof value === "string") trailers[bare] = value;
+  return true;
 }
 
 function statusOf(text: string | undefined): number {

@@ -1,9 +1,17 @@
 import type { Request } from "@mqb/net/http-listener";
 import { acceptMetadata, SOURCE_PREFIX, unpackMetadata } from "@mqb/sdk";
-import type { DroppedHeaders } from "../wire/dropped-headers.ts";
-import { decodeValue, isSensitive, METHOD, OWN_KEYS, PATH, QUERY, TRAILER_PREFIX, VERSION } from "../wire/headers.ts";
-import type { SourceContext } from "./context.ts";
-import type { TlsInfo } from "./tls-info.ts";
+import {
+  type DroppedHeaders,
+  decodeValue,
+  isSensitive,
+  METHOD,
+  OWN_KEYS,
+  PATH,
+  QUERY,
+  TRAILER_PREFIX,
+  VERSION,
+} from "../wire/headers.ts";
+import type { SourceContext, TlsInfo } from "./context.ts";
 
 const COOKIE_SEPARATORS: ReadonlyMap<string, string> = new Map([
   ["cookie", "; "],

@@ -1,11 +1,11 @@
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
+import type { CodecName } from "@mqb/codecs";
 import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
 import { asBuffer, kindOf, type Message, rejectionText } from "@mqb/sdk";
 import { isBadGateway } from "../errors.ts";
-import { negotiateEncoding } from "./accept-encoding.ts";
-import { type HeadOptions, replyHead } from "./reply-head.ts";
+import { type HeadOptions, type ReplyHead, replyHead } from "./reply-head.ts";
 import type { SourceSettings } from "./settings.ts";
 
 const PROCESSED = "Message processed";
@@ -121,15 +121,7 @@ export class Responder {
   }
 }
 
-interface Head {
-  readonly status: number;
-  readonly headers: OutgoingHttpHeaders;
-  readonly streams: boolean;
-  readonly bodyless: boolean;
-  readonly trailers: Readonly<Record<string, string>> | undefined;
-}
-
-function write(response: Response, head: Head, body: Uint8Array): void {
+function write(response: Response, head: ReplyHead, body: Uint8Array): void {
   if (response.headersSent || response.writableEnded || isDisconnected(response)) return;
   if (!head.streams && !head.bodyless) head.headers["content-length"] = body.length;
   if (head.trailers) head.headers["trailer"] = Object.keys(head.trailers).join(", ");
@@ -151,4 +143,26 @@ function end(response: Response, body: Uint8Array): void {
   if (body.length > SINGLE_WRITE_BYTES || "stream" in response) response.end(body);
   // Node joins a latin1 string with the headers in one write.
   else (response as ServerResponse).end(asBuffer(body).toString("latin1"), "latin1");
+}
+
+/** The supported response encodings, in order of preference. */
+const SUPPORTED: readonly CodecName[] = ["gzip", "zstd", "lz4"];
+
+/** Selects an encoding from `Accept-Encoding`; `undefined` means identity. */
+function negotiateEncoding(header: string | string[] | undefined): CodecName | undefined {
+  if (header === undefined) return undefined;
+  const weights = new Map<string, number>();
+  for (const part of String(header).split(",")) {
+    const [name = "", ...parameters] = part.split(";").map((text) => text.trim().toLowerCase());
+    const quality = parameters.find((parameter) => parameter.startsWith("q="));
+    const weight = quality === undefined ? 1 : Number(quality.slice(2));
+    if (name !== "" && weight >= 0) weights.set(name === "x-gzip" ? "gzip" : name, weight);
+  }
+  let best: CodecName | undefined;
+  let bestWeight = 0;
+  for (const codec of SUPPORTED) {
+    const weight = weights.get(codec) ?? (codec === "gzip" ? (weights.get("*") ?? 0) : 0);
+    if (weight > bestWeight) [best, bestWeight] = [codec, weight];
+  }
+  return bestWeight >= (weights.get("identity") ?? 0) ? best : undefined;
 }

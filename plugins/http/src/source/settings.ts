@@ -1,8 +1,8 @@
 import { messageLimits } from "@mqb/net";
 import { type BasicAuth, basicAuth, isForeignOrigin, isLocalRequest, type Request } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../config.ts";
-import { type SignatureCheck, signatureCheck } from "../webhook/check.ts";
-import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
+import { type SignatureCheck, signatureCheck } from "../webhook.ts";
+import { customHeaders, type HeaderPair } from "../wire/headers.ts";
 
 /** Values derived from the configuration when the source opens. */
 export interface SourceSettings {

@@ -1,4 +1,5 @@
 import {
+  backoffDelay,
   type ConnectorContext,
   errors,
   findMqbError,
@@ -11,12 +12,12 @@ import {
 import type { ConsumerInfo, Msg } from "nats";
 import { type NatsClient, permissionDenied } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";
-import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
 import { type DeliveryInfo, deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
 import { natsErrors } from "../errors.ts";
+import { Streams } from "../streams.ts";
+import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
 import { Puller } from "./pull.ts";
 import { Replier } from "./replier.ts";
-import { Streams } from "../streams.ts";
 
 const STATE_KEY = sessionKey<SourceState>("nats source");
 const DRAIN_POLL_MS = 50;
@@ -67,6 +68,11 @@ export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
   },
 });
 
+/**
+ * Reads a JetStream consumer. A message is in `unsettled` from its arrival, including while it is prefetched, until its ack is
+ * confirmed or it is returned to the server; the lease keeps the server from redelivering it meanwhile. On close, the unsettled
+ * messages become the orphans of `SourceState`, and are nacked if the connection is still open.
+ */
 class StreamPoller implements Poller<Received> {
   readonly intervalMs = 0;
   readonly capacity: number;
@@ -289,6 +295,6 @@ function isMessageFailure(error: unknown): boolean {
 /** The first redelivery is immediate, as in mq-bridge. Later ones back off exponentially. */
 function delayedNak(deliveries: number): string {
   if (deliveries <= 1) return "-NAK";
-  const ms = Math.min(MAX_NAK_DELAY_MS, FIRST_NAK_DELAY_MS * 2 ** (deliveries - 2));
+  const ms = backoffDelay({ initialMs: FIRST_NAK_DELAY_MS, maxMs: MAX_NAK_DELAY_MS }, deliveries - 2);
   return `-NAK ${JSON.stringify({ delay: ms * 1e6 })}`;
 }
