@@ -45,6 +45,10 @@ export function changeVersion({ position }: ChangeEvent, metadata: Metadata): bi
   return (BigInt(`0x${high}`) << 96n) + (BigInt(`0x${low}`) << 64n) + (ordinal ? BigInt(ordinal) + 1n : 0n);
 }
 
+/**
+ * Writes each change event as a new version of its row. The version comes from the source's position, so that a replay
+ * changes nothing, or else from a counter that only increases. The layout of a table is loaded once per `Table`.
+ */
 export class ChangeWriter {
   private readonly client: Client;
   private readonly clock: Clock;

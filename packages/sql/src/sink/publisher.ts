@@ -40,7 +40,11 @@ interface SchemaHooks {
   hasForeignKeys(): Promise<boolean>;
 }
 
-/** Writes to one table. Retries the unwritten part of a batch when the schema changes. */
+/**
+ * Writes to one table. Each batch is one `Attempt` with the cached schema, and its unwritten part is sent again if the
+ * schema has changed. The publisher is unhealthy while the last batch had a failure that no message caused, and rejects
+ * every batch after `close`.
+ */
 export class SqlPublisher implements Publisher {
   private readonly setup: PublisherSetup;
   private closing: Promise<void> | undefined;

@@ -28,6 +28,9 @@ interface HorizonSetup {
 /**
  * The greatest cursor value that is safe to deliver. It reads the greatest value, then waits for every transaction that
  * may have been assigned a smaller one.
+ *
+ * A candidate is `pending` until its fence passes, and then becomes `bound`. Once the rows up to `bound` are read, the
+ * horizon is exhausted and looks for the next candidate. In a drain, the first value that passes is final.
  */
 export class Horizon {
   /** A drain has stopped waiting for a transaction that has not written yet, so its position must not be stored. */

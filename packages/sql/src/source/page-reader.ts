@@ -42,7 +42,14 @@ const MAX_QUERY_ROWS = 20_000;
 const MAX_POOLED_ID_BUFFERS = 4;
 const EMPTY: Slab = { bytes: Buffer.alloc(0), starts: new Uint32Array(0), ends: new Uint32Array(0) };
 
-/** Reads a table in the order of a column and prefetches one query. Rows that have no order among each other stay in one batch. */
+/**
+ * Reads a table in the order of a column and prefetches one query. Rows that have no order among each other stay in one
+ * batch.
+ *
+ * `after` is the value of the last delivered row, `rows` is the result that is being delivered, and `prefetched` follows
+ * it and exists only if it was full. A read after any other value is a rewind, which discards both results. The memory
+ * of a result is recycled when all of its rows were delivered and no batch references it.
+ */
 export class PageReader {
   private readonly options: PageReaderOptions;
   private readonly cursorValues: CursorValues;

@@ -1,18 +1,18 @@
 import { slabBatch } from "@mqb/core/unstable";
 import {
-  batchOf,
   type Consumer,
-  errors as commonErrors,
   type Delivery,
   describeError,
-  type EndpointStatus,
+  EMPTY_DELIVERY,
   endOfInput,
+  type EndpointStatus,
+  errors as commonErrors,
   kindOf,
   type MessageBatch,
   type Metadata,
   Notifier,
-  type OpenContext,
   once,
+  type OpenContext,
   type TableDescription,
 } from "@mqb/sdk";
 import type { PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
@@ -21,13 +21,15 @@ import { JSON_NULLS } from "../metadata.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { reportAmbiguous } from "./page-reader.ts";
 
-const EMPTY: Delivery = { batch: batchOf([]), commit: async () => {} };
-
 type Context = Pick<OpenContext, "clock" | "log" | "draining">;
 
 /**
  * Reads the rows of a table or query once, with backpressure. A statement cannot be resumed, so the scan keeps its
  * connection and its unacked rows while the route reconnects because of its sink.
+ *
+ * The statement runs until `end` is set. Until it is settled, a row is in exactly one of `pages`, `inFlight` and
+ * `nacked`. Nacked rows are delivered first, and closing a consumer nacks its rows in flight. The end or failure of the
+ * statement is reported only when no row is left to deliver.
  */
 export class Scan {
   private readonly database: SqlDatabase;
@@ -89,7 +91,7 @@ export class Scan {
           this.throwIfEnded();
           await this.changed.wait(signal);
         }
-        return EMPTY;
+        return EMPTY_DELIVERY;
       },
       describe: async () => [this.description],
       status: () => this.status(),
@@ -123,7 +125,7 @@ export class Scan {
     const { signal } = this.closing;
     if (page.starts.length > 0) this.pages.push(page);
     this.changed.notify();
-    while (this.pages.length > 1 && !signal.aborted) await this.changed.wait(signal);
+    await this.changed.until(() => this.pages.length <= 1, signal);
     signal.throwIfAborted();
   }
 
