@@ -1,6 +1,22 @@
-import { type Metadata, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { batchOf, Message, type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 
 /** Returns the metadata that a sink writes: everything except the `mqb.src.*` keys. */
 export function outgoingMetadata(metadata: Metadata): [name: string, value: string][] {
   return [...metadata].filter(([name]) => !name.startsWith(SOURCE_PREFIX));
+}
+
+/**
+ * Replaces the metadata of each message for which `change` returns a value. For slab-backed batches, `change` is called
+ * lazily, once per message.
+ */
+export function withMetadata(batch: MessageBatch, change: (index: number) => Metadata | undefined): MessageBatch {
+  if (!batch.unsafeSlab) return batchOf(Array.from(batch, (message, index) => replaceMetadata(message, change(index))));
+  const cache = new Array<Metadata | undefined>(batch.length);
+  const metadata = (index: number): Metadata => (cache[index] ??= change(index) ?? batch.metadata(index));
+  return slabBatch(batch.unsafeSlab, { ...fieldsFrom(batch), metadata });
+}
+
+function replaceMetadata(message: Message, metadata: Metadata | undefined): Message {
+  return metadata ? new Message(message.payload, metadata, message.id) : message;
 }

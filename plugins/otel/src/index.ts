@@ -1,10 +1,23 @@
-import { API_VERSION, defineMiddleware, definePlugin, type Plugin } from "@mqb/sdk";
-import { otelSchema } from "./config.ts";
-import { tracedConsumer } from "./consumer.ts";
+import { API_VERSION, defineMiddleware, definePlugin, field, type Plugin } from "@mqb/sdk";
+import * as z from "zod";
+import { tracedConsumer, tracedPublisher } from "./middleware.ts";
 import { openTracing } from "./provider.ts";
-import { tracedPublisher } from "./publisher.ts";
 
-export type { OtelConfig } from "./config.ts";
+const otelSchema = z.strictObject({
+  spans: field(z.enum(["message", "batch"]), "message", {
+    description:
+      "Create one span per message, or one per batch with links to the traces of its messages. `batch` is much cheaper for large batches.",
+  }),
+});
+
+/** The configuration of the `otel` middleware. */
+export type OtelConfig = z.input<typeof otelSchema>;
+
+declare module "@mqb/sdk" {
+  interface MiddlewareConfigs {
+    readonly otel: OtelConfig;
+  }
+}
 
 const otel = defineMiddleware({
   description: "Creates an OpenTelemetry span for each message or batch and propagates the trace context in metadata",

@@ -1,9 +1,9 @@
-import { errors, type OpenContext, type Shared } from "@mqb/sdk";
+import { errors, type OpenContext, sessionKey } from "@mqb/sdk";
 import type { ProxyTracerProvider, TracerProvider } from "@opentelemetry/api";
 import type { Api, Tracing } from "./tracing.ts";
 
 const TRACER_NAME = "@mqb/otel";
-const SESSION_KEY = "otel provider";
+const PROVIDER = sessionKey<{ readonly value: TracerProvider } & AsyncDisposable>("otel provider");
 
 /**
  * Returns a tracer of the application's global provider, or else of the bridge's OTLP exporter. Returns `undefined` if
@@ -39,19 +39,19 @@ function isExportEnabled(): boolean {
 
 /** The provider is shared by all routes and survives reconnects. It is flushed when the last route ends. */
 async function exportingProvider({ session, share, log }: OpenContext): Promise<TracerProvider> {
-  const cached = session.get(SESSION_KEY) as Pick<Shared<TracerProvider>, "value"> | undefined;
+  const cached = session.get(PROVIDER);
   if (cached) return cached.value;
   const protocol = variable("EXPORTER_OTLP_TRACES_PROTOCOL") ?? variable("EXPORTER_OTLP_PROTOCOL") ?? "http/protobuf";
   if (protocol !== "http/protobuf")
     throw unsupported("the OTLP protocol", protocol, "http/protobuf (collectors accept it on port 4318)");
   const { createProvider } = await import("./exporter.ts");
   const shared = await share(
-    SESSION_KEY,
+    "otel provider",
     async () => createProvider(log),
     // The exporter has already logged a failed export.
     (provider) => provider.shutdown().catch(() => {}),
   );
-  session.set(SESSION_KEY, { value: shared.value, [Symbol.asyncDispose]: () => shared.release() });
+  session.set(PROVIDER, { value: shared.value, [Symbol.asyncDispose]: () => shared.release() });
   return shared.value;
 }
 

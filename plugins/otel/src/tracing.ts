@@ -1,11 +1,10 @@
-import { batchOf, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
-import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
+import { type MessageBatch, type Metadata, withMetadata } from "@mqb/sdk";
 import type * as otel from "@opentelemetry/api";
-import type { SpanMode } from "./config.ts";
-import { readContext, withContext } from "./trace-context.ts";
 
 /** The OpenTelemetry API, which is imported when a route opens. */
 export type Api = typeof otel;
+
+export type SpanMode = "message" | "batch";
 
 export interface Tracing {
   readonly api: Api;
@@ -55,16 +54,58 @@ function distinctParents(api: Api, batch: MessageBatch): otel.SpanContext[] {
 
 /** Returns the batch with the context of each message's span in its metadata. */
 export function injectSpans(batch: MessageBatch, spans: readonly otel.Span[]): MessageBatch {
-  const inject = (index: number): Metadata =>
-    withContext(batch.metadata(index), spans[spans.length === 1 ? 0 : index]!.spanContext());
-  if (!batch.unsafeSlab)
-    return batchOf(Array.from(batch, (message, index) => new Message(message.payload, inject(index), message.id)));
-  const cache = new Array<Metadata | undefined>(batch.length);
-  return slabBatch(batch.unsafeSlab, { ...fieldsFrom(batch), metadata: (index) => (cache[index] ??= inject(index)) });
+  return withMetadata(batch, (index) =>
+    withContext(batch.metadata(index), spans[spans.length === 1 ? 0 : index]!.spanContext()),
+  );
 }
 
 /** Ends a span, with an error status if `error` is given. */
 export function endSpan({ api }: Tracing, span: otel.Span, error?: string): void {
   if (error !== undefined) span.setStatus({ code: api.SpanStatusCode.ERROR, message: error });
   span.end();
+}
+
+/** The metadata keys of the W3C Trace Context. */
+const TRACEPARENT = "traceparent";
+const TRACESTATE = "tracestate";
+
+/** Version 00 ends after the flags; later versions may append fields. */
+const PARENT = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
+const NO_TRACE = "0".repeat(32);
+const NO_SPAN = "0".repeat(16);
+const MAX_STATE_LENGTH = 8192;
+
+/** Extracts the parent span of a message. Returns `undefined` if `traceparent` is missing or invalid. */
+export function readContext(
+  metadata: Metadata,
+  parseState: (text: string) => otel.TraceState,
+): otel.SpanContext | undefined {
+  const text = metadata.get(TRACEPARENT);
+  const parts = text === undefined ? null : PARENT.exec(text.trim());
+  if (!parts) return undefined;
+  const [, version, traceId, spanId, flags, more] = parts as unknown as readonly string[];
+  if (version === "ff" || (version === "00" && more !== undefined)) return undefined;
+  if (traceId === NO_TRACE || spanId === NO_SPAN) return undefined;
+  const state = metadata.get(TRACESTATE);
+  return {
+    traceId: traceId!,
+    spanId: spanId!,
+    traceFlags: Number.parseInt(flags!, 16),
+    isRemote: true,
+    ...(state !== undefined && state.length <= MAX_STATE_LENGTH ? { traceState: parseState(state) } : {}),
+  };
+}
+
+/** Returns a copy of the metadata with the given span as the parent. */
+export function withContext(
+  metadata: Metadata,
+  { traceId, spanId, traceFlags, traceState }: otel.SpanContext,
+): Metadata {
+  const changed = new Map(metadata);
+  const flags = (traceFlags & 0xff).toString(16).padStart(2, "0");
+  changed.set(TRACEPARENT, `00-${traceId}-${spanId}-${flags}`);
+  const state = traceState?.serialize();
+  if (state) changed.set(TRACESTATE, state);
+  else changed.delete(TRACESTATE);
+  return changed;
 }

@@ -1,9 +1,8 @@
 import { definePlugin } from "@mqb/core/plugin";
 import { testMiddleware } from "@mqb/testkit";
 import { describe, it } from "vitest";
-import { tracedConsumer } from "../src/consumer.ts";
 import plugin from "../src/index.ts";
-import { tracedPublisher } from "../src/publisher.ts";
+import { tracedConsumer, tracedPublisher } from "../src/middleware.ts";
 import { SpanRecorder } from "./support.ts";
 
 const { otel } = plugin.middlewares!;

@@ -2,8 +2,8 @@ import { ACK, Message, NACK, nack } from "@mqb/core/plugin";
 import { ScriptedConsumer, slabOf } from "@mqb/testkit";
 import { AlwaysOffSampler } from "@opentelemetry/sdk-trace-base";
 import { describe, expect, it } from "vitest";
-import { tracedConsumer } from "../src/consumer.ts";
-import { summarize, never, parentOf, traceparentOf, SpanRecorder, SPAN, TRACE } from "./support.ts";
+import { tracedConsumer } from "../src/middleware.ts";
+import { never, parentOf, SPAN, SpanRecorder, summarize, TRACE, traceparentOf } from "./support.ts";
 
 const traced = (text: string) =>
   new Message(

@@ -2,16 +2,16 @@ import { batchOf, Message, type Publisher } from "@mqb/core/plugin";
 import { CollectingPublisher, lineBatch } from "@mqb/testkit";
 import * as api from "@opentelemetry/api";
 import { describe, expect, it } from "vitest";
-import { tracedPublisher } from "../src/publisher.ts";
+import { tracedPublisher } from "../src/middleware.ts";
 import {
-  summarize,
   installContextManager,
   never,
   parentOf,
-  traceparentOf,
-  SpanRecorder,
   SPAN,
+  SpanRecorder,
+  summarize,
   TRACE,
+  traceparentOf,
 } from "./support.ts";
 
 const message = (text: string) => new Message(text, new Map([["traceparent", `00-${TRACE}-${SPAN}-01`]]));

@@ -1,6 +1,5 @@
 import {
   type CheckContext,
-  withMetadata,
   type Clock,
   type Diagnostic,
   defineMiddleware,
@@ -12,6 +11,7 @@ import {
   systemClock,
   Template,
   templateParts,
+  withMetadata,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import * as z from "zod";

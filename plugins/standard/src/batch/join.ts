@@ -1,4 +1,13 @@
-import { asBuffer, batchOf, type Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/sdk";
+import {
+  asBuffer,
+  batchOf,
+  type Delivery,
+  EMPTY_BATCH,
+  type Message,
+  type MessageBatch,
+  type MessageId,
+  type Metadata,
+} from "@mqb/sdk";
 import { type Slab, slabBatch } from "@mqb/sdk/unstable";
 
 /**
@@ -116,4 +125,31 @@ function commonTerminator(slabs: readonly Slab[]): Uint8Array | undefined {
   if (!first) return undefined;
   const same = slabs.every(({ terminator }) => terminator && asBuffer(terminator).equals(first));
   return same ? first : undefined;
+}
+
+/** Merges deliveries of one source. They are committed sequentially, in receive order. */
+export function joinDeliveries(parts: readonly Delivery[]): Delivery {
+  if (parts.length === 1) return parts[0]!;
+  const nonEmpty = parts.map((part) => part.batch).filter((batch) => batch.length > 0);
+  return {
+    batch: nonEmpty.length > 0 ? joinBatches(nonEmpty) : EMPTY_BATCH,
+    async commit(dispositions) {
+      let from = 0;
+      for (const part of parts) {
+        const to = from + part.batch.length;
+        await part.commit(to > from ? dispositions?.slice(from, to) : undefined);
+        from = to;
+      }
+    },
+    unsafeRecycle() {
+      for (const part of parts) part.unsafeRecycle?.();
+    },
+  };
+}
+
+/** Returns the indices `[from, to)`. */
+export function range(from: number, to: number): Uint32Array {
+  const positions = new Uint32Array(to - from);
+  for (let i = 0; i < positions.length; i++) positions[i] = from + i;
+  return positions;
 }

@@ -1,4 +1,10 @@
-import type { Clock, Consumer, Delivery, InputCapabilities } from "@mqb/sdk";
+import { type Clock, type Consumer, type Delivery, type InputCapabilities, Notifier, onAbort } from "@mqb/sdk";
+
+interface Read {
+  readonly result: Promise<Delivery>;
+  readonly controller: AbortController;
+  isSettled: boolean;
+}
 
 /**
  * Reads from a source with a timeout. If the source redelivers uncommitted messages, a read that times out stays
@@ -7,14 +13,14 @@ import type { Clock, Consumer, Delivery, InputCapabilities } from "@mqb/sdk";
  */
 export class ReadAhead {
   private readonly inner: Consumer;
-  private readonly clock: Clock;
+  private readonly settled: Notifier;
   private readonly keepsPendingRead: boolean;
-  /** The pending read. */
-  private pending: { readonly result: Promise<Delivery>; readonly controller: AbortController } | undefined;
+  /** The read whose result no call has returned yet. */
+  private pending: Read | undefined;
 
   constructor(inner: Consumer, clock: Clock, below: Pick<InputCapabilities, "redelivery">) {
     this.inner = inner;
-    this.clock = clock;
+    this.settled = new Notifier(clock);
     this.keepsPendingRead = below.redelivery === "durable";
   }
 
@@ -22,63 +28,37 @@ export class ReadAhead {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     const { pending } = this;
     if (!pending) return this.inner.receive(max, signal);
-    const onAbort = (): void => pending.controller.abort(signal.reason);
-    signal.addEventListener("abort", onAbort, { once: true });
-    if (signal.aborted) onAbort();
+    const removeListener = onAbort(signal, () => pending.controller.abort(signal.reason));
     try {
       return await pending.result;
     } finally {
-      signal.removeEventListener("abort", onAbort);
+      removeListener();
       this.pending = undefined;
     }
   }
 
   /** Waits up to `ms` for a delivery. Returns undefined on timeout or abort. */
   async receiveWithin(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
-    const delivery = await this.waitForRead(ms, max, signal);
-    if (delivery || this.keepsPendingRead) return delivery;
-    return await this.abortRead();
+    if (!signal.aborted) {
+      const read = (this.pending ??= this.start(max));
+      if (!read.isSettled) await this.settled.wait(signal, ms);
+      if (read.isSettled) {
+        this.pending = undefined;
+        return await read.result;
+      }
+    }
+    return this.keepsPendingRead ? undefined : await this.abortRead();
   }
 
   /** The next `receive` rejects with this error. */
   failNext(error: unknown): void {
     const result = Promise.reject<Delivery>(error);
     result.catch(() => {});
-    this.pending = { result, controller: new AbortController() };
+    this.pending = { result, controller: new AbortController(), isSettled: true };
   }
 
   close(): void {
     this.pending?.controller.abort();
-  }
-
-  /** Resolves to undefined if the read is still pending. */
-  private waitForRead(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
-    if (signal.aborted) return Promise.resolve(undefined);
-    const { result } = (this.pending ??= this.start(max));
-    return new Promise((resolve, reject) => {
-      let settled = false;
-      const settle = (): boolean => {
-        if (settled) return false;
-        settled = true;
-        cancel();
-        signal.removeEventListener("abort", onTimeout);
-        return true;
-      };
-      const onTimeout = (): void => {
-        if (settle()) resolve(undefined);
-      };
-      const cancel = this.clock.timer(ms, onTimeout);
-      signal.addEventListener("abort", onTimeout, { once: true });
-      const complete = (finish: () => void): void => {
-        if (!settle()) return;
-        this.pending = undefined;
-        finish();
-      };
-      result.then(
-        (delivery) => complete(() => resolve(delivery)),
-        (error: unknown) => complete(() => reject(error as Error)),
-      );
-    });
   }
 
   /** Aborts the pending read and returns its result. */
@@ -96,11 +76,15 @@ export class ReadAhead {
     }
   }
 
-  private start(max: number): { readonly result: Promise<Delivery>; readonly controller: AbortController } {
+  private start(max: number): Read {
     const controller = new AbortController();
-    const result = this.inner.receive(max, controller.signal);
-    // Avoids an unhandled rejection; the next caller receives the error.
-    result.catch(() => {});
-    return { result, controller };
+    const read = { result: this.inner.receive(max, controller.signal), controller, isSettled: false };
+    const settle = (): void => {
+      read.isSettled = true;
+      this.settled.notify();
+    };
+    // The next caller receives a rejection.
+    read.result.then(settle, settle);
+    return read;
   }
 }

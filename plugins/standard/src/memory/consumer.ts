@@ -1,15 +1,21 @@
-import type { Consumer, Delivery, Disposition, EndpointStatus, Logger, MessageBatch } from "@mqb/sdk";
-import { errors as commonErrors } from "@mqb/sdk";
-import { errors } from "../errors.ts";
-import type { BatchSource, Slot, Waiter } from "./batch-source.ts";
-import { DONE, EMPTY_DELIVERY, MemoryDelivery } from "./delivery.ts";
-import { CORRELATION_ID } from "./replies.ts";
-import type { Topic } from "./topic.ts";
+import {
+  type Consumer,
+  type Delivery,
+  type Disposition,
+  EMPTY_DELIVERY,
+  type EndpointStatus,
+  errors,
+  type Logger,
+  type MessageBatch,
+  onAbort,
+} from "@mqb/sdk";
+import type { BatchSource, Slot, Waiter } from "./queue.ts";
+import { CORRELATION_ID, DONE, type Topic, topicTarget } from "./topic.ts";
 
 /** After this many consecutive nacks, a message is requeued at the back so that it cannot block the others. */
 const MAX_FRONT_REQUEUES = 3;
 
-export interface MemoryConsumerSettings {
+interface MemoryConsumerSettings {
   readonly enableNack: boolean;
   readonly route: string;
   readonly log: Logger;
@@ -18,9 +24,14 @@ export interface MemoryConsumerSettings {
 }
 
 /** The part of a topic that a consumer uses. */
-export type ReadTopic = Pick<Topic, "name" | "capacity" | "replies" | "readers"> & { readonly mode: string };
+type ReadTopic = Pick<Topic, "name" | "capacity" | "replies" | "readers"> & { readonly mode: string };
 
-/** Reads a topic. Batches are delivered as sent, and split only if they exceed the requested size. */
+/**
+ * Reads a topic. Batches are delivered as sent, and split only if they exceed the requested size.
+ *
+ * At most one `receive` waits, and the source hands it a batch synchronously, so no other consumer can take that batch
+ * in between. With `enableNack`, a delivery is in `outstanding` until it is settled, or requeued by `close`.
+ */
 export class MemoryConsumer implements Consumer, Waiter {
   private readonly topic: ReadTopic;
   private readonly source: BatchSource;
@@ -30,6 +41,7 @@ export class MemoryConsumer implements Consumer, Waiter {
   private waiting: ((delivery: Delivery) => void) | undefined;
   private max = 0;
   private signal: AbortSignal | undefined;
+  private removeListener: (() => void) | undefined;
   private closed = false;
   private lost = 0;
 
@@ -42,7 +54,7 @@ export class MemoryConsumer implements Consumer, Waiter {
   }
 
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.closed) return Promise.reject(commonErrors.CLOSED({ target: `the memory topic "${this.topic.name}"` }));
+    if (this.closed) return Promise.reject(errors.CLOSED({ target: topicTarget(this.topic) }));
     const slot = this.source.take(max);
     if (slot) return Promise.resolve(this.deliver(slot));
     if (signal.aborted) return Promise.resolve(EMPTY_DELIVERY);
@@ -85,7 +97,8 @@ export class MemoryConsumer implements Consumer, Waiter {
   /** Called once by each delivery. */
   settle(delivery: MemoryDelivery, dispositions: readonly Disposition[] | undefined): Promise<void> {
     if (this.outstanding && !this.outstanding.delete(delivery)) {
-      return Promise.reject(errors.MEMORY_STALE_COMMIT({ topic: this.topic.name }));
+      const reason = "a batch was committed after it was requeued";
+      return Promise.reject(errors.CLOSED({ target: `the consumer of ${topicTarget(this.topic)}`, reason }));
     }
     const { batch } = delivery;
     if (dispositions) {
@@ -166,10 +179,24 @@ export class MemoryConsumer implements Consumer, Waiter {
   /** A route reuses its signal, so the listener is registered once instead of per call. */
   private watch(signal: AbortSignal | undefined): void {
     if (signal === this.signal) return;
-    this.signal?.removeEventListener("abort", this.aborted);
-    signal?.addEventListener("abort", this.aborted, { once: true });
+    this.removeListener?.();
+    this.removeListener = onAbort(signal, () => this.stopWaiting());
     this.signal = signal;
   }
+}
 
-  private readonly aborted = (): void => this.stopWaiting();
+class MemoryDelivery implements Delivery {
+  readonly batch: MessageBatch;
+  readonly slot: Slot;
+  private readonly consumer: MemoryConsumer;
+
+  constructor(slot: Slot, consumer: MemoryConsumer) {
+    this.batch = slot.batch;
+    this.slot = slot;
+    this.consumer = consumer;
+  }
+
+  commit(dispositions?: readonly Disposition[]): Promise<void> {
+    return this.consumer.settle(this, dispositions);
+  }
 }

@@ -2,17 +2,23 @@ import {
   type CheckContext,
   checkDestination,
   type Diagnostic,
+  Diagnostics,
   defineEndpoint,
   errors,
+  field,
   type InputCapabilities,
+  integer,
   isTemplate,
+  milliseconds,
   type OpenContext,
   type OutputCapabilities,
   type Publisher,
+  sessionKey,
   TemplatedPublisher,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import { type MemorySettings, memorySchema } from "./config.ts";
+import * as z from "zod";
+import { parseAddress } from "./address.ts";
 import { MemoryConsumer } from "./consumer.ts";
 import { IpcConsumer } from "./ipc/consumer.ts";
 import { probeIpc } from "./ipc/probe.ts";
@@ -20,7 +26,60 @@ import { IpcPublisher } from "./ipc/publisher.ts";
 import type { Subscriber } from "./log.ts";
 import { MemoryPublisher } from "./publisher.ts";
 import { RequestPublisher } from "./request-publisher.ts";
-import { Topic } from "./topic.ts";
+import { DEFAULT_CAPACITY, Topic } from "./topic.ts";
+
+const name = z.string().nullish();
+
+const memorySchema = z
+  .strictObject({
+    topic: name.meta({
+      description:
+        "Topic name, shared by the routes of one bridge. `ipc://NAME`, `ipc:///PATH`, `unix:///PATH` and, on Windows, `pipe://NAME` connect processes. Required unless `url` is set. An output accepts a template for an in-process topic.",
+      "x-mqb-template": "required",
+      examples: ["orders", "memory://orders", "ipc:///run/app/orders.sock"],
+    }),
+    url: name.meta({ description: "Alias of `topic`.", "x-mqb-template": "required" }),
+    capacity: integer(1).nullish().meta({
+      default: DEFAULT_CAPACITY,
+      description:
+        "Topic capacity in batches; a full topic blocks the sender. The largest value among the topic's endpoints applies. For IPC, the maximum number of batches that the input reads ahead.",
+    }),
+    subscribe_mode: field(z.boolean(), false, {
+      description: "Delivers every message to every input of the topic, instead of to one of them.",
+    }),
+    request_reply: field(z.boolean(), false, {
+      description: "Output: wait for a reply to each message, matched by `correlation_id`.",
+    }),
+    request_timeout_ms: field(milliseconds(1), 30_000, { description: "Output: reply timeout." }),
+    enable_nack: z.boolean().nullish().meta({
+      description:
+        "Input: requeue messages that fail or are unsettled when the input closes; otherwise they are lost. Default: `true` for IPC, otherwise `false`.",
+    }),
+  })
+  .meta({ "x-mqb-source": { identifiedBy: ["topic"], mustMatch: ["subscribe_mode"] } })
+  .transform(({ topic, url, capacity, enable_nack: nack, ...rest }, context) => {
+    const reportIssue = (at: string, message: string): never => {
+      context.addIssue({ code: "custom", path: [at], message });
+      return z.NEVER;
+    };
+    const at = topic == null && url != null ? "url" : "topic";
+    if (topic != null && url != null) return reportIssue("url", "`url` is an alias of `topic`: set only one of them");
+    const configured = topic ?? url;
+    if (configured == null) return reportIssue("topic", "a memory endpoint needs a `topic`");
+    const address = parseAddress(configured);
+    if ("error" in address) return reportIssue(at, address.error);
+    return {
+      ...rest,
+      topic: address.topic,
+      ...(nack == null ? {} : { enable_nack: nack }),
+      ...(capacity == null ? {} : { capacity }),
+      ...(address.ipc ? { ipc: address.ipc } : {}),
+    };
+  });
+
+/** Memory endpoint configuration. */
+export type MemoryConfig = z.input<typeof memorySchema>;
+type MemorySettings = z.output<typeof memorySchema>;
 
 export const memory = defineEndpoint({
   description: "An in-memory topic that connects routes, or a local socket that connects processes",
@@ -93,12 +152,11 @@ function topicOf(config: MemorySettings, context: OpenContext): Topic {
   return topic;
 }
 
+const SUBSCRIBER = sessionKey<Subscriber>("memory subscriber");
+
 /** Returns this endpoint's subscription, which survives reconnects. */
 function subscribe(topic: Topic, context: OpenContext): Subscriber {
-  const key = `memory subscriber ${topic.name}`;
-  const existing = context.session.get(key) as Subscriber | undefined;
-  const subscriber = existing ?? topic.subscriber();
-  context.session.set(key, subscriber);
+  const subscriber = context.session.ensure(SUBSCRIBER, () => topic.subscriber());
   const missed = subscriber.join();
   if (missed > 0) {
     context.log.warn(
@@ -119,28 +177,20 @@ function redelivers({ ipc, enable_nack: nack }: MemorySettings): boolean {
 function check(config: MemorySettings, { side }: CheckContext): Diagnostic[] {
   const { ipc, topic } = config;
   const unsupported = ipc ? (["subscribe_mode", "request_reply"] as const).filter((name) => config[name]) : [];
-  if (unsupported.length > 0) {
-    return unsupported.map((name) => ({
-      level: "error",
-      path: [name],
-      code: "MQB_STANDARD_MEMORY_ONE_WAY",
-      message: `"${name}" of a memory endpoint does not work between processes (${topic})`,
-      hint: "IPC is one-way, from publishers to one consumer; use a broker instead",
-    }));
+  const report = new Diagnostics(checkDestination(topic, "topic", side));
+  for (const name of unsupported) {
+    const message = `"${name}" of a memory endpoint does not work between processes (${topic})`;
+    report.error(name, message, "IPC is one-way, from publishers to one consumer; use a broker instead");
   }
-  const other = side === "input" ? "output" : "input";
-  const ignoredOption = (name: string, level: "warning" | "note"): Diagnostic => ({
-    level,
-    path: [name],
-    code: "MQB_STANDARD_MEMORY_WRONG_SIDE",
-    message: `"${name}" of a memory endpoint does nothing on an ${side}${ipc ? " between processes" : ""}`,
-    hint: `it belongs to the ${other} of the topic`,
-  });
-  const diagnostics = checkDestination(topic, "topic", side);
-  if (side === "input" && config.request_reply) diagnostics.push(ignoredOption("request_reply", "warning"));
-  if (side === "output" && config.enable_nack) diagnostics.push(ignoredOption("enable_nack", "warning"));
-  if (side === "output" && ipc && config.capacity !== undefined) diagnostics.push(ignoredOption("capacity", "note"));
-  return diagnostics;
+  if (unsupported.length > 0) return report.all;
+  const ignored = (name: string, level: "warning" | "note"): void => {
+    const message = `"${name}" of a memory endpoint does nothing on an ${side}${ipc ? " between processes" : ""}`;
+    report.noEffect(name, message, `it belongs to the ${side === "input" ? "output" : "input"} of the topic`, level);
+  };
+  if (side === "input" && config.request_reply) ignored("request_reply", "warning");
+  if (side === "output" && config.enable_nack) ignored("enable_nack", "warning");
+  if (side === "output" && ipc && config.capacity !== undefined) ignored("capacity", "note");
+  return report.all;
 }
 
 function redeliveryOf(config: MemorySettings): InputCapabilities["redelivery"] {

@@ -1,7 +1,6 @@
 import type { MessageBatch } from "@mqb/sdk";
 import { Deque } from "../batch/deque.ts";
-import type { BatchSource, Slot, Waiter } from "./batch-source.ts";
-import { takeFrom } from "./queue.ts";
+import { type BatchSource, type Slot, takeFrom, type Waiter } from "./queue.ts";
 
 /** Number of batches that a subscriber takes at once, so that small ones can be merged. */
 const PREFETCH_BATCHES = 16;

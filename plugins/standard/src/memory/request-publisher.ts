@@ -1,28 +1,31 @@
 import { randomUUID } from "node:crypto";
 import {
+  AbortScope,
   ACCEPTED,
   batchOf,
   type Clock,
-  errors as commonErrors,
   type EndpointStatus,
+  errors,
   failed,
   type Message,
   type MessageBatch,
   type Outcome,
+  orAborted,
   type Publisher,
   replied,
 } from "@mqb/sdk";
-import { errors } from "../errors.ts";
+import { allFailed } from "../composite.ts";
 import type { MemoryPublisher } from "./publisher.ts";
-import { CORRELATION_ID } from "./replies.ts";
-import type { Topic } from "./topic.ts";
+import { CORRELATION_ID, type Topic, topicTarget } from "./topic.ts";
+
+const TIMED_OUT = Symbol("timed out");
 
 /** Sends to a topic and waits for a reply to every message. */
 export class RequestPublisher implements Publisher {
   private readonly inner: MemoryPublisher;
   private readonly timeoutMs: number;
   private readonly clock: Clock;
-  private readonly open = new Set<Requests>();
+  private readonly closing = new AbortScope();
 
   constructor(inner: MemoryPublisher, timeoutMs: number, clock: Clock) {
     this.inner = inner;
@@ -32,29 +35,32 @@ export class RequestPublisher implements Publisher {
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (batch.length === 0) return undefined;
+    if (this.closing.signal.aborted) return allFailed(batch, errors.CLOSED({ target: topicTarget(this.inner.topic) }));
     const requests = new Requests(batch, this.inner.topic);
-    const abortSend = new AbortController();
-    const onAbort = (): void => requests.abortSend();
-    const onTimeout = (): void => requests.timeOut(this.timeoutMs);
     // The timeout also covers waiting for topic capacity.
-    const cancel = this.clock.timer(this.timeoutMs, onTimeout);
-    signal.addEventListener("abort", onAbort, { once: true });
-    if (signal.aborted) onAbort();
-    this.open.add(requests);
-    void requests.done.then(() => abortSend.abort());
+    const scope = new AbortScope(signal, this.closing.signal).abortAfter(this.clock, this.timeoutMs, () => TIMED_OUT);
+    let isBlocked = true;
+    this.inner.send(requests.batch, scope.signal).then(
+      () => (isBlocked = false),
+      (error: unknown) => {
+        if (!scope.signal.aborted) requests.fail(error);
+      },
+    );
     try {
-      this.inner.send(requests.batch, abortSend.signal).catch((error: unknown) => requests.fail(error));
-      return await requests.done;
-    } finally {
-      cancel();
-      signal.removeEventListener("abort", onAbort);
-      this.open.delete(requests);
+      await orAborted(requests.done, scope.signal);
+    } catch (reason) {
+      if (reason === TIMED_OUT) requests.timeOut(this.timeoutMs);
+      else requests.abortSend();
     }
+    scope.release();
+    // Withdraws a batch that still waits for capacity.
+    if (isBlocked) scope.abort();
+    return await requests.done;
   }
 
   async close(): Promise<void> {
     await this.inner.close();
-    for (const requests of this.open) requests.abortSend();
+    this.closing.abort();
   }
 
   status(): EndpointStatus {
@@ -86,10 +92,14 @@ class Requests {
       const registered = topic.replies.wait(id, {
         replied: (message) => this.settle(i, replied(message)),
         acknowledged: () => this.settle(i, ACCEPTED),
-        nacked: () => this.settle(i, failed(errors.REQUEST_NACKED({ topic: topic.name, correlationId: id }))),
+        nacked: () => {
+          const reason = `its reader nacked the request "${id}"`;
+          this.settle(i, failed(errors.REQUEST_FAILED({ target: topicTarget(topic), reason })));
+        },
       });
       if (!registered) {
-        this.outcomes[i] = failed(errors.REQUEST_DUPLICATE({ topic: topic.name, correlationId: id }));
+        const reason = `a request with the correlation_id "${id}" is already pending`;
+        this.outcomes[i] = failed(errors.REJECTED({ target: topicTarget(topic), reason }));
         continue;
       }
       this.waiting.set(i, id);
@@ -101,13 +111,18 @@ class Requests {
   }
 
   timeOut(ms: number): void {
-    this.failEach((correlationId) => errors.REQUEST_TIMEOUT({ topic: this.topic.name, correlationId, ms }));
+    this.failEach((correlationId) =>
+      errors.REQUEST_TIMEOUT(
+        { target: topicTarget(this.topic), reason: `no reply to "${correlationId}" within ${ms} ms` },
+        { hint: "raise `request_timeout_ms`, or check the route that reads the topic" },
+      ),
+    );
   }
 
   abortSend(): void {
     this.failEach((correlationId) =>
-      commonErrors.ABORTED({
-        target: `the memory topic "${this.topic.name}"`,
+      errors.ABORTED({
+        target: topicTarget(this.topic),
         reason: `the request "${correlationId}" has no reply yet`,
       }),
     );

@@ -1,9 +1,17 @@
-import type { MessageBatch } from "@mqb/sdk";
-import { errors } from "../errors.ts";
-import { DEFAULT_CAPACITY } from "./config.ts";
+import { errors, type Message, type MessageBatch, type Metadata } from "@mqb/sdk";
 import { EventLog, Subscriber } from "./log.ts";
 import { Queue, sliceSlot } from "./queue.ts";
-import { Replies } from "./replies.ts";
+
+/** Default topic capacity, in batches. */
+export const DEFAULT_CAPACITY = 100;
+
+/** Shared result of commits and sends that complete synchronously. */
+export const DONE: Promise<undefined> = Promise.resolve(undefined);
+
+/** Names a topic in an error. */
+export function topicTarget({ name }: { readonly name: string }): string {
+  return `the memory topic "${name}"`;
+}
 
 /** A send that waits for a slot. */
 export interface BlockedSend {
@@ -14,7 +22,7 @@ export interface BlockedSend {
 
 /**
  * An in-process topic. Its first consumer determines whether it is a queue or a log; earlier batches are retained up to
- * the capacity.
+ * the capacity. Sends are blocked only while the topic is full, and are admitted in call order.
  */
 export class Topic {
   readonly name: string;
@@ -53,13 +61,7 @@ export class Topic {
 
   /** Throws a `config` error when the topic has subscribers. */
   asQueue(): Queue {
-    if (this.log) {
-      throw errors.MEMORY_TOPIC_MODE({
-        topic: this.name,
-        current: "topic with subscribers",
-        requested: "shared queue",
-      });
-    }
+    if (this.log) throw this.modeError("topic with subscribers", "shared queue");
     this.isQueue = true;
     return this.queue;
   }
@@ -67,13 +69,7 @@ export class Topic {
   /** Throws a `config` error when the topic is a queue. */
   asLog(): EventLog {
     if (this.log) return this.log;
-    if (this.isQueue) {
-      throw errors.MEMORY_TOPIC_MODE({
-        topic: this.name,
-        current: "shared queue",
-        requested: "topic with subscribers",
-      });
-    }
+    if (this.isQueue) throw this.modeError("shared queue", "topic with subscribers");
     const batches = this.queue.drain().map((slot) => sliceSlot(slot, slot.batch.length - slot.from).batch);
     this.log = new EventLog(batches, () => this.admit());
     return this.log;
@@ -100,6 +96,13 @@ export class Topic {
     return this.blocked.delete(send);
   }
 
+  private modeError(current: string, requested: string): Error {
+    return errors.INVALID_CONFIG(
+      { target: topicTarget(this), reason: `it is a ${current} in this bridge and cannot also be a ${requested}` },
+      { hint: "use the same `subscribe_mode` on every input of the topic, or another topic" },
+    );
+  }
+
   private put(batch: MessageBatch): void {
     if (this.log) this.log.append(batch);
     else this.queue.append({ batch, from: 0, nackCount: 0 });
@@ -113,5 +116,46 @@ export class Topic {
       this.put(send.batch);
       send.accepted();
     }
+  }
+}
+
+export const CORRELATION_ID = "correlation_id";
+
+/** Callbacks of a request that waits for its reply. */
+interface PendingReply {
+  replied(message: Message): void;
+  /** The request was acked without a reply. */
+  acknowledged(): void;
+  /** The request failed and will not be redelivered. */
+  nacked(): void;
+}
+
+/** The pending requests of a topic, by `correlation_id`. */
+export class Replies {
+  private readonly pending = new Map<string, PendingReply>();
+
+  get size(): number {
+    return this.pending.size;
+  }
+
+  /** Returns false if the id is already pending. */
+  wait(correlationId: string, reply: PendingReply): boolean {
+    if (this.pending.has(correlationId)) return false;
+    this.pending.set(correlationId, reply);
+    return true;
+  }
+
+  /** Removes a request without notifying it. */
+  delete(correlationId: string): void {
+    this.pending.delete(correlationId);
+  }
+
+  /** Removes and returns the pending request, so that it is notified once. */
+  settle(request: Metadata): PendingReply | undefined {
+    const id = request.get(CORRELATION_ID);
+    if (id === undefined) return undefined;
+    const reply = this.pending.get(id);
+    if (reply) this.pending.delete(id);
+    return reply;
   }
 }

@@ -1,17 +1,17 @@
 import {
-  batchOf,
   type Clock,
   type Consumer,
   type Delivery,
   type Disposition,
   describeError,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   errors,
   kindOf,
   type Logger,
+  Notifier,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import { Sleeper } from "../sleeper.ts";
 
 /** Delay before warning that unsettled batches block the next phase. */
 const HANDOVER_WARNING_MS = 30_000;
@@ -35,10 +35,14 @@ export interface SequenceSetup {
 /**
  * Reads inputs in sequence. The next one is opened when the current one is drained and fully acknowledged; after a
  * nack, the current phase is read again.
+ *
+ * A phase is being read, waits for its deliveries to be settled, or is being replaced (`current` is undefined until the
+ * next read opens it). At most one phase is read at a time, and `reached` stores a phase only when `unsettled` is 0.
  */
 export class SequenceConsumer implements Consumer {
   private readonly setup: SequenceSetup;
-  private readonly sleeper: Sleeper;
+  /** Notified when a delivery is settled, a phase has closed, or this consumer closes. */
+  private readonly changed: Notifier;
   private phase: number;
   private current: Consumer | undefined;
   /** Deliveries of the current phase that are not settled yet. */
@@ -46,7 +50,6 @@ export class SequenceConsumer implements Consumer {
   /** Whether a message was nacked since the current phase last reported its end. */
   private isIncomplete = false;
   private lastNackedBatches: number;
-  private wake: (() => void) | undefined;
   private closed = false;
 
   constructor(setup: SequenceSetup, phase: number, first: Consumer) {
@@ -54,7 +57,7 @@ export class SequenceConsumer implements Consumer {
     this.phase = phase;
     this.current = first;
     this.lastNackedBatches = setup.nackedBatches();
-    this.sleeper = new Sleeper(setup.clock);
+    this.changed = new Notifier(setup.clock);
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
@@ -69,8 +72,7 @@ export class SequenceConsumer implements Consumer {
 
   async close(): Promise<void> {
     this.closed = true;
-    this.sleeper.close();
-    this.wake?.();
+    this.changed.notify();
     await this.current?.close();
   }
 
@@ -109,15 +111,22 @@ export class SequenceConsumer implements Consumer {
     const done = this.current;
     this.current = undefined;
     this.phase += 1;
-    // The phase is fully acknowledged, so a close that hangs must not block the next one.
-    const closeFinished = new AbortController();
-    const failed = (error: unknown): void => log.warn(`${path}: ${describeError(error)}`, { route });
-    void done
-      ?.close()
-      .catch(failed)
-      .finally(() => closeFinished.abort());
-    if (done) await this.sleeper.sleep(CLOSE_TIMEOUT_MS, closeFinished.signal);
+    if (done) await this.closePhase(done);
     log.info(`${path}: phase ${this.phase} of ${phases} is read, phase ${this.phase + 1} begins`, { route });
+  }
+
+  /** The phase is fully acknowledged, so a close that hangs must not block the next one. */
+  private async closePhase(consumer: Consumer): Promise<void> {
+    const { route, log, path } = this.setup;
+    let hasClosed = false;
+    void consumer
+      .close()
+      .catch((error: unknown) => log.warn(`${path}: ${describeError(error)}`, { route }))
+      .finally(() => {
+        hasClosed = true;
+        this.changed.notify();
+      });
+    await this.changed.until(() => hasClosed || this.closed, undefined, CLOSE_TIMEOUT_MS);
   }
 
   private takeIncomplete(): boolean {
@@ -142,31 +151,24 @@ export class SequenceConsumer implements Consumer {
           throw error;
         } finally {
           this.unsettled -= 1;
-          this.wake?.();
+          this.changed.notify();
         }
       },
       ...(release ? { unsafeRecycle: () => release.call(delivery) } : {}),
     };
   }
 
-  /** Waits until this phase's batches are settled. Returns false on abort. */
+  /** Waits until this phase's batches are settled. Returns false on abort or close. */
   private async allSettled(signal: AbortSignal): Promise<boolean> {
     const { route, log, path } = this.setup;
-    while (this.unsettled > 0) {
-      const settled = new AbortController();
-      this.wake = () => settled.abort();
-      const timedOut = await this.sleeper.sleep(HANDOVER_WARNING_MS, AbortSignal.any([signal, settled.signal]));
-      this.wake = undefined;
-      if (signal.aborted || this.closed) return false;
+    while (!(await this.changed.until(() => this.unsettled === 0 || this.closed, signal, HANDOVER_WARNING_MS))) {
+      if (signal.aborted) return false;
       const text = `phase ${this.phase + 2} waits for ${this.unsettled} batches of the one before it`;
-      if (timedOut)
-        log.warn(`${path}: ${text}, which are not acknowledged after ${HANDOVER_WARNING_MS / 1000} s`, { route });
+      log.warn(`${path}: ${text}, which are not acknowledged after ${HANDOVER_WARNING_MS / 1000} s`, { route });
     }
-    return true;
+    return !this.closed;
   }
 }
-
-const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 function isNack({ type }: Disposition): boolean {
   return type === "nack";

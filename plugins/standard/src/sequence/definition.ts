@@ -3,17 +3,72 @@ import {
   type Checkpoint,
   type CheckpointContext,
   type Consumer,
+  checkpointErrors,
   type Diagnostic,
+  Diagnostics,
   defineEndpoint,
+  type EndpointConfig,
   type InputCapabilities,
   type OpenContext,
   type ResolvedChild,
+  type StateStore,
+  sessionKey,
 } from "@mqb/sdk";
-import { errors } from "../errors.ts";
-import { probeComposite } from "../structural/definition.ts";
-import { kindsOf, type SequenceSettings, sequenceSchema } from "./config.ts";
+import * as z from "zod";
+import { probeComposite } from "../composite.ts";
 import { SequenceConsumer } from "./consumer.ts";
-import { Marker } from "./marker.ts";
+
+const sequenceSchema = z
+  .strictObject({
+    endpoints: z
+      .array(
+        z
+          .unknown()
+          .refine((value) => value !== undefined && value !== null, { error: "expected an endpoint" })
+          .meta({
+            description: "A phase: an input with its own middlewares.",
+            examples: [{ file: { path: "history.jsonl" } }],
+            "x-mqb-endpoint": "input",
+          }),
+        { error: "expected a list of endpoints" },
+      )
+      .min(1, { error: "expected at least one endpoint" })
+      .meta({ description: "The inputs, in the order in which they are read." }),
+    cursor_id: z
+      .string()
+      .min(1)
+      .nullish()
+      .meta({ description: "Name under which the current phase is stored.", examples: ["orders_backfill"] }),
+    checkpoint_store: z
+      .string()
+      .min(1)
+      .nullish()
+      .meta({
+        description: "URL or path of the state store for the current phase.",
+        examples: ["file:///var/lib/mqb/orders-phase.json"],
+        "x-mqb-store": true,
+      }),
+  })
+  .meta({ description: "several inputs, one after another" });
+
+type SequenceSettings = z.output<typeof sequenceSchema>;
+
+export interface SequenceConfig {
+  /** The inputs, in the order in which they are read. */
+  readonly endpoints: readonly EndpointConfig<"input">[];
+  /** Name under which the current phase is stored. */
+  readonly cursor_id?: string | null;
+  /** URL or path of the state store for the current phase. */
+  readonly checkpoint_store?: string | null;
+}
+
+/** Returns the endpoint type of each phase, as stored in the marker. */
+function kindsOf({ endpoints }: SequenceSettings): readonly string[] {
+  return endpoints.map((endpoint) => {
+    const [key = "", config] = Object.entries(endpoint as object).find(([name]) => name !== "middlewares") ?? [];
+    return key === "custom" ? String((config as { readonly name?: unknown } | null)?.name) : key;
+  });
+}
 
 export const sequence = defineEndpoint({
   description: "Reads several inputs one after another; the last one until the route stops",
@@ -52,7 +107,7 @@ function capabilitiesOf(settings: SequenceSettings, children: readonly ResolvedC
 }
 
 /** Session key of the current phase, which survives reconnects. */
-const PHASE = "sequence phase";
+const PHASE = sessionKey<number>("sequence phase");
 
 async function open(settings: SequenceSettings, context: OpenContext): Promise<Consumer> {
   const { endpoints } = settings;
@@ -66,7 +121,7 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
     session.set(PHASE, phase);
   };
   const stored = await withMarker(settings, context, (marker) => marker.read());
-  const phase = (session.get(PHASE) as number | undefined) ?? stored ?? 0;
+  const phase = session.get(PHASE) ?? stored ?? 0;
   // Prepare later phases before reading, so that they capture changes made in the meantime.
   for (let later = phase + 1; later < endpoints.length; later++) {
     await context.pin(endpoints[later], `endpoints[${later}]`);
@@ -108,7 +163,10 @@ function checkpoint(settings: SequenceSettings, context: CheckpointContext): Che
     async write(value) {
       const [, digits] = /^(?:int:)?(\d{1,9})$/.exec(value) ?? [];
       const phase = Number(digits);
-      if (digits === undefined || phase > last) throw errors.SEQUENCE_POSITION({ value, last });
+      if (digits === undefined || phase > last) {
+        const reason = `"${value}" is not a valid phase`;
+        throw checkpointErrors.INVALID({ id: `sequence:${id}`, reason }, { hint: `use int:0 to int:${last}` });
+      }
       await withMarker(settings, context, (marker) => marker.write(phase));
     },
     async clear() {
@@ -118,26 +176,71 @@ function checkpoint(settings: SequenceSettings, context: CheckpointContext): Che
 }
 
 function check({ cursor_id: id, checkpoint_store: url }: SequenceSettings, { children }: CheckContext): Diagnostic[] {
-  const diagnostics = children.flatMap(({ hints, type }, phase): Diagnostic[] => {
+  const report = new Diagnostics();
+  for (const [phase, { hints, type }] of children.entries()) {
     const setting = hints?.ephemeralSetting;
-    if (phase === 0 || setting === undefined) return [];
+    if (phase === 0 || setting === undefined) continue;
     const message = `\`${setting}\` of ${type} cannot be used after another phase: a restart would miss what changed while that one was read`;
-    const path = ["endpoints", phase, type, setting];
-    return [
-      { level: "error", path, code: "MQB_STANDARD_SEQUENCE_EPHEMERAL_PHASE", message, hint: `set ${setting}: false` },
-    ];
-  });
-  if ((id == null) === (url == null)) return diagnostics;
-  const [has, needs] = url == null ? ["cursor_id", "checkpoint_store"] : ["checkpoint_store", "cursor_id"];
-  const message = `\`${has}\` of a sequence has no effect without \`${needs}\`: every restart begins with the first phase`;
-  return [
-    ...diagnostics,
-    {
-      level: "warning",
-      path: [has!],
-      code: "MQB_STANDARD_SEQUENCE_INCOMPLETE_CHECKPOINT",
-      message,
-      hint: `set \`${needs}\``,
-    },
-  ];
+    report.error(["endpoints", phase, type, setting], message, `set ${setting}: false`);
+  }
+  if ((id == null) !== (url == null)) {
+    const [has, needs] = url == null ? ["cursor_id", "checkpoint_store"] : ["checkpoint_store", "cursor_id"];
+    const message = `\`${has}\` of a sequence has no effect without \`${needs}\`: every restart begins with the first phase`;
+    report.noEffect(has, message, `set \`${needs}\``);
+  }
+  return report.all;
+}
+
+/** Stores the current phase of a sequence in the format of mq-bridge: `1 file,kafka`. */
+class Marker {
+  private readonly store: StateStore;
+  private readonly id: string;
+  private readonly kinds: readonly string[];
+
+  constructor(store: StateStore, id: string, kinds: readonly string[]) {
+    this.store = store;
+    this.id = id;
+    this.kinds = kinds;
+  }
+
+  /**
+   * Returns the stored phase index, if any.
+   * @throws A `config` error if it was stored for a different endpoint list.
+   */
+  async read(): Promise<number | undefined> {
+    const [entry] = await this.store.getMany([this.key]);
+    if (!entry) return undefined;
+    const text = Buffer.from(entry.value).toString("utf8");
+    const [, digits, stored] = /^(\d+) (\S+)$/.exec(text) ?? [];
+    if (digits === undefined || stored === undefined) throw this.notAPhase(text);
+    const kinds = this.kinds.join(",");
+    if (stored !== kinds)
+      throw checkpointErrors.WRONG_SOURCE({ id: this.key, stored: `the endpoints ${stored}`, source: kinds });
+    const phase = Number(digits);
+    if (phase >= this.kinds.length) throw this.notAPhase(text);
+    return phase;
+  }
+
+  async write(phase: number): Promise<void> {
+    await this.store.putMany([{ key: this.key, value: Buffer.from(`${phase} ${this.kinds.join(",")}`) }]);
+  }
+
+  async clear(): Promise<void> {
+    await this.store.deleteMany([this.key]);
+  }
+
+  close(): Promise<void> {
+    return this.store.close();
+  }
+
+  private notAPhase(text: string): Error {
+    return checkpointErrors.INVALID({
+      id: this.key,
+      reason: `${JSON.stringify(text)} is not a phase of this sequence`,
+    });
+  }
+
+  private get key(): string {
+    return `sequence:${this.id}`;
+  }
 }

@@ -1,4 +1,4 @@
-import { ACK, type Delivery, type Disposition } from "@mqb/sdk";
+import { ACK, type Clock, type Delivery, type Disposition, Notifier } from "@mqb/sdk";
 import { Deque } from "../batch/deque.ts";
 
 /** A source batch with unsettled messages. */
@@ -37,8 +37,8 @@ export class PendingBatch {
 export class CommitTracker {
   /** Size of the uncommitted batches. */
   bytes = 0;
-  /** Called when `bytes` decreases. */
-  onFreed: (() => void) | undefined;
+  /** Notified when `bytes` decreases. */
+  readonly freed: Notifier;
   private readonly inOrder: boolean;
   /** Batches in receive order, for ordered commits. */
   private readonly queue = new Deque<PendingBatch>();
@@ -46,7 +46,8 @@ export class CommitTracker {
   private settled: PendingBatch[] = [];
   private committing: Promise<void> = Promise.resolve();
 
-  constructor(inOrder: boolean) {
+  constructor(inOrder: boolean, clock: Clock) {
+    this.freed = new Notifier(clock);
     this.inOrder = inOrder;
   }
 
@@ -81,6 +82,6 @@ export class CommitTracker {
   private async commit(pendingBatch: PendingBatch): Promise<void> {
     await pendingBatch.commit();
     this.bytes -= pendingBatch.bytes;
-    this.onFreed?.();
+    this.freed.notify();
   }
 }

@@ -4,18 +4,19 @@ import {
   type Consumer,
   type Delivery,
   type Disposition,
+  EMPTY_BATCH,
+  EMPTY_DELIVERY,
   type EndpointStatus,
   type InputCapabilities,
   isEndOfInput,
   type MiddlewareContext,
 } from "@mqb/sdk";
 import { ReadAhead } from "../batch/read-ahead.ts";
+import { statusWith } from "../composite.ts";
 import { errors } from "../errors.ts";
-import { Sleeper } from "../sleeper.ts";
 import { CommitTracker } from "./commit-tracker.ts";
 import type { WeakJoinSettings } from "./config.ts";
-import type { Group, Groups, Joined, JoinState } from "./groups.ts";
-import { Joiner } from "./joiner.ts";
+import { type Group, type Groups, type Joined, Joiner, type JoinState } from "./groups.ts";
 
 export type JoinContext = Pick<
   MiddlewareContext<InputCapabilities>,
@@ -23,11 +24,13 @@ export type JoinContext = Pick<
 >;
 
 const TOLERATED = { log: false, onError: "drop" } as const;
-const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
  * Emits one message per group. Unless the source is bounded, each call reads at most once, so that a source with only
  * incomplete groups does not appear idle. A group timeout does not abort a read.
+ *
+ * A message is in an open group (`groups`), in a joined message that is not delivered yet (`ready`), or in flight. With
+ * `ack: on_join`, its source batch is committed only when every message of that batch is settled (`commits`).
  */
 export class JoinConsumer implements Consumer {
   private readonly inner: Consumer;
@@ -35,7 +38,6 @@ export class JoinConsumer implements Consumer {
   private readonly groups: Groups;
   private readonly context: JoinContext;
   private readonly readAhead: ReadAhead;
-  private readonly sleeper: Sleeper;
   private readonly commits: CommitTracker;
   private readonly joiner = new Joiner();
   private readonly ready: Joined[];
@@ -59,8 +61,7 @@ export class JoinConsumer implements Consumer {
     this.survivesReconnect = survivesReconnect;
     this.context = context;
     this.readAhead = new ReadAhead(inner, context.clock, context.below);
-    this.sleeper = new Sleeper(context.clock);
-    this.commits = new CommitTracker(context.below.orderedCommit);
+    this.commits = new CommitTracker(context.below.orderedCommit, context.clock);
     // These messages were received before the reconnect.
     context.accounting.receive(groups.messages + ready.length);
   }
@@ -85,7 +86,7 @@ export class JoinConsumer implements Consumer {
 
   async close(): Promise<void> {
     this.closed = true;
-    this.sleeper.close();
+    this.commits.freed.notify();
     this.readAhead.close();
     const { groups, ready } = this;
     if (groups.messages + ready.length > 0 && this.survivesReconnect) {
@@ -98,7 +99,6 @@ export class JoinConsumer implements Consumer {
   }
 
   status(): EndpointStatus {
-    const inner = this.inner.status?.() ?? { healthy: true, target: "" };
     const { size: open_groups, messages: open_messages } = this.groups;
     const { invalidUtf8: invalid_utf8 } = this.joiner;
     const details = {
@@ -107,7 +107,7 @@ export class JoinConsumer implements Consumer {
       joined_messages: this.ready.length,
       ...(invalid_utf8 > 0 && { invalid_utf8 }),
     };
-    return { ...inner, details: { ...inner.details, ...details } };
+    return statusWith(this.inner, details);
   }
 
   /** Returns undefined if the oldest group times out first. */
@@ -117,7 +117,7 @@ export class JoinConsumer implements Consumer {
     if (deadline === undefined) return readAhead.receive(max, signal);
     const remainingMs = deadline - context.clock.monotonic();
     if (this.isFull()) {
-      await this.waitForCapacity(remainingMs, signal);
+      await this.commits.freed.wait(signal, remainingMs);
       return undefined;
     }
     const delivery = await readAhead.receiveWithin(remainingMs, max, signal);
@@ -126,14 +126,6 @@ export class JoinConsumer implements Consumer {
 
   private isFull(): boolean {
     return Math.max(this.groups.bytes, this.commits.bytes) >= this.settings.max_open_bytes;
-  }
-
-  /** Waits up to `ms` for a batch to be committed. */
-  private async waitForCapacity(ms: number, signal: AbortSignal): Promise<void> {
-    const freed = new AbortController();
-    this.commits.onFreed = () => freed.abort();
-    await this.sleeper.sleep(ms, AbortSignal.any([signal, freed.signal]));
-    this.commits.onFreed = undefined;
   }
 
   /** Aborts the read, but accepts any messages that it still returns. */
@@ -213,7 +205,7 @@ export class JoinConsumer implements Consumer {
 
   private emptyDelivery(): Delivery {
     const commit = (): Promise<void> => this.commits.commitSettled();
-    return { batch: batchOf([]), commit };
+    return { batch: EMPTY_BATCH, commit };
   }
 
   /** Applies the joined message's disposition to every member. */

@@ -1,4 +1,10 @@
-import { type Diagnostic, defineMiddleware, type InputCapabilities, type MiddlewareContext } from "@mqb/sdk";
+import {
+  type Diagnostic,
+  defineMiddleware,
+  type InputCapabilities,
+  type MiddlewareContext,
+  sessionKey,
+} from "@mqb/sdk";
 import { type WeakJoinSettings, weakJoinSchema } from "./config.ts";
 import { JoinConsumer } from "./consumer.ts";
 import { detachBatches, Groups, type JoinState } from "./groups.ts";
@@ -26,9 +32,11 @@ export const weakJoin = defineMiddleware({
   check,
 });
 
+const STATE = sessionKey<JoinState>("weak_join");
+
 /** Groups survive a reconnect only if the source does not redeliver their messages. */
 function getState(settings: WeakJoinSettings, { session, below }: MiddlewareContext<InputCapabilities>): JoinState {
-  const existing = session.get("weak_join") as JoinState | undefined;
+  const existing = session.get(STATE);
   if (existing) {
     // Their batches belong to the closed consumer.
     existing.groups.detachBatches();
@@ -41,7 +49,7 @@ function getState(settings: WeakJoinSettings, { session, below }: MiddlewareCont
     ready: [],
     survivesReconnect: settings.ack === "on_receive" || !redelivers,
   };
-  if (state.survivesReconnect) session.set("weak_join", state);
+  if (state.survivesReconnect) session.set(STATE, state);
   return state;
 }
 
@@ -51,7 +59,7 @@ function check({ required, branch_by }: WeakJoinSettings): Diagnostic[] {
     {
       level: "warning",
       path: ["required"],
-      code: "MQB_STANDARD_JOIN_NO_BRANCHES",
+      code: "MQB_CONFIG_NO_EFFECT",
       message: "`required` has no effect without `branch_by`: groups are completed by message count",
       hint: "name the metadata key of the branch in `branch_by`",
     },

@@ -1,8 +1,7 @@
 import { ACCEPTED, failed } from "@mqb/core/plugin";
 import { CollectingPublisher, FakeClock, isPending, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import type { BufferSettings } from "../../src/buffer/config.ts";
-import { BufferedPublisher } from "../../src/buffer/publisher.ts";
+import { BufferedPublisher, type BufferSettings } from "../../src/buffer.ts";
 import { busy, connectionLost, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 
@@ -136,7 +135,7 @@ it("aborts the sink when all callers abort, and returns its outcomes", async () 
 
 it("close fails waiting and later calls", async () => {
   const { sink, clock, publisher, send } = setUp();
-  const closed = { code: "MQB_STANDARD_BUFFER_CLOSED", kind: "retryable" };
+  const closed = { code: "MQB_ABORTED", kind: "retryable" };
   const waiting = expect(send(0)).rejects.toMatchObject(closed);
   await publisher.close();
   await waiting;

@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { batchOf, type Message } from "@mqb/core/plugin";
-import { encodeFrame } from "../../src/memory/ipc/frame.ts";
-import { FrameStream } from "../../src/memory/ipc/frame-stream.ts";
+import { encodeFrame, FrameStream } from "../../src/memory/ipc/frame.ts";
 
 const RECONNECT_MS = 5;
 

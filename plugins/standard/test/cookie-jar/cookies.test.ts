@@ -1,4 +1,4 @@
-import { batchOf } from "@mqb/core/plugin";
+import { batchOf, Session } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { FakeScope, lineBatch, messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
@@ -89,7 +89,7 @@ it("shares jars by scope, across inputs and outputs", async () => {
 });
 
 it("a jar outlives a reconnect", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   await (await jarOnOutput({}, { session })).request({}, { "set-cookie": "sid=1" });
   expect((await (await jarOnOutput({}, { session })).request()).sent).toEqual({ cookie: "sid=1" });
 });

@@ -1,12 +1,12 @@
-import { batchOf, Message } from "@mqb/core/plugin";
+import { batchOf, Message, type Session } from "@mqb/core/plugin";
 import { CollectingPublisher, type FakeScope, fakeContext, ScriptedConsumer } from "@mqb/testkit";
-import { cookieJarSchema } from "../../src/cookie-jar/config.ts";
+import { cookieJarSchema } from "../../src/cookie-jar.ts";
 import standard from "../../src/index.ts";
 import { NEVER } from "../setup.ts";
 
 interface Options {
   readonly scope?: FakeScope;
-  readonly session?: Map<string, unknown>;
+  readonly session?: Session;
 }
 
 /** A cookie_jar on an output whose sink replies with each entry of `replies` as metadata. */

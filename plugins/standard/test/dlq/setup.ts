@@ -1,9 +1,10 @@
+import { Session } from "@mqb/core/plugin";
 import { CollectingPublisher, FakeClock, fakeContext } from "@mqb/testkit";
-import { dlqSchema } from "../../src/dlq/config.ts";
+import { dlqSchema } from "../../src/dlq.ts";
 import standard from "../../src/index.ts";
 
 /** A dlq around a collecting sink, with another one for the dead letters. */
-export async function setUp(config: object = {}, session = new Map<string, unknown>()) {
+export async function setUp(config: object = {}, session = new Session()) {
   const sink = new CollectingPublisher();
   const letters = new CollectingPublisher();
   const clock = new FakeClock();

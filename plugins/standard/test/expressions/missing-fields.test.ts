@@ -2,7 +2,7 @@ import { API_VERSION, batchOf, definePlugin, Message, type MessageBatch } from "
 import { CollectingPublisher, fakeContext, ScriptedConsumer, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import standard from "../../src/index.ts";
-import { switchSchema } from "../../src/switch/config.ts";
+import { switchSchema } from "../../src/switch.ts";
 import { NEVER } from "../setup.ts";
 
 /** True for payloads that are the expression; every message lacks the field of that name that is not in its payload. */

@@ -1,7 +1,7 @@
 import { ACCEPTED, batchOf, Message } from "@mqb/core/plugin";
 import { messageBatch, messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { AcceptedCache } from "../../src/fanout/accepted-cache.ts";
+import { ACCEPTED_CACHE, AcceptedCache } from "../../src/fanout.ts";
 import { busy, connectionLost, rejected } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp, types } from "./setup.ts";
@@ -89,7 +89,7 @@ it("does not cache permanently failed messages", async () => {
   const { sinks, publisher, session } = await setUp();
   sinks[1]!.failAt([0], rejected);
   await publisher.send(messageBatch(1), NEVER);
-  expect((session.get("fanout accepted") as AcceptedCache).size).toBe(0);
+  expect(session.get(ACCEPTED_CACHE)!.size).toBe(0);
 });
 
 it("evicts the oldest entries above the entry limit", () => {
@@ -104,7 +104,7 @@ it("expires entries after 15 minutes", async () => {
   const { sinks, publisher, session, clock } = await setUp();
   sinks[1]!.rejectNext(busy);
   await publisher.send(messageBatch(3), NEVER);
-  const cache = session.get("fanout accepted") as AcceptedCache;
+  const cache = session.get(ACCEPTED_CACHE)!;
   expect(cache.size).toBe(3);
   await clock.advance(16 * 60_000);
   await publisher.send(messageBatch(1), NEVER);

@@ -1,9 +1,9 @@
-import type { Outcome } from "@mqb/core/plugin";
+import { type Outcome, Session } from "@mqb/core/plugin";
 import { CollectingPublisher, FakeClock, fakeContext } from "@mqb/testkit";
 import standard from "../../src/index.ts";
 
 /** A fanout into collecting sinks. */
-export async function setUp(legs = 2, session = new Map<string, unknown>()) {
+export async function setUp(legs = 2, session = new Session()) {
   const sinks = Array.from({ length: legs }, () => new CollectingPublisher());
   const clock = new FakeClock();
   const context = fakeContext({

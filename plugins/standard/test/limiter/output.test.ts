@@ -1,9 +1,10 @@
+import { Session } from "@mqb/core/plugin";
 import { CollectingPublisher, fakeContext, isPending, messageBatch, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
 import { NEVER } from "../setup.ts";
 
-async function setUp(messages_per_second: number, session = new Map<string, unknown>()) {
+async function setUp(messages_per_second: number, session = new Session()) {
   const context = fakeContext({ side: "output", session });
   const sink = new CollectingPublisher();
   const publisher = await standard.middlewares!["limiter"]!.output!(sink, { messages_per_second }, context);
@@ -86,7 +87,7 @@ it("a close ends a wait, and sends nothing", async () => {
 });
 
 it("preserves the rate across a reconnect", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await setUp(1, session);
   await first.publisher.send(messageBatch(10), NEVER);
   const context = fakeContext({ side: "output", session, clock: first.clock });

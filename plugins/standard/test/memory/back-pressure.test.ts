@@ -58,7 +58,7 @@ it("aborts only the send whose signal aborts", async () => {
   const aborted = publisher.send(messageBatch(1, { from: 1 }), stop.signal);
   const kept = publisher.send(messageBatch(1, { from: 2 }), NEVER);
   stop.abort();
-  await expect(aborted).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_FULL", kind: "retryable" });
+  await expect(aborted).rejects.toMatchObject({ code: "MQB_THROTTLED", kind: "retryable" });
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   const first = await consumer.receive(1, NEVER);
   await within(kept, "the other send continues");

@@ -79,7 +79,7 @@ it("requeues unsettled batches when the consumer closes", async () => {
   const deliveries = [await consumer.receive(100, NEVER), await consumer.receive(100, NEVER)];
   await deliveries[0]!.commit();
   await consumer.close();
-  await expect(deliveries[1]!.commit()).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_STALE_COMMIT" });
+  await expect(deliveries[1]!.commit()).rejects.toMatchObject({ code: "MQB_CLOSED" });
   const next = await bridge.consumer({ memory: { topic: "t", enable_nack: true } });
   expect(texts((await next.receive(100, NEVER)).batch)[0]).toBe("message 100");
   expect(texts((await next.receive(100, NEVER)).batch)[0]).toBe("message 200");

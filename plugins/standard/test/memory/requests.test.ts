@@ -65,7 +65,7 @@ it("permanently fails a request whose id is already pending", async () => {
   expect([...delivery.batch].map((message) => message.text())).toEqual(["a", "c"]);
   await delivery.commit([reply(new Message("A")), reply(new Message("C"))]);
   const outcomes = (await sent)!;
-  expect(summary(outcomes)).toEqual(["A", "MQB_STANDARD_REQUEST_DUPLICATE", "C"]);
+  expect(summary(outcomes)).toEqual(["A", "MQB_REJECTED", "C"]);
   expect(outcomes[1]).toMatchObject({ error: { kind: "permanent" } });
 });
 
@@ -77,7 +77,7 @@ it("fails as retryable when no reply comes in time, and frees the id", async () 
   expect(await isPending(late)).toBe(true);
   await context.clock.advance(1);
   const outcomes = await within(late, "the request times out");
-  expect(summary(outcomes)).toEqual(["MQB_STANDARD_REQUEST_TIMEOUT"]);
+  expect(summary(outcomes)).toEqual(["MQB_REQUEST_TIMEOUT"]);
   expect(outcomes![0]).toMatchObject({ error: { kind: "retryable" } });
   expect(context.clock.pending).toBe(0);
 
@@ -113,7 +113,7 @@ it("fails a request as retryable when its reader nacks it and it is lost", async
   const { consumer, publisher } = await setUp();
   const sent = publisher.send(messageBatch(1), NEVER);
   await (await consumer.receive(1, NEVER)).commit([NACK]);
-  expect(summary(await within(sent, "the request fails"))).toEqual(["MQB_STANDARD_REQUEST_NACKED"]);
+  expect(summary(await within(sent, "the request fails"))).toEqual(["MQB_REQUEST_FAILED"]);
 });
 
 it("keeps waiting if the nacked request is requeued", async () => {
@@ -131,8 +131,8 @@ it("applies the timeout to waiting for capacity", async () => {
   const first = publisher.send(batchOf([request("a", "x")]), NEVER);
   const second = publisher.send(batchOf([request("b", "y")]), NEVER);
   await context.clock.advance(500);
-  expect(summary(await first)).toEqual(["MQB_STANDARD_REQUEST_TIMEOUT"]);
-  expect(summary(await second)).toEqual(["MQB_STANDARD_REQUEST_TIMEOUT"]);
+  expect(summary(await first)).toEqual(["MQB_REQUEST_TIMEOUT"]);
+  expect(summary(await second)).toEqual(["MQB_REQUEST_TIMEOUT"]);
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   expect((await consumer.receive(10, NEVER)).batch.length).toBe(1);
   expect(consumer.status?.().pending).toBe(0);

@@ -1,4 +1,4 @@
-import { NACK } from "@mqb/core/plugin";
+import { NACK, Session } from "@mqb/core/plugin";
 import { isPending, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER, TestBridge } from "../setup.ts";
@@ -66,14 +66,14 @@ it.each([
   const bridge = new TestBridge();
   await bridge.consumer(first);
   const rejection = bridge.consumer(second);
-  await expect(rejection).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_TOPIC_MODE", kind: "config" });
+  await expect(rejection).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
   await expect(rejection).rejects.toThrow(/"t"/);
 });
 
 it("lets a publisher decide that the topic has subscribers", async () => {
   const bridge = new TestBridge();
   await bridge.publisher(SUBSCRIBE);
-  await expect(bridge.consumer(QUEUE)).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_TOPIC_MODE" });
+  await expect(bridge.consumer(QUEUE)).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG" });
   expect((await bridge.consumer(SUBSCRIBE)).status?.().details).toEqual({ mode: "subscribers" });
 });
 
@@ -91,7 +91,7 @@ it("redelivers a nacked message only to its subscriber", async () => {
 
 it("resumes after a reconnect, including unsettled messages", async () => {
   const bridge = new TestBridge();
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const endpoint = { memory: { topic: "t", subscribe_mode: true, enable_nack: true } };
   const consumer = await bridge.consumer(endpoint, bridge.context({ session }));
   const publisher = await bridge.publisher(QUEUE);
@@ -107,7 +107,7 @@ it("resumes after a reconnect, including unsettled messages", async () => {
 
 it("does not block on a detached subscriber, and reports the missed batches", async () => {
   const bridge = new TestBridge();
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const away = await bridge.consumer(SUBSCRIBE, bridge.context({ session }));
   const stays = await bridge.consumer(SUBSCRIBE);
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });

@@ -59,7 +59,7 @@ it("rejects a message whose metadata has no UTF-8 form, alone, and packs the oth
   const broken = new Message("b", new Map([["k", "\ud800"]]));
   const outcomes = await publisher.send(batchOf([new Message("a"), broken, new Message("c")]), NEVER);
   expect(types(outcomes)).toEqual(["accepted", "failed", "accepted"]);
-  expect(codeOf((outcomes![1] as { error: unknown }).error)).toBe("MQB_STANDARD_PACK_METADATA");
+  expect(codeOf((outcomes![1] as { error: unknown }).error)).toBe("MQB_REJECTED");
   expect(sink.messages[0]!.metadata.get("mqb.pack.count")).toBe("2");
   expect(types(await publisher.send(batchOf([broken]), NEVER))).toEqual(["failed"]);
   expect(sink.sends).toHaveLength(1);

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Message } from "@mqb/core/plugin";
-import type { PackConfig } from "../../src/pack/config.ts";
+import type { PackConfig } from "../../src/pack.ts";
 
 /** Messages and their packed form, recorded with mq-bridge. */
 export interface Recorded {

@@ -1,7 +1,6 @@
 import { batchOf, type Message, type MessageBatch, type Outcome } from "@mqb/core/plugin";
 import { CollectingPublisher } from "@mqb/testkit";
-import { type PackConfig, packSchema } from "../../src/pack/config.ts";
-import { packPublisher } from "../../src/pack/publisher.ts";
+import { type PackConfig, packPublisher, packSchema } from "../../src/pack.ts";
 import { NEVER } from "../setup.ts";
 
 /** A `pack` around a collecting sink. */

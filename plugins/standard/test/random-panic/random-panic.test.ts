@@ -1,5 +1,5 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { kindOf } from "@mqb/core/plugin";
+import { kindOf, Session } from "@mqb/core/plugin";
 import { CollectingPublisher, fakeContext, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
@@ -7,12 +7,12 @@ import { NEVER } from "../setup.ts";
 
 const randomPanic = standard.middlewares!["random_panic"]!;
 
-async function setUp(config: object, allowFaultInjection = true, session = new Map<string, unknown>()) {
+async function setUp(config: object, allowFaultInjection = true, session = new Session()) {
   const context = fakeContext({ allowFaultInjection, session });
   const settings = { mode: "panic", enabled: true, ...config };
   const sink = new CollectingPublisher();
   const source = new ScriptedConsumer();
-  const publisher = await randomPanic.output!(sink, settings, { ...context, session: new Map(session) });
+  const publisher = await randomPanic.output!(sink, settings, { ...context, session: new Session() });
   const consumer = await randomPanic.input!(source, settings, context);
   const failure = async (call: Promise<unknown>) => {
     try {
@@ -69,7 +69,7 @@ it("json_format_error injects a non-JSON message that is counted and committed s
 });
 
 it("a numbered fault occurs once, even if it causes a reconnect", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await setUp({ mode: "disconnect", trigger_on_message: 1 }, true, session);
   await first.failure(first.consumer.receive(1, NEVER));
   const again = await setUp({ mode: "disconnect", trigger_on_message: 1 }, true, session);

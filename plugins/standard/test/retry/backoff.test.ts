@@ -1,8 +1,7 @@
 import { failed, MqbError } from "@mqb/core/plugin";
 import { FakeClock, messageBatch, turns, within } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
-import { retrySchema } from "../../src/retry/config.ts";
-import { retryPublisher } from "../../src/retry/publisher.ts";
+import { retryPublisher, retrySchema } from "../../src/retry.ts";
 import { busy } from "../failures.ts";
 import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";

@@ -1,6 +1,5 @@
 import { CollectingPublisher, FakeClock } from "@mqb/testkit";
-import { retrySchema } from "../../src/retry/config.ts";
-import { retryPublisher } from "../../src/retry/publisher.ts";
+import { retryPublisher, retrySchema } from "../../src/retry.ts";
 
 /** A retry around a collecting sink. */
 export function setUp(config: object = {}) {

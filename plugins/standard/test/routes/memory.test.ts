@@ -105,7 +105,7 @@ it("fails to start a route that reads a topic in a conflicting mode", async () =
   const one = bridge.route("one", { input: { memory: { topic: "t" } } });
   const two = bridge.route("two", { input: { memory: { topic: "t", subscribe_mode: true } } });
   await one.start();
-  await expect(two.start()).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_TOPIC_MODE" });
+  await expect(two.start()).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG" });
   expect(two.status().state).toBe("failed");
   await bridge.stop();
 });

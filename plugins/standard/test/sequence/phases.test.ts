@@ -1,4 +1,4 @@
-import { isEndOfInput, NACK } from "@mqb/core/plugin";
+import { isEndOfInput, NACK, Session } from "@mqb/core/plugin";
 import { FakeClock, FakeScope, fakeContext, messageBatch, recordingLogger, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
@@ -8,7 +8,7 @@ import { NEVER } from "../setup.ts";
 interface Options {
   readonly phases?: number;
   readonly draining?: boolean;
-  readonly session?: Map<string, unknown>;
+  readonly session?: Session;
   readonly scope?: FakeScope;
   readonly marker?: boolean;
   /** The error with which the second phase fails to open. */
@@ -169,7 +169,7 @@ it("does not read the next phase after a stop", async () => {
 });
 
 it("resumes the current phase after a reconnect", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await setUp({ session });
   first.sources[0]!.pushEnd();
   first.sources[1]!.pushError(connectionLost);
@@ -182,7 +182,7 @@ it.each([
   ["connect, which the route retries", connectionLost, "connection"],
   ["validate, which stops the route", failures.CONFIG({}), "config"],
 ])("resumes at the next phase if that phase fails to %s", async (_, openError, kind) => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await setUp({ session, openError });
   first.sources[0]!.push(messageBatch(1)).pushEnd();
   const { delivery } = await first.read();
@@ -217,9 +217,9 @@ it("does not move the marker while something is not acknowledged", async () => {
 });
 
 it.each([
-  ["0 file,kafka", "MQB_STANDARD_SEQUENCE_MISMATCH", /file,kafka.*kind_0,kind_1/],
-  ["2 kind_0,kind_1", "MQB_STANDARD_SEQUENCE_MARKER", /2 kind_0/],
-  ["int:5", "MQB_STANDARD_SEQUENCE_MARKER", /int:5/],
+  ["0 file,kafka", "MQB_CHECKPOINT_WRONG_SOURCE", /file,kafka.*kind_0,kind_1/],
+  ["2 kind_0,kind_1", "MQB_CHECKPOINT_INVALID", /2 kind_0/],
+  ["int:5", "MQB_CHECKPOINT_INVALID", /int:5/],
 ])("fails to start with the marker %s", async (text, code, message) => {
   const scope = new FakeScope();
   const store = await fakeContext({ scope }).openStore("memory:");

@@ -44,7 +44,7 @@ it("passes on a batch of one stream as it is", async () => {
 it("rejects messages without a correlation id permanently, and no others", async () => {
   const { publisher, consumer } = setUp();
   const sink = await publisher();
-  const rejection = failed(expect.objectContaining({ code: "MQB_STANDARD_STREAM_NO_ID", kind: "permanent" }));
+  const rejection = failed(expect.objectContaining({ code: "MQB_REJECTED", kind: "permanent" }));
   expect(await sink.send(batchOf(of(undefined, "1")), NEVER)).toEqual([rejection]);
   const outcomes = await sink.send(batchOf([...of("a", "1"), ...of(undefined, "2")]), NEVER);
   expect(outcomes).toEqual([{ type: "accepted" }, rejection]);

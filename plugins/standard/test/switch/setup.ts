@@ -1,7 +1,7 @@
 import type { Plugin } from "@mqb/core/plugin";
 import { CollectingPublisher, FakeClock, fakeContext } from "@mqb/testkit";
 import standard from "../../src/index.ts";
-import { switchSchema } from "../../src/switch/config.ts";
+import { switchSchema } from "../../src/switch.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
 
 /** A switch whose configuration refers to collecting sinks by name. */

@@ -1,4 +1,4 @@
-import { ACK, isEndOfInput, Message, nack, reply } from "@mqb/core/plugin";
+import { ACK, isEndOfInput, Message, nack, reply, Session } from "@mqb/core/plugin";
 import { within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { connectionLost } from "../failures.ts";
@@ -84,7 +84,7 @@ it("counts one member as forwarded and the others as filtered", async () => {
 });
 
 it("with on_receive, acknowledges at once and keeps open groups across a reconnect", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await setUp({ ack: "on_receive" }, { session });
   first.source.push([message("x", "1"), message("y", "2")]);
   await (await first.receive()).commit();
@@ -102,7 +102,7 @@ it("with on_receive, acknowledges at once and keeps open groups across a reconne
 });
 
 it("with on_receive, keeps undelivered joined messages across a reconnect", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await setUp({ ack: "on_receive" }, { session });
   first.source.push([message("x", "1"), message("y", "2"), message("z", "3")]);
   await first.receive();
@@ -121,7 +121,7 @@ it("with on_receive, keeps undelivered joined messages across a reconnect", asyn
 });
 
 it("with on_join, retains open groups across a reconnect if the source does not redeliver", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const below = { redelivery: "none" } as const;
   const first = await setUp({}, { session, below });
   first.source.push([message("x", "1"), message("y", "2")]);
@@ -140,7 +140,7 @@ it("with on_join, retains open groups across a reconnect if the source does not 
 });
 
 it("with on_join, discards open groups if the source redelivers in process", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const below = { redelivery: "in-process" } as const;
   const first = await setUp({}, { session, below });
   first.source.push([message("x", "1")]);
@@ -151,7 +151,7 @@ it("with on_join, discards open groups if the source redelivers in process", asy
 });
 
 it("with on_join, nacks open groups on close", async () => {
-  const session = new Map<string, unknown>();
+  const session = new Session();
   const first = await setUp({}, { session });
   first.source.push([message("x", "1")]);
   await first.receive();

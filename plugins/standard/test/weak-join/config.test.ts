@@ -21,7 +21,7 @@ it.each([
 
 it("warns of required branches that no key distinguishes", () => {
   expect(check({ ...good, required: ["a"] }).problems).toEqual([
-    expect.objectContaining({ level: "warning", code: "MQB_STANDARD_JOIN_NO_BRANCHES" }),
+    expect.objectContaining({ level: "warning", code: "MQB_CONFIG_NO_EFFECT" }),
   ]);
   expect(check({ ...good, required: ["a"], branch_by: "b" }).problems).toEqual([]);
 });

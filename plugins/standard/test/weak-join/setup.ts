@@ -1,4 +1,4 @@
-import { type Delivery, type InputCapabilities, Message, type MessageBatch } from "@mqb/core/plugin";
+import { type Delivery, type InputCapabilities, Message, type MessageBatch, type Session } from "@mqb/core/plugin";
 import { fakeContext, ScriptedConsumer, within } from "@mqb/testkit";
 import standard from "../../src/index.ts";
 import { weakJoinSchema } from "../../src/weak-join/config.ts";
@@ -7,7 +7,7 @@ import { NEVER } from "../setup.ts";
 interface Options {
   readonly draining?: boolean;
   readonly below?: Partial<InputCapabilities>;
-  readonly session?: Map<string, unknown>;
+  readonly session?: Session;
 }
 
 /** A weak_join by `g` of two messages, around a scripted source whose messages are counted as received. */

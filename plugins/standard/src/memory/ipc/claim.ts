@@ -3,9 +3,11 @@ import { once } from "node:events";
 import { chmod, lstat, rename, rm } from "node:fs/promises";
 import { connect, type Server } from "node:net";
 import { dirname, join } from "node:path";
+import { errors as commonErrors } from "@mqb/sdk";
 import { acquireFileLock, type FileLockResult } from "@mqb/state";
 import { errors } from "../../errors.ts";
-import { maxSocketPathBytes } from "./address.ts";
+import { maxSocketPathBytes } from "../address.ts";
+import { unusableDirectory } from "./socket-path.ts";
 
 const BACKLOG = 511;
 /** How long to wait for another process that is opening the same socket. */
@@ -49,7 +51,7 @@ async function publish(temporaryPath: string, path: string, onPublish: () => voi
     return { release: () => removeIfUnchanged(path, ino, dev) };
   } catch (cause) {
     await rm(temporaryPath, { force: true });
-    throw errors.IPC_LISTEN({ path }, { cause });
+    throw cannotListen(path, cause);
   }
 }
 
@@ -73,12 +75,13 @@ export async function isListening(path: string): Promise<boolean> {
 async function assertAvailable(path: string): Promise<void> {
   const stats = await lstat(path).catch(() => undefined);
   if (!stats) return;
-  if (!stats.isSocket()) throw errors.IPC_NOT_A_SOCKET({ path });
+  if (!stats.isSocket())
+    throw commonErrors.INVALID_CONFIG({ target: path, reason: "it exists and is not a socket; it was not replaced" });
   let live: boolean;
   try {
     live = await isListening(path);
   } catch (cause) {
-    throw errors.IPC_LISTEN({ path }, { cause });
+    throw cannotListen(path, cause);
   }
   if (live) throw errors.IPC_IN_USE({ path });
 }
@@ -88,9 +91,10 @@ async function acquireLock(path: string): Promise<{ release(): Promise<void> }> 
   try {
     lock = await acquireFileLock(path, LOCK_MS);
   } catch (cause) {
-    throw errors.IPC_DIRECTORY({ url: path, directory: dirname(path) }, { cause });
+    throw unusableDirectory(path, dirname(path), cause);
   }
-  if ("holder" in lock) throw errors.IPC_BUSY({ path, holder: lock.holder });
+  if ("holder" in lock)
+    throw commonErrors.UNAVAILABLE({ target: `the socket ${path}`, reason: `it is being opened by ${lock.holder}` });
   return lock;
 }
 
@@ -100,8 +104,12 @@ async function listen(server: Server, path: string): Promise<void> {
     await once(server, "listening");
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === "EADDRINUSE") throw errors.IPC_IN_USE({ path });
-    throw errors.IPC_LISTEN({ path }, { cause });
+    throw cannotListen(path, cause);
   }
+}
+
+function cannotListen(path: string, cause: unknown): Error {
+  return commonErrors.UNAVAILABLE({ target: `the socket ${path}`, reason: "cannot listen on it" }, { cause });
 }
 
 /** Returns a name in the same directory, shortened to fit the socket path limit. */

@@ -1,7 +1,7 @@
 import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/sdk";
-import { DEFAULT_CAPACITY } from "../config.ts";
+import type { IpcAddress } from "../address.ts";
 import { MemoryConsumer } from "../consumer.ts";
-import type { IpcAddress } from "./address.ts";
+import { DEFAULT_CAPACITY } from "../topic.ts";
 import { ReceiveBuffer } from "./receive-buffer.ts";
 import { FrameServer } from "./server.ts";
 import { resolveListenPath, type SocketEnvironment } from "./socket-path.ts";

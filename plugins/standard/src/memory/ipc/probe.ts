@@ -2,9 +2,9 @@ import { constants } from "node:fs";
 import { access, lstat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { describeError, type ProbeContext, type ProbeResult } from "@mqb/sdk";
-import type { IpcAddress } from "./address.ts";
+import type { IpcAddress } from "../address.ts";
 import { isListening } from "./claim.ts";
-import { resolveConnectPath, type SocketEnvironment, socketEnvironment } from "./socket-path.ts";
+import { resolveConnectPath, type SocketEnvironment, START_CONSUMER_HINT, socketEnvironment } from "./socket-path.ts";
 
 /** Checks whether the socket is usable, without creating directories or leaving a connection open. */
 export async function probeIpc(
@@ -22,8 +22,7 @@ export async function probeIpc(
   }
   if (side === "output") {
     const detail = live ? `a consumer is listening on ${path}` : `no consumer is listening on ${path ?? address.url}`;
-    const hint = "start the route that reads it first: the input listens, the output connects";
-    return [{ check: "reachable", ok: live, detail, identity, ...(live ? {} : { hint }) }];
+    return [{ check: "reachable", ok: live, detail, identity, ...(live ? {} : { hint: START_CONSUMER_HINT }) }];
   }
   if (live) {
     const hint = "a socket has one consumer: use another address, or stop the other one";

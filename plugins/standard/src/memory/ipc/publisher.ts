@@ -2,28 +2,31 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import {
   ACCEPTED,
-  errors as commonErrors,
   type EndpointStatus,
+  errors,
   failed,
   type MessageBatch,
   type OpenContext,
   type Outcome,
   type Publisher,
 } from "@mqb/sdk";
-import { errors } from "../../errors.ts";
-import { DONE } from "../delivery.ts";
-import type { IpcAddress } from "./address.ts";
+import type { IpcAddress } from "../address.ts";
+import { DONE } from "../topic.ts";
+import { STALL_CHECK_MS, type WaitingSend, WaitingSends } from "../waiting-sends.ts";
 import { encodeFrame, MAX_WRITTEN_BYTES } from "./frame.ts";
-import { resolveConnectPath, type SocketEnvironment } from "./socket-path.ts";
-
-/** Delay before warning that the consumer is not reading. */
-const STALL_WARNING_MS = 5_000;
+import { noConsumer, resolveConnectPath, type SocketEnvironment } from "./socket-path.ts";
 
 type Context = Pick<OpenContext, "clock" | "log" | "route" | "signal">;
 
+/** A batch that is not completely written yet. */
+interface PendingWrite extends WaitingSend {
+  remainingFrames: number;
+  readonly resolve: () => void;
+}
+
 /**
  * Sends each batch as a frame, in call order. A batch is accepted once the operating system has all of it, so a send
- * blocks while the consumer is not reading.
+ * blocks while the consumer is not reading. A disconnect or an aborted send is final: every later send fails.
  */
 export class IpcPublisher implements Publisher {
   private readonly address: IpcAddress;
@@ -31,12 +34,10 @@ export class IpcPublisher implements Publisher {
   private readonly socket: Socket;
   private readonly context: Context;
   private readonly limit: number | undefined;
-  private readonly waiting = new Set<PendingWrite>();
+  private readonly waiting: WaitingSends<PendingWrite>;
   /** Set when the connection is no longer usable. */
   private disconnected: { readonly cause?: unknown } | undefined;
   private closing: Promise<void> | undefined;
-  private accepted = 0;
-  private cancelStallWarning: (() => void) | undefined;
 
   constructor(address: IpcAddress, path: string, socket: Socket, context: Context, limit?: number) {
     this.address = address;
@@ -44,6 +45,13 @@ export class IpcPublisher implements Publisher {
     this.socket = socket;
     this.context = context;
     this.limit = limit;
+    this.waiting = new WaitingSends(context.clock, {
+      aborted: (writes) => this.abortWrites(writes),
+      checkStall: () => {
+        this.warnIfStalled();
+        return true;
+      },
+    });
     // The consumer sends no data, but reading detects when it closes.
     socket.resume();
     socket.on("end", () => {
@@ -66,26 +74,22 @@ export class IpcPublisher implements Publisher {
     } catch (cause) {
       socket.destroy();
       context.signal.throwIfAborted();
-      throw unreachable(path, cause);
+      throw connectError(path, cause);
     }
     return new IpcPublisher(address, path, socket, context, limit);
   }
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closing) return Promise.reject(commonErrors.CLOSED({ target: this.address.url }));
+    if (this.closing) return Promise.reject(errors.CLOSED({ target: this.address.url }));
     if (this.disconnected) return Promise.reject(this.connectionError(this.disconnected));
     if (batch.length === 0) return DONE;
     if (signal.aborted) return Promise.reject(this.abortError());
     const { frames, outcomes } = this.framesOf(batch);
     if (frames.length === 0) return Promise.resolve(outcomes);
     return new Promise((resolve, reject) => {
-      const write = new PendingWrite(frames.length, signal, () => this.abortSend(), {
-        resolve: () => resolve(outcomes),
-        reject,
-      });
+      const write = { remainingFrames: frames.length, signal, resolve: () => resolve(outcomes), reject };
       this.waiting.add(write);
       for (const frame of frames) this.socket.write(frame, (error) => this.onWritten(write, error));
-      this.scheduleStallWarning();
     });
   }
 
@@ -119,7 +123,7 @@ export class IpcPublisher implements Publisher {
       } else {
         outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED);
         outcomes[from] = failed(
-          commonErrors.MESSAGE_TOO_LARGE(
+          errors.MESSAGE_TOO_LARGE(
             { target: this.address.url, reason: `a frame has at most ${MAX_WRITTEN_BYTES} bytes` },
             { hint: "add a dlq middleware to keep such messages" },
           ),
@@ -136,8 +140,11 @@ export class IpcPublisher implements Publisher {
       this.disconnect(error ?? undefined);
       return;
     }
-    this.accepted += 1;
-    if (write.done()) this.waiting.delete(write);
+    this.waiting.hasProgressed = true;
+    write.remainingFrames -= 1;
+    if (write.remainingFrames > 0) return;
+    this.waiting.delete(write);
+    write.resolve();
   }
 
   /** Fails all incomplete writes. The consumer discards a partial frame. */
@@ -147,27 +154,22 @@ export class IpcPublisher implements Publisher {
   }
 
   /** Closes the connection after an abort, because a partly written frame can be neither retracted nor followed. */
-  private abortSend(): void {
+  private abortWrites(aborted: readonly PendingWrite[]): void {
     this.disconnected ??= {};
-    for (const write of this.waiting) if (write.signal.aborted) write.fail(this.abortError());
+    for (const write of aborted) write.reject(this.abortError());
     this.failAll(this.connectionError(this.disconnected));
     this.socket.destroy();
   }
 
   private failAll(error: Error): void {
-    this.cancelStallWarning?.();
-    this.cancelStallWarning = undefined;
-    for (const write of this.waiting) write.fail(error);
-    this.waiting.clear();
+    for (const write of this.waiting.clear()) write.reject(error);
   }
 
   private async shutdown(): Promise<void> {
     const { socket } = this;
-    this.cancelStallWarning?.();
-    if (this.waiting.size > 0) {
-      this.failAll(commonErrors.CLOSED({ target: this.address.url }));
-      socket.destroy();
-    }
+    const isWriting = this.waiting.size > 0;
+    this.failAll(errors.CLOSED({ target: this.address.url }));
+    if (isWriting) socket.destroy();
     if (socket.closed) return;
     const closed = once(socket, "close");
     // Data in the socket buffer still reaches the consumer.
@@ -175,73 +177,27 @@ export class IpcPublisher implements Publisher {
     await closed.catch(() => {});
   }
 
-  /** Schedules a warning, because a stalled consumer blocks its publishers without an error. */
-  private scheduleStallWarning(): void {
-    if (this.cancelStallWarning) return;
-    const before = this.accepted;
-    this.cancelStallWarning = this.context.clock.timer(STALL_WARNING_MS, () => {
-      this.cancelStallWarning = undefined;
-      if (this.waiting.size === 0) return;
-      if (this.accepted === before) {
-        this.context.log.warn(
-          `the consumer of ${this.address.url} has read nothing for ${STALL_WARNING_MS} ms: waiting`,
-          {
-            route: this.context.route,
-            socket: this.path,
-          },
-        );
-      }
-      this.scheduleStallWarning();
-    });
+  private warnIfStalled(): void {
+    if (this.waiting.hasProgressed) return;
+    const { log, route } = this.context;
+    const text = `the consumer of ${this.address.url} has read nothing for ${STALL_CHECK_MS} ms: waiting`;
+    log.warn(text, { route, socket: this.path });
   }
 
   private connectionError({ cause }: { readonly cause?: unknown }): Error {
-    return commonErrors.CONNECTION_LOST({ target: this.address.url }, cause === undefined ? {} : { cause });
+    return errors.CONNECTION_LOST({ target: this.address.url }, cause === undefined ? {} : { cause });
   }
 
   private abortError(): Error {
-    return commonErrors.ABORTED({ target: this.address.url, reason: "the consumer did not read the batch" });
+    return errors.ABORTED({ target: this.address.url, reason: "the consumer did not read the batch" });
   }
 }
 
-function unreachable(path: string, cause: unknown): Error {
+function connectError(path: string, cause: unknown): Error {
   const { code } = cause as NodeJS.ErrnoException;
-  if (code === "ENOENT") return errors.IPC_UNREACHABLE({ target: path, reason: "there is no socket" }, { cause });
-  if (code === "ECONNREFUSED") {
-    return errors.IPC_UNREACHABLE({ target: path, reason: "no process is listening on the socket" }, { cause });
-  }
-  if (code === "EACCES" || code === "EPERM") {
-    const hint = "only root and the user who runs the consumer can use the socket";
-    return errors.IPC_UNREACHABLE({ target: path, reason: "permission denied" }, { cause, hint });
-  }
-  return errors.IPC_UNREACHABLE({ target: path, reason: code ?? "no connection" }, { cause });
-}
-
-/** A batch that is not completely written yet. */
-class PendingWrite {
-  readonly signal: AbortSignal;
-  private remainingFrames: number;
-  private readonly aborted: () => void;
-  private readonly settle: { readonly resolve: () => void; readonly reject: (error: Error) => void };
-
-  constructor(frames: number, signal: AbortSignal, aborted: () => void, settle: PendingWrite["settle"]) {
-    this.remainingFrames = frames;
-    this.signal = signal;
-    this.aborted = aborted;
-    this.settle = settle;
-    signal.addEventListener("abort", aborted, { once: true });
-  }
-
-  /** Records a written frame. Returns true for the last one. */
-  done(): boolean {
-    if (--this.remainingFrames > 0) return false;
-    this.signal.removeEventListener("abort", this.aborted);
-    this.settle.resolve();
-    return true;
-  }
-
-  fail(error: Error): void {
-    this.signal.removeEventListener("abort", this.aborted);
-    this.settle.reject(error);
-  }
+  if (code === "ENOENT") return noConsumer(path, "there is no socket", cause);
+  if (code === "ECONNREFUSED") return noConsumer(path, "no process is listening on the socket", cause);
+  if (code !== "EACCES" && code !== "EPERM") return noConsumer(path, code ?? "no connection", cause);
+  const hint = "only root and the user who runs the consumer can use the socket";
+  return errors.PERMISSION_DENIED({ target: path }, { cause, hint });
 }

@@ -1,6 +1,5 @@
-import type { BatchSource, Slot, Waiter } from "../batch-source.ts";
-import { Queue } from "../queue.ts";
-import { Replies } from "../replies.ts";
+import { type BatchSource, Queue, type Slot, type Waiter } from "../queue.ts";
+import { Replies } from "../topic.ts";
 import { READ_AHEAD_BYTES } from "./frame.ts";
 
 /**

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
+import { setImmediate as nextEventLoopTurn } from "node:timers/promises";
 import { type Clock, describeError, type Logger, type MessageBatch } from "@mqb/sdk";
 import { errors } from "../../errors.ts";
 import { type Claim, claim } from "./claim.ts";
-import { InvalidFrameError } from "./frame.ts";
-import { FrameStream } from "./frame-stream.ts";
+import { FrameStream, InvalidFrameError } from "./frame.ts";
 import type { ReceiveBuffer } from "./receive-buffer.ts";
 
 /** Grace period on close for publishers to finish their current frame. */
@@ -100,10 +100,6 @@ export class FrameServer {
     const { log, route, path } = this.settings;
     log.warn(text, { route, socket: path, ...fields });
   }
-}
-
-function nextEventLoopTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 /** The connection of one publisher. */

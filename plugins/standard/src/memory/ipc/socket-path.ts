@@ -1,8 +1,8 @@
 import { constants } from "node:fs";
 import { access, lstat, mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errors } from "../../errors.ts";
-import { type IpcAddress, maxSocketPathBytes } from "./address.ts";
+import { errors } from "@mqb/sdk";
+import { type IpcAddress, maxSocketPathBytes } from "../address.ts";
 
 /** The environment in which socket names are resolved; tests override it. */
 export interface SocketEnvironment {
@@ -31,7 +31,7 @@ export async function resolveListenPath(
     try {
       await createDirectory(directory);
     } catch (cause) {
-      throw errors.IPC_DIRECTORY({ url: address.url, directory }, { cause });
+      throw unusableDirectory(address.url, directory, cause);
     }
     return address.path;
   }
@@ -41,7 +41,10 @@ export async function resolveListenPath(
     if (reason === undefined) return checkPathLength(address.url, candidate.path);
     tried.push(`${candidate.directory} ${reason}`);
   }
-  throw errors.IPC_NO_DIRECTORY({ url: address.url, tried });
+  throw errors.INVALID_CONFIG(
+    { target: address.url, reason: `no usable directory for its socket: ${tried.join(", ")}` },
+    { hint: "use an absolute path instead of a name: ipc:///path/to.sock" },
+  );
 }
 
 /** Returns the socket path for a publisher: the first candidate that has a socket, otherwise the expected path. */
@@ -55,12 +58,23 @@ export async function resolveConnectPath(
     if (!(await isSocket(path))) continue;
     const reason = await checkDirectory(directory, mustOwn, environment, false);
     if (reason === undefined) return checkPathLength(address.url, path);
-    throw errors.IPC_UNTRUSTED({ url: address.url, path, reason: `${directory} ${reason}` });
+    throw errors.INVALID_CONFIG(
+      { target: address.url, reason: `its socket ${path} is not trusted, because ${directory} ${reason}` },
+      { hint: "use the absolute path (ipc:///path/to.sock) to connect to it anyway" },
+    );
   }
-  throw errors.IPC_UNREACHABLE({
-    target: address.url,
-    reason: `there is no socket at ${locations.map(({ path }) => path).join(", ")}`,
-  });
+  throw noConsumer(address.url, `there is no socket at ${locations.map(({ path }) => path).join(", ")}`);
+}
+
+export const START_CONSUMER_HINT = "start the route that reads it first: the input listens, the output connects";
+
+export function noConsumer(target: string, reason: string, cause?: unknown): Error {
+  return errors.CONNECT_FAILED({ target, reason }, { cause, hint: START_CONSUMER_HINT });
+}
+
+export function unusableDirectory(target: string, directory: string, cause: unknown): Error {
+  const reason = `cannot create a socket, because the directory ${directory} is not usable`;
+  return errors.INVALID_CONFIG({ target, reason }, { cause });
 }
 
 interface Candidate {
@@ -115,6 +129,7 @@ async function isSocket(path: string): Promise<boolean> {
 function checkPathLength(url: string, path: string): string {
   const limit = maxSocketPathBytes(process.platform);
   const bytes = Buffer.byteLength(path);
-  if (bytes > limit) throw errors.IPC_PATH_TOO_LONG({ url, path, bytes, limit });
-  return path;
+  if (bytes <= limit) return path;
+  const reason = `its socket would be ${path}, which has ${bytes} bytes; the path of a socket has at most ${limit}`;
+  throw errors.INVALID_CONFIG({ target: url, reason }, { hint: "choose a shorter name or path" });
 }

@@ -116,7 +116,7 @@ describe("a socket is not claimed", () => {
     await using dir = await TempDir.create();
     const path = await dir.write("q.sock", "precious");
     expect(await codeOfClaim(path)).toEqual({
-      code: "MQB_STANDARD_IPC_NOT_A_SOCKET",
+      code: "MQB_INVALID_CONFIG",
       text: expect.stringContaining(path),
     });
     expect(await dir.read("q.sock")).toBe("precious");

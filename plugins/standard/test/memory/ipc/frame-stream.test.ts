@@ -1,8 +1,7 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { messages } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { encodeFrame } from "../../../src/memory/ipc/frame.ts";
-import { FrameStream } from "../../../src/memory/ipc/frame-stream.ts";
+import { encodeFrame, FrameStream } from "../../../src/memory/ipc/frame.ts";
 import { comparable, framed, ID } from "./frames.ts";
 
 const frameOf = (...list: Message[]): Buffer => encodeFrame(batchOf(list), 0, list.length)!;

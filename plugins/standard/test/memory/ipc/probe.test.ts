@@ -2,7 +2,7 @@ import { mkdir } from "node:fs/promises";
 import type { Side } from "@mqb/core/plugin";
 import { TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import type { IpcAddress } from "../../../src/memory/ipc/address.ts";
+import type { IpcAddress } from "../../../src/memory/address.ts";
 import { probeIpc } from "../../../src/memory/ipc/probe.ts";
 import { SocketFixture } from "./setup.ts";
 

@@ -28,12 +28,12 @@ describe("publishers", () => {
 
   it("report that no consumer is listening", async () => {
     await using at = await SocketFixture.create();
-    expect(await failure(at.publisher())).toBe("MQB_STANDARD_IPC_UNREACHABLE");
+    expect(await failure(at.publisher())).toBe("MQB_CONNECT_FAILED");
     const unresponsive = await at.unresponsive();
     const moved = once(unresponsive.server, "close");
     unresponsive.server.close();
     await moved;
-    expect(await failure(at.publisher())).toBe("MQB_STANDARD_IPC_UNREACHABLE");
+    expect(await failure(at.publisher())).toBe("MQB_CONNECT_FAILED");
   });
 
   it("deliver their last message when closed immediately", async () => {

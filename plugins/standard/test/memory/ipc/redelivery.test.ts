@@ -38,7 +38,7 @@ describe("messages that are nacked", () => {
     await eventually(() => consumer.status?.().pending === 1, "the third message");
     await consumer.close();
     expect(log.text()).toContain("3 message(s)");
-    await expect(deliveries[0]!.commit()).rejects.toMatchObject({ code: "MQB_STANDARD_MEMORY_STALE_COMMIT" });
+    await expect(deliveries[0]!.commit()).rejects.toMatchObject({ code: "MQB_CLOSED" });
     expect(await settle(await at.consumer(), 3)).toEqual(["a", "b", "c"]);
   });
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { codeOf, describeError } from "@mqb/core/plugin";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { IpcAddress } from "../../../src/memory/ipc/address.ts";
+import type { IpcAddress } from "../../../src/memory/address.ts";
 import { resolveConnectPath, resolveListenPath, type SocketEnvironment } from "../../../src/memory/ipc/socket-path.ts";
 
 const named: IpcAddress = { url: "ipc://jobs", kind: "name", name: "jobs" };
@@ -71,11 +71,11 @@ describe("the socket of a name", () => {
       return;
     }
     const listening = await rejection(resolveListenPath(named, otherUser));
-    expect(codeOf(listening)).toBe("MQB_STANDARD_IPC_NO_DIRECTORY");
+    expect(codeOf(listening)).toBe("MQB_INVALID_CONFIG");
     expect(describeError(listening)).toContain(`belongs to another user (${owner})`);
     const connecting = await rejection(resolveConnectPath(named, otherUser));
-    expect(codeOf(connecting)).toBe("MQB_STANDARD_IPC_UNTRUSTED");
-    expect(describeError(connecting)).toContain(path);
+    expect(codeOf(connecting)).toBe("MQB_INVALID_CONFIG");
+    expect(describeError(connecting)).toContain(`${path} is not trusted`);
   });
 
   it("fails with all candidates if none is usable", async () => {
@@ -83,7 +83,7 @@ describe("the socket of a name", () => {
     const error = await rejection(
       resolveListenPath(named, await environmentIn(dir, { tmp: dir.file("tmp-is-a-file") })),
     );
-    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_NO_DIRECTORY");
+    expect(codeOf(error)).toBe("MQB_INVALID_CONFIG");
     expect(describeError(error)).toContain("ipc://jobs");
     expect(describeError(error)).toContain(dir.file("run", "mq-bridge"));
     expect(describeError(error)).toContain(dir.file("tmp-is-a-file", "mq-bridge"));
@@ -94,7 +94,7 @@ describe("the socket of a name", () => {
     await mkdir(dir.file("user"));
     const socketEnvironment = await environmentIn(dir, { runtimeDir: dir.file("user") });
     const error = await rejection(resolveConnectPath(named, socketEnvironment));
-    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_UNREACHABLE");
+    expect(codeOf(error)).toBe("MQB_CONNECT_FAILED");
     for (const base of ["run", "user", "tmp"]) {
       expect(describeError(error)).toContain(dir.file(base, "mq-bridge", "jobs.sock"));
     }
@@ -109,7 +109,7 @@ describe("the socket of a name", () => {
     const error = await rejection(
       resolveListenPath({ url: `ipc://${name}`, kind: "name", name }, await environmentIn(dir)),
     );
-    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_PATH_TOO_LONG");
+    expect(codeOf(error)).toBe("MQB_INVALID_CONFIG");
     expect(describeError(error)).toMatch(new RegExp(`${name}\\.sock, which has \\d+ bytes; .* at most 10[37]`));
   });
 });
@@ -128,7 +128,7 @@ describe("the socket of a path", () => {
     const file = await dir.write("file", "");
     const path = join(file, "q.sock");
     const error = await rejection(resolveListenPath({ url: `ipc://${path}`, kind: "path", path }));
-    expect(codeOf(error)).toBe("MQB_STANDARD_IPC_DIRECTORY");
+    expect(codeOf(error)).toBe("MQB_INVALID_CONFIG");
     expect(describeError(error)).toContain(file);
   });
 });

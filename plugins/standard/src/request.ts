@@ -1,0 +1,239 @@
+import {
+  ACCEPTED,
+  batchOf,
+  type CheckContext,
+  type Diagnostic,
+  defineEndpoint,
+  describeError,
+  type EndpointConfig,
+  type EndpointStatus,
+  errors,
+  isMap,
+  kindOf,
+  type Logger,
+  type Message,
+  type MessageBatch,
+  type OpenContext,
+  type Outcome,
+  type OutputCapabilities,
+  type Publisher,
+  ReconnectingPublisher,
+} from "@mqb/sdk";
+import * as z from "zod";
+import {
+  closeAll,
+  combineCapabilities,
+  endpointField,
+  flushAll,
+  innerStatus,
+  probeComposite,
+  sendPart,
+} from "./composite.ts";
+
+const requestSchema = z.strictObject({
+  to: endpointField("output", {
+    description: "The endpoint that receives each message as a request and replies.",
+    examples: [{ http: { url: "https://api.example.com/score" } }],
+  }),
+  forward_to: endpointField("output", {
+    description:
+      "The endpoint that receives each reply, or the original message if its request failed. `null` discards replies and failures; `response` replies to the sender.",
+    examples: [{ file: { path: "answers.jsonl" } }, null],
+  }),
+});
+
+export interface RequestConfig {
+  readonly to: EndpointConfig<"output"> | null;
+  readonly forward_to: EndpointConfig<"output"> | null;
+}
+
+type RequestSettings = z.output<typeof requestSchema>;
+
+export const request = defineEndpoint({
+  description: "Sends each message as a request to one endpoint and forwards the reply to another",
+  schema: requestSchema,
+  effects: () => ({
+    writes: { metadata: ["generated"] },
+    hazard: {
+      reason: "forwards a reply, which may differ on a replay",
+      remedy: "use the lookup middleware for a query",
+    },
+  }),
+  structural: true,
+  output: { capabilities, open },
+  probe: probeComposite,
+  children: ({ to, forward_to: next }) => [
+    { path: "to", side: "output", endpoint: to },
+    { path: "forward_to", side: "output", endpoint: next },
+  ],
+  check,
+});
+
+/** Uses the capabilities of `forward_to`, which determines the outcome even if the request failed. */
+function capabilities(_: RequestSettings, { children }: CheckContext): OutputCapabilities {
+  const overall = combineCapabilities(children);
+  const { confirms, replies } = combineCapabilities(children.filter((child) => child.path === "forward_to"));
+  return { ...overall, confirms, replies };
+}
+
+async function open({ to, forward_to: next }: RequestSettings, context: OpenContext): Promise<Publisher> {
+  const { route, clock, log, path } = context;
+  const discards = isNull(next);
+  const openTo = () => context.openPublisher(to, "to");
+  const first = await openTo().catch((error: unknown) => {
+    // If replies are discarded, the route starts even while the endpoint is unreachable.
+    if (discards && kindOf(error, "connection") === "connection") return undefined;
+    throw error;
+  });
+  const reconnecting = new ReconnectingPublisher(
+    { open: openTo, path: `${path}.request.to`, route, clock, log },
+    first,
+  );
+  try {
+    const forward = await context.openPublisher(next, "forward_to");
+    return new RequestPublisher({
+      to: reconnecting,
+      forward,
+      discards,
+      repliesToSender: context.declared?.replies ?? false,
+      route,
+      log,
+    });
+  } catch (error) {
+    await reconnecting.close();
+    throw error;
+  }
+}
+
+/** Written as `null`, `{}` or `{ null: … }`. */
+function isNull(endpoint: unknown): boolean {
+  if (endpoint === null || endpoint === "null") return true;
+  return isMap(endpoint) && Object.keys(endpoint).every((key) => key === "null");
+}
+
+/** The setting that enables replies, by endpoint type. */
+const REPLY_SETTINGS: Readonly<Record<string, string>> = {
+  nats: "`request_reply: true`",
+  memory: "`request_reply: true`",
+  mongodb: "`request_reply: true`, `find` or `report_outcome: true`",
+  sqlx: "`lookup_query`",
+  clickhouse: "`lookup_query`",
+  http_bulk: "`query`",
+  zeromq: "`socket_type: req`",
+};
+
+/** An endpoint that never replies would accept every message and forward nothing. */
+function check(_: RequestSettings, { children }: CheckContext): Diagnostic[] {
+  const to = children.find((child) => child.path === "to");
+  const next = children.find((child) => child.path === "forward_to");
+  if (!to?.output || to.output.replies || !next || isNull(next.endpoint)) return [];
+  const replySetting = REPLY_SETTINGS[to.type];
+  const message = replySetting
+    ? `\`request.to\` is "${to.type}", which never replies as it is configured; it does with ${replySetting}`
+    : `\`request.to\` is "${to.type}", which never replies: there would be nothing to forward`;
+  const hint = "name an endpoint that replies, or discard the replies with `forward_to: {}`";
+  return [{ level: "error", path: ["to"], code: errors.INVALID_CONFIG.code, message, hint }];
+}
+
+interface RequestSetup {
+  readonly to: Publisher;
+  readonly forward: Publisher;
+  /** Whether the replies and failures of `to` are discarded. */
+  readonly discards: boolean;
+  /** Whether `forward` replies to the sender. */
+  readonly repliesToSender: boolean;
+  readonly route: string;
+  readonly log: Logger;
+}
+
+/** Sends each message to `to` and forwards the replies in message order, in one send. */
+class RequestPublisher implements Publisher {
+  private readonly setup: RequestSetup;
+  private failing = false;
+
+  constructor(setup: RequestSetup) {
+    this.setup = setup;
+  }
+
+  async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const requested = await this.sendRequests(batch, signal);
+    if (this.setup.discards) return undefined;
+    // There are no replies to forward.
+    if (!requested) return undefined;
+    const positions: number[] = [];
+    const messages: Message[] = [];
+    requested.forEach((outcome, index) => {
+      if (outcome.type === "replied") messages.push(outcome.message);
+      else if (outcome.type === "failed" && this.forwardsOriginal(outcome.error, signal))
+        messages.push(batch.at(index));
+      else return;
+      positions.push(index);
+    });
+    if (messages.length === 0) return requested;
+    const forwarded = await sendPart(
+      { publisher: this.setup.forward, path: "forward_to", batch: batchOf(messages) },
+      signal,
+    );
+    const outcomes = requested.slice();
+    positions.forEach((at, i) => {
+      outcomes[at] = finalOutcome(requested[at]!, forwarded?.[i] ?? ACCEPTED);
+    });
+    return outcomes;
+  }
+
+  flush(): Promise<void> {
+    return flushAll([this.setup.to, this.setup.forward]);
+  }
+
+  close(): Promise<void> {
+    return closeAll([this.setup.to, this.setup.forward]);
+  }
+
+  status(): EndpointStatus {
+    const { discards } = this.setup;
+    const to = innerStatus(this.setup.to);
+    const forward = innerStatus(this.setup.forward);
+    return {
+      // Discarded failures do not affect health.
+      healthy: (discards || to.healthy) && forward.healthy,
+      target: `${to.target} -> ${forward.target}`,
+      ...(!discards && to.error !== undefined ? { error: to.error } : {}),
+      details: { to, forward_to: forward },
+    };
+  }
+
+  private async sendRequests(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const outcomes = await sendPart({ publisher: this.setup.to, path: "to", batch }, signal);
+    this.warnOnFailure(outcomes);
+    return outcomes;
+  }
+
+  /**
+   * Whether the original message is forwarded instead of a reply. Requests aborted by a stop are redelivered instead.
+   */
+  private forwardsOriginal(error: unknown, signal: AbortSignal): boolean {
+    return !this.setup.repliesToSender && !signal.aborted && kindOf(error, "retryable") !== "config";
+  }
+
+  /** Warns when requests start to fail, not for every batch. */
+  private warnOnFailure(outcomes: readonly Outcome[] | undefined): void {
+    const { log, route, discards, repliesToSender } = this.setup;
+    const first = outcomes?.find((item) => item.type === "failed");
+    if (!first || repliesToSender) {
+      this.failing = false;
+      return;
+    }
+    const count = outcomes!.filter((item) => item.type === "failed").length;
+    const consequence = discards
+      ? "the failures are discarded"
+      : "the original messages are forwarded instead of replies";
+    const text = `${count} request(s) failed, ${consequence}: ${describeError(first.error)}`;
+    log[this.failing ? "debug" : "warn"](text, { route });
+    this.failing = true;
+  }
+}
+
+/** A message that was forwarded after a failed request must not be returned as a reply. */
+function finalOutcome(requested: Outcome, forwarded: Outcome): Outcome {
+  return requested.type === "failed" && forwarded.type === "replied" ? requested : forwarded;
+}

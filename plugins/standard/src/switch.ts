@@ -1,0 +1,341 @@
+import {
+  ACCEPTED,
+  type CheckContext,
+  type ChildEndpoint,
+  type Clock,
+  type Diagnostic,
+  defineEndpoint,
+  diagnosticOf,
+  type EndpointConfig,
+  type EndpointStatus,
+  type ExpressionCompiler,
+  FILTERED,
+  failed,
+  type Logger,
+  type MessageBatch,
+  type MessageEffects,
+  type OpenContext,
+  type Outcome,
+  type Predicate,
+  type Publisher,
+} from "@mqb/sdk";
+import * as z from "zod";
+import { range } from "./batch/join.ts";
+import {
+  closeAll,
+  combineCapabilities,
+  combineStatuses,
+  endpointField,
+  flushAll,
+  openAll,
+  type Part,
+  probeComposite,
+  sendParts,
+} from "./composite.ts";
+import { MissingFields } from "./missing-fields.ts";
+
+export const switchSchema = z
+  .strictObject({
+    metadata_key: z
+      .string()
+      .min(1, { error: "expected the name of a metadata key" })
+      .nullish()
+      .meta({ description: "The metadata key whose value selects the case.", examples: ["kind", "http_status_code"] }),
+    cases: z
+      .record(z.string(), endpointField("output", { description: "Destination for messages with this value." }))
+      .nullish()
+      .meta({ description: "Destinations by the exact value of `metadata_key`." }),
+    when: z
+      .array(
+        z.strictObject({
+          if: z
+            .string({ error: "expected an expression" })
+            .min(1, { error: "expected an expression" })
+            .meta({
+              description: "Condition for this destination; the first matching entry wins.",
+              examples: ["amount > 100"],
+            }),
+          to: endpointField("output", { description: "Destination for messages that match `if`." }),
+        }),
+      )
+      .min(1, { error: "expected at least one entry" })
+      .nullish()
+      .meta({ description: "Conditions and their destinations, in evaluation order." }),
+    default: z.unknown().optional().meta({
+      description: "Destination for unmatched messages. Without it, they are dropped with a warning.",
+      "x-mqb-endpoint": "output",
+    }),
+  })
+  .superRefine(({ metadata_key: key, cases, when }, context) => {
+    const reportIssue = (path: string[], message: string) => context.addIssue({ code: "custom", path, message });
+    const byValue = key != null || cases != null;
+    if (byValue && when != null)
+      return reportIssue(
+        [],
+        "a switch works by value (`metadata_key` and `cases`) or by expressions (`when`), not by both",
+      );
+    if (!byValue && when == null) return reportIssue([], "a switch needs `metadata_key` with `cases`, or `when`");
+    if (!byValue) return;
+    if (key == null) reportIssue(["metadata_key"], "`cases` needs `metadata_key`");
+    if (Object.keys(cases ?? {}).length === 0) reportIssue(["cases"], "`metadata_key` needs at least one case");
+  })
+  .meta({ "x-mqb-splits": true });
+
+/** Switch configuration: `metadata_key` with `cases`, or `when`. */
+export interface SwitchConfig {
+  readonly metadata_key?: string | null;
+  readonly cases?: Readonly<Record<string, EndpointConfig<"output"> | null>> | null;
+  readonly when?: readonly { readonly if: string; readonly to: EndpointConfig<"output"> | null }[] | null;
+  readonly default?: EndpointConfig<"output"> | null;
+}
+
+type SwitchSettings = z.output<typeof switchSchema>;
+
+/** Returns the destinations in configuration order, with the default last. Routers refer to them by index. */
+function destinationsOf({ cases, when, default: other }: SwitchSettings): ChildEndpoint[] {
+  const side = "output";
+  return [
+    ...Object.entries(cases ?? {}).map(
+      ([value, endpoint]): ChildEndpoint => ({ path: ["cases", value], side, endpoint }),
+    ),
+    ...(when ?? []).map(({ to }, index): ChildEndpoint => ({ path: `when[${index}].to`, side, endpoint: to })),
+    ...(other === undefined ? [] : [{ path: "default", side, endpoint: other } as const]),
+  ];
+}
+
+export const switchEndpoint = defineEndpoint({
+  description: "Sends each message to one of several endpoints, by a metadata value or by expressions",
+  schema: switchSchema,
+  effects,
+  structural: true,
+  preservesPayload: true,
+  output: {
+    capabilities: (_, { children }) => combineCapabilities(children),
+    open,
+  },
+  probe: probeComposite,
+  children: destinationsOf,
+  check,
+});
+
+function effects(
+  { metadata_key: key, when, default: fallback }: SwitchSettings,
+  context: CheckContext,
+): MessageEffects {
+  if (key == null) return { selectsBy: (when ?? []).flatMap((item) => context.expressions().reads(item.if)) };
+  // Without a default, every message that lacks the key would be discarded.
+  return { selectsBy: [`metadata:${key}`], requires: fallback === undefined ? [`metadata:${key}`] : [] };
+}
+
+async function open(settings: SwitchSettings, context: OpenContext): Promise<SwitchPublisher> {
+  const { route, clock, log, draining } = context;
+  const router = routerOf(settings, () => context.expressions());
+  const children = destinationsOf(settings);
+  const opened = await openAll(children.map(({ endpoint, path }) => context.openPublisher(endpoint, path)));
+  const destinations = new Map(children.map(({ path }, index) => [[path].flat().join("."), opened[index]!]));
+  return new SwitchPublisher({ router, destinations, route, clock, log, draining });
+}
+
+/** Compiles every expression and reports errors at its configuration path. */
+function check({ when }: SwitchSettings, context: CheckContext): Diagnostic[] {
+  return (when ?? []).flatMap((item, index): Diagnostic[] => {
+    try {
+      context.expressions().predicate(item.if);
+      return [];
+    } catch (error) {
+      return [diagnosticOf(["when", index, "if"], error)];
+    }
+  });
+}
+
+interface SwitchSetup {
+  readonly router: Router;
+  /** By configuration path, in router order. */
+  readonly destinations: ReadonlyMap<string, Publisher>;
+  readonly route: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Whether closing marks the end of input. */
+  readonly draining: boolean;
+}
+
+type Split = Exclude<Routed, { readonly all: number }>;
+
+/** Splits each batch by destination and sends the parts concurrently, preserving order within each. */
+class SwitchPublisher implements Publisher {
+  private readonly setup: SwitchSetup;
+  private readonly paths: readonly string[];
+  private readonly publishers: readonly Publisher[];
+  private unmatched = 0;
+  private nextWarningAt = 1;
+  private closed = false;
+
+  constructor(setup: SwitchSetup) {
+    this.setup = setup;
+    this.paths = [...setup.destinations.keys()];
+    this.publishers = [...setup.destinations.values()];
+  }
+
+  async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const routed = this.setup.router.route(batch);
+    if (!("all" in routed)) return this.sendEach(batch, routed, signal);
+    if (routed.all !== NO_DESTINATION) return this.publishers[routed.all]!.send(batch, signal);
+    this.drop(batch.length);
+    return new Array<Outcome>(batch.length).fill(FILTERED);
+  }
+
+  flush(): Promise<void> {
+    return flushAll(this.publishers);
+  }
+
+  close(): Promise<void> {
+    const { router, draining, log, route } = this.setup;
+    if (draining && !this.closed) {
+      for (const line of router.missingFields()) log.warn(`switch: ${line}`, { route });
+    }
+    this.closed = true;
+    return closeAll(this.publishers);
+  }
+
+  status(): EndpointStatus {
+    return combineStatuses("switch", this.setup.destinations, { unmatched: this.unmatched });
+  }
+
+  private async sendEach(batch: MessageBatch, { perMessage, failed: unevaluated = [] }: Split, signal: AbortSignal) {
+    const groups = groupByDestination(perMessage, this.publishers.length);
+    const whole = groups.findIndex((positions) => positions.length === batch.length);
+    if (whole >= 0) return this.publishers[whole]!.send(batch, signal);
+    const used = groups.flatMap((positions, index) => (positions.length > 0 ? [{ positions, index }] : []));
+    const parts = used.map(
+      ({ positions, index }): Part => ({
+        publisher: this.publishers[index]!,
+        path: this.paths[index]!,
+        batch: batch.select(positions),
+      }),
+    );
+    const sent = used.reduce((sum, { positions }) => sum + positions.length, 0);
+    this.drop(batch.length - sent - unevaluated.length);
+    const results = await sendParts(parts, signal, this.setup.clock);
+    if (sent === batch.length && results.every((item) => item === undefined)) return undefined;
+    const outcomes = new Array<Outcome>(batch.length).fill(FILTERED);
+    for (const { index, error } of unevaluated) outcomes[index] = failed(error);
+    used.forEach(({ positions }, part) => {
+      const result = results[part];
+      for (let i = 0; i < positions.length; i++) outcomes[positions[i]!] = result ? result[i]! : ACCEPTED;
+    });
+    return outcomes;
+  }
+
+  /** Warns at the first dropped message and at each tenfold increase. */
+  private drop(count: number): void {
+    if (count === 0) return;
+    this.unmatched += count;
+    if (this.unmatched < this.nextWarningAt) return;
+    while (this.nextWarningAt <= this.unmatched) this.nextWarningAt *= 10;
+    const { log, route } = this.setup;
+    log.warn(
+      `the switch has dropped ${this.unmatched} message(s) that match no case and have no \`default\` to go to`,
+      { route },
+    );
+  }
+}
+
+/** Groups message indices by destination, preserving order. `perMessage` holds the destination of each message. */
+function groupByDestination(perMessage: Int32Array, count: number): Uint32Array[] {
+  const lengths = new Uint32Array(count);
+  for (let index = 0; index < perMessage.length; index++)
+    if (perMessage[index]! >= 0) lengths[perMessage[index]!]! += 1;
+  const positions = Array.from(lengths, (length) => new Uint32Array(length));
+  const offsets = new Uint32Array(count);
+  for (let index = 0; index < perMessage.length; index++) {
+    const destination = perMessage[index]!;
+    if (destination < 0) continue;
+    positions[destination]![offsets[destination]!] = index;
+    offsets[destination]! += 1;
+  }
+  return positions;
+}
+
+/** The routing of a batch: one destination for all messages, or one per message. */
+type Routed =
+  | { readonly all: number }
+  | {
+      /** The destination of each message. */
+      readonly perMessage: Int32Array;
+      /** Messages for which evaluation failed; they are not sent. */
+      readonly failed?: readonly { readonly index: number; readonly error: unknown }[];
+    };
+
+interface Router {
+  /** Selects destinations by their index in `destinationsOf`. */
+  readonly route: (batch: MessageBatch) => Routed;
+  /** A warning for each expression that reads a field which no sampled message has. */
+  readonly missingFields: () => readonly string[];
+}
+
+/** The message is dropped. */
+const NO_DESTINATION = -1;
+
+/** @throws If an expression does not compile. */
+function routerOf(settings: SwitchSettings, expressions: () => ExpressionCompiler): Router {
+  const { metadata_key: key, cases, when, default: other } = settings;
+  const fallback = (index: number): number => (other === undefined ? NO_DESTINATION : index);
+  if (key == null) {
+    const tested = (when ?? []).map((item) => caseOf(item.if, expressions()));
+    return {
+      route: (batch) => byExpression(batch, tested, fallback(tested.length)),
+      missingFields: () =>
+        tested.flatMap(({ source, missing }) => {
+          const reason = missing.explain();
+          return reason === undefined ? [] : [`\`if: ${source}\` ${reason}`];
+        }),
+    };
+  }
+  const values = new Map(Object.keys(cases ?? {}).map((value, index) => [value, index]));
+  return { route: (batch) => byValue(batch, key, values, fallback(values.size)), missingFields: () => [] };
+}
+
+interface Case {
+  readonly source: string;
+  readonly predicate: Predicate;
+  readonly missing: MissingFields;
+}
+
+function caseOf(source: string, compiler: ExpressionCompiler): Case {
+  const predicate = compiler.predicate(source);
+  return { source, predicate, missing: new MissingFields(predicate) };
+}
+
+function byValue(batch: MessageBatch, key: string, values: ReadonlyMap<string, number>, other: number): Routed {
+  const lookup = (value: string | undefined): number => (value === undefined ? other : (values.get(value) ?? other));
+  const shared = batch.shared?.get(key);
+  if (shared !== undefined) return { all: lookup(shared) };
+  const perMessage = new Int32Array(batch.length);
+  for (let index = 0; index < perMessage.length; index++) perMessage[index] = lookup(batch.metadata(index).get(key));
+  return { perMessage };
+}
+
+/** The first matching predicate wins; later ones are not evaluated for that message. */
+function byExpression(batch: MessageBatch, cases: readonly Case[], other: number): Routed {
+  const perMessage = new Int32Array(batch.length).fill(other);
+  const failed: { index: number; error: unknown }[] = [];
+  let unmatched = range(0, batch.length);
+  for (const [destination, { predicate, missing }] of cases.entries()) {
+    if (unmatched.length === 0) break;
+    const rest = unmatched.length === batch.length ? batch : batch.select(unmatched);
+    const tested = predicate.test(rest);
+    missing.record(rest, tested.matched.length);
+    const settled = new Uint8Array(unmatched.length);
+    for (const at of tested.matched) {
+      perMessage[unmatched[at]!] = destination;
+      settled[at] = 1;
+    }
+    for (const { index: at, error } of tested.failed ?? []) {
+      perMessage[unmatched[at]!] = NO_DESTINATION;
+      failed.push({ index: unmatched[at]!, error });
+      settled[at] = 1;
+    }
+    unmatched = unmatched.filter((_, at) => settled[at] === 0);
+  }
+  return { perMessage, failed };
+}
