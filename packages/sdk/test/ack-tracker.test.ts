@@ -133,7 +133,7 @@ function step(model: Model, random: (limit: number) => number): void {
 
 describe("AckTracker", () => {
   it.each(["rewind", "requeue"] as const)("matches a model under random operations, with the policy %s", (policy) => {
-    const seeds = process.env.MQB_TEST_NIGHTLY ? 1000 : 20;
+    const seeds = process.env["MQB_TEST_NIGHTLY"] ? 1000 : 20;
     for (let seed = 1; seed <= seeds; seed++) {
       const model = new Model(policy);
       const random = seeded(seed);
