@@ -5,7 +5,7 @@ import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { FieldReader } from "./field-reader.ts";
 import type { Key } from "./key.ts";
 import type { Reducer } from "./reducers/reducer.ts";
-import type { CachedState, States } from "./states/cached-state.ts";
+import type { CachedState, States } from "./states.ts";
 
 /** One aggregate: its key, its computation and its target field. */
 export interface Entry {

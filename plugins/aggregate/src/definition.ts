@@ -2,27 +2,28 @@ import {
   type CheckContext,
   type Diagnostic,
   defineMiddleware,
+  diagnosticOf,
   inputStage,
-  outputStage,
-  sessionKey,
   type MqbError,
   type OpenContext,
+  outputStage,
+  sessionKey,
 } from "@mqb/sdk";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
-import { AggregateInput, aggregateOutput, requeuesInvalid } from "./stages.ts";
 import { compileEntries } from "./entries.ts";
-import { errors } from "./errors.ts";
+import { invalidConfig } from "./errors.ts";
 import { FieldReader } from "./field-reader.ts";
 import { leaseKey } from "./key.ts";
-import { InMemoryMode } from "./modes/in-memory.ts";
 import { acquireWriterLease } from "./modes/lease.ts";
 import type { Mode } from "./modes/mode.ts";
+import { InMemoryMode } from "./modes/mode.ts";
 import { SharedMode } from "./modes/shared.ts";
 import { WriteBehindMode } from "./modes/write-behind.ts";
 import { ResultWriter } from "./result.ts";
-import { StateCache } from "./states/cache.ts";
+import { AggregateInput, aggregateOutput, requeuesInvalid } from "./stages.ts";
+import { StateCache } from "./states.ts";
 
 const MAX_KEYS = 1_000_000;
 const CACHES = sessionKey<readonly StateCache[]>("states");
@@ -92,16 +93,26 @@ function getCaches({ session }: OpenContext, count: number, max: number): readon
 /** Validates without opening the store. */
 function check(settings: AggregateSettings, context: CheckContext): readonly Diagnostic[] {
   const diagnostics: Diagnostic[] = [];
-  const report = (error: MqbError, path: readonly (string | number)[]): void => {
-    const { code, message, hint } = error;
-    diagnostics.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
-  };
+  const report = (error: MqbError, path: Diagnostic["path"]): void => void diagnostics.push(diagnosticOf(path, error));
   const { store, consistency, read_only: readOnly } = settings;
   if (store == null) {
-    if (readOnly) report(errors.READ_ONLY({}), ["read_only"]);
-    else if (consistency !== "single_writer") report(errors.NO_STORE({}), []);
+    if (readOnly) report(invalidConfig("aggregate.read_only needs a store to read states from"), ["read_only"]);
+    else if (consistency !== "single_writer")
+      report(
+        invalidConfig(
+          "aggregate.store is missing: states are kept in a store, or in this process only with consistency: single_writer",
+          { hint: "set `store`, or `consistency: single_writer` when the states may be lost with the process" },
+        ),
+        [],
+      );
   }
-  if (settings.table != null && (store == null || !isLocalStore(store))) report(errors.TABLE({}), ["table"]);
+  if (settings.table != null && (store == null || !isLocalStore(store)))
+    report(
+      invalidConfig("aggregate.table is the name of states in a file: or memory: store", {
+        hint: "name a database's table in its URL: postgres://host/database/table",
+      }),
+      ["table"],
+    );
   compileEntries(settings, { now: Date.now, monotonic: () => 0, timer: () => () => {} }, report, () =>
     context.expressions(),
   );

@@ -1,12 +1,12 @@
 import { type JsonPath, parsePath } from "@mqb/json";
 import { type Clock, type ExpressionCompiler, isMqbError, type MqbError } from "@mqb/sdk";
 import type { Entry } from "./aggregator.ts";
-import type { Builtin } from "./builtin/builtin.ts";
+import type { Builtin } from "./builtin/basic.ts";
 import { parseBuiltin } from "./builtin/parse.ts";
 import type { AggregateSettings, EntrySettings } from "./config.ts";
-import { errors } from "./errors.ts";
+import { invalidConfig } from "./errors.ts";
+import { Paths } from "./field-reader.ts";
 import { compileKey, type Key } from "./key.ts";
-import { Paths } from "./paths.ts";
 import { ExpressionReducer } from "./reducers/expression.ts";
 import { FieldsReducer } from "./reducers/fields.ts";
 import type { Reducer } from "./reducers/reducer.ts";
@@ -62,11 +62,20 @@ class EntryCompiler {
   private checkWithoutKey(): void {
     const { entries } = this.settings;
     if ((entries ?? []).length === 0) {
-      this.onError(errors.NO_ENTRY({}), []);
+      this.onError(
+        invalidConfig("nothing to compute: neither aggregate.key nor aggregate.entries is set", {
+          hint: "set `key`, `into` and `fields` or `expression`, or a list of such entries",
+        }),
+        [],
+      );
       return;
     }
     for (const field of ["expression", "fields", "output", "into", "emit"] as const) {
-      if (this.settings[field] != null) this.onError(errors.WITHOUT_KEY({ field }), [field]);
+      if (this.settings[field] != null)
+        this.onError(
+          invalidConfig(`aggregate.${field} belongs to an aggregate with a key, and aggregate.key is missing`),
+          [field],
+        );
     }
   }
 
@@ -74,7 +83,12 @@ class EntryCompiler {
     const { key, into, emit, fields, expression, output } = input;
     const previous = emit === "previous";
     if (into == null) {
-      this.onError(errors.NO_INTO({}), at);
+      this.onError(
+        invalidConfig("aggregate.key is set without aggregate.into, the field for the result", {
+          hint: "`into` is a field of the payload, such as `sensor` or `features.sensor`",
+        }),
+        at,
+      );
       return;
     }
     const compiledKey = this.attempt<Key>([...at, "key"], () => compileKey(key!, this.paths, this.clock));
@@ -93,13 +107,24 @@ class EntryCompiler {
     at: readonly (string | number)[],
   ): Reducer | undefined {
     if (fields != null && expression != null)
-      return this.reject(errors.EXPRESSION_WITH_FIELDS({}), [...at, "expression"]);
+      return this.reject(
+        invalidConfig("expression and fields cannot be combined", {
+          hint: "write two entries with the same key and different `into`",
+        }),
+        [...at, "expression"],
+      );
     if (fields != null) {
-      if (Object.keys(fields).length === 0) return this.reject(errors.NOTHING_TO_COMPUTE({}), [...at, "fields"]);
-      if (output != null) return this.reject(errors.OUTPUT_WITH_FIELDS({}), [...at, "output"]);
+      if (Object.keys(fields).length === 0) return this.reject(nothingToCompute(), [...at, "fields"]);
+      if (output != null)
+        return this.reject(
+          invalidConfig("output applies to an expression and cannot be combined with fields", {
+            hint: "remove `output`, or compute the state with `expression`",
+          }),
+          [...at, "output"],
+        );
       return this.fields(fields, into, at);
     }
-    if (expression == null) return this.reject(errors.NOTHING_TO_COMPUTE({}), at);
+    if (expression == null) return this.reject(nothingToCompute(), at);
     const compiler = this.expressions();
     const state = ["state"];
     if (output != null && !this.attempt([...at, "output"], () => compiler.computation(output, state))) return undefined;
@@ -124,7 +149,7 @@ class EntryCompiler {
 
   private intoPath(into: string): JsonPath {
     const path = parsePath(into);
-    const invalid = (reason: string): Error => errors.INTO({ into, reason });
+    const invalid = (reason: string): Error => invalidConfig(`into "${into}" ${reason}`);
     if (path.some((step) => typeof step === "number")) throw invalid("must name a field, not an array index");
     const same = (other: Entry): boolean =>
       other.path.length === path.length && other.path.every((step, i) => step === path[i]);
@@ -145,4 +170,9 @@ class EntryCompiler {
     this.onError(error, path);
     return undefined;
   }
+}
+
+function nothingToCompute(): MqbError {
+  const hint = "`fields: { n: count, total: sum(amount) }` or `expression: ...`";
+  return invalidConfig("either expression or fields is required", { hint });
 }

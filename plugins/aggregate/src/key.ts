@@ -2,9 +2,8 @@ import { createHash } from "node:crypto";
 import { parsePath } from "@mqb/json";
 import type { Clock } from "@mqb/sdk";
 import { parseTemplate, type Segment, Template } from "@mqb/sdk";
-import { errors } from "./errors.ts";
-import type { FieldReader } from "./field-reader.ts";
-import type { Paths } from "./paths.ts";
+import { invalidConfig } from "./errors.ts";
+import type { FieldReader, Paths } from "./field-reader.ts";
 
 /** Returns a message's key, or undefined if one of its values is missing or null. */
 export type Key = (reader: FieldReader) => string | undefined;
@@ -16,7 +15,9 @@ export function compileKey(key: string | readonly string[], paths: Paths, clock:
   if (typeof key !== "string") return listKey(key, paths);
   const segments = parseTemplate(key, process.env);
   if (!segments.some((segment) => typeof segment !== "string" && MESSAGE_SOURCES.includes(segment.source.from))) {
-    throw errors.KEY({ key });
+    throw invalidConfig(`the key "${key}" does not depend on the message, so all messages would share one state`, {
+      hint: "write for example ${payload:sensor_id}",
+    });
   }
   if (segments.some((segment) => typeof segment !== "string" && !isSimple(segment))) {
     const template = new Template(key, { clock, env: process.env, counter: { next: 0 } });

@@ -1,6 +1,6 @@
 import { compileFields, type FieldFinder, FieldKind, type JsonPath, spliceFields } from "@mqb/json";
 import type { MessageBatch, Metadata } from "@mqb/sdk";
-import { fieldsFrom, GrowingBuffer, type Slab, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
+import { fieldsFrom, GrowingBuffer, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 import type { BatchResults, Entry } from "./aggregator.ts";
 
 /** The output of a batch. */
@@ -76,14 +76,10 @@ export class ResultWriter {
       keptIndices[kept] = index;
       if (terminated) out.byte(LINE_BREAK);
       if (batchResults.late || reason !== undefined) {
-        const lateEntries = this.names(index, (at) => batchResults.late?.[at] === 1 && batchResults.to[at]! > 0);
-        const skippedEntries = this.names(index, (at) => batchResults.to[at] === 0);
-        if (lateEntries !== "") late ??= lateEntries;
-        if (skippedEntries !== "") skipped ??= skippedEntries;
+        const pairs = this.marksOf(batchResults, index);
+        late ??= pairs.find(([key]) => key === LATE)?.[1];
+        skipped ??= pairs.find(([key]) => key === SKIPPED)?.[1];
         if (reason !== undefined) skipReasons.push(reason);
-        const pairs: [string, string][] = [];
-        if (lateEntries !== "") pairs.push([LATE, lateEntries]);
-        if (skippedEntries !== "") pairs.push([SKIPPED, skippedEntries]);
         if (pairs.length > 0) (addedMetadata ??= new Map()).set(kept, pairs);
       }
       kept++;
@@ -98,6 +94,15 @@ export class ResultWriter {
     };
     const written = slabBatch(slab, fieldsOf(batch, selection, addedMetadata), batch.shared);
     return { batch: written, kept: selection, rejected, late, skipped, reasons: skipReasons };
+  }
+
+  /** Returns the metadata that names a message's late and skipped entries. */
+  private marksOf({ late, to }: BatchResults, index: number): [string, string][] {
+    const pairs: [string, string][] = [
+      [LATE, this.names(index, (at) => late?.[at] === 1 && to[at]! > 0)],
+      [SKIPPED, this.names(index, (at) => to[at] === 0)],
+    ];
+    return pairs.filter(([, entries]) => entries !== "");
   }
 
   private write({ batch, results, from, to, kinds, reasons }: BatchResults, index: number, out: GrowingBuffer): void {

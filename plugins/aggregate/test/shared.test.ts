@@ -79,12 +79,15 @@ describe("shared states", () => {
     store.fail(new Error("gone"));
     const outcomes = await publisher.send(batchFrom([row(1)]), never);
     expect(outcomes).toMatchObject([
-      { type: "failed", error: { code: "MQB_AGGREGATE_STORE_READ", kind: "retryable" } },
+      {
+        type: "failed",
+        error: { code: "MQB_AGGREGATE_STORE", message: expect.stringContaining("read from"), kind: "retryable" },
+      },
     ]);
     store.fail(undefined);
     store.putMany = async () => Promise.reject(new Error("full"));
     expect(await publisher.send(batchFrom([row(1)]), never)).toMatchObject([
-      { error: { code: "MQB_AGGREGATE_STORE_WRITE", kind: "retryable" } },
+      { error: { code: "MQB_AGGREGATE_STORE", message: expect.stringContaining("written to"), kind: "retryable" } },
     ]);
     expect(sink.sends).toEqual([]);
   });

@@ -10,8 +10,27 @@ function check(config: AggregateConfig): readonly Diagnostic[] {
   return definition.check!(config, context);
 }
 
+/** Identifies each kind of `MQB_INVALID_CONFIG` by its message. */
+const REASONS = {
+  NO_STORE: /aggregate.store is missing/,
+  READ_ONLY: /read_only needs a store/,
+  TABLE: /aggregate.table is the name of states/,
+  NO_ENTRY: /neither aggregate.key nor aggregate.entries/,
+  NO_INTO: /without aggregate.into/,
+  WITHOUT_KEY: /aggregate.key is missing/,
+  NOTHING_TO_COMPUTE: /either expression or fields/,
+  EXPRESSION_WITH_FIELDS: /expression and fields cannot be combined/,
+  OUTPUT_WITH_FIELDS: /output applies to an expression/,
+  FIELD: /is not a built-in aggregate/,
+  KEY: /does not depend on the message/,
+  INTO: /: into "/,
+};
+
 function codes(config: AggregateConfig): string[] {
-  return check(config).map(({ path, code }) => `${path.join(".")} ${code.replace("MQB_AGGREGATE_", "")}`);
+  return check(config).map(({ path, code, message }) => {
+    const reason = Object.entries(REASONS).find(([, pattern]) => pattern.test(message))?.[0];
+    return `${path.join(".")} ${code === "MQB_INVALID_CONFIG" ? reason : code}`;
+  });
 }
 
 describe("aggregate configuration check", () => {
@@ -91,7 +110,7 @@ describe("aggregate configuration check", () => {
   ])("rejects the built-in aggregate %s", (source, reason) => {
     const [diagnostic, ...others] = check({ ...byK, fields: { "my field": source } });
     expect(others).toEqual([]);
-    expect(diagnostic).toMatchObject({ path: ["fields", "my field"], code: "MQB_AGGREGATE_FIELD" });
+    expect(diagnostic).toMatchObject({ path: ["fields", "my field"], code: "MQB_INVALID_CONFIG" });
     expect(diagnostic!.message).toContain(`fields.my field: "${source}"`);
     expect(diagnostic!.message).toMatch(reason);
   });

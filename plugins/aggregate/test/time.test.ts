@@ -1,6 +1,6 @@
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { readTime } from "../src/time.ts";
+import { readTime } from "../src/field-reader.ts";
 import { aggregateAll, batchFrom, byK, contextWith, never, openOutput, results } from "./setup.ts";
 
 const T = 1_700_000_000;

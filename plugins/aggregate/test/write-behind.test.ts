@@ -109,7 +109,9 @@ describe("states of a single writer with a store", () => {
       ["nack"],
       ["nack"],
     ]);
-    expect(source.commits[1]!.dispositions![0]).toMatchObject({ error: { code: "MQB_AGGREGATE_STORE_WRITE" } });
+    expect(source.commits[1]!.dispositions![0]).toMatchObject({
+      error: { code: "MQB_AGGREGATE_STORE", message: expect.stringContaining("written to") },
+    });
     const again = await receive(1);
     expect(texts(again.batch)).toEqual(['{"k":1,"a":{"n":2}}']);
     const commit = again.commit();
@@ -194,7 +196,10 @@ describe("a send with states of a single writer", () => {
     const sending = publisher.send(batchFrom([row(1), row(2)]), never);
     await store.next(new Error("full"));
     expect(await sending).toMatchObject([
-      { type: "failed", error: { code: "MQB_AGGREGATE_STORE_WRITE", kind: "retryable" } },
+      {
+        type: "failed",
+        error: { code: "MQB_AGGREGATE_STORE", message: expect.stringContaining("written to"), kind: "retryable" },
+      },
       { type: "failed" },
     ]);
   });

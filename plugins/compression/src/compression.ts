@@ -1,9 +1,7 @@
 import { CODEC_NAMES, type DecompressionLimits, openPayloadCodec, type PayloadCodec, type Payloads } from "@mqb/codecs";
 import { payloadsOf } from "@mqb/formats";
 import {
-  defineErrors,
   defineMiddleware,
-  errorRow,
   inputStage,
   type MessageBatch,
   type OnError,
@@ -15,6 +13,7 @@ import {
 } from "@mqb/sdk";
 import { fieldsFrom, GrowingBuffer, slabBatch } from "@mqb/sdk/unstable";
 import * as z from "zod";
+import { errors } from "./errors.ts";
 
 /** A portion ends with the payload that exceeds this size. */
 const PORTION_BYTES = 32 * 1024 * 1024;
@@ -72,15 +71,6 @@ declare module "@mqb/sdk" {
     readonly compression: CompressionConfig;
   }
 }
-
-/** The cause, an error of @mqb/codecs, describes the invalid data. */
-export const errors = defineErrors("MQB_COMPRESSION", {
-  UNREADABLE: errorRow<{ algorithm: string }>({
-    kind: "permanent",
-    message: (p) => `the payload cannot be decompressed with compression.algorithm: ${p.algorithm}`,
-    hint: "check that the input's middlewares match the sender's",
-  }),
-});
 
 export const compression = defineMiddleware({
   description: "Compresses each payload on an output and decompresses it on an input",

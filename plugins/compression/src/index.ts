@@ -1,7 +1,8 @@
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { compression } from "./compression.ts";
 
-export { type CompressionConfig, errors } from "./compression.ts";
+export type { CompressionConfig } from "./compression.ts";
+export { errors } from "./errors.ts";
 
 /** The middleware `compression`. */
 const plugin: Plugin = definePlugin({

@@ -2,19 +2,18 @@ import { randomBytes } from "node:crypto";
 import { realpath } from "node:fs/promises";
 import {
   type CheckContext,
-  inputStage,
-  type Stage,
   type Diagnostic,
   defineMiddleware,
+  diagnosticOf,
   type InputCapabilities,
-  isMqbError,
+  inputStage,
   type Message,
   type MiddlewareContext,
+  type Stage,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
-import { Deduplicator } from "./stage.ts";
-import { errors } from "./errors.ts";
+import { errors, invalidConfig } from "./errors.ts";
 import { KeyHash } from "./key/hash.ts";
 import { KeyReader } from "./key/reader.ts";
 import { asList, isConcatenated, parseKey } from "./key/template.ts";
@@ -22,9 +21,9 @@ import { KeyStore } from "./key-store.ts";
 import { parseLocation, type StoreLocation } from "./location.ts";
 import type { StoredReply } from "./log/log.ts";
 import { openFolder } from "./log/open.ts";
-import { Claims } from "./shared/claims.ts";
+import { Claims, KeyEncoder } from "./shared/claims.ts";
 import { SharedDeduplicator } from "./shared/stage.ts";
-import { KeyEncoder } from "./shared/key-encoder.ts";
+import { Deduplicator } from "./stage.ts";
 import { Table } from "./table/table.ts";
 
 /** The default `max_keys` of a memory store. */
@@ -128,7 +127,15 @@ function check(settings: DeduplicationSettings, context: CheckContext): readonly
   const hasOneStore = (store == null) !== (sledPath == null);
   attempt(hasOneStore ? [store == null ? "sled_path" : "store"] : [], () => {
     const { kind } = parseLocation(settings, context.route, ".");
-    if (replays && kind === "shared") diagnostics.push(diagnosticOf(["replay_response"], errors.REPLAY_STORE({})));
+    if (replays && kind === "shared")
+      diagnostics.push(
+        diagnosticOf(
+          ["replay_response"],
+          invalidConfig("replay_response needs a store that keeps replies, and a database table keeps only keys", {
+            hint: "use a memory: or file: store",
+          }),
+        ),
+      );
   });
   if (key == null) return diagnostics;
   attempt(["key"], () => {
@@ -138,10 +145,4 @@ function check(settings: DeduplicationSettings, context: CheckContext): readonly
     diagnostics.push({ ...diagnosticOf(["key"], joined), level: "note" });
   });
   return diagnostics;
-}
-
-function diagnosticOf(path: readonly string[], error: unknown): Diagnostic {
-  if (!isMqbError(error)) throw error;
-  const { code, message, hint } = error;
-  return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };
 }

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { storeScheme } from "@mqb/sdk";
 import type { DeduplicationSettings } from "./config.ts";
-import { errors } from "./errors.ts";
+import { invalidConfig, invalidStore } from "./errors.ts";
 
 /** The configured key store. */
 export type StoreLocation =
@@ -16,9 +16,13 @@ export function parseLocation(
   route: string,
   baseDir: string,
 ): StoreLocation {
-  if (store != null && sledPath != null) throw errors.TWO_STORES({});
+  if (store != null && sledPath != null)
+    throw invalidConfig("store and sled_path cannot be combined", { hint: "keep one of them" });
   if (sledPath != null) return { kind: "folder", path: resolve(baseDir, sledPath), durable: false };
-  if (store == null) throw errors.NO_STORE({});
+  if (store == null)
+    throw invalidConfig("deduplication requires store or sled_path", {
+      hint: "write store: memory:// or store: file:///var/lib/mqb/dedup",
+    });
   const scheme = storeScheme(store);
   switch (scheme) {
     case "memory":
@@ -36,7 +40,7 @@ function parseMemory(url: string, route: string): StoreLocation {
   const { body, params } = parse(url, ["max_keys"]);
   const maxKeys = params.get("max_keys");
   if (maxKeys !== undefined && !/^[1-9][0-9]{0,9}$/.test(maxKeys)) {
-    throw errors.STORE_URL({ url, reason: `max_keys is "${maxKeys}", not an integer of at least 1` });
+    throw invalidStore(url, `max_keys is "${maxKeys}", not an integer of at least 1`);
   }
   const name = body.replace(/^\/\//, "");
   return {
@@ -50,14 +54,14 @@ function folder(url: string, scheme: string | undefined, baseDir: string): Store
   const { body, params } = parse(url, ["durable"]);
   const durable = params.get("durable") ?? "false";
   if (durable !== "true" && durable !== "false") {
-    throw errors.STORE_URL({ url, reason: `durable is "${durable}", not true or false` });
+    throw invalidStore(url, `durable is "${durable}", not true or false`);
   }
   const host = scheme === "file" ? /^\/\/([^/]+)/.exec(body)?.[1] : undefined;
   if (host !== undefined && host !== "localhost") {
-    throw errors.STORE_URL({ url, reason: `"${host}" would be a host; write file:///… with an absolute path` });
+    throw invalidStore(url, `"${host}" would be a host; write file:///… with an absolute path`);
   }
   const path = body.replace(host === undefined ? /^\/\// : /^\/\/localhost/, "");
-  if (path === "") throw errors.STORE_URL({ url, reason: "it names no folder" });
+  if (path === "") throw invalidStore(url, "it names no folder");
   return {
     kind: "folder",
     path: resolve(baseDir, scheme === undefined ? path : decode(path)),
@@ -71,7 +75,7 @@ function parse(url: string, known: readonly string[]): { body: string; params: R
   const params = new Map(new URLSearchParams(at < 0 ? "" : url.slice(at + 1)));
   for (const name of params.keys()) {
     if (known.includes(name)) continue;
-    throw errors.STORE_URL({ url, reason: `unknown parameter "${name}"; it takes: ${known.join(", ")}` });
+    throw invalidStore(url, `unknown parameter "${name}"; it takes: ${known.join(", ")}`);
   }
   return { body: head.replace(/^[a-z][a-z0-9+.-]+:/i, ""), params };
 }

@@ -17,8 +17,7 @@ import {
 import { closedError, errors } from "./errors.ts";
 import type { KeyHash } from "./key/hash.ts";
 import type { KeyReader } from "./key/reader.ts";
-import type { KeyStore } from "./key-store.ts";
-import type { Reservation } from "./reservation.ts";
+import type { KeyStore, Reservation } from "./key-store.ts";
 import { ReserveResult } from "./table/table.ts";
 
 /** How long a duplicate waits for the first message's result before it is nacked. */

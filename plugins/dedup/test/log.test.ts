@@ -122,7 +122,11 @@ describe("keys on disk", () => {
     source.push([new Message("a")]).push([new Message("a")]);
     const { commit } = await consumer.receive(10, NEVER);
     await rename(folder(), dir.file("gone"));
-    await expect(commit()).rejects.toMatchObject({ code: errors.IO.code, kind: "connection" });
+    await expect(commit()).rejects.toMatchObject({
+      code: "MQB_UNAVAILABLE",
+      message: expect.stringContaining("cannot be stored"),
+      kind: "connection",
+    });
     expect(source.commits).toHaveLength(0);
     expect(texts((await consumer.receive(10, NEVER)).batch)).toEqual(["a"]);
     await rename(dir.file("gone"), folder());
@@ -158,14 +162,21 @@ describe("an unusable directory", () => {
 
   it("is a file", async () => {
     writeFileSync(folder(), "");
-    await expect(onDisk()).rejects.toMatchObject({ code: errors.NOT_A_FOLDER.code, kind: "config" });
+    await expect(onDisk()).rejects.toMatchObject({
+      code: "MQB_INVALID_CONFIG",
+      message: expect.stringContaining("is a file"),
+      kind: "config",
+    });
   });
 
   it("contains files of two stores", async () => {
     await deliver(["a"]);
     await deliver(["a"], { store: dir.file("other") });
     await rename(dir.file("other/keys-0000000001.log"), `${folder()}/keys-0000000002.log`);
-    await expect(onDisk()).rejects.toMatchObject({ code: errors.SEED_MISMATCH.code });
+    await expect(onDisk()).rejects.toMatchObject({
+      code: "MQB_INVALID_CONFIG",
+      message: expect.stringContaining("files of different stores"),
+    });
   });
 
   it("has a newer format version", async () => {
@@ -175,7 +186,10 @@ describe("an unusable directory", () => {
     bytes.writeUInt32LE(2, 8);
     bytes.writeUInt32LE(crc32(bytes.subarray(0, 60)), 60);
     writeFileSync(first(), bytes);
-    await expect(onDisk()).rejects.toMatchObject({ code: errors.VERSION.code });
+    await expect(onDisk()).rejects.toMatchObject({
+      code: "MQB_INVALID_CONFIG",
+      message: expect.stringContaining("of the format"),
+    });
   });
 });
 

@@ -17,23 +17,32 @@ const codes = (config: Partial<DeduplicationConfig>) =>
 afterEach(() => vi.unstubAllEnvs());
 
 describe("a configuration", () => {
-  it.each([
-    [{}, "error  MQB_DEDUP_NO_STORE"],
-    [{ store: "memory:", sled_path: "/d" }, "error  MQB_DEDUP_TWO_STORES"],
-    [{ store: "memory://?max_keys=0" }, "error store MQB_DEDUP_STORE_URL"],
-    [{ store: "memory://?keys=1" }, "error store MQB_DEDUP_STORE_URL"],
-    [{ store: "sled:///d?durable=yes" }, "error store MQB_DEDUP_STORE_URL"],
-    [{ store: "file://host/d" }, "error store MQB_DEDUP_STORE_URL"],
-    [{ store: "sled://" }, "error store MQB_DEDUP_STORE_URL"],
-    [{ store: "sqlite:x.db", replay_response: true }, "error replay_response MQB_DEDUP_REPLAY_STORE"],
-    [{ store: "memory:", key: "${payload:n" }, "error key MQB_DEDUP_KEY"],
-    [{ store: "memory:", key: "constant" }, "error key MQB_DEDUP_KEY"],
-    [{ store: "memory:", key: "${gen:uuid}" }, "error key MQB_DEDUP_KEY"],
-    [{ store: "memory:", key: "${env:NOT_SET_ANYWHERE}${payload:n}" }, "error key MQB_DEDUP_KEY"],
-    [{ store: "memory:", key: ["a", "b"] }, "error key MQB_DEDUP_KEY"],
+  it.each<[config: Partial<DeduplicationConfig>, expected: string, reason?: string]>([
+    [{}, "error  MQB_INVALID_CONFIG", "requires store or sled_path"],
+    [{ store: "memory:", sled_path: "/d" }, "error  MQB_INVALID_CONFIG", "cannot be combined"],
+    [{ store: "memory://?max_keys=0" }, "error store MQB_INVALID_URL"],
+    [{ store: "memory://?keys=1" }, "error store MQB_INVALID_URL"],
+    [{ store: "sled:///d?durable=yes" }, "error store MQB_INVALID_URL"],
+    [{ store: "file://host/d" }, "error store MQB_INVALID_URL"],
+    [{ store: "sled://" }, "error store MQB_INVALID_URL"],
+    [
+      { store: "sqlite:x.db", replay_response: true },
+      "error replay_response MQB_INVALID_CONFIG",
+      "a store that keeps replies",
+    ],
+    [{ store: "memory:", key: "${payload:n" }, "error key MQB_INVALID_CONFIG", "cannot tell messages apart"],
+    [{ store: "memory:", key: "constant" }, "error key MQB_INVALID_CONFIG", "cannot tell messages apart"],
+    [{ store: "memory:", key: "${gen:uuid}" }, "error key MQB_INVALID_CONFIG", "cannot tell messages apart"],
+    [
+      { store: "memory:", key: "${env:NOT_SET_ANYWHERE}${payload:n}" },
+      "error key MQB_INVALID_CONFIG",
+      "cannot tell messages apart",
+    ],
+    [{ store: "memory:", key: ["a", "b"] }, "error key MQB_INVALID_CONFIG", "cannot tell messages apart"],
     [{ store: "memory:", key: "${payload:a}|${payload:b}" }, "note key MQB_DEDUP_KEY_AMBIGUOUS"],
-  ])("%j: %s", (config, expected) => {
+  ])("%j: %s", (config, expected, reason = "") => {
     expect(codes(config)).toEqual([expected]);
+    expect(diagnostics(config)[0]!.message).toContain(reason);
   });
 
   it.each([

@@ -2,12 +2,11 @@ import type { Decompressor } from "@mqb/codecs";
 import { InputQueue } from "@mqb/codecs";
 import type { AtRestCipher, AtRestEncryption } from "@mqb/formats";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
-import { encodeHeader, nonceBytes, parseHeader } from "./envelope.ts";
+import { encodeHeader, Nonces, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";
-import type { Key } from "./keys/key.ts";
-import { checkKeys, type Keyring, openKeyring } from "./keys/keyring.ts";
-import { Nonces } from "./nonces.ts";
-import { findKey, unknownKey } from "./opener.ts";
+import type { Key } from "./keyring.ts";
+import { checkKeys, type Keyring, openKeyring } from "./keyring.ts";
+import { findKey, unknownKey } from "./payloads.ts";
 
 /** Maximum frame size. A frame must be buffered completely before it can be authenticated. */
 const MAX_FRAME_BYTES = 1024 * 1024 * 1024;

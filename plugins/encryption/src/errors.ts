@@ -1,9 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/sdk";
-
-interface FieldParams {
-  /** The configuration field, such as `key` or `decrypt_keys.old`. */
-  readonly field: string;
-}
+import { errors as commonErrors, defineErrors, errorRow, type MqbError, type MqbErrorOptions } from "@mqb/sdk";
 
 interface EnvelopeParams {
   /** The subject of the error: `the payload`, or a frame with its file and offset. */
@@ -12,34 +7,6 @@ interface EnvelopeParams {
 
 /** These errors never contain keys or plaintext. */
 export const errors = defineErrors("MQB_ENCRYPTION", {
-  KEY_TEXT: errorRow<FieldParams>({
-    kind: "config",
-    message: (p) => `${p.field} is not base64 of 32 bytes`,
-    hint: "generate a key with openssl rand -base64 32; load it with ${env:NAME} or ${file:path}",
-  }),
-  KEY_LENGTH: errorRow<FieldParams & { bytes: number }>({
-    kind: "config",
-    message: (p) => `${p.field} holds ${p.bytes} bytes in base64; a key has 32 bytes`,
-    hint: "generate a key with openssl rand -base64 32",
-  }),
-  KEY_VARIABLE: errorRow<FieldParams & { variable: string }>({
-    kind: "config",
-    message: (p) => `${p.field} is read from the environment variable ${p.variable}, which is not set`,
-  }),
-  KEY_FILE: errorRow<FieldParams & { file: string }>({
-    kind: "config",
-    message: (p) => `${p.field} is read from the file ${p.file}, which cannot be read`,
-    hint: "a relative path starts at the working directory",
-  }),
-  KEY_ID: errorRow<FieldParams & { bytes: number }>({
-    kind: "config",
-    message: (p) => `${p.field} has ${p.bytes} bytes; a key id must have 1 to 255`,
-  }),
-  KEY_SHADOWED: errorRow<FieldParams & { id: string }>({
-    kind: "config",
-    message: (p) => `${p.field} is never used: "${p.id}" is also the key_id of a different key`,
-    hint: "give the new key another key_id, and list the old one in decrypt_keys under its previous id",
-  }),
   NOT_SEALED: errorRow<EnvelopeParams>({
     kind: "permanent",
     message: (p) => `${p.subject} is not a complete encryption envelope: it is truncated or not encrypted`,
@@ -82,3 +49,7 @@ export const errors = defineErrors("MQB_ENCRYPTION", {
     hint: "check that the file is encrypted and that no other program writes to it",
   }),
 });
+
+export function invalidConfig(reason: string, options?: MqbErrorOptions): MqbError {
+  return commonErrors.INVALID_CONFIG({ target: "encryption", reason }, options);
+}

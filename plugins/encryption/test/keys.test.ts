@@ -6,7 +6,7 @@ import { TempDir } from "@mqb/testkit";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { aes256Gcm } from "../src/cipher.ts";
 import plugin from "../src/index.ts";
-import { openKeyring } from "../src/keys/keyring.ts";
+import { openKeyring } from "../src/keyring.ts";
 import { codeOf, inspectable } from "./inspecting.ts";
 import { KEY, keyring, listOf, OTHER_KEY, opener, payloads, sealer, texts } from "./support.ts";
 
@@ -40,17 +40,41 @@ describe("a key", () => {
   });
 
   it.each([
-    ["too short", "c2hvcnQ=", "KEY_LENGTH encryption.key: key holds 5 bytes in base64; a key has 32 bytes"],
-    ["too long", Buffer.alloc(33).toString("base64"), "KEY_LENGTH encryption.key: key holds 33 bytes"],
-    ["not base64", "geheim geheim!", "KEY_TEXT encryption.key: key is not base64 of 32 bytes"],
-    ["base64 without its end", KEY.slice(0, -1), "KEY_TEXT encryption.key"],
-    ["base64 for URLs", KEY.replace("A", "-"), "KEY_TEXT encryption.key"],
-    ["empty", "", "KEY_TEXT encryption.key"],
-    ["part of a string", `x\${env:MQB_TEST_KEY}`, "KEY_TEXT encryption.key"],
+    [
+      "too short",
+      "c2hvcnQ=",
+      "encryption.key: invalid configuration for encryption: key holds 5 bytes in base64; a key has 32 bytes",
+    ],
+    [
+      "too long",
+      Buffer.alloc(33).toString("base64"),
+      "encryption.key: invalid configuration for encryption: key holds 33 bytes",
+    ],
+    [
+      "not base64",
+      "geheim geheim!",
+      "encryption.key: invalid configuration for encryption: key is not base64 of 32 bytes",
+    ],
+    [
+      "base64 without its end",
+      KEY.slice(0, -1),
+      "encryption.key: invalid configuration for encryption: key is not base64",
+    ],
+    [
+      "base64 for URLs",
+      KEY.replace("A", "-"),
+      "encryption.key: invalid configuration for encryption: key is not base64",
+    ],
+    ["empty", "", "encryption.key: invalid configuration for encryption: key is not base64"],
+    [
+      "part of a string",
+      `x\${env:MQB_TEST_KEY}`,
+      "encryption.key: invalid configuration for encryption: key is not base64",
+    ],
   ])("is rejected at the check: %s", (_, key, expected) => {
     const [one, ...more] = problems({ key });
     expect(more).toEqual([]);
-    expect(one).toContain(`error MQB_ENCRYPTION_${expected}`);
+    expect(one).toContain(`error MQB_INVALID_CONFIG ${expected}`);
     if (key.trim() !== "") expect(one).not.toContain(key);
   });
 
@@ -61,11 +85,11 @@ describe("a key", () => {
     expect(texts(opener({ key: OTHER_KEY }).open(sealed).batch)).toEqual(["x"]);
     vi.stubEnv("MQB_TEST_KEY", "AAAA");
     expect(problems({ key: "${env:MQB_TEST_KEY}" })).toEqual([
-      "error MQB_ENCRYPTION_KEY_LENGTH encryption.key: key holds 3 bytes in base64; a key has 32 bytes",
+      "error MQB_INVALID_CONFIG encryption.key: invalid configuration for encryption: key holds 3 bytes in base64; a key has 32 bytes",
     ]);
     vi.stubEnv("MQB_TEST_KEY", undefined);
     expect(problems({ key: "${env:MQB_TEST_KEY}" })).toEqual([
-      "error MQB_ENCRYPTION_KEY_VARIABLE encryption.key: key is read from the environment variable MQB_TEST_KEY, which is not set",
+      "error MQB_INVALID_CONFIG encryption.key: invalid configuration for encryption: key is read from the environment variable MQB_TEST_KEY, which is not set",
     ]);
   });
 
@@ -92,8 +116,8 @@ describe("a key", () => {
 
   it("in decrypt_keys is validated too", () => {
     expect(problems({ key: KEY, decrypt_keys: { old: "zzz", older: "AAAA", fine: OTHER_KEY } })).toEqual([
-      "error MQB_ENCRYPTION_KEY_TEXT encryption.decrypt_keys.old: decrypt_keys.old is not base64 of 32 bytes",
-      "error MQB_ENCRYPTION_KEY_LENGTH encryption.decrypt_keys.older: decrypt_keys.older holds 3 bytes in base64; a key has 32 bytes",
+      "error MQB_INVALID_CONFIG encryption.decrypt_keys.old: invalid configuration for encryption: decrypt_keys.old is not base64 of 32 bytes",
+      "error MQB_INVALID_CONFIG encryption.decrypt_keys.older: invalid configuration for encryption: decrypt_keys.older holds 3 bytes in base64; a key has 32 bytes",
     ]);
   });
 
@@ -102,17 +126,19 @@ describe("a key", () => {
     ["a name that is too long", "ä".repeat(128)],
   ])("has a name of 1 to 255 bytes, not %s", (_, id) => {
     expect(problems({ key: KEY, key_id: id })).toEqual([
-      expect.stringContaining("error MQB_ENCRYPTION_KEY_ID encryption.key_id: key_id has"),
+      expect.stringContaining(
+        "error MQB_INVALID_CONFIG encryption.key_id: invalid configuration for encryption: key_id has",
+      ),
     ]);
     expect(problems({ key: KEY, decrypt_keys: { [id]: KEY } })).toEqual([
-      expect.stringContaining("error MQB_ENCRYPTION_KEY_ID encryption.decrypt_keys."),
+      expect.stringContaining("error MQB_INVALID_CONFIG encryption.decrypt_keys."),
     ]);
     expect(problems({ key: KEY, key_id: "ä".repeat(127) })).toEqual([]);
   });
 
   it("causes a warning if it is shadowed", () => {
     expect(problems({ key: KEY, key_id: "k", decrypt_keys: { k: OTHER_KEY } })).toEqual([
-      expect.stringContaining("warning MQB_ENCRYPTION_KEY_SHADOWED encryption.decrypt_keys.k"),
+      expect.stringContaining("warning MQB_CONFIG_NO_EFFECT encryption.decrypt_keys.k"),
     ]);
     expect(problems({ key: KEY, key_id: "k", decrypt_keys: { k: KEY } })).toEqual([]);
   });
@@ -131,7 +157,7 @@ it("an error of a key is a config error with a code", () => {
     keyring({ key: "AAAA" });
     expect.unreachable();
   } catch (error) {
-    expect(codeOf(error)).toBe("MQB_ENCRYPTION_KEY_LENGTH");
+    expect(codeOf(error)).toBe("MQB_INVALID_CONFIG");
     expect(error).toMatchObject({ kind: "config" });
   }
 });

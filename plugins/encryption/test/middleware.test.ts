@@ -2,8 +2,7 @@ import { ACCEPTED, ACK, batchOf, type Consumer, failed, Message, NACK, type Publ
 import type {} from "@mqb/core/unstable";
 import { CollectingPublisher, fakeContext, ScriptedConsumer } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { type EncryptionConfig, encryptionSchema } from "../src/config.ts";
-import { encryption } from "../src/definition.ts";
+import { type EncryptionConfig, encryption, encryptionSchema } from "../src/definition.ts";
 import { codeOf } from "./inspecting.ts";
 import { KEY, listOf, OTHER_KEY, opener, sealOne, texts } from "./support.ts";
 

@@ -1,9 +1,8 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { slabOf } from "@mqb/testkit";
-import { type EncryptionConfig, encryptionSchema } from "../src/config.ts";
-import { type Keyring, openKeyring } from "../src/keys/keyring.ts";
-import { type Opened, Opener } from "../src/opener.ts";
-import { Sealer } from "../src/sealer.ts";
+import { type EncryptionConfig, encryptionSchema } from "../src/definition.ts";
+import { type Keyring, openKeyring } from "../src/keyring.ts";
+import { type Opened, Opener, Sealer } from "../src/payloads.ts";
 
 export const KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 export const OTHER_KEY = "ICEiIyQlJicoKSorLC0uLzAxMjM0NTY3ODk6Ozw9Pj8=";

@@ -1,8 +1,7 @@
-import type { JsonPath } from "@mqb/json";
-import { type CheckContext, type Diagnostic, isMqbError, type MqbError, systemClock } from "@mqb/sdk";
+import { type JsonPath, parsePath } from "@mqb/json";
+import { type CheckContext, type Diagnostic, diagnosticOf, isMqbError, systemClock } from "@mqb/sdk";
 import { type ConfiguredLookup, configuredLookups, type LookupSettings, pathOf } from "./config.ts";
-import { errors } from "./errors.ts";
-import { overlap, parseInto } from "./into.ts";
+import { errors, invalidConfig } from "./errors.ts";
 import { CacheKey } from "./key.ts";
 import { compiler } from "./request.ts";
 
@@ -11,10 +10,17 @@ const FROM_OPTIONS = ["into", "metadata", "payload", "cache"] as const;
 /** Reports invalid combinations of options. */
 export function check(settings: LookupSettings, { children }: CheckContext): readonly Diagnostic[] {
   const lookups = configuredLookups(settings);
-  if (lookups.length === 0) return [diagnostic([], errors.NO_FROM({}))];
+  if (lookups.length === 0) return [diagnosticOf([], invalidConfig("lookup.from or lookup.entries is missing"))];
   const stray = settings.from == null ? FROM_OPTIONS.filter((field) => settings[field] != null) : [];
   return [
-    ...stray.map((field) => diagnostic([field], errors.WITHOUT_FROM({ field }))),
+    ...stray.map((field) =>
+      diagnosticOf(
+        [field],
+        invalidConfig(`lookup.${field} applies to lookup.from, which is missing`, {
+          hint: "write it into the entry that it is meant for",
+        }),
+      ),
+    ),
     ...lookups.flatMap(checkTemplates),
     ...checkTargets(lookups, settings.into == null),
     ...checkReplies(lookups, children),
@@ -38,12 +44,20 @@ function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): re
     const { into } = settings;
     const intoPath = [...at, "into"];
     const found = diagnose(intoPath, () => {
-      if (at.length === 0 && noInto) throw errors.NO_INTO({});
-      if (into === "") throw errors.EMPTY_INTO({});
+      const hint = "name a field of the payload, or `$` to replace the payload";
+      if (at.length === 0 && noInto) throw invalidConfig("lookup.into is missing", { hint });
+      if (into === "") throw invalidConfig("lookup.into is empty", { hint });
       const path = parseInto(into);
-      if (path.length === 0 && lookups.length > 1) throw errors.ROOT_WITH_OTHERS({});
+      if (path.length === 0 && lookups.length > 1)
+        throw invalidConfig(
+          "`into: $` must be the only lookup of the middleware: it replaces what the others write into",
+          { hint: "add a second `lookup` middleware above this one, which sees the new payload" },
+        );
       const other = targets.find((item) => overlap(item.path, path));
-      if (other) throw errors.INTO_OVERLAP({ into, other: other.into });
+      if (other)
+        throw invalidConfig(`"${into}" and "${other.into}" are the same field, or one contains the other`, {
+          hint: "give each lookup a field of its own",
+        });
       if (path.length > 0) targets.push({ into, path });
     });
     diagnostics.push(...found);
@@ -57,7 +71,7 @@ function checkReplies(lookups: readonly ConfiguredLookup[], children: CheckConte
     const lookup = lookups.find((item) => pathOf(item) === path);
     if (!lookup || !output || output.replies) return [];
     const error = errors.NEVER_REPLIES({ path: `lookup.${path}`, type });
-    return [{ ...diagnostic([...lookup.at, "from"], error), level: "warning" as const }];
+    return [{ ...diagnosticOf([...lookup.at, "from"], error), level: "warning" as const }];
   });
 }
 
@@ -66,11 +80,30 @@ function diagnose(path: Diagnostic["path"], validate: () => unknown): readonly D
     validate();
     return [];
   } catch (error) {
-    if (!isMqbError(error)) throw error;
-    return [diagnostic(path, error)];
+    return [diagnosticOf(path, error)];
   }
 }
 
-function diagnostic(path: Diagnostic["path"], { code, message, hint }: MqbError): Diagnostic {
-  return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };
+/** Parses `into`; the empty path is the whole payload. Throws a `config` error. */
+export function parseInto(into: string): JsonPath {
+  let path: JsonPath;
+  try {
+    path = parsePath(into);
+  } catch (error) {
+    if (!isMqbError(error)) throw error;
+    throw invalidInto(into, error.message);
+  }
+  if (path.some((step) => typeof step === "number")) throw invalidInto(into, "array indexes are not supported");
+  return path;
+}
+
+/** Whether two paths are equal or one contains the other. */
+function overlap(a: JsonPath, b: JsonPath): boolean {
+  const length = Math.min(a.length, b.length);
+  return a.slice(0, length).every((step, i) => step === b[i]);
+}
+
+function invalidInto(into: string, reason: string): Error {
+  const hint = "write field or a.b; every step is a key of an object";
+  return invalidConfig(`a result cannot be written into "${into}": ${reason}`, { hint });
 }

@@ -1,12 +1,13 @@
 import type { BatchFields, FieldPath } from "@mqb/json";
 import {
+  AbortScope,
   ACCEPTED,
   type Clock,
   errors as commonErrors,
   type EndpointStatus,
   type MessageBatch,
-  type MqbError,
   type Outcome,
+  orAborted,
   type Publisher,
 } from "@mqb/sdk";
 import type { ResultCache } from "./cache.ts";
@@ -181,19 +182,28 @@ export class LookupClient {
 
   private async send(requests: MessageBatch, signal: AbortSignal): Promise<readonly ResultOrFailure[]> {
     const { publisher, path, clock, timeoutMs: ms } = this.setup;
-    const sent = await sendWithTimeout(publisher, requests, {
-      clock,
-      ms,
-      signal,
-      timeoutError: () => errors.TIMEOUT({ path, ms: ms! }),
-      abortError: () => commonErrors.ABORTED({ target: path }),
-    });
     const { length } = requests;
     const all = (error: unknown): ResultOrFailure[] => new Array<ResultOrFailure>(length).fill({ error });
-    if ("error" in sent) return all(sent.error);
-    const { outcomes } = sent;
+    const timeout =
+      ms === undefined ? undefined : new AbortScope(signal).abortAfter(clock, ms, () => errors.TIMEOUT({ path, ms }));
+    const sending = timeout?.signal ?? signal;
+    let outcomes: readonly Outcome[] | undefined;
+    try {
+      sending.throwIfAborted();
+      // The wait ends even if the endpoint ignores the signal.
+      outcomes = await orAborted(publisher.send(requests, sending), sending);
+    } catch (error) {
+      if (signal.aborted) return all(commonErrors.ABORTED({ target: path }));
+      return all(sending.aborted ? sending.reason : error);
+    } finally {
+      timeout?.release();
+    }
     if (!outcomes) return new Array<ResultOrFailure>(length).fill(this.outcomes.read(ACCEPTED));
-    if (outcomes.length !== length) return all(errors.OUTCOMES({ path, sent: length, got: outcomes.length }));
+    if (outcomes.length !== length) {
+      const reason = `it returned ${outcomes.length} outcomes for ${length} requests`;
+      const hint = "this is a bug in the connector; the lookups are retried";
+      return all(commonErrors.UNAVAILABLE({ target: path, reason }, { hint }));
+    }
     return outcomes.map((outcome) => this.outcomes.read(outcome));
   }
 }
@@ -237,44 +247,4 @@ class Semaphore {
     if (next) next();
     else this.free++;
   }
-}
-
-export interface SendLimits {
-  readonly clock: Clock;
-  /** Undefined means no timeout. */
-  readonly ms: number | undefined;
-  /** Ends the wait even if the endpoint ignores it. */
-  readonly signal: AbortSignal;
-  readonly timeoutError: () => MqbError;
-  readonly abortError: () => MqbError;
-}
-
-/** The outcomes, or one error for all requests. */
-export type Sent = { readonly outcomes: readonly Outcome[] | undefined } | { readonly error: unknown };
-
-/** Sends with a timeout. Never rejects. */
-function sendWithTimeout(publisher: Publisher, batch: MessageBatch, limits: SendLimits): Promise<Sent> {
-  const { clock, ms, signal, timeoutError, abortError } = limits;
-  if (signal.aborted) return Promise.resolve({ error: abortError() });
-  return new Promise((resolve) => {
-    const sending = ms === undefined ? undefined : new AbortController();
-    let cancel = (): void => {};
-    const settle = (sent: Sent): void => {
-      cancel();
-      signal.removeEventListener("abort", stop);
-      resolve(sent);
-    };
-    const end = (error: MqbError): void => {
-      sending?.abort(error);
-      settle({ error });
-    };
-    const stop = (): void => end(abortError());
-    if (ms !== undefined) cancel = clock.timer(ms, () => end(timeoutError()));
-    signal.addEventListener("abort", stop, { once: true });
-    const send = async () => publisher.send(batch, sending?.signal ?? signal);
-    send().then(
-      (outcomes) => settle({ outcomes }),
-      (error: unknown) => settle({ error }),
-    );
-  });
 }

@@ -1,27 +1,26 @@
 import { formatPath } from "@mqb/json";
 import {
-  inputStage,
-  outputStage,
-  type Side,
-  type StageFactory,
   type CheckContext,
-  sessionKey,
   defineMiddleware,
+  inputStage,
   isMap,
   type MessageEffects,
   type MiddlewareContext,
+  outputStage,
   payloadPart,
   ReconnectingPublisher,
+  type Side,
+  type StageFactory,
+  sessionKey,
 } from "@mqb/sdk";
 import { ResultCache } from "./cache.ts";
-import { check } from "./check.ts";
+import { check, parseInto } from "./check.ts";
 import { LookupClient } from "./client.ts";
 import { type ConfiguredLookup, configuredLookups, type LookupSettings, lookupSchema, pathOf } from "./config.ts";
-import { lookupStage, openAll } from "./stage.ts";
 import type { Lookup } from "./enricher.ts";
-import { parseInto } from "./into.ts";
 import { CacheKey } from "./key.ts";
 import { compiler, RequestBuilder } from "./request.ts";
+import { lookupStage, openAll } from "./stage.ts";
 
 /** The state of one lookup that survives reconnects. */
 interface LookupState {

@@ -1,5 +1,5 @@
-import type { Rejection, MessageBatch, Metadata, OnError, StageResult } from "@mqb/sdk";
-import { fieldsFrom, GrowingBuffer, type Slab, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
+import type { MessageBatch, Metadata, OnError, Rejection, StageResult } from "@mqb/sdk";
+import { fieldsFrom, GrowingBuffer, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 
 const FOUND = "lookup.found";
 const ERROR = "lookup.error";

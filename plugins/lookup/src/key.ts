@@ -8,7 +8,7 @@ import {
   parseJson,
 } from "@mqb/json";
 import type { MessageBatch, Template } from "@mqb/sdk";
-import { errors } from "./errors.ts";
+import { invalidConfig } from "./errors.ts";
 import type { Compile } from "./request.ts";
 
 /** A key part: a typed payload field or a template. */
@@ -73,7 +73,10 @@ function fieldOf(found: BatchFields, index: number, field: number): string | und
 /** A key that never repeats would only fill the cache. */
 function compileRepeatable(text: string, compile: Compile): Template {
   const template = compile(text);
-  if (!template.repeatable) throw errors.KEY({ key: text });
+  if (!template.repeatable)
+    throw invalidConfig(`"${text}" is different each time, so no two messages share a key`, {
+      hint: "derive the key only from the payload, metadata or message id",
+    });
   return template;
 }
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import { asBuffer, type Message, type Outcome } from "@mqb/sdk";
+import { asBuffer, errors as commonErrors, type Message, type Outcome } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 
 /** A lookup result as compact JSON; `null` if nothing was found. */
@@ -50,9 +50,9 @@ export class OutcomeParser {
       case "failed":
         return { error: outcome.error };
       case "dead_lettered":
-        return { error: errors.DEAD_LETTERED({ path: this.path }) };
+        return { error: commonErrors.REJECTED({ target: this.path, reason: "it dead-lettered the request" }) };
       default:
-        return this.isDryRun ? NOT_FOUND : { error: errors.NO_REPLY({ path: this.path }) };
+        return this.isDryRun ? NOT_FOUND : { error: noReply(this.path) };
     }
   }
 
@@ -62,9 +62,9 @@ export class OutcomeParser {
     const status = header !== undefined && /^\d{3}$/.test(header) ? Number(header) : undefined;
     if (status === 404) return NOT_FOUND;
     if (status !== undefined && (status < 200 || status > 299)) {
-      const createError =
-        status < 400 || status >= 500 || TRANSIENT_STATUSES.includes(status) ? errors.BUSY : errors.REJECTED;
-      return { error: createError({ path, status }) };
+      const isTransient = status < 400 || status >= 500 || TRANSIENT_STATUSES.includes(status);
+      if (isTransient) return { error: errors.BUSY({ path, status }) };
+      return { error: commonErrors.REJECTED({ target: path, reason: `it responded with the HTTP status ${status}` }) };
     }
     return this.payload(payload);
   }
@@ -72,7 +72,10 @@ export class OutcomeParser {
   /** JSON is kept and other payloads become a JSON string. An empty payload or null means not found. */
   private payload(payload: Uint8Array): ResultOrFailure {
     if (payload.length === 0) return NOT_FOUND;
-    if (!isUtf8(payload)) return { error: errors.BINARY_RESPONSE({ path: this.path }) };
+    if (!isUtf8(payload)) {
+      const reason = `the response of ${this.path} is not valid UTF-8 and cannot be written as JSON`;
+      return { error: commonErrors.REJECTED({ target: "lookup", reason }) };
+    }
     if (!this.isJson(payload)) {
       return { found: true, json: Buffer.from(JSON.stringify(asBuffer(payload).toString("utf8"))) };
     }
@@ -85,6 +88,11 @@ export class OutcomeParser {
     const end = scanJsonValue(bytes, skipJsonWhitespace(bytes, 0, length), length, this.stack);
     return end >= 0 && skipJsonWhitespace(bytes, end, length) === length;
   }
+}
+
+function noReply(target: string): Error {
+  const hint = "use an endpoint that replies: http, static, memory with `request_reply: true`, …";
+  return commonErrors.UNAVAILABLE({ target, reason: "it accepted the request but did not reply" }, { hint });
 }
 
 const QUOTE = 0x22;

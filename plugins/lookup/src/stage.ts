@@ -1,7 +1,15 @@
 import { formatPath } from "@mqb/json";
-import { type EndpointStatus, kindOf, type Publisher, type Side, type Stage, type StageResult } from "@mqb/sdk";
+import {
+  errors as commonErrors,
+  type EndpointStatus,
+  kindOf,
+  type Publisher,
+  type Side,
+  type Stage,
+  type StageResult,
+} from "@mqb/sdk";
 import { Enricher, type Lookup, type Policies } from "./enricher.ts";
-import { errors } from "./errors.ts";
+import { invalidConfig } from "./errors.ts";
 
 /**
  * Enriches each batch. On an output, a failed lookup fails only its message. On an input, permanent failures follow
@@ -36,8 +44,9 @@ function throwIfTransient({ rejected = [] }: StageResult, length: number): void 
   const transient = rejected.filter(({ error }) => kindOf(error, "retryable") !== "permanent");
   if (transient.length === 0) return;
   const config = transient.find(({ error }) => kindOf(error, "retryable") === "config");
-  if (config) throw errors.MISCONFIGURED({}, { cause: config.error });
-  throw errors.UNAVAILABLE({ failed: transient.length, length }, { cause: transient[0]!.error });
+  if (config) throw invalidConfig("a lookup endpoint cannot be used as it is configured", { cause: config.error });
+  const reason = `the lookups of ${transient.length} of ${length} received messages failed; the batch is nacked`;
+  throw commonErrors.UNAVAILABLE({ target: "a lookup endpoint", reason }, { cause: transient[0]!.error });
 }
 
 /** Combines the status of the wrapped endpoint and all lookup endpoints. */

@@ -66,8 +66,8 @@ describe("a lookup on an input", () => {
   });
 
   it.each([
-    ["retryable", "connection", "MQB_LOOKUP_UNAVAILABLE"],
-    ["config", "config", "MQB_LOOKUP_MISCONFIGURED"],
+    ["retryable", "connection", "MQB_UNAVAILABLE"],
+    ["config", "config", "MQB_INVALID_CONFIG"],
   ] as const)("a failure of kind %s nacks the whole batch and is a %s error of the source", async (kind, as, code) => {
     const { source, consumer } = await opened(bad(kind));
     source.push(batch('{"n":0}', '{"bad":1}'));
@@ -120,7 +120,7 @@ describe("a lookup on an input", () => {
     const receiving = consumer.receive(10, never);
     await remote.sent(1);
     await consumer.close();
-    await expect(receiving).rejects.toMatchObject({ code: "MQB_LOOKUP_UNAVAILABLE" });
+    await expect(receiving).rejects.toMatchObject({ code: "MQB_UNAVAILABLE" });
     expect([remote.closes, source.closes]).toEqual([1, 1]);
     expect(source.commits).toEqual([]);
   });

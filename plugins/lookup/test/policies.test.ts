@@ -75,7 +75,7 @@ describe("on_error", () => {
 
   it("fails a message whose response is not UTF-8", async () => {
     const { publisher } = await openOutput(CONFIG, { remote: new FakeEndpoint(() => new Message(Buffer.of(0xff))) });
-    expect(await publisher.send(batch("{}"), never)).toMatchObject([{ error: { code: "MQB_LOOKUP_BINARY_RESPONSE" } }]);
+    expect(await publisher.send(batch("{}"), never)).toMatchObject([{ error: { code: "MQB_REJECTED" } }]);
   });
 
   it("sets `lookup.error` on that message only, until the next lookup", async () => {

@@ -98,8 +98,8 @@ describe("the HTTP status of a response", () => {
 
 describe("an endpoint that returns no response", () => {
   it.each<[string, Outcome, string, string]>([
-    ["acknowledges only", ACCEPTED, "MQB_LOOKUP_NO_REPLY", "connection"],
-    ["dead-letters the request", DEAD_LETTERED, "MQB_LOOKUP_DEAD_LETTERED", "permanent"],
+    ["acknowledges only", ACCEPTED, "MQB_UNAVAILABLE", "connection"],
+    ["dead-letters the request", DEAD_LETTERED, "MQB_REJECTED", "permanent"],
   ])("%s: the message fails", async (_, outcome, code, kind) => {
     expect(await outcomesFor(outcome)).toMatchObject([{ error: { code, kind } }]);
   });
@@ -139,7 +139,7 @@ describe("an endpoint that returns no response", () => {
     const remote = new FakeEndpoint(() => "1");
     remote.send = async () => [ACCEPTED, ACCEPTED];
     const { publisher } = await openOutput(CONFIG, { remote });
-    expect(codesOf(await publisher.send(batch("{}"), never))).toEqual(["MQB_LOOKUP_OUTCOMES"]);
+    expect(codesOf(await publisher.send(batch("{}"), never))).toEqual(["MQB_UNAVAILABLE"]);
   });
 });
 

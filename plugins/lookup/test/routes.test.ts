@@ -48,7 +48,7 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
     // Drops by an input lookup are reported like drops by the sink, so the run ends as failed.
     expect(await route.done).toMatchObject({
       outcome: "completed",
-      drops: [{ code: "MQB_LOOKUP_REJECTED", count: rows.filter((_, n) => (n % 100) % 7 === 0).length }],
+      drops: [{ code: "MQB_REJECTED", count: rows.filter((_, n) => (n % 100) % 7 === 0).length }],
     });
     await bridge.stop();
 

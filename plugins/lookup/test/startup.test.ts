@@ -8,24 +8,29 @@ const silent = { silent: { publisher: new CollectingPublisher(), output: { repli
 const bridge = createBridge({ registry: createRegistry([standard, plugin, fakePlugin(silent)]) });
 const from = { static: "x" };
 
+function problemsIn(lookup: unknown) {
+  return bridge.check("r", { input: { memory: { topic: "a" }, middlewares: [{ lookup }] } }).problems;
+}
+
 function problemsOf(lookup: unknown): string[] {
-  const input = { memory: { topic: "a" }, middlewares: [{ lookup }] };
-  return bridge
-    .check("r", { input })
-    .problems.map(({ level, path, code }) => `${level} ${path.slice(3).join(".")} ${code}`);
+  return problemsIn(lookup).map(({ level, path, code }) => `${level} ${path.slice(3).join(".")} ${code}`);
 }
 
 describe("the check of a lookup", () => {
-  it.each([
-    [{}, "error lookup MQB_LOOKUP_NO_FROM"],
-    [{ into: "x" }, "error lookup MQB_LOOKUP_NO_FROM"],
-    [{ from: null, into: "x" }, "error lookup MQB_LOOKUP_NO_FROM"],
-    [{ from }, "error lookup.into MQB_LOOKUP_NO_INTO"],
-    [{ from, into: "" }, "error lookup.into MQB_LOOKUP_EMPTY_INTO"],
-    [{ entries: [{ from, into: "" }] }, "error lookup.entries.0.into MQB_LOOKUP_EMPTY_INTO"],
-    [{ from, into: "a..b" }, "error lookup.into MQB_LOOKUP_INTO"],
-    [{ from, into: "a[0]" }, "error lookup.into MQB_LOOKUP_INTO"],
-    [{ from, into: "$", entries: [{ from, into: "x" }] }, "error lookup.into MQB_LOOKUP_ROOT_WITH_OTHERS"],
+  it.each<[lookup: unknown, expected: string, reason?: string]>([
+    [{}, "error lookup MQB_INVALID_CONFIG", "lookup.from or lookup.entries is missing"],
+    [{ into: "x" }, "error lookup MQB_INVALID_CONFIG", "lookup.from or lookup.entries is missing"],
+    [{ from: null, into: "x" }, "error lookup MQB_INVALID_CONFIG", "lookup.from or lookup.entries is missing"],
+    [{ from }, "error lookup.into MQB_INVALID_CONFIG", "lookup.into is missing"],
+    [{ from, into: "" }, "error lookup.into MQB_INVALID_CONFIG", "lookup.into is empty"],
+    [{ entries: [{ from, into: "" }] }, "error lookup.entries.0.into MQB_INVALID_CONFIG", "lookup.into is empty"],
+    [{ from, into: "a..b" }, "error lookup.into MQB_INVALID_CONFIG", "a result cannot be written"],
+    [{ from, into: "a[0]" }, "error lookup.into MQB_INVALID_CONFIG", "a result cannot be written"],
+    [
+      { from, into: "$", entries: [{ from, into: "x" }] },
+      "error lookup.into MQB_INVALID_CONFIG",
+      "must be the only lookup",
+    ],
     [
       {
         entries: [
@@ -33,7 +38,8 @@ describe("the check of a lookup", () => {
           { from, into: "$" },
         ],
       },
-      "error lookup.entries.1.into MQB_LOOKUP_ROOT_WITH_OTHERS",
+      "error lookup.entries.1.into MQB_INVALID_CONFIG",
+      "must be the only lookup",
     ],
     [
       {
@@ -42,21 +48,37 @@ describe("the check of a lookup", () => {
           { from, into: "a.b" },
         ],
       },
-      "error lookup.entries.1.into MQB_LOOKUP_INTO_OVERLAP",
+      "error lookup.entries.1.into MQB_INVALID_CONFIG",
+      "are the same field",
     ],
-    [{ from, into: "a.b", entries: [{ from, into: "$.a.b" }] }, "error lookup.entries.0.into MQB_LOOKUP_INTO_OVERLAP"],
-    [{ entries: [{ from, into: "a" }], into: "b" }, "error lookup.into MQB_LOOKUP_WITHOUT_FROM"],
-    [{ entries: [{ from, into: "a" }], cache: { key: "k" } }, "error lookup.cache MQB_LOOKUP_WITHOUT_FROM"],
+    [
+      { from, into: "a.b", entries: [{ from, into: "$.a.b" }] },
+      "error lookup.entries.0.into MQB_INVALID_CONFIG",
+      "are the same field",
+    ],
+    [{ entries: [{ from, into: "a" }], into: "b" }, "error lookup.into MQB_INVALID_CONFIG", "applies to lookup.from"],
+    [
+      { entries: [{ from, into: "a" }], cache: { key: "k" } },
+      "error lookup.cache MQB_INVALID_CONFIG",
+      "applies to lookup.from",
+    ],
     [{ from, into: "a", metadata: { p: "/${payload:id" } }, "error lookup.metadata.p MQB_TEMPLATE_INVALID_TOKEN"],
     [{ from, into: "a", payload: "${gen:no}" }, "error lookup.payload MQB_TEMPLATE_INVALID_TOKEN"],
     [
       { from, into: "a", cache: { key: ["x", "${env:LOOKUP_IS_NOT_SET}"] } },
       "error lookup.cache.key MQB_TEMPLATE_INVALID_TOKEN",
     ],
-    [{ from, into: "a", cache: { key: "${gen:uuid}" } }, "error lookup.cache.key MQB_LOOKUP_KEY"],
+    [
+      { from, into: "a", cache: { key: "${gen:uuid}" } },
+      "error lookup.cache.key MQB_INVALID_CONFIG",
+      "is different each time",
+    ],
     [{ from: { silent: {} }, into: "a" }, "warning lookup.from MQB_LOOKUP_NEVER_REPLIES"],
     [{ entries: [{ from: { silent: {} }, into: "a" }] }, "warning lookup.entries.0.from MQB_LOOKUP_NEVER_REPLIES"],
-  ])("of %j", (lookup, expected) => expect(problemsOf(lookup)).toEqual([expected]));
+  ])("of %j", (lookup, expected, reason = "") => {
+    expect(problemsOf(lookup)).toEqual([expected]);
+    expect(problemsIn(lookup)[0]!.message).toContain(reason);
+  });
 
   it.each([
     [{ from, into: "a", concurrency: 0 }, "lookup.concurrency"],

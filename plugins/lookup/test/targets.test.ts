@@ -1,4 +1,5 @@
 import { codeOf, type Outcome } from "@mqb/core/plugin";
+import { errors as commonErrors } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
 import { errors } from "../src/index.ts";
 import { batch, enriched, FakeEndpoint, lines, never, openOutput } from "./setup.ts";
@@ -108,12 +109,11 @@ describe("several lookups", () => {
   });
 
   it("fail the message when one of them fails, permanently when one does permanently", async () => {
-    const { BUSY, REJECTED } = errors;
     const [remote, remote0] = [one(), one()];
-    remote.respond = () => ({ type: "failed", error: BUSY({ path: "p", status: 503 }) });
-    remote0.respond = () => ({ type: "failed", error: REJECTED({ path: "p", status: 400 }) });
+    remote.respond = () => ({ type: "failed", error: errors.BUSY({ path: "p", status: 503 }) });
+    remote0.respond = () => ({ type: "failed", error: commonErrors.REJECTED({ target: "p" }) });
     const { publisher } = await openOutput(config("a", "b"), { remote, remote0 });
-    expect(codesOf((await publisher.send(batch("{}"), never))!)).toEqual(["MQB_LOOKUP_REJECTED"]);
+    expect(codesOf((await publisher.send(batch("{}"), never))!)).toEqual(["MQB_REJECTED"]);
   });
 });
 

@@ -1,3 +1,4 @@
+import { JsonNumber, type JsonValue } from "@mqb/json";
 import * as z from "zod";
 
 const PATH = "expected a path such as $.a.b or items[0]";
@@ -96,4 +97,13 @@ declare module "@mqb/sdk" {
 
 function flag(fallback: boolean, description: string) {
   return z.boolean().nullish().meta({ default: fallback, description });
+}
+
+/** Converts a configuration value to JSON. Functions and undefined become null. */
+export function toJsonValue(value: unknown): JsonValue {
+  if (typeof value === "string" || typeof value === "boolean") return value;
+  if (typeof value === "bigint" || (typeof value === "number" && Number.isFinite(value))) return JsonNumber.of(value);
+  if (Array.isArray(value)) return value.map(toJsonValue);
+  if (typeof value !== "object" || value === null) return null;
+  return new Map(Object.entries(value).map(([key, item]) => [key, toJsonValue(item)]));
 }

@@ -6,15 +6,14 @@ import {
   type CheckContext,
   type Diagnostic,
   defineMiddleware,
-  isMqbError,
+  diagnosticOf,
   type OpenContext,
   sessionKey,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import { type TransformSettings, transformSchema } from "./config.ts";
-import { errors } from "./errors.ts";
+import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
+import { invalidConfig } from "./errors.ts";
 import { ExpressionStage } from "./expression.ts";
-import { toJsonValue } from "./json-value.ts";
 import { checkRule, compileMapping } from "./mapping.ts";
 import { type CompiledSchema, compileSchema } from "./schema/compile.ts";
 import { type SchemaOptions, SchemaStage } from "./schema/stage.ts";
@@ -55,8 +54,7 @@ async function loadSchema(settings: TransformSettings, context: OpenContext): Pr
   if (schema != null) return compileSchema(toJsonValue(schema), optionsOf(settings));
   if (file == null) return undefined;
   const compiled = compileSchema(await readSchema(file, context), optionsOf(settings), file);
-  if (compiled.ignored.length > 0)
-    context.log.info(errors.SCHEMA_IGNORED({ keywords: compiled.ignored }).message, { route: context.route });
+  if (compiled.ignored.length > 0) context.log.info(describeIgnored(compiled.ignored), { route: context.route });
   return compiled;
 }
 
@@ -68,13 +66,16 @@ async function readSchema(file: string, { baseDir, session }: OpenContext): Prom
   try {
     bytes = await readFile(resolve(baseDir, file));
   } catch (cause) {
-    throw errors.SCHEMA_FILE({ file }, { cause });
+    throw invalidConfig("transform", `the schema file ${file} cannot be read`, {
+      cause,
+      hint: "a relative path starts at the working directory",
+    });
   }
   let schema: JsonValue;
   try {
     schema = parseJson(bytes);
   } catch (cause) {
-    throw errors.SCHEMA_FILE_JSON({ file }, { cause });
+    throw invalidConfig("transform", `the schema file ${file} does not contain valid JSON`, { cause });
   }
   session.set(SCHEMA, schema);
   return schema;
@@ -87,27 +88,38 @@ function check(settings: TransformSettings, context: CheckContext): readonly Dia
     try {
       compile();
     } catch (error) {
-      diagnostics.push(toDiagnostic(path, error));
+      diagnostics.push(diagnosticOf(path, error));
     }
   };
   const { mapping, expression, schema, schema_file } = settings;
-  if (schema != null && schema_file != null) diagnostics.push(toDiagnostic([], errors.CONFLICTING_SCHEMAS({})));
+  if (schema != null && schema_file != null)
+    diagnostics.push(
+      diagnosticOf(
+        [],
+        invalidConfig("transform", "transform.schema and transform.schema_file are mutually exclusive", {
+          hint: "keep one of them",
+        }),
+      ),
+    );
   for (const [key, rule] of Object.entries(mapping ?? {})) attempt(["mapping", key], () => checkRule(key, rule));
   if (expression != null) attempt(["expression"], () => context.expressions().evaluator(expression));
   if (schema != null) {
     attempt(["schema"], () => {
       const { ignored } = compileSchema(toJsonValue(schema), optionsOf(settings));
       if (ignored.length === 0) return;
-      diagnostics.push({ ...toDiagnostic(["schema"], errors.SCHEMA_IGNORED({ keywords: ignored })), level: "note" });
+      diagnostics.push({
+        level: "note",
+        path: ["schema"],
+        code: "MQB_CONFIG_NO_EFFECT",
+        message: describeIgnored(ignored),
+      });
     });
   }
   return diagnostics;
 }
 
-function toDiagnostic(path: readonly string[], error: unknown): Diagnostic {
-  if (!isMqbError(error)) throw error;
-  const { code, message, hint } = error;
-  return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };
+function describeIgnored(keywords: readonly string[]): string {
+  return `the schema has unsupported keywords: ${keywords.join(", ")} will not be checked`;
 }
 
 function optionsOf({ coerce, apply_defaults, coerce_empty_as_null }: TransformSettings): SchemaOptions {

@@ -1,8 +1,8 @@
 import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
 import {
   type ByteSink,
-  batchOf,
   describeError,
+  EMPTY_BATCH,
   type Evaluator,
   type ExpressionCompiler,
   isMqbError,
@@ -16,7 +16,7 @@ const NOT_AN_OBJECT = "expression requires a structured JSON object payload";
 /** Computes documents from messages. */
 export class ExpressionStage {
   failure: Failure | undefined;
-  private batch: MessageBatch = batchOf([]);
+  private batch: MessageBatch = EMPTY_BATCH;
   private readonly evaluator: Evaluator;
   /** Checks that the payload is an object, for expressions that read only metadata. */
   private readonly rootFinder: FieldFinder | undefined;

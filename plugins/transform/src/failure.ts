@@ -30,3 +30,8 @@ export function parseFailure(payload: Uint8Array): Failure | undefined {
     ? undefined
     : { path: "$", reason: "parse", text: `payload is not valid JSON: ${detail}` };
 }
+
+/** How a key is appended to an error's path: `.city`, or `['price.usd']` where a dot or bracket would mislead. */
+export function keySegment(key: string): string {
+  return key === "" || /[.[\]'"]/.test(key) ? `['${key.replaceAll("'", "\\'")}']` : `.${key}`;
+}

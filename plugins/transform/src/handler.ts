@@ -18,7 +18,7 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import * as z from "zod";
-import { errors } from "./errors.ts";
+import { errors, invalidConfig } from "./errors.ts";
 
 const file = z
   .string()
@@ -107,10 +107,16 @@ async function load({ file: name, export: key }: Settings, { baseDir, session }:
   const loaded = session.get(HANDLER);
   if (loaded) return loaded;
   const exports = await importFile(resolve(baseDir, name)).catch((cause: unknown) => {
-    throw errors.HANDLER_IMPORT({ file: name }, { cause });
+    throw invalidConfig("handler", `cannot import the handler ${name}`, {
+      cause,
+      hint: "a relative path starts at the working directory",
+    });
   });
   const exported = exports[key ?? "default"];
-  if (typeof exported !== "function") throw errors.HANDLER_EXPORT({ file: name, name: key ?? "default" });
+  if (typeof exported !== "function")
+    throw invalidConfig("handler", `the export "${key ?? "default"}" of ${name} is not a function`, {
+      hint: "write export default function (message) { … }, or select another export with export",
+    });
   const handle = command(exported as (message: Message) => CommandResult);
   session.set(HANDLER, handle);
   return handle;

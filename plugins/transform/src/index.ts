@@ -1,7 +1,7 @@
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { transform } from "./definition.ts";
-import type { EditConfig } from "./edit/config.ts";
-import { edit } from "./edit/definition.ts";
+import type { EditConfig } from "./edit.ts";
+import { edit } from "./edit.ts";
 import { type HandlerConfig, handler } from "./handler.ts";
 import { type SplitConfig, split } from "./split.ts";
 

@@ -12,10 +12,9 @@ import {
 import type { ByteSink, MessageBatch } from "@mqb/sdk";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { MappingRule } from "./config.ts";
-import { errors } from "./errors.ts";
-import { type Failure, parseFailure } from "./failure.ts";
-import { keySegment } from "./field-path.ts";
-import { toJsonValue } from "./json-value.ts";
+import { toJsonValue } from "./config.ts";
+import { invalidConfig } from "./errors.ts";
+import { type Failure, keySegment, parseFailure } from "./failure.ts";
 
 interface Rule {
   readonly key: string;
@@ -187,7 +186,8 @@ export class Mapping {
 function compileRule(key: string, configured: MappingRule): Rule & { readonly steps: ReturnType<typeof parsePath> } {
   const rule = typeof configured === "string" ? { path: configured } : configured;
   const parts = key.split(".");
-  if (parts.includes("")) throw errors.MAPPING_KEY({ key });
+  if (parts.includes(""))
+    throw invalidConfig("transform", `"${key}" is not a valid field name: it has an empty segment`);
   const steps = parsePath(rule.path);
   const fallback = "default" in rule && rule.default !== undefined ? writeJson(toJsonValue(rule.default)) : undefined;
   const required = "required" in rule && rule.required === true;

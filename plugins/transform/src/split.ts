@@ -2,11 +2,11 @@ import { createHash } from "node:crypto";
 import { compileFields, FieldKind, parsePath } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import {
+  batchStage,
   CHANGE_METADATA,
   defineMiddleware,
-  field,
-  batchStage,
   eachMessage,
+  field,
   idFromBytes,
   integer,
   Message,
@@ -14,7 +14,7 @@ import {
 } from "@mqb/sdk";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
-import { errors } from "./errors.ts";
+import { rejected } from "./errors.ts";
 
 const splitSchema = z
   .strictObject({
@@ -62,11 +62,11 @@ export const split = defineMiddleware<Settings>({
 function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts }: Settings) {
   const fields = compileFields([parsePath(path)]);
   const stack = new Uint8Array(MAX_JSON_DEPTH);
-  const reject = (reason: string): Error => errors.SPLIT_FAILED({ path, reason });
+  const reject = (reason: string): Error => rejected("split", `cannot split the field ${path}: ${reason}`);
 
   function payloadsOf(message: Message): Uint8Array[] {
     const { payload } = message;
-    if (!fields.find(payload, 0, payload.length)) throw errors.NOT_JSON({ middleware: "split" });
+    if (!fields.find(payload, 0, payload.length)) throw rejected("split", "it requires a valid JSON payload");
     const { kinds, starts, ends } = fields;
     if (kinds[0] !== FieldKind.array)
       throw reject(kinds[0] === FieldKind.absent ? "it is missing" : "it is not an array");

@@ -15,8 +15,8 @@ import {
   GrowingBuffer,
   isSlabUtf8,
   type Slab,
-  slabBatch,
   type SlabFields,
+  slabBatch,
 } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { ExpressionStage } from "./expression.ts";
@@ -131,10 +131,21 @@ export class Transformer implements Stage {
       if (!computed) return this.failed(expression);
       [from, at, to] = [computed, 0, computed.length];
     }
-    if (schema && !mapping && !expression) return schema.applyTo(index, from, at, to, out) || this.failed(schema);
-    if (!schema) out.copy(from, at, to);
-    else if (!schema.applyBuffered(from, at, to, out)) return this.failed(schema);
-    return true;
+    return this.writeChecked(index, from, at, to, out);
+  }
+
+  /** Writes the result of the earlier stages through the schema, if there is one. */
+  private writeChecked(index: number, bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
+    const { mapping, expression, schema } = this.stages;
+    if (!schema) {
+      out.copy(bytes, start, end);
+      return true;
+    }
+    const isValid =
+      mapping || expression
+        ? schema.applyBuffered(bytes, start, end, out)
+        : schema.applyTo(index, bytes, start, end, out);
+    return isValid || this.failed(schema);
   }
 
   private failed(stage: { readonly failure: Failure | undefined }): false {

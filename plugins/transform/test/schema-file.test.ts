@@ -25,8 +25,8 @@ describe("schema_file", () => {
     await using dir = await TempDir.create();
     await writeFile(dir.file("s.json"), '{"type":"object","properties":{"n":{"type":"integer","default":1.50}}}');
     await expect(failureOf({ schema_file: "s.json" }, dir.path)).resolves.toMatchObject({
-      code: "MQB_TRANSFORM_SCHEMA_DEFAULT",
-      message: expect.stringContaining("s.json"),
+      code: "MQB_INVALID_CONFIG",
+      message: expect.stringContaining("a default of the schema in s.json"),
     });
     await writeFile(dir.file("s.json"), '{"properties":{"n":{"type":"number","default":1.50}}}');
     const context = fakeContext({ baseDir: dir.path });
@@ -42,7 +42,7 @@ describe("schema_file", () => {
   it("fails startup with the system error if it is missing", async () => {
     await using dir = await TempDir.create();
     const error = await failureOf({ schema_file: "nowhere.json" }, dir.path);
-    expect(error).toMatchObject({ code: "MQB_TRANSFORM_SCHEMA_FILE", kind: "config" });
+    expect(error).toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
     expect(error).toMatchObject({ message: expect.stringContaining("nowhere.json"), cause: { code: "ENOENT" } });
   });
 
@@ -50,7 +50,7 @@ describe("schema_file", () => {
     await using dir = await TempDir.create();
     await writeFile(dir.file("notes.txt"), "some text");
     const error = await failureOf({ schema_file: "notes.txt" }, dir.path);
-    expect(error).toMatchObject({ code: "MQB_TRANSFORM_SCHEMA_FILE_JSON", kind: "config" });
+    expect(error).toMatchObject({ code: "MQB_INVALID_CONFIG", kind: "config" });
     expect(error).toMatchObject({ message: expect.stringContaining("notes.txt does not contain valid JSON") });
     expect(error).toMatchObject({ cause: { message: expect.stringContaining("at byte 0") } });
   });

@@ -33,12 +33,12 @@ describe("transform validation", () => {
       schema_file: "s.json",
     });
     expect(findings.map(({ path, code }) => [path.join("."), code])).toEqual([
-      ["", "MQB_TRANSFORM_CONFLICTING_SCHEMAS"],
-      ["mapping.a..b", "MQB_TRANSFORM_MAPPING_KEY"],
+      ["", "MQB_INVALID_CONFIG"],
+      ["mapping.a..b", "MQB_INVALID_CONFIG"],
       ["mapping.c", "MQB_JSON_PATH"],
       ["mapping.d", "MQB_JSON_PATH"],
       ["expression", "MQB_EXPRESSION_SYNTAX"],
-      ["schema", "MQB_TRANSFORM_SCHEMA"],
+      ["schema", "MQB_INVALID_CONFIG"],
     ]);
   });
 
@@ -68,7 +68,7 @@ describe("transform validation", () => {
       {
         level: "note",
         path: ["schema"],
-        code: "MQB_TRANSFORM_SCHEMA_IGNORED",
+        code: "MQB_CONFIG_NO_EFFECT",
         message: expect.stringContaining(
           "additionalProperties at $, pattern at $.a, maxLength at $.a will not be checked",
         ),

@@ -1,8 +1,8 @@
 import { type JsonPath, parsePath } from "@mqb/json";
 import { isMqbError } from "@mqb/sdk";
-import { errors } from "../errors.ts";
+import { invalidConfig } from "../errors.ts";
+import type { Builtin } from "./basic.ts";
 import { Count, latest, Mean, maximum, minimum, Selected, Sum } from "./basic.ts";
-import type { Builtin } from "./builtin.ts";
 import { type Decay, Decayed, Ema, Variance } from "./decay.ts";
 
 interface Signature {
@@ -50,7 +50,8 @@ const BUILTINS = new Map<string, Signature>([
 
 /** Parses a call such as `sum(reading)`. Throws a `config` error that names the field. */
 export function parseBuiltin(field: string, source: string): Builtin {
-  const invalid = (reason: string): Error => errors.FIELD({ field, source, reason });
+  const invalid = (reason: string): Error =>
+    invalidConfig(`fields.${field}: "${source}" is not a built-in aggregate: ${reason}`);
   const [, name, argumentList] = /^\s*([A-Za-z_]\w*)\s*(?:\(([^()]*)\)\s*)?$/.exec(source) ?? [];
   if (name === undefined) throw invalid("it must be a name, or name(input, …)");
   const signature = BUILTINS.get(name);

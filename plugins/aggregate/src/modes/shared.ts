@@ -3,7 +3,7 @@ import type { Aggregator, BatchResults } from "../aggregator.ts";
 import { errors } from "../errors.ts";
 import { toStoreKey } from "../key.ts";
 import type { ResultWriter } from "../result.ts";
-import { type CachedState, createCachedState, loadStates, type States } from "../states/cached-state.ts";
+import { type CachedState, createCachedState, loadStates, type States } from "../states.ts";
 import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
 
 /** Maximum attempts when other writers change the same states. */
@@ -81,7 +81,7 @@ export class SharedMode implements Mode {
       try {
         results = await this.store.putMany(writes);
       } catch (cause) {
-        throw errors.STORE_WRITE({}, { cause });
+        throw errors.STORE({ action: "written to" }, { cause });
       }
       const conflicts = entries.map(() => new Set<string>());
       for (const [i, { entry, key, cached }] of changed.entries()) {

@@ -4,8 +4,7 @@ import type { Aggregator } from "../aggregator.ts";
 import { errors } from "../errors.ts";
 import { toStoreKey } from "../key.ts";
 import type { ResultWriter } from "../result.ts";
-import { StateCache } from "../states/cache.ts";
-import { type CachedState, createCachedState, loadStates, type States } from "../states/cached-state.ts";
+import { type CachedState, createCachedState, loadStates, StateCache, type States } from "../states.ts";
 import type { WriterLease } from "./lease.ts";
 import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
 
@@ -141,7 +140,7 @@ export class WriteBehindMode implements Mode, States {
     try {
       results = await this.store.putMany(writes);
     } catch (cause) {
-      throw errors.STORE_WRITE({}, { cause });
+      throw errors.STORE({ action: "written to" }, { cause });
     }
     let conflicts = 0;
     for (const [i, cached] of [...changed.keys()].entries()) {

@@ -1,11 +1,10 @@
 import { isJsonArray, JsonNumber, parseJson } from "@mqb/json";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
-import type { Builtin, Slots, Step } from "../builtin/builtin.ts";
+import type { Builtin, Slots, Step } from "../builtin/basic.ts";
 import { errors } from "../errors.ts";
-import type { FieldReader } from "../field-reader.ts";
+import type { FieldReader, Paths } from "../field-reader.ts";
 import { type Exact, isBounded, readExact, toDouble } from "../number/exact.ts";
 import { formatExact } from "../number/format.ts";
-import type { Paths } from "../paths.ts";
 import type { Reducer } from "./reducer.ts";
 
 interface Field {

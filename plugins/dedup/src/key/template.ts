@@ -1,5 +1,5 @@
 import { isMqbError, parseTemplate, type Segment } from "@mqb/sdk";
-import { errors } from "../errors.ts";
+import { invalidConfig } from "../errors.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;
 
@@ -44,5 +44,8 @@ function parsePart(text: string, env: Env): readonly Segment[] {
 
 function invalid(key: KeyConfig, reason: string, cause?: unknown): Error {
   const text = typeof key === "string" ? key : key.join(", ");
-  return errors.KEY({ key: text, reason }, cause === undefined ? {} : { cause });
+  return invalidConfig(`the key "${text}" cannot tell messages apart: ${reason}`, {
+    ...(cause === undefined ? {} : { cause }),
+    hint: "use values of the message, such as ${payload:order_id} or ${metadata:mqb.id}",
+  });
 }

@@ -1,6 +1,6 @@
 import { type FileHandle, mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { errors } from "../errors.ts";
+import { errors, folderUnavailable, notAFolder } from "../errors.ts";
 
 const SEGMENT_NAME = /^keys-(\d{10})\.log$/;
 const TEMPORARY = /^keys-\d{10}\.log\.tmp$/;
@@ -29,8 +29,8 @@ export async function listFiles(folder: string): Promise<number[] | undefined> {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;
-    if (code === "ENOTDIR") throw errors.NOT_A_FOLDER({ path: folder }, { cause: error });
-    throw errors.IO({ path: folder, action: "read" }, { cause: error });
+    if (code === "ENOTDIR") throw notAFolder(folder, { cause: error });
+    throw folderUnavailable(folder, "read", { cause: error });
   }
   const numbers = names.map(numberOf).filter((number) => number !== undefined);
   const foreign = names.filter((name) => !OWN_FILES.test(name) && !name.startsWith("."));
@@ -52,9 +52,7 @@ export async function createFolder(folder: string): Promise<void> {
       (found) => !found.isDirectory(),
       () => false,
     );
-    throw isFile
-      ? errors.NOT_A_FOLDER({ path: folder }, { cause })
-      : errors.IO({ path: folder, action: "stored" }, { cause });
+    throw isFile ? notAFolder(folder, { cause }) : folderUnavailable(folder, "stored", { cause });
   }
 }
 

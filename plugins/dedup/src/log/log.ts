@@ -2,7 +2,7 @@ import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Message } from "@mqb/sdk";
 import { describeError } from "@mqb/sdk";
-import { closedError, errors } from "../errors.ts";
+import { closedError, folderUnavailable } from "../errors.ts";
 import { fileName, syncFolder, writeAll } from "./folder.ts";
 import { FRAME_HEADER_SIZE, frameEnd, headerOf, readReply } from "./frame.ts";
 
@@ -89,7 +89,7 @@ export class Log {
       }
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw errors.IO({ path: this.options.folder, action: "read" }, { cause });
+      throw folderUnavailable(this.options.folder, "read", { cause });
     }
     return frameEnd(bytes, 0) < 0 ? undefined : readReply(bytes.subarray(FRAME_HEADER_SIZE));
   }
@@ -120,7 +120,7 @@ export class Log {
       try {
         await this.write(appends);
       } catch (cause) {
-        const error = errors.IO({ path: this.options.folder, action: "stored" }, { cause });
+        const error = folderUnavailable(this.options.folder, "stored", { cause });
         for (const append of appends) append.reject(error);
       }
     }
@@ -216,6 +216,6 @@ export async function readSegment(folder: string, number: number): Promise<Buffe
   try {
     return await readFile(join(folder, fileName(number)));
   } catch (cause) {
-    throw errors.IO({ path: folder, action: "read" }, { cause });
+    throw folderUnavailable(folder, "read", { cause });
   }
 }

@@ -3,7 +3,7 @@ import { open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger } from "@mqb/sdk";
 import { acquireFileLock, type FileLockResult } from "@mqb/state";
-import { errors } from "../errors.ts";
+import { errors, folderUnavailable, invalidConfig } from "../errors.ts";
 import { Table } from "../table/table.ts";
 import { createFolder, fileName, listFiles, removeTemporaryFiles, syncFolder, writeAll } from "./folder.ts";
 import { FrameKind, HEADER_SIZE, headerOf, KEY_SIZE, keysFrame, seal, VERSION } from "./frame.ts";
@@ -62,7 +62,7 @@ export async function lockFolder(folder: string, waitMs = LOCK_WAIT_MS): Promise
   try {
     lock = await acquireFileLock(join(folder, "dedup"), waitMs);
   } catch (cause) {
-    throw errors.IO({ path: folder, action: "stored" }, { cause });
+    throw folderUnavailable(folder, "stored", { cause });
   }
   if ("holder" in lock) throw errors.LOCKED({ path: folder, holder: lock.holder });
   return lock;
@@ -137,8 +137,15 @@ async function load(folder: string, { clock, log, readOnly }: FolderContext): Pr
 
 export function checkHeader({ header }: Scan, seed: Uint8Array | undefined, file: string, path: string): void {
   if (!header) return;
-  if (header.version !== VERSION) throw errors.VERSION({ file, version: header.version });
-  if (seed && !header.seed.equals(seed)) throw errors.SEED_MISMATCH({ file, path });
+  if (header.version !== VERSION)
+    throw invalidConfig(
+      `${file} has version ${header.version} of the format, which this version of mqb does not know`,
+      { hint: "it was written by a newer mqb, or on a machine with another byte order" },
+    );
+  if (seed && !header.seed.equals(seed))
+    throw invalidConfig(`${file} does not belong to the other files in ${path}: files of different stores were mixed`, {
+      hint: "keep the files of one folder, and move the others away",
+    });
 }
 
 function warnOfDamage({ damaged, unfinished }: Scan, file: string, folder: string, isLast: boolean, log: Logger): void {

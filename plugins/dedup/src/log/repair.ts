@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { copyFile, link, open, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { errors } from "../errors.ts";
+import { folderUnavailable } from "../errors.ts";
 import { fileName, listFiles, syncFolder, writeAll } from "./folder.ts";
 import { HEADER_SIZE, headerOf } from "./frame.ts";
 import { readSegment } from "./log.ts";
@@ -43,7 +43,7 @@ export async function repairFolder(folder: string, lockWaitMs?: number): Promise
     return repaired;
   } catch (error) {
     throw (error as NodeJS.ErrnoException).code?.startsWith("E")
-      ? errors.IO({ path: folder, action: "repaired" }, { cause: error })
+      ? folderUnavailable(folder, "repaired", { cause: error })
       : error;
   } finally {
     await lock.release();

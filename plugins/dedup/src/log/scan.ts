@@ -63,8 +63,9 @@ export function forEachKey(
   for (const frame of frames) {
     const kind = all[(frame.from + 4) >> 2]!;
     const body = frame.from + FRAME_HEADER_SIZE;
-    const end = kind === FrameKind.keys ? frame.to : kind === FrameKind.reply ? body + KEY_SIZE : body;
     const storedReply = kind === FrameKind.reply ? frame : undefined;
+    if (kind !== FrameKind.keys && !storedReply) continue;
+    const end = storedReply ? body + KEY_SIZE : frame.to;
     for (let at = body; at + KEY_SIZE <= end; at += KEY_SIZE) {
       const from = at >> 2;
       for (let i = 0; i < 4; i++) words[i] = all[from + i]!;

@@ -11,10 +11,10 @@ import {
   type StageResult,
   sleep,
 } from "@mqb/sdk";
-import { type DeduplicationContext, failedOf, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
 import { closedError, errors, storeUnavailable } from "../errors.ts";
+import { type DeduplicationContext, failedOf, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
+import type { KeyEncoder } from "./claims.ts";
 import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";
-import type { KeyEncoder } from "./key-encoder.ts";
 
 const RENEW_MS = 1500;
 const POLL_MS = 100;

@@ -1,5 +1,4 @@
-import { CHUNK_BITS, CHUNK_MASK, CHUNK_SIZE, Chunk, ENTRY_DOUBLES, ENTRY_WORDS, EXPIRY } from "./chunk.ts";
-import { Index } from "./hash-index.ts";
+import { CHUNK_BITS, CHUNK_MASK, CHUNK_SIZE, Chunk, ENTRY_DOUBLES, ENTRY_WORDS, EXPIRY, Index } from "./hash-index.ts";
 
 /** The result of `reserve`. */
 export const ReserveResult = { reserved: 0, accepted: 1, inFlight: 2 } as const;

@@ -207,7 +207,9 @@ function temporal(type: "int" | "long", logical: JsonValue | undefined): Convert
     },
     write(json) {
       if (typeof json !== "string") return plain.write(json, false);
-      const full = kind === "date" ? `${json}T00:00:00` : kind === "time" ? `1970-01-01T${json}` : json;
+      const datePrefix = kind === "time" ? "1970-01-01T" : "";
+      const timeSuffix = kind === "date" ? "T00:00:00" : "";
+      const full = `${datePrefix}${json}${timeSuffix}`;
       const nanos = parseTimestamp(full, kind === "timestamp");
       return nanos === undefined || nanos % nanosPerUnit !== 0n ? undefined : fit(type, nanos / nanosPerUnit);
     },

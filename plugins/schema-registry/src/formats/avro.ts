@@ -11,9 +11,8 @@ import { asBuffer } from "@mqb/sdk";
 import avro from "avsc";
 import type { RegisteredSchema } from "../client.ts";
 import { limitItems } from "./avro-limits.ts";
-import { Mismatch, mismatchAt, write } from "./avro-mismatch.ts";
 import { type Converter, STRING, scalarConverter } from "./avro-scalars.ts";
-import { union } from "./avro-union.ts";
+import { Mismatch, mismatchAt, union, write } from "./avro-union.ts";
 import type { Codec } from "./codec.ts";
 
 /** Items can be zero bytes long, so the size of a message does not bound their number. */

@@ -44,7 +44,8 @@ function compile({ text, references }: RegisteredSchema) {
       return JSON.parse(references.get(name)!) as AnySchemaObject;
     },
   };
-  const ajv = new (draft.includes("2020-12") ? Ajv2020 : draft.includes("2019-09") ? Ajv2019 : Ajv)(options);
+  const OlderAjv = draft.includes("2019-09") ? Ajv2019 : Ajv;
+  const ajv = new (draft.includes("2020-12") ? Ajv2020 : OlderAjv)(options);
   formats.default(ajv);
   // Draft 4 schemas name themselves with `id`, which Ajv rejects.
   return ajv.removeKeyword("id").compileAsync(root);

@@ -1,7 +1,7 @@
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import { errors } from "../errors.ts";
-import { keySegment } from "../field-path.ts";
+import { invalidConfig } from "../errors.ts";
+import { keySegment } from "../failure.ts";
 import { type Member, Members } from "./members.ts";
 import type { Content, EnumValues, SchemaNode, TypeName } from "./node.ts";
 import { type SchemaOptions, SchemaStage } from "./stage.ts";
@@ -36,11 +36,12 @@ export function compileSchema(schema: JsonValue, options: SchemaOptions, file?: 
 class SchemaCompiler {
   readonly ignored: string[] = [];
   private readonly options: SchemaOptions;
-  private readonly file: string | undefined;
+  /** Names the schema in errors. */
+  private readonly name: string;
 
   constructor(options: SchemaOptions, file: string | undefined) {
     this.options = options;
-    this.file = file;
+    this.name = file === undefined ? "the schema" : `the schema in ${file}`;
   }
 
   node(schema: JsonValue, path: string): SchemaNode {
@@ -67,7 +68,8 @@ class SchemaCompiler {
 
   private type(schema: JsonObject, path: string): Pick<SchemaNode, "type" | "nullable"> {
     const written = schema.get("type");
-    const names = written === undefined ? [] : isJsonArray(written) ? written : [written];
+    const given = written === undefined ? [] : written;
+    const names = isJsonArray(given) ? given : [given];
     for (const name of names) {
       if (typeof name !== "string") throw this.invalid(path, "its type must be a string or a list of strings");
       if (!TYPES.includes(name)) throw this.invalid(path, `its type is "${name}"; available: ${TYPES.join(", ")}`);
@@ -125,11 +127,14 @@ class SchemaCompiler {
     const out = new GrowingBuffer(written.length);
     if (stage.apply(written, 0, written.length, out)) return Buffer.from(out.written());
     const { path: at, text } = stage.failure!;
-    throw errors.SCHEMA_DEFAULT({ path: `${path}${at.slice(1)}`, reason: text, file: this.file });
+    throw invalidConfig(
+      "transform",
+      `a default of ${this.name} does not match the schema: at ${path}${at.slice(1)}, ${text}`,
+    );
   }
 
   private invalid(path: string, reason: string): Error {
-    return errors.SCHEMA({ path, reason, file: this.file });
+    return invalidConfig("transform", `${this.name} cannot be used: ${reason} (at ${path})`);
   }
 }
 

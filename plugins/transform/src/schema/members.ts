@@ -1,5 +1,5 @@
 import { type JsonObject, readString } from "@mqb/json";
-import { keySegment } from "../field-path.ts";
+import { keySegment } from "../failure.ts";
 
 const BACKSLASH = 0x5c;
 

@@ -1,9 +1,8 @@
-import { type JsonObject, jsonEquals, numberText, parseJson, readString, writeJson } from "@mqb/json";
+import { type JsonObject, jsonEquals, jsonErrors, numberText, parseJson, readString, writeJson } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
-import type { ByteSink, MessageBatch } from "@mqb/sdk";
+import { type ByteSink, isMqbError, type MessageBatch } from "@mqb/sdk";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { type Failure, jsonSyntaxError, parseFailure, type Reason } from "../failure.ts";
-import { withoutDuplicateKeys } from "./duplicate-keys.ts";
 import { FlatSchema } from "./flat.ts";
 import type { Members } from "./members.ts";
 import { ANYTHING, type Content, type EnumValues, type SchemaNode } from "./node.ts";
@@ -14,8 +13,8 @@ import {
   isInteger,
   isPlainInteger,
   plainNumberEnd,
+  trimWhitespace,
 } from "./number-text.ts";
-import { trimWhitespace } from "./whitespace.ts";
 
 export interface SchemaOptions {
   readonly coerce: boolean;
@@ -31,6 +30,13 @@ const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const FAILED = -1;
+/** The strings that are coerced to a boolean. */
+const BOOLEAN_TEXTS = new Map([
+  ["true", "true"],
+  ["1", "true"],
+  ["false", "false"],
+  ["0", "false"],
+]);
 const NULL = Buffer.from("null");
 
 /**
@@ -181,8 +187,7 @@ export class SchemaStage {
     }
     if (type !== "boolean") return this.mismatch(node, "string");
     const text = trimWhitespace(readString(bytes, at, valueEnd));
-    const literal = text === "true" || text === "1" ? "true" : text === "false" || text === "0" ? "false" : undefined;
-    return this.replaceText(node, at, valueEnd, literal);
+    return this.replaceText(node, at, valueEnd, BOOLEAN_TEXTS.get(text));
   }
 
   private number(node: SchemaNode, at: number): number {
@@ -200,6 +205,7 @@ export class SchemaStage {
     return this.mismatch(node, isIntegral ? "integer" : "number");
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a per-byte parser loop
   private object(members: Members<SchemaNode>, open: number): number {
     const { bytes, end, from, out } = this;
     const mark = out.length;
@@ -388,5 +394,19 @@ export class SchemaStage {
     this.reason = reason;
     this.text = text;
     return FAILED;
+  }
+}
+
+/**
+ * Removes duplicate keys at all levels of a valid document, using each key's first position and last value. Returns
+ * undefined if there are none.
+ */
+function withoutDuplicateKeys(document: Uint8Array): Buffer | undefined {
+  try {
+    parseJson(document, { maxDepth: MAX_JSON_DEPTH, duplicateKeys: "reject" });
+    return undefined;
+  } catch (error) {
+    if (!isMqbError(error) || error.code !== jsonErrors.DUPLICATE_KEY.code) throw error;
+    return writeJson(parseJson(document, { maxDepth: MAX_JSON_DEPTH }));
   }
 }

@@ -20,6 +20,8 @@ import {
   batchStage,
   defineMiddleware,
   eachMessage,
+  field,
+  integer,
   type Message,
   type MessageBatch,
   type MessageEffects,
@@ -28,18 +30,63 @@ import {
   parseTemplate,
   payloadPart,
   Session,
+  SOURCE_PREFIX,
   sessionKey,
   silentLogger,
-  SOURCE_PREFIX,
   systemClock,
   Template,
   type TemplateOptions,
   templateParts,
 } from "@mqb/sdk";
-import { errors } from "../errors.ts";
-import { toJsonValue } from "../json-value.ts";
-import { type EditSettings, editSchema } from "./config.ts";
-import { EACH, find, isSettable, parsePattern } from "./paths.ts";
+import * as z from "zod";
+import { NEEDS_JSON, toJsonValue } from "./config.ts";
+import { invalidConfig, rejected } from "./errors.ts";
+
+const paths = z.union([z.string().transform((path) => [path]), z.array(z.string())], {
+  error: "expected a field or a list of fields",
+});
+
+const editSchema = z
+  .strictObject({
+    set: field(
+      z.record(z.string(), z.unknown()),
+      {},
+      {
+        description:
+          "Fields to add or replace. A string is a template; one that is only `${payload:…}` copies the value with its type. A missing value yields null.",
+        examples: [{ status: "new", "customer.id": "${payload:customer_id}" }],
+        "x-mqb-template": true,
+      },
+    ),
+    hash: field(paths, [], {
+      description: "Fields to replace with their SHA-256 in hexadecimal.",
+      examples: [["email", "contacts[*].phone"]],
+    }),
+    hash_key: z.string().min(1).nullish().meta({
+      secret: true,
+      description: "Selects HMAC-SHA-256. Without a key, values that can be guessed can be recovered from their hash.",
+    }),
+    mask: field(paths, [], { description: "Fields whose characters are replaced with `*`." }),
+    mask_keep_last: field(integer(0), 0, {
+      description: "The number of final characters that `mask` keeps of a longer value.",
+    }),
+    remove: field(paths, [], { description: "Fields to remove." }),
+    metadata: field(
+      z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
+      {},
+      {
+        description:
+          "Metadata to set. A string is a template. Null or a missing value removes the key. A key with `*` and the value null removes all keys that match.",
+        examples: [{ tenant: "${payload:tenant}", "mqb.kafka.*": null }],
+        "x-mqb-template": true,
+      },
+    ),
+  })
+  .meta({ "x-mqb-order": NEEDS_JSON });
+
+/** The `edit` options as a user writes them. */
+export type EditConfig = z.input<typeof editSchema>;
+export type EditSettings = z.output<typeof editSchema>;
 
 type Context = Pick<OpenContext, "clock" | "log" | "session">;
 /** Computes JSON from a batch of one message. */
@@ -101,7 +148,11 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
     let document = parse(payload);
     if (setters.length > 0) {
       const blocked = setters.find(({ path }) => document === null || !isSettable(document, path));
-      if (blocked) throw errors.EDIT_BLOCKED({ path: formatPath(blocked.path) });
+      if (blocked)
+        throw rejected(
+          "edit",
+          `cannot set ${formatPath(blocked.path)}: its parent has another type, or the array is too short`,
+        );
       const edits = setters.map(({ path, value }) => ({ path, value: value(batch) }));
       payload = spliceFields(payload, 0, payload.length, edits);
       if (rules.length > 0) document = parse(payload);
@@ -142,13 +193,14 @@ function parse(payload: Uint8Array): JsonValue {
     // A duplicate key would let a value escape redaction.
     return parseJson(payload, { duplicateKeys: "reject" });
   } catch (cause) {
-    throw errors.NOT_JSON({ middleware: "edit" }, { cause });
+    throw rejected("edit", "it requires a valid JSON payload", { cause });
   }
 }
 
 function exactPath(text: string): JsonPath {
   const pattern = parsePattern(text);
-  if (pattern.includes(EACH)) throw errors.EDIT_PATH({ path: text }, { hint: "set does not support [*]" });
+  if (pattern.includes(EACH))
+    throw invalidConfig("edit", `invalid field path "${text}"`, { hint: "set does not support [*]" });
   return pattern as JsonPath;
 }
 
@@ -184,4 +236,51 @@ function mask(value: JsonValue, keepLast: number): string {
 function textOf(value: JsonValue): string {
   if (typeof value === "string") return value;
   return value instanceof JsonNumber ? value.text : canonicalJson(value).toString();
+}
+
+/** Matches every item of an array. */
+const EACH = Symbol("[*]");
+
+export type Pattern = readonly (string | number | typeof EACH)[];
+
+const STEP = /\.([^.[\]]+)|\[(\d{1,9})\]|\[(\*)\]|\["([^"]*)"\]/gy;
+
+/**
+ * Parses `a.b`, `items[0]`, `items[*].id` or `["a.b"]`, optionally after `$`.
+ * @throws A `config` error.
+ */
+function parsePattern(text: string): Pattern {
+  const steps = text.startsWith("[") ? text : `.${text}`;
+  const body = /^\$[.[]/.test(text) ? text.slice(1) : steps;
+  const matches = [...body.matchAll(STEP)];
+  if (matches.map(([step]) => step).join("") !== body)
+    throw invalidConfig("edit", `invalid field path "${text}"`, {
+      hint: 'write name, a.b, items[0].id, items[*].id, or ["a.b"] for a key with a dot',
+    });
+  return matches.map(([, key, index, each, quoted]) => (each ? EACH : (key ?? quoted ?? Number(index))));
+}
+
+/** Yields the fields of `value` that match a pattern. */
+function* find(value: JsonValue, pattern: Pattern, path: JsonPath = []): Generator<[JsonPath, JsonValue]> {
+  const step = pattern[path.length];
+  if (step === undefined) yield [path, value];
+  else if (step === EACH) {
+    if (isJsonArray(value)) for (const [index, item] of value.entries()) yield* find(item, pattern, [...path, index]);
+  } else {
+    const child = childOf(value, step);
+    if (child !== undefined) yield* find(child, pattern, [...path, step]);
+  }
+}
+
+/** Whether a field can be set without replacing a value on the way to it. Missing objects are created, but no arrays. */
+function isSettable(value: JsonValue | undefined, [step, ...rest]: JsonPath): boolean {
+  if (step === undefined) return true;
+  if (value === undefined || value === null) return [step, ...rest].every((one) => typeof one === "string");
+  const fits = typeof step === "string" ? isJsonObject(value) : isJsonArray(value) && step < value.length;
+  return fits && isSettable(childOf(value, step), rest);
+}
+
+function childOf(value: JsonValue, step: string | number): JsonValue | undefined {
+  if (typeof step === "string") return isJsonObject(value) ? value.get(step) : undefined;
+  return isJsonArray(value) ? value[step] : undefined;
 }
