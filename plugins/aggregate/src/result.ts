@@ -124,10 +124,10 @@ export class ResultWriter {
       if (bytes[last] !== OPEN) out.byte(COMMA);
       for (let i = 0; i < count; i++) {
         const at = first + this.order[i]!;
-        out.copy(this.members[i]!, 0, this.members[i]!.length);
-        out.copy(results.bytes, from[at]!, to[at]!);
+        out.put(this.members[i]!);
+        out.put(results.bytes.subarray(from[at]!, to[at]!));
       }
-      out.copy(this.members[count]!, 0, this.members[count]!.length);
+      out.put(this.members[count]!);
       out.byte(CLOSE);
       return;
     }
@@ -136,7 +136,7 @@ export class ResultWriter {
       const at = first + e;
       if (to[at]! > 0) payload = this.setField(payload, e, results.bytes.subarray(from[at]!, to[at]!));
     }
-    out.copy(payload, 0, payload.length);
+    out.put(payload);
   }
 
   /** An existing field moves to the end of the document, as in mq-bridge. */

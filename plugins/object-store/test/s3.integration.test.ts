@@ -91,7 +91,9 @@ describe("objects of other clients", () => {
     onTestFinished(() => consumer.close());
     await expect(consumer.receive(10, new AbortController().signal)).rejects.toMatchObject({
       kind: "connection",
-      message: expect.stringContaining(`s3://${bucket}/in/a failed after byte 4`) as string,
+      message: expect.stringContaining(
+        `s3://${bucket}/in/a is unavailable: the download failed after byte 4`,
+      ) as string,
     });
   });
 });

@@ -7,6 +7,8 @@ const MIN_CAPACITY = 1024;
 /** Up to these lengths, a loop is faster than a native call. */
 const MAX_LOOP_BYTES = 64;
 const MAX_LOOP_CHARACTERS = 32;
+const MAX_WORD_LOOP_BYTES = 256;
+const WORD = 4;
 const MAX_ASCII = 0x7f;
 const MAX_POOLED_BYTES = 16 * 1024 * 1024;
 /** A pool allocates more than was requested, so that the next batch of similar size fits. */
@@ -29,6 +31,8 @@ export class GrowingBuffer {
   /** Assign a smaller value to truncate, or a larger one after writing to reserved capacity. */
   length = 0;
   private readonly pool: BufferPool | undefined;
+  private readonly sourceWords = new WordView();
+  private readonly targetWords = new WordView();
 
   /**
    * @param capacity The minimum initial capacity in bytes.
@@ -63,13 +67,20 @@ export class GrowingBuffer {
     this.put(source);
   }
 
-  /** Appends `source[start .. end)`. */
+  /** Appends `source[start .. end)`. It is fastest if consecutive calls have the same source. */
   copy(source: Uint8Array, start: number, end: number): void {
     const size = end - start;
     const into = this.reserve(size);
     const at = this.length;
-    if (size > MAX_LOOP_BYTES) into.set(source.subarray(start, end), at);
-    else for (let i = 0; i < size; i++) into[at + i] = source[start + i]!;
+    if (size > MAX_WORD_LOOP_BYTES) into.set(source.subarray(start, end), at);
+    else if (size < 2 * WORD) for (let i = 0; i < size; i++) into[at + i] = source[start + i]!;
+    else {
+      const from = this.sourceWords.of(source);
+      const to = this.targetWords.of(into);
+      for (let i = 0; i < size - WORD; i += WORD) to.setUint32(at + i, from.getUint32(start + i, true), true);
+      // The last word may overlap the previous one.
+      to.setUint32(at + size - WORD, from.getUint32(end - WORD, true), true);
+    }
     this.length = at + size;
   }
 
@@ -106,6 +117,20 @@ export class GrowingBuffer {
 
   private allocate(size: number): Buffer {
     return this.pool ? this.pool.takeAtLeast(size) : Buffer.allocUnsafeSlow(size);
+  }
+}
+
+/** Caches the `DataView` of the last array, because copying words is several times faster than copying bytes. */
+class WordView {
+  private bytes: Uint8Array | undefined;
+  private view: DataView | undefined;
+
+  of(bytes: Uint8Array): DataView {
+    if (bytes !== this.bytes) {
+      this.bytes = bytes;
+      this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    }
+    return this.view!;
   }
 }
 

@@ -80,7 +80,7 @@ export class FieldsReducer implements Reducer<Slots> {
     const { fields } = this;
     for (let i = 0; i < fields.length; i++) {
       const { builtin, at, prefix } = fields[i]!;
-      out.copy(prefix, 0, prefix.length);
+      out.put(prefix);
       builtin.writeResult(slots, at, seconds, out);
     }
     out.byte(CLOSE);
