@@ -13,7 +13,12 @@ export interface DeliveryResult {
   readonly expiresAt: number;
 }
 
-/** The stored and reserved keys of one store, shared by all routes that use it. */
+/**
+ * The stored and reserved keys of one store, shared by all routes that use it.
+ *
+ * A key is absent, reserved or accepted. A reserved key belongs to exactly one of `reservations`, which settles once: each of
+ * its keys is then accepted, after it is in the log if there is one, or released.
+ */
 export class KeyStore {
   /** The hash seed. */
   readonly seed: Uint8Array;

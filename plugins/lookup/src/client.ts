@@ -46,7 +46,12 @@ interface PendingRequests {
   results: readonly ResultOrFailure[];
 }
 
-/** The endpoint of one lookup. */
+/**
+ * The endpoint of one lookup.
+ *
+ * A cache key is in `inFlight` from its request until its result, and other messages with that key wait for that request.
+ * Failures are shared with those messages, but never cached.
+ */
 export class LookupClient {
   readonly setup: LookupClientOptions;
   private readonly semaphore: Semaphore;

@@ -11,6 +11,9 @@ import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
 /**
  * Keeps states in memory and writes them in the background, one write at a time. If a write fails, the cached states
  * are discarded and the affected messages are not acked.
+ *
+ * Every unsaved change is either in the write in progress or in `changed`, whose batches wait for `nextWrite`. Discarding the
+ * cache increments `generation`, so that a load that overlaps it starts again.
  */
 export class WriteBehindMode implements Mode, States {
   private readonly aggregator: Aggregator;

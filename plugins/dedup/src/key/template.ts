@@ -45,7 +45,7 @@ function parsePart(text: string, env: Env): readonly Segment[] {
 function invalid(key: KeyConfig, reason: string, cause?: unknown): Error {
   const text = typeof key === "string" ? key : key.join(", ");
   return invalidConfig(`the key "${text}" cannot tell messages apart: ${reason}`, {
-    ...(cause === undefined ? {} : { cause }),
+    ...(cause !== undefined && { cause }),
     hint: "use values of the message, such as ${payload:order_id} or ${metadata:mqb.id}",
   });
 }

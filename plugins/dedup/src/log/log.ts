@@ -48,6 +48,9 @@ interface PendingAppend {
 /**
  * An append-only log of keys, whose segments are deleted when they have expired. An append survives a process crash,
  * and with `durable` a power failure. Concurrent appends are written together.
+ *
+ * At most one flush runs (`flushing`), and it takes all queued `appends`. A failed write fails only its own appends. A failed
+ * fsync sets `failure`, after which every append fails until the log is reopened.
  */
 export class Log {
   /** Every append waits for an fsync. */
