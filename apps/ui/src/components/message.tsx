@@ -51,7 +51,8 @@ export function MessageView({ message: { payload, encoding, metadata, size, trun
   const text = encoding === "utf8" ? payload : new TextDecoder().decode(bytes);
   const json = encoding === "utf8" ? indentJson(text) : undefined;
   const [chosen, setChosen] = useState<(typeof FORMATS)[number]>();
-  const format = chosen ?? (json !== undefined ? "JSON" : encoding === "utf8" ? "Text" : "Hex");
+  const plainFormat = encoding === "utf8" ? "Text" : "Hex";
+  const format = chosen ?? (json === undefined ? plainFormat : "JSON");
   const entries = Object.entries(metadata);
   return (
     <>

@@ -11,6 +11,7 @@ const LETTERS_PER_REASON = 20;
 export function DeadLetters({ name: route }: { name: string }) {
   const list = useQuery(useCallback((signal) => call("dlqList", { route, limit: LIMIT }, signal), [route]));
   const replay = useAction<Result<"dlqReplay">>();
+  const listStatus = list.pending ? "Loading…" : "Listing dead letters does not consume them.";
   const replayButton = (label: string, selection: { reason: string } | { ids: string[] }) => (
     <button
       type="button"
@@ -27,9 +28,7 @@ export function DeadLetters({ name: route }: { name: string }) {
         <button type="button" onClick={list.refresh}>
           Refresh
         </button>
-        <span className="muted">
-          {replay.pending ? "Replaying…" : list.pending ? "Loading…" : "Listing dead letters does not consume them."}
-        </span>
+        <span className="muted">{replay.pending ? "Replaying…" : listStatus}</span>
       </div>
       <ErrorNotice error={replay.error ?? list.error} />
       {replay.data && (

@@ -13,6 +13,7 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
   const { name, state, paused, error } = route;
   const action = useAction();
   const hasEnded = ["completed", "stopped", "failed"].includes(state);
+  const pauseLabel = paused ? "Resume" : "Pause";
   const toggle = (): void => {
     const warning = `Start ${name} again? A source without a stored position is read from its beginning.`;
     if (!hasEnded) action.run(() => call(paused ? "routeResume" : "routePause", { name }));
@@ -24,7 +25,7 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
         <h1>{name}</h1>
         <HealthBadge route={route} />
         <button type="button" className="end" onClick={toggle}>
-          {hasEnded ? "Start" : paused ? "Resume" : "Pause"}
+          {hasEnded ? "Start" : pauseLabel}
         </button>
       </div>
       <ErrorNotice error={action.error} />
