@@ -10,6 +10,7 @@ import {
   type OpenContext,
   type Plugin,
   type ProbeContext,
+  sessionKey,
   type Publisher,
 } from "@mqb/core/plugin";
 
@@ -38,10 +39,12 @@ function failure(point: FailurePoint, config: unknown, { log }: Pick<OpenContext
   return Object.assign(new Error(message, { cause }), { code: "EFAILED", options: config });
 }
 
+const FAILED = sessionKey("failed");
+
 /** Fails once, so that the retry succeeds and the run ends. `status` always fails. */
 function throwIf(point: FailurePoint, config: unknown, context: Pick<OpenContext, "log" | "session">): void {
-  if (!fails(point) || (point !== "status" && context.session.has("failed"))) return;
-  context.session.set("failed", true);
+  if (!fails(point) || (point !== "status" && context.session.has(FAILED))) return;
+  context.session.set(FAILED, true);
   throw failure(point, config, context);
 }
 
