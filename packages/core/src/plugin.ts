@@ -25,6 +25,7 @@ export * from "./contract/session.ts";
 export * from "./contract/store.ts";
 export type * from "./contract/table.ts";
 export * from "./contract/uri.ts";
+export * from "./contract/util.ts";
 export * from "./errors/mqb-error.ts";
 export * from "./errors/table.ts";
 export { batchOf, EMPTY_BATCH, type MessageBatch } from "./message/batch.ts";

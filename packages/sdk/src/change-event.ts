@@ -1,4 +1,4 @@
-import type { ControlKey, Metadata, OpenContext } from "@mqb/core/plugin";
+import { type ControlKey, type Metadata, type OpenContext, tryParseJson } from "@mqb/core/plugin";
 import { changeErrors } from "./errors.ts";
 
 /** Metadata keys of a change event. Every CDC source sets them in addition to its system-specific metadata. */
@@ -130,7 +130,7 @@ export function readChangeEvent(metadata: Metadata): ChangeEvent | undefined {
 function readKey(metadata: Metadata, key: string): string | undefined {
   const json = metadata.get(key);
   if (json === undefined) return undefined;
-  const value = tryParse(json);
+  const value = tryParseJson(json);
   // An empty key would match every row.
   if (typeof value === "object" && value !== null && !Array.isArray(value) && Object.keys(value).length > 0)
     return json;
@@ -140,15 +140,7 @@ function readKey(metadata: Metadata, key: string): string | undefined {
 function readUnchanged(metadata: Metadata): string[] | undefined {
   const json = metadata.get(CHANGE_METADATA.unchanged);
   if (json === undefined) return undefined;
-  const value = tryParse(json);
+  const value = tryParseJson(json);
   if (Array.isArray(value) && value.every((name) => typeof name === "string")) return value;
   throw changeErrors.INVALID({ key: CHANGE_METADATA.unchanged, expected: "a JSON array of field names" });
-}
-
-function tryParse(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,4 @@
-import { type Metadata, type OpenContext, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { type Metadata, type OpenContext, SOURCE_PREFIX, tryParseJson } from "@mqb/core/plugin";
 
 /**
  * The header that carries the metadata which a transport would reject or alter. Its value is an ASCII-only JSON array.
@@ -194,10 +194,6 @@ function toAsciiJson(packed: readonly PackedEntry[]): string {
 function parsePacked(text: string): readonly PackedEntry[] | undefined {
   const isEntry = (entry: unknown): entry is PackedEntry =>
     Array.isArray(entry) && [1, 2].includes(entry.length) && entry.every((part) => typeof part === "string");
-  try {
-    const json: unknown = JSON.parse(text);
-    return Array.isArray(json) && json.every(isEntry) ? json : undefined;
-  } catch {
-    return undefined;
-  }
+  const json = tryParseJson(text);
+  return Array.isArray(json) && json.every(isEntry) ? json : undefined;
 }

@@ -36,5 +36,5 @@ export {
   splitTableList,
   TablePatterns,
 } from "./table-pattern.ts";
-export { cdcScheme, percentDecode, sqlScheme } from "./uri.ts";
+export { cdcScheme, sqlScheme } from "./uri.ts";
 export { verifyTables } from "./verify/verify.ts";

@@ -1,4 +1,4 @@
-import { CHANGE_CONTROL_KEYS, type ControlKey, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { CHANGE_CONTROL_KEYS, type ControlKey, type Metadata, SOURCE_PREFIX, tryParseJson } from "@mqb/sdk";
 
 /** The metadata keys of a position in a cursor. */
 export const TABLE_KEY = `${SOURCE_PREFIX}sqlx_table`;
@@ -28,10 +28,6 @@ export const SQL_CONTROL_KEYS: readonly ControlKey[] = [
 
 /** Whether the source reported that a column holds the JSON value `null`. */
 export function isJsonNull(metadata: Metadata, column: string): boolean {
-  try {
-    const names: unknown = JSON.parse(metadata.get(JSON_NULLS) ?? "[]");
-    return Array.isArray(names) && names.includes(column);
-  } catch {
-    return false;
-  }
+  const names = tryParseJson(metadata.get(JSON_NULLS) ?? "[]");
+  return Array.isArray(names) && names.includes(column);
 }

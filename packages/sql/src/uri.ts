@@ -46,15 +46,6 @@ export function cdcScheme(endpoint: string, scheme: string, urlSchemes: readonly
   };
 }
 
-/** Decodes part of a URL. Returns it unchanged if it has an invalid escape. */
-export function percentDecode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
 function splitUrl(url: unknown): { scheme: string; body: string; params: [string, string][] } | undefined {
   const [, scheme, body, query] = typeof url === "string" ? (/^([a-z]+):([^?]*)(?:\?(.*))?$/is.exec(url) ?? []) : [];
   if (scheme === undefined || body === undefined) return undefined;

@@ -1,15 +1,17 @@
 import { isUtf8 } from "node:buffer";
 import {
   asBuffer,
-  hashId,
   HeaderEncoder,
   type HeaderRules,
+  hashId,
   idFromText,
+  isMap,
   Message,
   type OpenContext,
   outgoingMetadata,
   PACKED_METADATA,
   SOURCE_PREFIX,
+  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
 import type { Message as Delivery, Options } from "amqplib";
@@ -208,9 +210,6 @@ function headerName(key: string): string {
 }
 
 function parseObject(text: string | undefined): Map<string, unknown> | undefined {
-  try {
-    return text?.startsWith("{") ? new Map(Object.entries(JSON.parse(text))) : undefined;
-  } catch {
-    return undefined;
-  }
+  const json = text?.startsWith("{") ? tryParseJson(text) : undefined;
+  return isMap(json) ? new Map(Object.entries(json)) : undefined;
 }

@@ -1,5 +1,4 @@
-import type { EndpointUri, SchemeDefinition } from "@mqb/sdk";
-import { errors } from "@mqb/sdk";
+import { type EndpointUri, errors, percentDecode, type SchemeDefinition } from "@mqb/sdk";
 import { parseBrokers } from "./client/settings.ts";
 
 /** `kafka://host:port,host:port/topic?group_id=…`. The topic can also be a parameter. */
@@ -12,11 +11,11 @@ export const kafkaScheme: SchemeDefinition = {
     const hasUrl = params.some(([name]) => name === "url" || name === "brokers");
     if (!hasUrl && parseBrokers(brokers) === undefined) throw invalidUri("list the brokers as host:port,host:port");
     const colon = login?.indexOf(":") ?? -1;
-    const username = login === undefined ? undefined : decode(colon < 0 ? login : login.slice(0, colon));
-    const password = colon < 0 ? undefined : decode(login!.slice(colon + 1));
+    const username = login === undefined ? undefined : percentDecode(colon < 0 ? login : login.slice(0, colon));
+    const password = colon < 0 ? undefined : percentDecode(login!.slice(colon + 1));
     return {
       ...(hasUrl ? {} : { url: brokers }),
-      ...(path === "" ? {} : { topic: decode(path) }),
+      ...(path === "" ? {} : { topic: percentDecode(path) }),
       ...(username === undefined ? {} : { username }),
       ...(password === undefined ? {} : { password }),
     };
@@ -32,12 +31,4 @@ export const kafkaScheme: SchemeDefinition = {
 function invalidUri(reason: string): Error {
   const hint = "kafka://host:9092?topic=orders, or kafka://host1:9092,host2:9092/orders";
   return errors.INVALID_URL({ target: "kafka", reason }, { hint });
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

@@ -12,6 +12,7 @@ import {
   outgoingMetadata,
   PACKED_METADATA,
   SOURCE_PREFIX,
+  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
 import type { IPublishPacket } from "mqtt";
@@ -207,17 +208,9 @@ function fromProperties({ payload, properties = {} }: IPublishPacket): Decoded {
 function restoreRepeated(user: UserProperties, metadata: Metadata): void {
   const json = metadata.get(USER_PROPERTIES);
   if (json === undefined) return;
-  for (const [name, values] of repeatedProperties.safeParse(parseJson(json)).data ?? []) {
+  for (const [name, values] of repeatedProperties.safeParse(tryParseJson(json)).data ?? []) {
     if (!metadata.has(name) || isReserved(name) || name === PACKED_METADATA || stringProblem(name)) continue;
     if (name === REPLY_TO || name === CORRELATION_ID || values.at(-1) === metadata.get(name)) user[name] = values;
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }
 
@@ -240,7 +233,7 @@ const envelope = z.union([
 function parseEnvelope(payload: Buffer): z.output<typeof envelope> | undefined {
   if (!payload.includes('"message_id"') || !isUtf8(payload)) return undefined;
   // Validated but not copied by zod, which would omit the metadata key `__proto__`.
-  const json = parseJson(payload.toString()) as z.output<typeof envelope>;
+  const json = tryParseJson(payload.toString()) as z.output<typeof envelope>;
   return envelope.safeParse(json).success ? json : undefined;
 }
 

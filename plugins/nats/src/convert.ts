@@ -10,6 +10,7 @@ import {
   type OpenContext,
   PACKED_METADATA,
   SOURCE_PREFIX,
+  tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
 import type { Msg } from "nats";
@@ -129,11 +130,7 @@ function isReserved(name: string): boolean {
 
 function parseExact(json: string | undefined): [name: string, values: string[]][] {
   if (json === undefined) return [];
-  try {
-    return exactSchema.parse(JSON.parse(json));
-  } catch {
-    return [];
-  }
+  return exactSchema.safeParse(tryParseJson(json)).data ?? [];
 }
 
 function joinValues(values: readonly string[]): string | undefined {

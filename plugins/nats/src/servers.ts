@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import { errors } from "@mqb/sdk";
+import { errors, percentDecode } from "@mqb/sdk";
 
 interface Credentials {
   readonly user?: string;
@@ -58,14 +58,6 @@ function parseHost(text: string): string {
   if (host === "") throw invalid("a server has no host");
   if (Number(port) < 1 || Number(port) > 65_535) throw invalid(`the port ${port} is out of range`);
   return `${host}:${port}`;
-}
-
-function percentDecode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 function invalid(reason: string): Error {

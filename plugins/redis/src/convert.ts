@@ -4,6 +4,7 @@ import { isJsonArray, isJsonObject, type JsonValue, parseJson } from "@mqb/json"
 import {
   asBuffer,
   idFromBytes,
+  idFromHex,
   Message,
   type MessageBatch,
   type MessageId,
@@ -79,7 +80,8 @@ export function toMessage(entry: Entry, origin: string, addEntryId: boolean, all
   if (!payload) metadata.set(FIELDS_AS_PAYLOAD, "true");
   else if (preserved.length > 0) metadata.set(EXTRA_FIELDS, pairsToJson(preserved));
   if (addEntryId) metadata.set(`${SOURCE_PREFIX}redis_stream_id`, entry.id);
-  return new Message(payload ?? fieldsToJson(preserved), metadata, hexId ? idFromHex(hexId) : deriveId(entry, origin));
+  const id = hexId ? idFromHex(hexId.toLowerCase().padStart(32, "0")) : deriveId(entry, origin);
+  return new Message(payload ?? fieldsToJson(preserved), metadata, id);
 }
 
 /** Whether to repeat a field of the payload as metadata. Brokers reject a message whose headers they cannot represent. */
@@ -89,11 +91,6 @@ function isHeaderSafe(name: string, value: string): boolean {
 
 function metadataKey(name: string): string {
   return name.startsWith(ESCAPE) && NEEDS_ESCAPE.test(name) ? name.slice(ESCAPE.length) : name;
-}
-
-function idFromHex(digits: string): MessageId {
-  const hex = digits.toLowerCase().padStart(32, "0");
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }
 
 /** Includes the content, because a stream that is deleted and created again can repeat entry ids. */

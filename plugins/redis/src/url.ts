@@ -1,4 +1,4 @@
-import { errors } from "@mqb/sdk";
+import { errors, percentDecode } from "@mqb/sdk";
 
 /** A parsed Redis URL. */
 export interface RedisUrl {
@@ -44,20 +44,12 @@ export function parseUrl(text: string, extraParams: readonly string[] = []): Red
   }
   const port = Number(url.port || 6379);
   return {
-    socket: isUnix ? { path: decode(url.pathname) } : { host: url.hostname.replace(/^\[|\]$/g, ""), port },
+    socket: isUnix ? { path: percentDecode(url.pathname) } : { host: url.hostname.replace(/^\[|\]$/g, ""), port },
     db: Number(db),
     secure: scheme[1] === "s",
-    username: decode(url.username) || params.get("user") || undefined,
-    password: decode(url.password) || params.get("pass") || undefined,
+    username: percentDecode(url.username) || params.get("user") || undefined,
+    password: percentDecode(url.password) || params.get("pass") || undefined,
     params,
     label: `${isUnix ? url.pathname : `${url.hostname}:${port}`}${Number(db) === 0 ? "" : `/${db}`}`,
   };
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

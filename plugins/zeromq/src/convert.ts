@@ -8,6 +8,7 @@ import {
   type Metadata,
   outgoingMetadata,
   SOURCE_PREFIX,
+  tryParseJson,
 } from "@mqb/sdk";
 import * as z from "zod";
 import type { Config } from "./config.ts";
@@ -111,9 +112,5 @@ function isStringMap(json: unknown): json is Record<string, string> {
 }
 
 function parseJson(frame: Buffer): unknown {
-  try {
-    return isUtf8(frame) ? JSON.parse(frame.toString()) : undefined;
-  } catch {
-    return undefined;
-  }
+  return isUtf8(frame) ? tryParseJson(frame.toString()) : undefined;
 }

@@ -1,3 +1,4 @@
+import { groupBy } from "@mqb/core/plugin";
 import type { DocumentProblem, Excerpt } from "./problem.ts";
 import { type IndexedText, indexLines, isText, type SourceNode, type SourceText } from "./source-map.ts";
 
@@ -42,12 +43,7 @@ export function createExcerpts(hidden: () => readonly Range[]): (problem: Docume
 }
 
 function rangesBySource(hidden: readonly Range[]): ReadonlyMap<string, readonly Range[]> {
-  const bySource = new Map<string, Range[]>();
-  for (const range of hidden) {
-    const ranges = bySource.get(range.source.name);
-    if (ranges) ranges.push(range);
-    else bySource.set(range.source.name, [range]);
-  }
+  const bySource = groupBy(hidden, ({ source }) => source.name);
   // Aliases produce duplicate ranges.
   const deduplicate = (ranges: Range[]): Range[] =>
     ranges

@@ -1,4 +1,4 @@
-import { maskTokens } from "@mqb/core/plugin";
+import { maskTokens, percentDecode } from "@mqb/core/plugin";
 import { paramsIn, replaceParams } from "./params.ts";
 import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { type Range, userInfos } from "./user-info.ts";
@@ -30,7 +30,9 @@ export function passwordsIn(text: string): string[] {
 /** The ranges of secret parameter values in a URL. */
 export function secretParams(url: string): (Range & { readonly name: string })[] {
   return [...paramsIn(url)].flatMap(({ name, value, to }) =>
-    value !== "" && isSecretParam(tryDecode(name)) ? [{ name: tryDecode(name), from: to - value.length, to }] : [],
+    value !== "" && isSecretParam(percentDecode(name))
+      ? [{ name: percentDecode(name), from: to - value.length, to }]
+      : [],
   );
 }
 
@@ -39,8 +41,8 @@ function redactParams(text: string): string {
     replaceParams(part, ({ name }) => (/^(?:key|decrypt_keys)$/i.test(name) ? MASK : undefined)),
   );
   return replaceParams(redacted, ({ name, value }) => {
-    if (isSecretParam(tryDecode(name))) return MASK;
-    const inner = tryDecode(value);
+    if (isSecretParam(percentDecode(name))) return MASK;
+    const inner = percentDecode(value);
     const safe = /^\s*[{[]/.test(inner) ? redactJson(inner, name) : redactNested(inner, value);
     return safe === inner ? undefined : safe;
   });
@@ -87,13 +89,5 @@ function redactJson(text: string, owner: string): string {
     return changed ? json : text;
   } catch {
     return MASK;
-  }
-}
-
-function tryDecode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
   }
 }

@@ -3,6 +3,7 @@ import {
   type CheckContext,
   type ConfigSchema,
   type EndpointDefinition,
+  isMap,
   isMqbError,
   type JsonSchema,
   jsonSchemaOf,
@@ -92,17 +93,13 @@ const IN_LISTS = ["anyOf", "oneOf", "allOf", "prefixItems"];
 const SINGLE = ["items", "additionalProperties", "propertyNames", "not", "contains"];
 
 function embeddedValue(keyword: string, value: unknown, base: string, side: Side): unknown {
-  const inner = (item: unknown): unknown => (isSchema(item) ? embedded(item, base, side) : item);
-  if (IN_MAPS.includes(keyword) && isSchema(value)) {
+  const inner = (item: unknown): unknown => (isMap(item) ? embedded(item, base, side) : item);
+  if (IN_MAPS.includes(keyword) && isMap(value)) {
     return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]));
   }
   if (IN_LISTS.includes(keyword) && Array.isArray(value)) return value.map(inner);
   // Property names cannot be variables.
   return SINGLE.includes(keyword) && keyword !== "propertyNames" ? inner(value) : value;
-}
-
-function isSchema(value: unknown): value is JsonSchema {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** The default batch size of a sink in its minimal configuration. */

@@ -1,4 +1,4 @@
-import type { EndpointUri } from "@mqb/core/plugin";
+import { type EndpointUri, percentDecode } from "@mqb/core/plugin";
 import type { Environment } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
 import { isAmbiguous } from "../redact/user-info.ts";
@@ -97,13 +97,7 @@ function isUnencodedSql(value: string): boolean {
 
 /** Percent-decodes, but preserves `+` and a `%` without hex digits, because expressions and timestamps contain them. */
 function decode(text: string): string {
-  return text.replace(/(?:%[0-9a-f]{2})+/gi, (codes) => {
-    try {
-      return decodeURIComponent(codes);
-    } catch {
-      return codes;
-    }
-  });
+  return text.replace(/(?:%[0-9a-f]{2})+/gi, percentDecode);
 }
 
 const REFERENCE = /\$\$|\$\{([^{}]*)\}|\$([A-Za-z_]\w*)/g;

@@ -1,4 +1,4 @@
-import { isMqbError, MqbError } from "@mqb/core/plugin";
+import { isMqbError, MqbError, percentDecode } from "@mqb/core/plugin";
 import { isSecretName, isSecretPair, secretText } from "../redact/secret-names.ts";
 import { redactUri } from "../redact/uri.ts";
 import { nonStandardPasswords, userPasswords } from "../redact/user-info.ts";
@@ -56,12 +56,12 @@ function secretFragments(uri: string): string[] {
       for (const fragment of [secret, ...secret.split(/[?&|=#/@:;,\s]+/)]) {
         if (fragment.length < MIN_FRAGMENT_LENGTH) continue;
         found.add(fragment);
-        found.add(tryDecode(fragment));
+        found.add(percentDecode(fragment));
         found.add(fragment.toLowerCase());
         found.add(fragment.replaceAll("-", "_"));
       }
     }
-    const inner = tryDecode(text);
+    const inner = percentDecode(text);
     if (inner === text) break;
     text = inner;
   }
@@ -71,10 +71,10 @@ function secretFragments(uri: string): string[] {
 /** The values of parameters and JSON members with secret names. */
 function secretParams(text: string): string[] {
   return [...text.matchAll(/[?&|]([^=&?|\s]{1,200})=([^&|]*)/g)].flatMap(([, name, value]) => {
-    if (isSecretName(tryDecode(name!).split(".").at(-1)!) || /(?:^|\.)(?:key|decrypt_keys)$/.test(name!)) {
+    if (isSecretName(percentDecode(name!).split(".").at(-1)!) || /(?:^|\.)(?:key|decrypt_keys)$/.test(name!)) {
       return [value!, ...secretStrings(parseLiteral(value!), true)];
     }
-    return secretStrings(parseLiteral(tryDecode(value!)) ?? parseLiteral(value!), false);
+    return secretStrings(parseLiteral(percentDecode(value!)) ?? parseLiteral(value!), false);
   });
 }
 
@@ -86,12 +86,4 @@ function secretStrings(value: unknown, isSecret: boolean): string[] {
   return Object.entries(value).flatMap(([name, member]) =>
     secretStrings(member, isSecret || isSecretName(name) || name === "key"),
   );
-}
-
-function tryDecode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

@@ -99,7 +99,7 @@ export function idFromBytes(bytes: Uint8Array): MessageId {
   if (bytes.length !== 16) throw new TypeError(`a message id has 16 bytes, not ${bytes.length}`);
   let hex = "";
   for (const byte of bytes) hex += HEX[byte];
-  return hyphenate(hex);
+  return idFromHex(hex);
 }
 
 /** The 16 big-endian bytes of an id. */
@@ -113,7 +113,7 @@ export function idToBytes(id: MessageId): Uint8Array {
  */
 export function idFromBigInt(value: bigint): MessageId {
   if (value < 0n || value > MAX) throw new RangeError(`a message id is a number of 128 bits, not ${value}`);
-  return hyphenate(value.toString(16).padStart(32, "0"));
+  return idFromHex(value.toString(16).padStart(32, "0"));
 }
 
 /**
@@ -123,8 +123,8 @@ export function idFromBigInt(value: bigint): MessageId {
 export function idFromText(text: string): MessageId {
   const uuid = UUID.exec(text);
   if (uuid && (uuid[1] === "{") === (uuid[3] === "}")) return uuid[2]!.toLowerCase();
-  if (/^[0-9a-f]{32}$/i.test(text)) return hyphenate(text.toLowerCase());
-  if (/^0x[0-9a-f]{1,32}$/i.test(text)) return hyphenate(text.slice(2).toLowerCase().padStart(32, "0"));
+  if (/^[0-9a-f]{32}$/i.test(text)) return idFromHex(text.toLowerCase());
+  if (/^0x[0-9a-f]{1,32}$/i.test(text)) return idFromHex(text.slice(2).toLowerCase().padStart(32, "0"));
   const decimal = /^0*([0-9]{1,39})$/.exec(text);
   const value = decimal ? BigInt(decimal[1]!) : MAX + 1n;
   return value <= MAX ? idFromBigInt(value) : hashId(text);
@@ -137,6 +137,7 @@ export function hashId(data: string | Uint8Array): MessageId {
   return idFromBigInt(hash);
 }
 
-function hyphenate(hex: string): MessageId {
+/** Converts 32 lower-case hex digits to an id, without validating them. */
+export function idFromHex(hex: string): MessageId {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }

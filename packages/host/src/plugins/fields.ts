@@ -1,4 +1,4 @@
-import type { JsonSchema } from "@mqb/core/plugin";
+import { isMap, type JsonSchema } from "@mqb/core/plugin";
 import * as z from "zod";
 
 /** A configuration field, as described by its JSON Schema. */
@@ -39,7 +39,7 @@ function collect(
   for (const part of parts(schema)) collect(part, path, root, inside, fields);
   if (schema.items) collect(schema.items, `${path}[]`, root, inside, fields);
   const additional = schema["additionalProperties"];
-  if (isSchema(additional)) collect(additional, joined(path, "*"), root, inside, fields);
+  if (isMap(additional)) collect(additional, joined(path, "*"), root, inside, fields);
   for (const [name, value] of Object.entries(schema.properties ?? {})) {
     const fieldPath = joined(path, name);
     fields.push(field(fieldPath, { ...resolved(value, root), ...value }, root, requires(schema, name)));
@@ -82,7 +82,7 @@ export function typeOf(node: JsonSchema, root: JsonSchema, depth = 0): string {
 function typeName(type: string, schema: JsonSchema, root: JsonSchema, depth: number): string {
   const additional = schema["additionalProperties"];
   if (type === "array") return schema.items ? `list of ${typeOf(schema.items, root, depth + 1)}` : "list";
-  if (type === "object") return isSchema(additional) ? `map of ${typeOf(additional, root, depth + 1)}` : "map";
+  if (type === "object") return isMap(additional) ? `map of ${typeOf(additional, root, depth + 1)}` : "map";
   if (type === "integer" || type === "number") return `${type}${range(schema)}`;
   return type;
 }
@@ -98,7 +98,7 @@ function range(schema: JsonSchema): string {
 }
 
 function parts(schema: JsonSchema): readonly JsonSchema[] {
-  return ["anyOf", "oneOf", "allOf"].flatMap((key) => listOf(schema[key]).filter(isSchema));
+  return ["anyOf", "oneOf", "allOf"].flatMap((key) => listOf(schema[key]).filter(isMap));
 }
 
 function resolved(schema: JsonSchema, root: JsonSchema): JsonSchema {
@@ -107,7 +107,7 @@ function resolved(schema: JsonSchema, root: JsonSchema): JsonSchema {
     let target: unknown = root;
     for (const part of node["$ref"].replace(/^#\/?/, "").split("/").filter(Boolean))
       target = (target as Record<string, unknown> | undefined)?.[part.replaceAll("~1", "/").replaceAll("~0", "~")];
-    node = isSchema(target) ? target : {};
+    node = isMap(target) ? target : {};
   }
   return node;
 }
@@ -118,10 +118,6 @@ function requires(schema: JsonSchema, name: string): boolean {
 
 function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
-}
-
-function isSchema(value: unknown): value is JsonSchema {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function joined(path: string, name: string): string {

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Clock, errors, type MqbError } from "@mqb/sdk";
+import { type Clock, errors, type MqbError, tryParseJson } from "@mqb/sdk";
 import type { AuthConfig } from "./config.ts";
 import { resolvePointer } from "./pointer.ts";
 import { basicAuthorization } from "./proxy.ts";
@@ -158,12 +158,8 @@ export class BatchTokens implements TokenProvider {
 }
 
 function jsonFields(body: Buffer): (pointer: string | null | undefined) => unknown {
-  try {
-    const json: unknown = JSON.parse(body.toString());
-    return (pointer) => (pointer == null ? undefined : resolvePointer(json, pointer));
-  } catch {
-    return () => undefined;
-  }
+  const json = tryParseJson(body.toString());
+  return (pointer) => (pointer == null ? undefined : resolvePointer(json, pointer));
 }
 
 /** Returns the headers of a request with its signature added. */

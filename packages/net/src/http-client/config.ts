@@ -1,4 +1,4 @@
-import { type Diagnostic, errors, type UriOptions } from "@mqb/sdk";
+import { type Diagnostic, errors, tryParseJson, type UriOptions } from "@mqb/sdk";
 import * as z from "zod";
 import { checkTls, type TlsConfig } from "../config.ts";
 
@@ -72,11 +72,8 @@ export type AuthConfig = z.output<typeof authSchema>;
 /** Accepts an object or its JSON text. */
 export function orJsonText<S extends z.ZodType>(schema: S) {
   return z.preprocess((value: z.input<S> | string) => {
-    try {
-      return typeof value === "string" ? (JSON.parse(value) as unknown) : value;
-    } catch {
-      return value;
-    }
+    const parsed = typeof value === "string" ? tryParseJson(value) : undefined;
+    return parsed === undefined ? value : parsed;
   }, schema);
 }
 

@@ -1,4 +1,4 @@
-import type { FieldScheme, SchemeDefinition } from "@mqb/core/plugin";
+import { type FieldScheme, percentDecode, type SchemeDefinition } from "@mqb/core/plugin";
 
 /** The URI form of a connector. Query parameters set the configuration fields of the same name. */
 export interface UriOptions extends Partial<Pick<FieldScheme, "config" | "uri" | "driverParams">> {
@@ -56,11 +56,3 @@ function localPathMapping(scheme: string, field: string): Pick<FieldScheme, "con
 
 const WHOLE_URL = /^([^:]+):([^?#|]+)$/;
 const ORIGIN = /^([^:]+):(\/\/[^/?#|]+)$/;
-
-function percentDecode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}

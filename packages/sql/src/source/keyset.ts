@@ -1,3 +1,4 @@
+import { tryParseJson } from "@mqb/core/plugin";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PageSource, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
@@ -48,13 +49,9 @@ export function positionOf(values: readonly string[]): string {
 /** Splits a position into one value per cursor column. A composite position is a JSON array of strings. */
 export function positionValues(position: string, columns: number): string[] {
   if (columns === 1) return [position];
-  try {
-    const values: unknown = JSON.parse(position);
-    if (Array.isArray(values) && values.length === columns && values.every((value) => typeof value === "string"))
-      return values;
-  } catch {
-    // Reported below.
-  }
+  const values = tryParseJson(position);
+  if (Array.isArray(values) && values.length === columns && values.every((value) => typeof value === "string"))
+    return values;
   throw errors.STATEMENT({ field: "cursor_id", reason: `its position is not a list of ${columns} values` });
 }
 

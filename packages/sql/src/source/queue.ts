@@ -1,4 +1,4 @@
-import { type ConnectorContext, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, groupBy, Message, type Poller, pollSource, sessionKey } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
 import { driverFor } from "../database.ts";
@@ -109,16 +109,6 @@ function byLease(rows: readonly Row[]): { readonly claim: Claim; readonly rows: 
     groupBy(rows, (row) => row.token),
     ([token, rows]) => ({ rows, claim: { token, ids: rows.map(({ id }) => id), payloads: [] } }),
   );
-}
-
-function groupBy(rows: Iterable<Row>, keyOf: (row: Row) => string): Map<string, Row[]> {
-  const groups = new Map<string, Row[]>();
-  for (const row of rows) {
-    const group = groups.get(keyOf(row));
-    if (group) group.push(row);
-    else groups.set(keyOf(row), [row]);
-  }
-  return groups;
 }
 
 /** Removes rows that are still in flight from the result of a `select_query`, which may return them again. */

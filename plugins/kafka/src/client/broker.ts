@@ -1,6 +1,6 @@
 import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import type { TlsConfig } from "@mqb/net";
+import { type Address, formatAddress, type TlsConfig } from "@mqb/net";
 import { describeError, errors, isMqbError, onAbort } from "@mqb/sdk";
 import { connectFailure, type Peer } from "../classify.ts";
 import {
@@ -14,7 +14,7 @@ import {
   type SocketFactory,
 } from "../driver/driver.ts";
 import { kafkaErrors } from "../errors.ts";
-import { type BrokerAddress, type ConnectionSettings, describeBroker } from "./settings.ts";
+import type { ConnectionSettings } from "./settings.ts";
 
 export interface BrokerOptions {
   readonly driver: Driver;
@@ -47,7 +47,7 @@ const CLOSE_FLUSH_MS = 1000;
  * connection. When it is lost, all pending requests fail; it does not reconnect.
  */
 export class BrokerConnection {
-  readonly address: BrokerAddress;
+  readonly address: Address;
   readonly target: string;
   private readonly driver: Driver;
   private readonly connection: DriverConnection;
@@ -61,11 +61,11 @@ export class BrokerConnection {
   private readonly lost: Promise<never>;
   private rejectLost: (error: Error) => void = () => {};
 
-  private constructor(address: BrokerAddress, options: BrokerOptions) {
+  private constructor(address: Address, options: BrokerOptions) {
     const { driver, settings } = options;
     this.driver = driver;
     this.address = address;
-    this.target = describeBroker(address);
+    this.target = formatAddress(address);
     this.peer = { target: this.target, tls: options.tlsConfig, mechanism: settings.sasl?.mechanism };
     this.clientId = Buffer.from(settings.clientId);
     this.writeTimeoutMs = settings.requestTimeoutMs;
@@ -88,7 +88,7 @@ export class BrokerConnection {
   }
 
   /** Connects and authenticates. Rejects with a classified error; `signal` aborts the attempt. */
-  static async open(address: BrokerAddress, options: BrokerOptions, signal: AbortSignal): Promise<BrokerConnection> {
+  static async open(address: Address, options: BrokerOptions, signal: AbortSignal): Promise<BrokerConnection> {
     const broker = new BrokerConnection(address, options);
     const removeListener = onAbort(signal, () => broker.close());
     try {

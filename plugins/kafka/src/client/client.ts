@@ -1,9 +1,9 @@
-import type { TlsConfig } from "@mqb/net";
+import { type Address, formatAddress, type TlsConfig } from "@mqb/net";
 import { type Clock, errors, kindOf, sleep } from "@mqb/sdk";
 import { authorizationError, CODE, errorName, isNetworkFailure } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
 import { BrokerConnection } from "./broker.ts";
-import { type BrokerAddress, type ConnectionSettings, describeBroker } from "./settings.ts";
+import type { ConnectionSettings } from "./settings.ts";
 
 export interface TopicInfo {
   /** A protocol error code; 0 means success. */
@@ -47,7 +47,7 @@ export class KafkaClient {
   private readonly options: ClientOptions;
   private readonly closing = new AbortController();
   private readonly connections = new Map<string, Promise<BrokerConnection>>();
-  private brokers = new Map<number, BrokerAddress>();
+  private brokers = new Map<number, Address>();
   private controllerId = -1;
   /** Known after the first metadata request. */
   clusterId: string | undefined;
@@ -62,7 +62,7 @@ export class KafkaClient {
   }
 
   get target(): string {
-    return this.settings.brokers.map(describeBroker).join(",");
+    return this.settings.brokers.map(formatAddress).join(",");
   }
 
   /** The current partition leaders of these topics, or of all topics if `names` is empty. */
@@ -94,7 +94,7 @@ export class KafkaClient {
       return Promise.reject(
         errors.CONNECT_FAILED({ target: `Kafka broker ${nodeId}`, reason: "it is not in the cluster metadata" }),
       );
-    return this.connectionTo(address, `${purpose} ${describeBroker(address)}`, inFlight);
+    return this.connectionTo(address, `${purpose} ${formatAddress(address)}`, inFlight);
   }
 
   /** The controller, which creates topics. */
@@ -136,7 +136,7 @@ export class KafkaClient {
       }>("GroupCoordinator", { groupId: key, coordinatorType });
       if (response.errorCode === 0) {
         const { host, port } = response.coordinator;
-        return this.connectionTo({ host, port }, `${type} ${describeBroker({ host, port })}`);
+        return this.connectionTo({ host, port }, `${type} ${formatAddress({ host, port })}`);
       }
       const resource = `the ${type === "group" ? "consumer group" : "transactional id"} "${key}"`;
       const rejected = authorizationError(response.errorCode, resource);
@@ -162,7 +162,7 @@ export class KafkaClient {
     const done = new AbortController();
     try {
       for (const address of [...brokers, ...known]) {
-        attempts.push(this.connectionTo(address, `control ${describeBroker(address)}`));
+        attempts.push(this.connectionTo(address, `control ${formatAddress(address)}`));
         const connected = Promise.any(attempts).catch(() => false);
         const result = await Promise.race([connected, sleep(this.clock, BOOTSTRAP_STAGGER_MS, done.signal)]);
         if (typeof result !== "boolean") break;
@@ -188,7 +188,7 @@ export class KafkaClient {
     this.connections.clear();
   }
 
-  private async connectionTo(address: BrokerAddress, key: string, inFlight?: number): Promise<BrokerConnection> {
+  private async connectionTo(address: Address, key: string, inFlight?: number): Promise<BrokerConnection> {
     const cached = this.connections.get(key);
     if (cached) {
       const connection = await cached;
@@ -207,6 +207,6 @@ export class KafkaClient {
   }
 }
 
-function isSameAddress(a: BrokerAddress, b: BrokerAddress): boolean {
+function isSameAddress(a: Address, b: Address): boolean {
   return a.host === b.host && a.port === b.port;
 }

@@ -1,8 +1,9 @@
+import type { Address } from "@mqb/net";
 import type { Mechanism } from "kafkajs";
 
 /** How to connect to brokers. */
 export interface ConnectionSettings {
-  readonly brokers: readonly BrokerAddress[];
+  readonly brokers: readonly Address[];
   readonly clientId: string;
   /** Options for `tls.connect`. */
   readonly tls?: object;
@@ -15,20 +16,15 @@ export interface ConnectionSettings {
   readonly metadataMaxAgeMs: number;
 }
 
-export interface BrokerAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
 export const SASL_MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] as const;
 export type SaslMechanism = (typeof SASL_MECHANISMS)[number];
 
 const DEFAULT_PORT = 9092;
 
 /** Parses a list such as `a:9092, b`. Returns undefined if it is invalid. */
-export function parseBrokers(text: string): BrokerAddress[] | undefined {
+export function parseBrokers(text: string): Address[] | undefined {
   const parts = text.split(",").map((part) => part.trim().replace(/^kafka:\/\//i, ""));
-  const addresses: BrokerAddress[] = [];
+  const addresses: Address[] = [];
   for (const part of parts) {
     const found = /^(?:\[([0-9a-f:.%]+)\]|([^\s:/@[\]]+))(?::(\d{1,5}))?$/i.exec(part);
     const port = Number(found?.[3] ?? DEFAULT_PORT);
@@ -36,8 +32,4 @@ export function parseBrokers(text: string): BrokerAddress[] | undefined {
     addresses.push({ host: (found[1] ?? found[2])!, port });
   }
   return addresses;
-}
-
-export function describeBroker({ host, port }: BrokerAddress): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

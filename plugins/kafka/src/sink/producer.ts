@@ -1,4 +1,4 @@
-import { type Clock, errors, type MqbError, sleep } from "@mqb/sdk";
+import { type Clock, errors, groupBy, type MqbError, sleep } from "@mqb/sdk";
 import {
   authorizationError,
   CODE,
@@ -14,7 +14,6 @@ import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { findTopic, findTopicWithRetry } from "../client/topic.ts";
 import { kafkaErrors, unsupportedVersion } from "../errors.ts";
-import { groupBy } from "../group-by.ts";
 import type { ProducerOptions } from "../options/producer.ts";
 import { CODECS, Codecs } from "../wire/codecs.ts";
 import {

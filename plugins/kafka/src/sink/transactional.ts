@@ -5,6 +5,7 @@ import {
   type EndpointStatus,
   errors,
   failed,
+  groupBy,
   kindOf,
   type MessageBatch,
   type MqbError,
@@ -23,7 +24,6 @@ import {
 } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import { kafkaErrors, unsupportedVersion } from "../errors.ts";
-import { groupBy } from "../group-by.ts";
 import type { CommittedOffset } from "../source/group.ts";
 import type { TransactionLink, TransactionOffsets, TransactionSink, TransactionSource } from "../transaction-source.ts";
 import { parseTxnOffsets, TXN_OFFSET_COMMIT, TXN_OFFSETS_VERSION, txnOffsetsRequest } from "../wire/txn-offsets.ts";

@@ -1,10 +1,9 @@
-import { AbortScope, errors, Notifier, sleep } from "@mqb/sdk";
+import { AbortScope, errors, groupBy, Notifier, sleep } from "@mqb/sdk";
 import { CODE, errorName, isLeaderChange, isNetworkFailure, readError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicWithRetry } from "../client/topic.ts";
 import { kafkaErrors, unsupportedVersion } from "../errors.ts";
-import { groupBy } from "../group-by.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { type Codecs, MAX_DECOMPRESSED_BYTES } from "../wire/codecs.ts";
 import { FETCH, FETCH_VERSIONS, type FetchedPartition, fetchRequest, parseFetched } from "../wire/fetch.ts";

@@ -1,9 +1,8 @@
-import { bestEffort, codeOf, errors, sleep } from "@mqb/sdk";
+import { bestEffort, codeOf, errors, groupBy, sleep } from "@mqb/sdk";
 import { authorizationError, CODE, errorName } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { groupFailed, kafkaErrors } from "../errors.ts";
-import { groupBy } from "../group-by.ts";
 import type { ConsumerOptions, Strategy } from "../options/consumer.ts";
 import {
   type Assignment,

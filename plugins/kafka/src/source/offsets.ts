@@ -1,9 +1,8 @@
-import { sleep } from "@mqb/sdk";
+import { groupBy, sleep } from "@mqb/sdk";
 import { authorizationError, CODE, errorName, isLeaderChange, readError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { groupFailed, kafkaErrors } from "../errors.ts";
-import { groupBy } from "../group-by.ts";
 import { CompactReader, compactString, NO_TAGS, uvarint } from "../wire/compact.ts";
 import { partitionKey } from "../wire/produce.ts";
 

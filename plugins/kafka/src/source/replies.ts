@@ -1,9 +1,8 @@
-import { codeOf, type Logger, type Message, type Metadata } from "@mqb/sdk";
+import { codeOf, groupBy, type Logger, type Message, type Metadata } from "@mqb/sdk";
 import { errorName } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { TOPIC } from "../config.ts";
 import { kafkaErrors } from "../errors.ts";
-import { groupBy } from "../group-by.ts";
 import { producerOptions } from "../options/producer.ts";
 import { type Chunk, halves, OVERHEAD } from "../sink/encode.ts";
 import { Producer } from "../sink/producer.ts";

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import type { Metadata } from "@mqb/sdk";
+import { type Metadata, tryParseJson } from "@mqb/sdk";
 import { EXACT_HEADERS, isReserved, isUnlisted, TOMBSTONE } from "./names.ts";
 
 /** A record header, whose value is bytes or null. */
@@ -85,12 +85,8 @@ function bytesOf(value: Value): Buffer | null {
 }
 
 function parse(text: string): readonly Entry[] | undefined {
-  try {
-    const list: unknown = JSON.parse(text);
-    return Array.isArray(list) && list.every(isEntry) ? list : undefined;
-  } catch {
-    return undefined;
-  }
+  const list = tryParseJson(text);
+  return Array.isArray(list) && list.every(isEntry) ? list : undefined;
 }
 
 function isEntry(entry: unknown): entry is Entry {

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { idFromBigInt, type MessageId, type Metadata } from "@mqb/sdk";
+import { idFromBigInt, idFromHex, type MessageId, type Metadata } from "@mqb/sdk";
 import type { RecordChunk } from "./chunk.ts";
 import { MAX_EXACT_LENGTH, MAX_HEADERS, serializeHeaders } from "./exact-headers.ts";
 import { EXACT_HEADERS, FOREIGN_ID_HEADER, ID_HEADER, isReserved, RECORD, SOURCE, TOMBSTONE } from "./names.ts";
@@ -141,7 +141,7 @@ const MAX = (1n << 128n) - 1n;
 
 /** UUID, 32 hex digits, `0x` hex or decimal digits; undefined for anything else. */
 export function parseId(input: string): MessageId | undefined {
-  if (HEX.test(input)) return hyphenated(input.toLowerCase());
+  if (HEX.test(input)) return idFromHex(input.toLowerCase());
   const lower = input.toLowerCase();
   if (HYPHENATED.test(lower)) return lower;
   if (/^0x[0-9a-f]{1,32}$/.test(lower) || /^[0-9]{1,39}$/.test(lower)) {
@@ -149,8 +149,4 @@ export function parseId(input: string): MessageId | undefined {
     return value <= MAX ? idFromBigInt(value) : undefined;
   }
   return undefined;
-}
-
-function hyphenated(hex: string): MessageId {
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }

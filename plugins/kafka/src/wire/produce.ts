@@ -1,3 +1,5 @@
+import { groupBy } from "@mqb/sdk";
+
 export const PRODUCE = 0;
 /** Version 7 supports zstd. Version 3 is for brokers before 2.1. */
 export const PRODUCE_VERSIONS = [7, 3] as const;
@@ -18,12 +20,7 @@ export interface ProduceOptions {
 
 /** Encodes a produce request as a list of buffers, without copying the records. */
 export function produceRequest(batches: readonly PartitionRecords[], options: ProduceOptions): Uint8Array[] {
-  const topics = new Map<string, PartitionRecords[]>();
-  for (const batch of batches) {
-    const known = topics.get(batch.topic);
-    if (known) known.push(batch);
-    else topics.set(batch.topic, [batch]);
-  }
+  const topics = groupBy(batches, ({ topic }) => topic);
   const id = options.transactionalId === undefined ? undefined : Buffer.from(options.transactionalId);
   const first = Buffer.allocUnsafe(12 + (id?.length ?? 0));
   let at = first.writeInt16BE(id ? id.length : -1, 0);

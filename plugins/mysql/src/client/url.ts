@@ -1,4 +1,4 @@
-import { percentDecode } from "@mqb/sql";
+import { percentDecode } from "@mqb/sdk";
 
 /** A parsed MySQL or MariaDB URL. */
 export interface Address {

@@ -1,4 +1,4 @@
-import { percentDecode } from "@mqb/sql";
+import { percentDecode } from "@mqb/sdk";
 
 /** One server of a connection URL. */
 export interface Host {

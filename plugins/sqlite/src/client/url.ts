@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { percentDecode } from "@mqb/sql";
+import { percentDecode } from "@mqb/sdk";
 
 /** A parsed SQLite URL. */
 export interface Location {

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { readFile, rename, rm, stat, writeFile } from "node:fs/promises";
-import { describeError, systemClock } from "@mqb/core/plugin";
+import { describeError, systemClock, tryParseJson } from "@mqb/core/plugin";
 import { fileStore, type StateReport } from "@mqb/state";
 import { hostErrors } from "../../errors.ts";
 
@@ -51,9 +51,9 @@ async function writeEntries(path: string, entries: readonly string[], mode: numb
 export function describeForeignContent(text: string): string | undefined {
   const content = trimPadding(text);
   if (content === "") return undefined;
-  if (isJson(text)) return "valid JSON of another shape";
+  if (tryParseJson(text) !== undefined) return "valid JSON of another shape";
   const [firstLine = ""] = content.split("\n", 1);
-  if (firstLine.length < content.length && isJson(firstLine)) return "JSON lines";
+  if (firstLine.length < content.length && tryParseJson(firstLine) !== undefined) return "JSON lines";
   // The store indents every closing brace but the last.
   if (/\n\}\s*[^\s\0]/.test(content)) return "several JSON documents";
   const isPrefix = content.startsWith(FIRST_ENTRY) || FIRST_ENTRY.startsWith(content) || content === EMPTY;
@@ -64,7 +64,7 @@ export function describeForeignContent(text: string): string | undefined {
 export function completeEntries(text: string): string[] {
   return text.split("\n").flatMap((line) => {
     const entry = trimPadding(line).replace(/,$/, "");
-    return /^\s*"/.test(entry) && isJson(`{${entry}}`) ? [entry] : [];
+    return /^\s*"/.test(entry) && tryParseJson(`{${entry}}`) !== undefined ? [entry] : [];
   });
 }
 
@@ -72,13 +72,4 @@ function trimPadding(text: string): string {
   let end = text.length;
   while (end > 0 && /[\0\s]/.test(text[end - 1]!)) end--;
   return text.slice(0, end);
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
