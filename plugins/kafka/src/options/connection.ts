@@ -1,5 +1,5 @@
 import { SASL_MECHANISMS, type SaslMechanism } from "../client/settings.ts";
-import { choice, flag, number, type OptionTable } from "./option.ts";
+import { choice, flag, number, type OptionTable, string } from "./option.ts";
 
 /** Connection settings from librdkafka options. */
 export interface ConnectionOptions {
@@ -32,9 +32,7 @@ export function connectionDefaults(): ConnectionOptions {
 
 const mechanism = choice<ConnectionOptions, SaslMechanism>(
   Object.fromEntries(SASL_MECHANISMS.map((name) => [name.toLowerCase(), name])),
-  (options, value) => {
-    options.mechanism = value;
-  },
+  "mechanism",
 );
 const field = (name: string) => ({ rejected: `use the field \`${name}\`` });
 const reconnects = { rejected: "set the route's `reconnect_interval_ms` instead" };
@@ -61,50 +59,22 @@ const FIELDS: OptionTable<ConnectionOptions> = {
 export const CONNECTION_OPTIONS: OptionTable<ConnectionOptions> = {
   ...FIELDS,
   ...RECONNECTS,
-  "client.id": {
-    apply(value, options) {
-      options.clientId = value;
-      return undefined;
-    },
-  },
+  "client.id": string("clientId"),
   "security.protocol": choice(
     { plaintext: "plaintext", ssl: "ssl", sasl_plaintext: "sasl_plaintext", sasl_ssl: "sasl_ssl" } as const,
-    (options, value) => {
-      options.protocol = value;
-    },
+    "protocol",
   ),
   "sasl.mechanism": mechanism,
   "sasl.mechanisms": mechanism,
-  "enable.ssl.certificate.verification": flag((options, value) => {
-    options.verifies = value;
-  }),
-  "ssl.endpoint.identification.algorithm": choice({ https: true, none: false }, (options, value) => {
-    options.verifiesHostname = value;
-  }),
-  "ssl.cipher.suites": {
-    apply(value, options) {
-      options.ciphers = value;
-      return undefined;
-    },
-  },
-  "socket.connection.setup.timeout.ms": number(1000, 2_147_483_647, (options, value) => {
-    options.connectTimeoutMs = value;
-  }),
-  "socket.timeout.ms": number(10, 300_000, (options, value) => {
-    options.requestTimeoutMs = value;
-  }),
-  "broker.address.family": choice({ any: 0, v4: 4, v6: 6 } as const, (options, value) => {
-    options.family = value;
-  }),
-  "socket.keepalive.enable": flag((options, value) => {
-    options.keepAlive = value;
-  }),
-  "socket.nagle.disable": flag((options, value) => {
-    options.noDelay = value;
-  }),
-  "topic.metadata.refresh.interval.ms": number(1000, 3_600_000, (options, value) => {
-    options.metadataMaxAgeMs = value;
-  }),
+  "enable.ssl.certificate.verification": flag("verifies"),
+  "ssl.endpoint.identification.algorithm": choice({ https: true, none: false }, "verifiesHostname"),
+  "ssl.cipher.suites": string("ciphers"),
+  "socket.connection.setup.timeout.ms": number(1000, 2_147_483_647, "connectTimeoutMs"),
+  "socket.timeout.ms": number(10, 300_000, "requestTimeoutMs"),
+  "broker.address.family": choice({ any: 0, v4: 4, v6: 6 } as const, "family"),
+  "socket.keepalive.enable": flag("keepAlive"),
+  "socket.nagle.disable": flag("noDelay"),
+  "topic.metadata.refresh.interval.ms": number(1000, 3_600_000, "metadataMaxAgeMs"),
   "allow.auto.create.topics": choice({ false: false }, () => {}),
   "statistics.interval.ms": { ignored: "see the route's status and metrics" },
   "log.connection.close": { ignored: "lost connections are always logged" },

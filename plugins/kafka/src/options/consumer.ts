@@ -31,9 +31,7 @@ export interface ConsumerOptions extends ConnectionOptions {
   checksums: boolean;
 }
 
-const partitionBytes = number<ConsumerOptions>(1, 1_000_000_000, (options, value) => {
-  options.maxPartitionBytes = value;
-});
+const partitionBytes = number<ConsumerOptions>(1, 1_000_000_000, "maxPartitionBytes");
 const RESETS = {
   earliest: "earliest",
   smallest: "earliest",
@@ -45,21 +43,11 @@ const RESETS = {
 } as const;
 
 const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
-  "auto.offset.reset": choice<ConsumerOptions, "earliest" | "latest" | "error">(RESETS, (options, value) => {
-    options.reset = value;
-  }),
-  "isolation.level": choice({ read_committed: true, read_uncommitted: false }, (options, value) => {
-    options.readsCommitted = value;
-  }),
-  "session.timeout.ms": number(1, 3_600_000, (options, value) => {
-    options.sessionTimeoutMs = value;
-  }),
-  "heartbeat.interval.ms": number(1, 3_600_000, (options, value) => {
-    options.heartbeatMs = value;
-  }),
-  "max.poll.interval.ms": number(1, 86_400_000, (options, value) => {
-    options.rebalanceTimeoutMs = value;
-  }),
+  "auto.offset.reset": choice(RESETS, "reset"),
+  "isolation.level": choice({ read_committed: true, read_uncommitted: false }, "readsCommitted"),
+  "session.timeout.ms": number(1, 3_600_000, "sessionTimeoutMs"),
+  "heartbeat.interval.ms": number(1, 3_600_000, "heartbeatMs"),
+  "max.poll.interval.ms": number(1, 86_400_000, "rebalanceTimeoutMs"),
   "partition.assignment.strategy": {
     apply(value, options) {
       const words = value.split(",").map((word) => word.trim());
@@ -70,24 +58,16 @@ const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
       return undefined;
     },
   },
-  "fetch.min.bytes": number(1, 100_000_000, (options, value) => {
-    options.minBytes = value;
-  }),
-  "fetch.wait.max.ms": number(0, 10_000, (options, value) => {
-    options.maxWaitMs = value;
-  }),
-  "fetch.max.bytes": number(1, 2_147_483_135, (options, value) => {
-    options.maxBytes = value;
-  }),
+  "fetch.min.bytes": number(1, 100_000_000, "minBytes"),
+  "fetch.wait.max.ms": number(0, 10_000, "maxWaitMs"),
+  "fetch.max.bytes": number(1, 2_147_483_135, "maxBytes"),
   "max.partition.fetch.bytes": partitionBytes,
   "fetch.message.max.bytes": partitionBytes,
   "queued.max.messages.kbytes": number(1, 2_097_151, (options, value) => {
     options.queuedBytes = value * 1024;
   }),
   "queued.min.messages": { ignored: "`queued.max.messages.kbytes` limits prefetching" },
-  "check.crcs": flag((options, value) => {
-    options.checksums = value;
-  }),
+  "check.crcs": flag("checksums"),
   "enable.auto.commit": fixed("false", "offsets are committed when the output has accepted the messages"),
   "enable.auto.offset.store": fixed("false", "offsets are stored when the output has accepted the messages"),
   "enable.partition.eof": fixed("true", "a drain needs it"),

@@ -39,43 +39,43 @@ export function readOptions<T>(
   return problems;
 }
 
-function own<T>(table: OptionTable<T>, name: string): Option<T> | undefined {
+function own<V>(table: Readonly<Record<string, V>>, name: string): V | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined;
 }
 
+/** The setting that receives a parsed value, or a function that stores it. */
+type Target<T, V> = { [K in keyof T]-?: V extends T[K] ? K : never }[keyof T] | ((options: T, value: V) => void);
+
+/** An option that stores the result of `parse`. If that is `undefined`, the problem is `expected`. */
+function parsed<T, V>(target: Target<T, V>, parse: (text: string) => V | undefined, expected: string): Option<T> {
+  return {
+    apply(text, options) {
+      const value = parse(text);
+      if (value === undefined) return `expected ${expected}`;
+      if (typeof target === "function") target(options, value);
+      else options[target] = value as T[typeof target];
+      return undefined;
+    },
+  };
+}
+
+export function string<T>(target: Target<T, string>): Option<T> {
+  return parsed(target, (value) => value, "a string");
+}
+
 /** An integer in a range. */
-export function number<T>(min: number, max: number, set: (options: T, value: number) => void): Option<T> {
-  return {
-    apply(text, options) {
-      const value = Number(text);
-      if (!/^-?\d+$/.test(text) || value < min || value > max) return `expected an integer from ${min} to ${max}`;
-      set(options, value);
-      return undefined;
-    },
-  };
+export function number<T>(min: number, max: number, target: Target<T, number>): Option<T> {
+  const isValid = (text: string): boolean => /^-?\d+$/.test(text) && Number(text) >= min && Number(text) <= max;
+  return parsed(target, (text) => (isValid(text) ? Number(text) : undefined), `an integer from ${min} to ${max}`);
 }
 
-export function flag<T>(set: (options: T, value: boolean) => void): Option<T> {
-  return {
-    apply(text, options) {
-      const value = FLAGS.get(text.toLowerCase());
-      if (value === undefined) return "expected true or false";
-      set(options, value);
-      return undefined;
-    },
-  };
+export function flag<T>(target: Target<T, boolean>): Option<T> {
+  return parsed(target, (text) => FLAGS.get(text.toLowerCase()), "true or false");
 }
 
-/** One of several keywords; `set` receives the mapped value. */
-export function choice<T, V>(words: Readonly<Record<string, V>>, set: (options: T, value: V) => void): Option<T> {
-  return {
-    apply(text, options) {
-      const word = text.toLowerCase();
-      if (!Object.hasOwn(words, word)) return `expected one of ${Object.keys(words).join(", ")}`;
-      set(options, words[word] as V);
-      return undefined;
-    },
-  };
+/** One of several keywords; `target` receives the mapped value. */
+export function choice<T, const V>(words: Readonly<Record<string, V>>, target: Target<T, NoInfer<V>>): Option<T> {
+  return parsed<T, V>(target, (text) => own(words, text.toLowerCase()), `one of ${Object.keys(words).join(", ")}`);
 }
 
 /** An option with only one supported value. */

@@ -32,20 +32,14 @@ interface Draft extends ProducerOptions {
 
 const compression = choice<Draft, CompressionName>(
   Object.fromEntries(Object.keys(CODECS).map((name) => [name, name as CompressionName])),
-  (options, value) => {
-    options.compression = value;
-  },
+  "compression",
 );
-const acks = choice<Draft, -1 | 0 | 1>({ all: -1, "-1": -1, "0": 0, "1": 1 }, (options, value) => {
-  options.acks = value;
-});
+const acks = choice<Draft, -1 | 0 | 1>({ all: -1, "-1": -1, "0": 0, "1": 1 }, "acks");
 const deliveryTimeout = number<Draft>(0, 2_147_483_647, (options, value) => {
   options.deliveryTimeoutMs = value === 0 ? Number.POSITIVE_INFINITY : value;
   options.retryTimeoutMs = options.deliveryTimeoutMs;
 });
-const inFlight = number<Draft>(1, 1_000_000, (options, value) => {
-  options.maxInFlight = value;
-});
+const inFlight = number<Draft>(1, 1_000_000, "maxInFlight");
 const lingers = { ignored: "batches are sent immediately; the route's `batch_size` limits their size" };
 const retries = {
   rejected: "leader changes are retried until `delivery.timeout.ms`; use the `retry` middleware for other errors",
@@ -63,37 +57,25 @@ const PRODUCER_OPTIONS: OptionTable<Draft> = {
   "compression.level": { rejected: "the compression level is fixed" },
   partitioner: choice(
     Object.fromEntries(PARTITIONERS.map((name) => [name, name])) as Record<string, PartitionerName>,
-    (options, value) => {
-      options.partitioner = value;
-    },
+    "partitioner",
   ),
-  "batch.num.messages": number(1, 1_000_000, (options, value) => {
-    options.maxBatchRecords = value;
-  }),
-  "batch.size": number(1, 2_147_483_647, (options, value) => {
-    options.maxBatchBytes = value;
-  }),
-  "message.max.bytes": number(1000, 1_000_000_000, (options, value) => {
-    options.maxBatchBytes = value;
-  }),
+  "batch.num.messages": number(1, 1_000_000, "maxBatchRecords"),
+  "batch.size": number(1, 2_147_483_647, "maxBatchBytes"),
+  "message.max.bytes": number(1000, 1_000_000_000, "maxBatchBytes"),
   "request.timeout.ms": number(1, 900_000, (options, value) => {
     options.ackTimeoutMs = value;
     options.requestTimeoutMs = Math.max(options.requestTimeoutMs, value);
   }),
   "delivery.timeout.ms": deliveryTimeout,
   "message.timeout.ms": deliveryTimeout,
-  "retry.backoff.ms": number(1, 300_000, (options, value) => {
-    options.retryBackoffMs = value;
-  }),
+  "retry.backoff.ms": number(1, 300_000, "retryBackoffMs"),
   "max.in.flight": inFlight,
   "max.in.flight.requests.per.connection": inFlight,
   "queue.buffering.max.kbytes": number(1, 2_147_483_647, (options, value) => {
     options.queuedBytes = value * 1024;
   }),
   "queue.buffering.max.messages": { rejected: "use queue.buffering.max.kbytes, which bounds memory" },
-  "transaction.timeout.ms": number(1000, 2_147_483_647, (options, value) => {
-    options.transactionTimeoutMs = value;
-  }),
+  "transaction.timeout.ms": number(1000, 2_147_483_647, "transactionTimeoutMs"),
   "transactional.id": { rejected: "use the field `transactional_id`" },
   "linger.ms": lingers,
   "queue.buffering.max.ms": lingers,
