@@ -75,7 +75,17 @@ export interface JsonSchema {
   readonly [keyword: string]: unknown;
 }
 
-/** Returns the input JSON Schema (draft 2020-12), or `undefined` if the schema library cannot generate it. */
+/** Generating a JSON Schema takes milliseconds, and the checks of one route need it many times. */
+const JSON_SCHEMAS = new WeakMap<ConfigSchema, JsonSchema | undefined>();
+
+/**
+ * Returns the input JSON Schema (draft 2020-12), or `undefined` if the schema library cannot generate it.
+ * The result is shared between callers and must not be modified.
+ */
 export function jsonSchemaOf(schema: ConfigSchema): JsonSchema | undefined {
-  return schema["~standard"].jsonSchema?.input({ target: "draft-2020-12" }) as JsonSchema | undefined;
+  if (!JSON_SCHEMAS.has(schema)) {
+    const generated = schema["~standard"].jsonSchema?.input({ target: "draft-2020-12" });
+    JSON_SCHEMAS.set(schema, generated as JsonSchema | undefined);
+  }
+  return JSON_SCHEMAS.get(schema);
 }
