@@ -14,7 +14,12 @@ export interface Streams {
 const COLORS = { debug: 90, info: 32, note: 36, warn: 33, warning: 33, error: 31 } as const;
 const STACK_LINES = 6;
 
-/** Results go to standard output and everything else to standard error. */
+/**
+ * Results go to standard output and everything else to standard error.
+ *
+ * Writing never throws. A failed write sets `closed`, which stays set, and `failure` unless the reader closed the pipe.
+ * The streams may buffer, so the process calls `flush` before it exits.
+ */
 export class Output {
   readonly redactor: Redactor = createRedactor();
   readonly terminal: boolean;

@@ -54,7 +54,8 @@ function renderCatalog({ endpoints, middlewares }: Catalog): string[] {
   ) => {
     const rows = params.map(({ name, type, required, default: fallback, description }) => {
       const scalar = fallback !== undefined && typeof fallback !== "object";
-      const suffix = required ? ", required" : scalar ? `, default ${JSON.stringify(fallback)}` : "";
+      const defaultNote = scalar ? `, default ${JSON.stringify(fallback)}` : "";
+      const suffix = required ? ", required" : defaultNote;
       return [name, `${description} (${type}${suffix})`.replace(/\s+/g, " ").trim()];
     });
     const details = Object.entries(attributes).flatMap(([key, value]) => (value ? [[`${key}:`, value]] : []));

@@ -9,6 +9,7 @@ import { columns, oneLine, plural } from "../format.ts";
 import { CLEAR_SCREEN, parseInterval } from "./status.ts";
 
 type RouteStatus = OutputOf<typeof operations.routesList>[number];
+type TappedMessage = OutputOf<typeof operations.routeTap>["messages"][number];
 
 interface Snapshot {
   readonly process: LocalProcess;
@@ -77,13 +78,7 @@ export const tap = defineCommand<{ readonly limit?: number; readonly metadata?: 
         if (after === undefined) output.notice(`tapping route ${name} of process ${source.pid}\n`);
         after = cursor;
         for (const message of messages.slice(0, remaining)) {
-          const { payload, encoding, truncated, size, metadata } = message;
-          const parts = [
-            encoding === "base64" ? `base64:${payload}` : payload,
-            truncated ? `… (${size} bytes)` : "",
-            options.metadata ? `  ${JSON.stringify(metadata)}` : "",
-          ];
-          output.result(`${oneLine(options.json ? JSON.stringify(message) : parts.join(""))}\n`);
+          output.result(`${oneLine(options.json ? JSON.stringify(message) : tapLine(message, options.metadata))}\n`);
         }
         remaining -= messages.length;
         if (skipped > 0 && remaining > 0) output.notice(`(${plural(skipped, "message")} not sampled)\n`);
@@ -96,6 +91,14 @@ export const tap = defineCommand<{ readonly limit?: number; readonly metadata?: 
     }
   },
 });
+
+function tapLine({ payload, encoding, truncated, size, metadata }: TappedMessage, withMetadata = false): string {
+  return [
+    encoding === "base64" ? `base64:${payload}` : payload,
+    truncated ? `… (${size} bytes)` : "",
+    withMetadata ? `  ${JSON.stringify(metadata)}` : "",
+  ].join("");
+}
 
 async function snapshots({ environment }: Runtime, pid: number | undefined): Promise<Snapshot[]> {
   const candidates = localProcesses(environment).filter((process) => pid === undefined || process.pid === pid);
@@ -170,5 +173,6 @@ function renderTop(processes: ReturnType<typeof withRates>): string[] {
 
 function stateOf({ state, healthy, paused }: RouteStatus): string {
   if (state !== "running") return state;
-  return healthy ? (paused ? "paused" : "running") : "unhealthy";
+  if (!healthy) return "unhealthy";
+  return paused ? "paused" : "running";
 }
