@@ -135,6 +135,9 @@ catalogs:
     dependency-cruiser:
       specifier: 17.3.9
       version: 17.3.9
+    es-module-lexer:
+      specifier: 2.3.2
+      version: 2.3.2
     esbuild:
       specifier: 0.28.2
       version: 0.28.2
@@ -533,6 +536,9 @@ importers:
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   apps/docs:
     devDependencies:
@@ -2139,9 +2145,18 @@ importers:
         specifier: workspace:*
         version: link:../packages/core
     devDependencies:
+      es-module-lexer:
+        specifier: 'catalog:'
+        version: 2.3.2
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
+      tsx:
+        specifier: 'catalog:'
+        version: 4.23.15
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   templates/connector:
     dependencies:

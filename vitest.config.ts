@@ -1,4 +1,5 @@
-import { availableParallelism } from "node:os";
+import { availableParallelism, homedir } from "node:os";
+import { join } from "node:path";
 import { defaultServerConditions } from "vite";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 
@@ -28,7 +29,12 @@ export default defineConfig({
     reporters: ["default", "./scripts/testing/summary-reporter.ts"],
     // Overwrite recycled buffers, so that code that still references one fails.
     // Test servers are on loopback, which a developer's proxy cannot reach.
-    env: { MQB_BUFFER_REUSE: "poison", no_proxy: "localhost,127.0.0.0/8,::1" },
+    // Tests that give the CLI a temporary home directory still share its code cache.
+    env: {
+      MQB_BUFFER_REUSE: "poison",
+      no_proxy: "localhost,127.0.0.0/8,::1",
+      XDG_CACHE_HOME: process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
+    },
     experimental: moduleCache ? { fsModuleCache: true, fsModuleCachePath: moduleCache } : {},
     // Bridges log warnings by default. Show them only for tests that fail.
     silent: "passed-only",

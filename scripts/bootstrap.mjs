@@ -1,37 +1,91 @@
 // Prepares a clone using only Node.js and npm: installs the pinned pnpm and the dependencies, then builds. Idempotent.
-// Runs as a script, and other scripts import its functions.
+// Runs as a script, which with --types also compiles the declaration files. Other scripts import its functions.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { withBuildLock } from "./build/lock.mjs";
+import { isBuilt } from "./build/stamp.cjs";
 import { root, workspacePackages } from "./workspace.mjs";
 
 const MINIMUM_NODE = [20, 19];
 
 /**
- * Installs pnpm and the dependencies, and builds unless `build` is false.
- * @param {{ build?: boolean }} [options]
+ * Installs pnpm and the dependencies, and builds the JavaScript. Steps that are up to date are skipped. Prints one line to
+ * standard error if there is work to do, and the output of a step only if it fails.
+ * @param {{ build?: boolean, types?: boolean }} [options] `types` also checks the types of the sources and writes the
+ * declaration files, which only type checks and packing need. `MQB_NO_BUILD` overrides both.
  * @returns {NodeJS.ProcessEnv} the environment for child processes, with pnpm and the tools on the PATH
  */
-export function bootstrap({ build = true } = {}) {
+export function bootstrap({ build = true, types = false } = {}) {
   checkNode();
-  const env = toolEnvironment(installPnpm());
-  if (!isInstalled()) {
-    run("pnpm", ["install", "--frozen-lockfile", "--prefer-offline", "--config.confirmModulesPurge=false"], env);
+  const pnpm = pinnedPnpm();
+  const env = toolEnvironment(pnpm.bin);
+  const builds = build && !env["MQB_NO_BUILD"];
+  const hasPnpm = () => existsSync(join(pnpm.bin, "pnpm"));
+  if (!hasPnpm() || !isInstalled()) {
+    withBuildLock(() => {
+      if (hasPnpm() && isInstalled()) return;
+      process.stderr.write(
+        `mqb: installing the dependencies${builds ? " and building" : ""}; this takes about a minute\n`,
+      );
+      if (!hasPnpm()) installPnpm(pnpm);
+      runQuietly(
+        "pnpm",
+        ["install", "--frozen-lockfile", "--prefer-offline", "--config.confirmModulesPurge=false"],
+        env,
+      );
+      if (builds) runBuild(env);
+    });
   }
-  if (build && !env["MQB_NO_BUILD"]) buildPackages(env);
+  if (builds) buildPackages(env);
+  if (builds && types) buildTypes(env);
   return env;
 }
 
 /**
- * Builds the packages without type-checking the tests.
+ * Builds the JavaScript of every package, the CLI and the console, unless it is up to date. Types are not checked.
  * @param {NodeJS.ProcessEnv} env
  */
 export function buildPackages(env) {
-  const folders = workspacePackages().map(({ folder }) => folder);
-  run("tsc", ["-b", ...folders.filter((folder) => existsSync(join(root, folder, "src")))], env);
-  run("vite", ["build", "--logLevel=warn"], env, join(root, "apps/ui"));
-  run(process.execPath, [join(root, "apps/cli/scripts/bundle.mjs")], env);
+  if (isBuilt(root)) return;
+  withBuildLock(() => {
+    if (isBuilt(root)) return;
+    process.stderr.write("mqb: building\n");
+    runBuild(env);
+  });
+}
+
+/** @param {NodeJS.ProcessEnv} env */
+function runBuild(env) {
+  runQuietly(process.execPath, [join(root, "scripts/build/run.mjs")], env);
+}
+
+/** @param {NodeJS.ProcessEnv} env */
+function buildTypes(env) {
+  const folders = workspacePackages().flatMap(({ folder, manifest }) => (manifest.exports ? [folder] : []));
+  run("tsc", ["-b", ...folders.filter((folder) => existsSync(join(root, folder, "tsconfig.json")))], env);
+}
+
+/**
+ * Like `run`, but prints the output only if the command fails, and to standard error.
+ * @param {string} command
+ * @param {string[]} args
+ * @param {NodeJS.ProcessEnv} env
+ */
+function runQuietly(command, args, env) {
+  const shell = process.platform === "win32" && command !== process.execPath;
+  const { status, signal, error, stdout, stderr } = spawnSync(command, args, {
+    cwd: root,
+    env,
+    shell,
+    stdio: ["ignore", "pipe", "pipe"],
+    encoding: "utf8",
+    maxBuffer: 2 ** 28,
+  });
+  if (status === 0) return;
+  process.stderr.write(`${stdout ?? ""}${stderr ?? ""}`);
+  throw new Error(`${[command, ...args].join(" ")} failed (${error?.message ?? signal ?? status})`);
 }
 
 /**
@@ -68,18 +122,23 @@ function checkNode() {
   throw new Error(`this is Node ${process.versions.node}; mqb needs ${MINIMUM_NODE.join(".")} or newer`);
 }
 
-/** Installs the pnpm version of `packageManager` in the clone's cache, because other versions do not run. */
-function installPnpm() {
+/** The pnpm version of `packageManager`, and its location in the clone's cache. Other versions do not run. */
+function pinnedPnpm() {
   const { packageManager } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const version = /^pnpm@([^+]+)/.exec(packageManager)?.[1];
   if (!version) throw new Error(`package.json: packageManager is ${packageManager}, expected pnpm@VERSION`);
   const folder = join(root, ".cache", `pnpm-${version}`);
-  const bin = join(folder, "node_modules", ".bin");
-  if (!existsSync(join(bin, "pnpm"))) {
-    mkdirSync(folder, { recursive: true });
-    run("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", folder, `pnpm@${version}`], process.env);
-  }
-  return bin;
+  return { version, folder, bin: join(folder, "node_modules", ".bin") };
+}
+
+/** @param {{ version: string, folder: string }} pnpm */
+function installPnpm({ version, folder }) {
+  mkdirSync(folder, { recursive: true });
+  runQuietly(
+    "npm",
+    ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", folder, `pnpm@${version}`],
+    process.env,
+  );
 }
 
 /**
@@ -104,7 +163,7 @@ function isInstalled() {
 
 if (process.argv[1] !== undefined && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
   try {
-    bootstrap();
+    bootstrap({ types: process.argv.includes("--types") });
   } catch (error) {
     process.stderr.write(`bootstrap: ${/** @type {Error} */ (error).message}\n`);
     process.exitCode = 1;

@@ -25,10 +25,7 @@ try {
 
 async function main() {
   if (!Number.isSafeInteger(rows) || rows < 1) throw new Error(`--rows ${values.rows}: expected a positive integer`);
-  const env = bootstrap({ build: false });
-  step("Installing and building mqb, if needed");
-  run(process.execPath, ["./mqb", "--version"], env);
-  env["MQB_NO_BUILD"] = "1";
+  const env = { ...bootstrap(), MQB_NO_BUILD: "1" };
 
   step(`Generating ${folder}/orders.csv and creating the table`);
   rmSync(dataPath("."), { recursive: true, force: true });

@@ -53,6 +53,8 @@ function references() {
 
 async function documents() {
   buildPackages(env);
+  // Error tables and reference texts are not exported by their packages, so they are imported from the sources.
+  (await import("tsx/esm/api")).register();
   const outputs = new Outputs();
   const plugins = await loadPlugins();
   for (const { folder, name, manifest, schema, plugin } of plugins) {
@@ -77,7 +79,7 @@ async function documents() {
  */
 async function reference(outputs, plugins, configuration) {
   const errors = await errorTables(packages.filter(isPublic));
-  const { languageReference } = await import(pathToFileURL(join(root, "plugins/expression/dist/reference.js")).href);
+  const { languageReference } = await import(pathToFileURL(join(root, "plugins/expression/src/reference.ts")).href);
   /** @type {Record<string, string>} */
   const functions = { "@mqb/expression": expressionSections(languageReference()) };
   const pages = new Map([
@@ -112,7 +114,7 @@ async function configurationSchemaOf(plugins) {
 
 /** docs/reference/cli.md, from the declarations of the commands. */
 async function commandPage() {
-  const { commandReference } = await import(pathToFileURL(join(root, "apps/cli/dist/reference.js")).href);
+  const { commandReference } = await import(pathToFileURL(join(root, "apps/cli/src/reference.ts")).href);
   return commandReference();
 }
 

@@ -8,7 +8,7 @@ try {
   if (directory === undefined) throw new Error("usage: npm run pack -- DIRECTORY [PACKAGE…]");
   const destination = resolve(process.env["INIT_CWD"] ?? ".", directory);
   const filters = ["@mqb/cli", "@mqb/sdk", "@mqb/testkit", ...names].map((name) => `--filter-prod=${name}...`);
-  run("pnpm", [...filters, "pack", "--pack-destination", destination], bootstrap());
+  run("pnpm", [...filters, "pack", "--pack-destination", destination], bootstrap({ types: true }));
 } catch (error) {
   process.stderr.write(`pack: ${/** @type {Error} */ (error).message}\n`);
   process.exitCode = 1;

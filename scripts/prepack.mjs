@@ -1,18 +1,13 @@
-// Runs in a package's directory before it is packed, and fails if the tarball would lack compiled code.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+// Runs in a package's directory before it is packed, and fails if the tarball would lack a bundle or its declarations.
+import { existsSync, readFileSync } from "node:fs";
 
 const { name, exports, bin, files = [] } = JSON.parse(readFileSync("package.json", "utf8"));
 
 /** @type {(value: unknown) => string[]} */
 const targets = (value) => (typeof value === "string" ? [value] : Object.values(value ?? {}).flatMap(targets));
 
-const sources = existsSync("src") ? readdirSync("src", { recursive: true, encoding: "utf8" }) : [];
-const compiled = sources
-  .filter((file) => /(?<!\.d)\.ts$/.test(file))
-  .map((file) => join("dist", file.replace(/ts$/, "js")));
 const assets = files.includes("console") ? ["console/index.html"] : [];
-const missing = [...targets([exports, bin, files]), ...compiled, ...assets].filter(
+const missing = [...targets([exports, bin, files]), ...assets].filter(
   (file) => !/[*!]/.test(file) && !existsSync(file),
 );
 if (missing.length > 0) {

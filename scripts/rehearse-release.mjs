@@ -15,7 +15,7 @@ const VERDACCIO = "verdaccio@6.8.0";
 
 // The settings that pnpm passes to scripts would override those below.
 for (const name of Object.keys(process.env)) if (name.startsWith("npm_config_")) delete process.env[name];
-const tools = bootstrap();
+const tools = bootstrap({ types: true });
 const scratch = mkdtempSync(join(tmpdir(), "mqb-release-"));
 const address = `127.0.0.1:${await freePort()}`;
 const npmrc = join(scratch, "npmrc");

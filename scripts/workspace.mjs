@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 export const root = fileURLToPath(new URL("..", import.meta.url)).replace(/[/\\]$/, "");
 
 /** The folders that hold packages, one level deep; the same list as in pnpm-workspace.yaml. */
-const groups = ["packages", "plugins", "apps", "templates", "tests"];
+export const GROUPS = ["packages", "plugins", "apps", "templates", "tests"];
 
 /** Folders that are packages themselves. */
 const singles = ["examples", "scripts"];
@@ -23,7 +23,7 @@ const singles = ["examples", "scripts"];
  * @returns {WorkspacePackage[]}
  */
 export function workspacePackages() {
-  const inGroups = groups.flatMap((group) => {
+  const inGroups = GROUPS.flatMap((group) => {
     const names = existsSync(join(root, group)) ? readdirSync(join(root, group)).sort() : [];
     return names.map((name) => `${group}/${name}`);
   });

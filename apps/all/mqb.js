@@ -3,10 +3,9 @@
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { delimiter, join } from "node:path";
-import { pathToFileURL } from "node:url";
 
 const require = createRequire(import.meta.url);
 const scopes = require.resolve.paths("@mqb/cli").map((directory) => join(directory, "@mqb"));
 const scope = scopes.find((directory) => existsSync(join(directory, "cli")));
 process.env.MQB_PLUGIN_DIR = [process.env.MQB_PLUGIN_DIR, scope].filter(Boolean).join(delimiter);
-await import(pathToFileURL(join(scope, "cli", require("@mqb/cli/package.json").bin.mqb)).href);
+require(join(scope, "cli", require("@mqb/cli/package.json").bin.mqb));

@@ -22,8 +22,8 @@ export async function errorTables(packages) {
   for (const { name, folder } of packages) {
     const errors = [];
     for (const file of tableFiles(folder)) {
-      const built = join(root, folder, "dist", file.replace(/\.ts$/, ".js"));
-      const tables = Object.values(await import(pathToFileURL(built).href)).filter(isTable);
+      const source = join(root, folder, "src", file);
+      const tables = Object.values(await import(pathToFileURL(source).href)).filter(isTable);
       if (tables.length === 0) throw new Error(`${folder}/src/${file} declares errors but exports no table of them`);
       errors.push(...tables.flatMap((table) => Object.values(table).map(entry)));
     }
@@ -48,10 +48,8 @@ export function tableFiles(folder) {
  * @returns {Promise<[code: string, meaning: string][]>}
  */
 export async function problemCodes(packages) {
-  const files = packages.flatMap(({ folder }) => problemCodeFiles(folder).map((file) => `${folder}/dist/${file}`));
-  const modules = await Promise.all(
-    files.map((file) => import(pathToFileURL(join(root, file)).href.replace(/ts$/, "js"))),
-  );
+  const files = packages.flatMap(({ folder }) => problemCodeFiles(folder).map((file) => `${folder}/src/${file}`));
+  const modules = await Promise.all(files.map((file) => import(pathToFileURL(join(root, file)).href)));
   return modules.flatMap((module) => Object.entries(module.problemCodes));
 }
 

@@ -1,15 +1,14 @@
-import { existsSync } from "node:fs";
-import { join, posix } from "node:path";
-import { root, testFiles } from "../workspace.mjs";
+import { posix } from "node:path";
+import { testFiles } from "../workspace.mjs";
 
 /** @import { WorkspacePackage } from "../workspace.mjs" */
 
 /**
- * The scripts that Turborepo runs, derived from the package's files. An existing `build` script is preserved.
+ * The scripts that Turborepo runs, derived from the package's files. scripts/build builds every package.
  * @param {WorkspacePackage} found
  * @returns {Record<string, string | undefined>}
  */
-export function expectedScripts({ folder, manifest }) {
+export function expectedScripts({ folder }) {
   const vitest = `node ${posix.relative(folder, "scripts/vitest.mjs")}`;
   const tiers = testFiles(folder).map(
     (file) => /\.(e2e|integration|serial|nightly)\.test\.ts$/.exec(file)?.[1] ?? "unit",
@@ -18,9 +17,8 @@ export function expectedScripts({ folder, manifest }) {
     projects.some((project) => tiers.includes(project))
       ? [vitest, ...projects.map((project) => `--project=${project}`)].join(" ")
       : undefined;
-  const emits = !folder.startsWith("tests/") && existsSync(join(root, folder, "src"));
   return {
-    build: manifest.scripts?.build ?? (emits ? "tsc -p ." : undefined),
+    build: undefined,
     test: script("unit", "e2e"),
     "test:integration": script("integration", "serial"),
   };

@@ -38,7 +38,11 @@ it("the compiler names the wrong field of a route", async () => {
   symlinkSync(join(root, "examples/node_modules"), join(folder, "node_modules"));
   const head = `import { createBridge, createRegistry, Message } from "@mqb/core"; import file from "@mqb/file"; import standard from "@mqb/standard"; const bridge = createBridge({ registry: createRegistry([standard, file]) });`;
   writeFileSync(join(folder, "app.mts"), [head, ...ROUTES.map(([args]) => `bridge.route("r", ${args});`)].join("\n"));
-  const compilerOptions = { strict: true, noEmit: true, skipLibCheck: true, module: "nodenext", types: [] };
+  const compilerOptions = {
+    ...{ strict: true, noEmit: true, skipLibCheck: true, module: "nodenext", types: [] },
+    // The tests run without declaration files.
+    ...{ customConditions: ["@mqb/source"], allowImportingTsExtensions: true },
+  };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["app.mts"] }));
   const { output } = await capture(join(root, "node_modules/.bin/tsc"), ["--pretty", "false"], folder, process.env);
   const errors = output.split(/^(?=\S)/m);

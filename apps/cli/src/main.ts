@@ -1,11 +1,22 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { levelOf } from "@mqb/config";
 import { codeOf, describeError } from "@mqb/core/plugin";
-import { createHost, type Host, hostErrors, isConfigured, type LoggerRequest, reportError } from "@mqb/host";
+import {
+  createHost,
+  type Host,
+  hostErrors,
+  type Installation,
+  isConfigured,
+  type LoggerRequest,
+  reportError,
+} from "@mqb/host";
 import type { Runtime } from "./command.ts";
 import { COMMANDS } from "./commands/index.ts";
 import { cliErrors } from "./errors.ts";
 import { EXIT } from "./exit.ts";
-import { installation } from "./installation.ts";
+import { importPlugin } from "./import-plugin.ts";
 import { createLogger, environmentFilter } from "./logger.ts";
 import { Output, type Streams } from "./output.ts";
 import { parseCommandLine } from "./program.ts";
@@ -70,6 +81,12 @@ async function dispatch(process: Process, output: Output): Promise<number> {
     },
   };
   return (await definition.run(invocation)) ?? EXIT.ok;
+}
+
+function installation(): Installation {
+  const folder = fileURLToPath(new URL("..", import.meta.url));
+  const { version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as { readonly version: string };
+  return { folder, version, importPlugin };
 }
 
 function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: Output): Host {

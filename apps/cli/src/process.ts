@@ -1,6 +1,7 @@
 import { existsSync, writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { describeError } from "@mqb/core/plugin";
+import * as z from "zod";
 import { cliErrors } from "./errors.ts";
 import { EXIT } from "./exit.ts";
 import { printable } from "./format.ts";
@@ -15,6 +16,9 @@ export async function runProcess(argv: readonly string[]): Promise<never> {
   setInterval(() => {}, 2 ** 30);
   // Node 21 defines this. Without it, `pg` constructs a `Response` to detect its runtime, which loads all of `fetch`.
   (globalThis as { navigator?: object }).navigator ??= { userAgent: "Node.js/20" };
+  // Plugins that depend on this version use this copy instead of loading another; see scripts/build/zod.cjs.
+  const { major, minor, patch } = z.core.version;
+  Object.assign(globalThis, { [Symbol.for(`mqb.zod@${major}.${minor}.${patch}`)]: z });
   if (existsSync(".env")) process.loadEnvFile(".env");
 
   const current: Process = {

@@ -49,6 +49,7 @@ describe("a remote caller", () => {
     "lib/helper.ts",
     "node_modules/plugin/data.json",
     "out/../mqb.yml",
+    "home/.cache/mqb-code-cache/0123abcd",
     "home/.node_modules/bufferutil",
     "home/.node_libraries/bufferutil",
     "home/.aws/config",

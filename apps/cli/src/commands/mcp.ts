@@ -2,7 +2,6 @@ import type { HttpServer } from "@mqb/mcp";
 import { Option } from "commander";
 import { CONFIG_OPTIONS, defineCommand } from "../command.ts";
 import { cliErrors } from "../errors.ts";
-import { installation } from "../installation.ts";
 
 interface McpOptions {
   readonly transport: "stdio" | "http";
@@ -33,7 +32,7 @@ With --transport http, any address other than loopback requires the bearer token
     const token = runtime.environment["MQB_MCP_TOKEN"];
     if (token) output.redactor.add(token);
     const { McpService, serveHttp, serveStdio } = await import("@mqb/mcp");
-    const service = new McpService(host, { version: installation().version, readOnly: options.readOnly });
+    const service = new McpService(host, { version: host.version, readOnly: options.readOnly });
     const disconnected = new AbortController();
     let server: HttpServer | undefined;
     try {

@@ -40,8 +40,13 @@ export interface Running {
 }
 
 export function startCli(args: readonly string[], options: CliOptions): Running {
-  // The environment of the test runner must not affect the command.
-  const env = { PATH: process.env["PATH"], HOME: options.cwd, ...options.env };
+  // The environment of the test runner must not affect the command. Only the code cache is shared.
+  const env = {
+    PATH: process.env["PATH"],
+    HOME: options.cwd,
+    XDG_CACHE_HOME: process.env["XDG_CACHE_HOME"],
+    ...options.env,
+  };
   const child = spawn(process.execPath, [BIN, ...args], { cwd: options.cwd, env, stdio: ["pipe", "pipe", "pipe"] });
   const text = { stdout: "", stderr: "" };
   const watchers = new Set<() => void>();

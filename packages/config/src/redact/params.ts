@@ -10,7 +10,7 @@ const START = /[?&|]([^=&?|\s]+)=/g;
 /** A value ends before one of these, unless it is a JSON literal. */
 const END = /[&|\s"]/;
 /** Punctuation after a literal, which belongs to the surrounding text. */
-const PUNCTUATION = /^[)\]}>,.;:!?'`…\\]*$/;
+const PUNCTUATION = /^[)\]}>,.;:!?'`\u2026\\]*$/;
 /** Matches a continuation line of a JSON literal. */
 const CONTINUATION = /^\s*(?:\\*"|[[\]{},\d-]|true\b|false\b|null\b)/;
 /** Maximum number of characters inspected on a continuation line. */

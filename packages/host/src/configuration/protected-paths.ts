@@ -4,8 +4,9 @@ import { hostErrors } from "../errors.ts";
 
 /** Files that mqb or Node.js finds by name, in whichever directory a process starts. */
 const LOADED_NAME = /^(?:config\.yml|mqb\.ya?ml|mqb\.config\.\w+|\.env|package\.json)$/;
-/** Node.js loads a file of any name from the first three, and the settings of the cloud SDKs can name a command. */
+/** The CLI or Node.js loads a file of any name from the first four, and the settings of the cloud SDKs can name a command. */
 const LOADED_FOLDERS: ReadonlySet<string> = new Set([
+  "mqb-code-cache",
   "node_modules",
   ".node_modules",
   ".node_libraries",

@@ -65,6 +65,8 @@ function isComplete(provider: Provider): boolean {
 export async function collectStatements(): Promise<void> {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;
+  // V8 accepts a code cache only with the flags that it was created with.
+  setFlagsFromString("--no-expose-gc");
   collect();
   // Finalizers run in a later turn of the event loop.
   await setImmediate();
