@@ -147,7 +147,7 @@ function installPnpm({ version, folder }) {
  */
 function toolEnvironment(pnpmBin) {
   const path = [pnpmBin, join(root, "node_modules", ".bin"), process.env["PATH"]].join(delimiter);
-  return { ...process.env, PATH: path, TURBO_TELEMETRY_DISABLED: "1" };
+  return { ...process.env, PATH: path };
 }
 
 /** pnpm stores a copy of the lockfile that it installed. */

@@ -4,7 +4,7 @@ import { testFiles } from "../workspace.mjs";
 /** @import { WorkspacePackage } from "../workspace.mjs" */
 
 /**
- * The scripts that Turborepo runs, derived from the package's files. scripts/build builds every package.
+ * The test scripts, derived from the package's files. scripts/build builds every package.
  * @param {WorkspacePackage} found
  * @returns {Record<string, string | undefined>}
  */
