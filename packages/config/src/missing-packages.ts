@@ -1,7 +1,7 @@
 import { formatPath, type Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import type { DocumentProblem } from "./document/problem.ts";
-import type { Path } from "./document/source-map.ts";
+import { type Path, valueAt } from "./document/source-map.ts";
 
 /** Formats the host's install command, such as `npm i @mqb/kafka`. */
 export type Install = (packageName: string) => string;
@@ -88,13 +88,6 @@ function nameAt(config: unknown, path: Path): string | undefined {
   if (typeof last === "string") return last;
   const entry = valueAt(config, path);
   return typeof entry === "string" ? entry : undefined;
-}
-
-function valueAt(config: unknown, path: Path): unknown {
-  return path.reduce<unknown>((node, key) => {
-    if (Array.isArray(node)) return node[Number(key)];
-    return isMap(node) && Object.hasOwn(node, key) ? node[key] : undefined;
-  }, config);
 }
 
 function formatLocation({ path, at }: DocumentProblem): string {

@@ -3,7 +3,15 @@ import { isMap } from "@mqb/core/plugin";
 import type { CheckedConfiguration } from "./check.ts";
 import type { Configuration } from "./document/load.ts";
 import { documentPath, type RawRoute } from "./document/routes.ts";
-import { isText, locationAt, nearestNode, type Path, pathAsWritten, type SourceNode } from "./document/source-map.ts";
+import {
+  entriesOf,
+  isText,
+  locationAt,
+  nearestNode,
+  type Path,
+  pathAsWritten,
+  type SourceNode,
+} from "./document/source-map.ts";
 import { keyOfPath } from "./fields/coerce.ts";
 import { type Field, memberOf, membersOf } from "./fields/field.ts";
 import { createSchemas } from "./fields/schemas.ts";
@@ -106,17 +114,15 @@ class ValueLister {
       (isSecretName(name) || (!info?.field && mayBeSecretName(name)));
     const isSecret = inherited || isNamed || (info?.isSecret ?? false);
     if (isMap(written) || Array.isArray(written)) {
-      const entries: [string | number, unknown][] = Array.isArray(written)
-        ? written.map((item, index) => [index, item])
-        : Object.entries(written);
+      const entries = entriesOf(written);
       for (const [key, value] of entries) this.walk(value, [...path, key], isSecret);
-      if (entries.length === 0) this.add(path, written, this.originOf(path), false);
+      if (entries.length === 0) this.add(path, written, originOf(this.configuration, path), false);
       if (isMap(written)) this.defaults(written, path, info?.field, isSecret);
       return;
     }
     // Show the coerced value of a substituted string.
     const value = info && typeof info.value !== "object" ? info.value : written;
-    this.add(path, value ?? null, this.originOf(path), isSecret);
+    this.add(path, value ?? null, originOf(this.configuration, path), isSecret);
   }
 
   private defaults(written: Record<string, unknown>, path: Path, field: Field | undefined, isSecret: boolean): void {
@@ -142,11 +148,6 @@ class ValueLister {
     let text = redactUri(value);
     for (const secret of this.secrets) text = text.replaceAll(secret, MASK);
     return text;
-  }
-
-  private originOf(path: Path): string {
-    const { sourceNode, found } = nearestNode(this.configuration.sourceMap, path);
-    return found ? describeOrigin(sourceNode) : "default";
   }
 }
 

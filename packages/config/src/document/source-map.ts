@@ -140,3 +140,11 @@ export function entriesOf(value: unknown): [string | number, unknown][] {
   if (Array.isArray(value)) return [...value.entries()];
   return isMap(value) ? Object.entries(value) : [];
 }
+
+/** The value at a path of an unvalidated document, or `undefined` if there is none. */
+export function valueAt(document: unknown, path: Path): unknown {
+  return path.reduce<unknown>((node, key) => {
+    if (Array.isArray(node)) return node[Number(key)];
+    return isMap(node) && Object.hasOwn(node, key) ? node[key] : undefined;
+  }, document);
+}

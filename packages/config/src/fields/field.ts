@@ -1,4 +1,4 @@
-import type { JsonSchema } from "@mqb/core/plugin";
+import { isMap, type JsonSchema } from "@mqb/core/plugin";
 import { alternatives, isMarkedSecret, typesOf } from "../json-schema.ts";
 
 const ANNOTATION_PREFIX = "x-mqb-";
@@ -19,6 +19,8 @@ export interface Field {
   readonly annotations: Readonly<Record<string, unknown>>;
   /** The default value, if any. */
   readonly fallback: unknown;
+  /** A valid value, for hints. */
+  readonly example: unknown;
   /** Cache for `memberOf` and `entryOf`. */
   readonly inner: Map<string, Field | undefined>;
   /** Cache for `annotatedMembers`. */
@@ -51,6 +53,7 @@ export function fieldOf(schema: JsonSchema, root: JsonSchema, isSecret = false):
     isSecret: isSecret || isMarkedSecret(schema) || options.some(isMarkedSecret),
     annotations: annotationsOf([...options, schema]),
     fallback: schema.default ?? options.find((option) => option.default !== undefined)?.default,
+    example: (schema["examples"] as readonly unknown[] | undefined)?.[0],
     inner: new Map(),
     annotatedCache: new Map(),
   };
@@ -90,6 +93,20 @@ function createEntry(field: Field, index: number): Field | undefined {
 /** The names of the declared properties. */
 export function membersOf(field: Field): string[] {
   return [...new Set(field.options.flatMap((option) => Object.keys(option.properties ?? {})))];
+}
+
+/** The declared properties. Unlike in `memberOf`, only the first alternative that declares a name describes it. */
+export function declaredMembers({ options, root }: Field): Map<string, Field> {
+  const members = new Map<string, Field>();
+  for (const [name, schema] of options.flatMap((option) => Object.entries(option.properties ?? {})))
+    if (!members.has(name)) members.set(name, fieldOf(schema, root));
+  return members;
+}
+
+/** The field of the members that are not declared, if a schema describes them. */
+export function additionalMember({ options, root }: Field): Field | undefined {
+  const schema = options.map((option) => option["additionalProperties"]).find(isMap);
+  return schema && fieldOf(schema, root);
 }
 
 /** The members annotated with `x-mqb-<name>`. */

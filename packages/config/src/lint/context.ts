@@ -1,6 +1,6 @@
 import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { isMap, type Side } from "@mqb/core/plugin";
-import { entriesOf, type Path } from "../document/source-map.ts";
+import { entriesOf, type Path, valueAt } from "../document/source-map.ts";
 import { annotatedMembers, entryOf, type Field, memberOf } from "../fields/field.ts";
 import type { Schemas } from "../fields/schemas.ts";
 
@@ -66,7 +66,7 @@ export function createLintContext(
 function endpointComponent(endpoint: ResolvedEndpoint, route: unknown, schemas: Schemas): EndpointComponent {
   const { type, side, config, configPath, definition, middlewares } = endpoint;
   const component = (name: string, path: Path, value: unknown, schema: Parameters<Schemas["of"]>[0]): Component => {
-    const written = writtenAt(route, path);
+    const written = valueAt(route, path);
     const field = schemas.field(schema);
     return { name, side, path, config: value, written, field, leaves: leavesIn(written, field) };
   };
@@ -75,13 +75,6 @@ function endpointComponent(endpoint: ResolvedEndpoint, route: unknown, schemas: 
     endpoint,
     middlewares: middlewares.map((item) => component(item.name, item.path, item.config, item.definition.schema)),
   };
-}
-
-function writtenAt(route: unknown, path: Path): unknown {
-  return path.reduce<unknown>((node, key) => {
-    if (Array.isArray(node)) return node[Number(key)] as unknown;
-    return isMap(node) && Object.hasOwn(node, key) ? node[key] : undefined;
-  }, route);
 }
 
 function leavesIn(written: unknown, field: Field): Leaf[] {

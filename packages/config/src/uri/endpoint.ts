@@ -9,8 +9,8 @@ import {
 } from "@mqb/core/plugin";
 import type { Environment } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
+import { type Field, membersOf } from "../fields/field.ts";
 import { knownNames, packageFor } from "../known-packages.ts";
-import type { UriShape } from "./fields.ts";
 import { nestEndpoints, UriNesting } from "./nested.ts";
 import { matchParams, paramHint } from "./params.ts";
 import { type ParsedUri, parseUri, type UriMiddleware } from "./parse.ts";
@@ -44,7 +44,7 @@ export class UriReader extends UriNesting {
     if (!scheme || !found) throw unknownScheme(uri.scheme, this.registry);
     const config = scheme.ownParams
       ? scheme.config(uri, side)
-      : withParams(scheme.config(uri, side), uri, scheme, this.shapes.of(found.definition.schema), found.name);
+      : withParams(scheme.config(uri, side), uri, scheme, this.schemas.field(found.definition.schema), found.name);
     return { type: found.name, config: this.nested(found.definition, config, side, true) };
   }
 
@@ -55,9 +55,9 @@ export class UriReader extends UriNesting {
     const { definition } = found;
     // A bare path keeps the envelope format here: a dead letter without its id and metadata would lose the failure reason.
     const wrap = (config: unknown): Config => ({ [found.name]: this.nested(definition, config, side, false) });
-    const shape = this.shapes.of(definition.schema);
+    const shape = this.schemas.field(definition.schema);
     const own = custom === undefined ? params : params.filter(([key]) => key !== "name");
-    if (shape.text && !(own.length > 0 && own.every(([key]) => shape.fields.has(key)))) {
+    if (shape.types.has("string") && !(own.length > 0 && own.every(([key]) => membersOf(shape).includes(key)))) {
       if (query === undefined || query === "") throw configErrors.URI_MIDDLEWARE_VALUE({ name });
       return wrap(query);
     }
@@ -73,7 +73,7 @@ export class UriReader extends UriNesting {
     return nestEndpoints(definition, config, side, this.registry, (uri, childSide) => {
       const parsed = { ...parseUri(uri, childSide), ...(inferFormats ? {} : { bare: false }) };
       if (this.depth >= MAX_DEPTH) throw configErrors.URI_DEPTH({ max: MAX_DEPTH });
-      return new UriReader(this.registry, this.shapes, this.depth + 1).endpoint(parsed, childSide);
+      return new UriReader(this.registry, this.schemas, this.depth + 1).endpoint(parsed, childSide);
     });
   }
 }
@@ -90,7 +90,7 @@ function withParams(
   derived: Readonly<Config>,
   uri: ParsedUri,
   scheme: SchemeDefinition,
-  shape: UriShape,
+  shape: Field,
   owner: string,
 ): Config {
   if (uri.params.length === 0) return { ...derived };
@@ -106,12 +106,12 @@ function withParams(
     config[name] = isMap(base) && isMap(value) ? { ...base, ...value } : value;
   }
   if (unmatched.length === 0) return config;
-  const names = [...shape.fields.keys()];
+  const names = membersOf(shape);
   // A misspelled field must not be passed to the driver, which may ignore it.
   const invalid =
     urlField === undefined || urlField in fields
       ? unmatched[0]
-      : unmatched.find(([name]) => name.length > 3 && !shape.fields.has(name) && nearest(name, names));
+      : unmatched.find(([name]) => name.length > 3 && !names.includes(name) && nearest(name, names));
   if (invalid) throw configErrors.URI_PARAM({ name: invalid[0], owner, hint: paramHint(invalid[0], shape) });
   return { ...config, [urlField!]: addToUrl(String(config[urlField!] ?? ""), unmatched) };
 }

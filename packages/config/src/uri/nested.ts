@@ -8,7 +8,7 @@ import {
   type MiddlewareDefinition,
   type Side,
 } from "@mqb/core/plugin";
-import { UriShapes } from "./fields.ts";
+import { createSchemas, type Schemas } from "../fields/schemas.ts";
 
 type Parent = { readonly schema: ConfigSchema } & Pick<EndpointDefinition | MiddlewareDefinition, "children">;
 type Config = Record<string, unknown>;
@@ -123,12 +123,12 @@ function replaceAt(node: unknown, [key, ...rest]: readonly (string | number)[], 
 /** Base class that tracks the nesting depth for URI readers and writers. */
 export abstract class UriNesting {
   protected readonly registry: Registry;
-  protected readonly shapes: UriShapes;
+  protected readonly schemas: Schemas;
   protected readonly depth: number;
 
-  constructor(registry: Registry, shapes = new UriShapes(), depth = 0) {
+  constructor(registry: Registry, schemas = createSchemas(), depth = 0) {
     this.registry = registry;
-    this.shapes = shapes;
+    this.schemas = schemas;
     this.depth = depth;
   }
 }

@@ -2,11 +2,14 @@ import { nearest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import { configErrors } from "../errors.ts";
 import { parseInteger } from "../exact.ts";
-import type { UriField, UriShape } from "./fields.ts";
+import { additionalMember, declaredMembers, type Field, membersOf } from "../fields/field.ts";
 import { FORBIDDEN_KEY, hasForbiddenKey, parseLiteral } from "./literal.ts";
 
 type Param = readonly [name: string, value: string];
 type Config = Record<string, unknown>;
+
+/** Limits recursion into self-referencing schemas. */
+const MAX_DEPTH = 6;
 
 /** The endpoint or middleware that the parameters belong to, and whether its driver accepts unknown ones. */
 interface Owner {
@@ -20,14 +23,14 @@ interface Owner {
  */
 export function matchParams(
   params: readonly Param[],
-  shape: UriShape,
+  shape: Field,
   owner: Owner,
 ): { readonly fields: Config; readonly driverParams: readonly Param[] } {
   const fields: Config = {};
   const driverParams: Param[] = [];
   for (const param of params) {
     const [name, text] = param;
-    const path = pathOf(name, shape.fields);
+    const path = pathOf(name, shape, 0);
     if (!path) {
       if (!owner.driver) throw configErrors.URI_PARAM({ name, owner: owner.name, hint: paramHint(name, shape) });
       driverParams.push(param);
@@ -42,10 +45,11 @@ export function matchParams(
 }
 
 /** Suggests a similar parameter and lists the valid ones. */
-export function paramHint(name: string, { fields }: UriShape): string {
-  const known = [...fields.keys()];
+export function paramHint(name: string, shape: Field): string {
+  const known = membersOf(shape);
   const [head = "", ...rest] = name.split(".");
-  const members = rest.length > 0 ? [...(fields.get(head)?.members.keys() ?? [])].map((item) => `${head}.${item}`) : [];
+  const parent = rest.length > 0 ? declaredMembers(shape).get(head) : undefined;
+  const members = parent ? membersOf(parent).map((item) => `${head}.${item}`) : [];
   const near = nearest(name, [...members, ...known]);
   const list = `it takes: ${(members.length > 0 ? members : known).join(", ") || "no params"}`;
   return near === undefined ? list : `did you mean "${near}"? ${list}`;
@@ -53,23 +57,22 @@ export function paramHint(name: string, { fields }: UriShape): string {
 
 interface FieldPath {
   readonly steps: readonly string[];
-  readonly field: UriField;
+  readonly field: Field;
 }
 
 /** An exact field name takes precedence over a dotted path. */
-function pathOf(name: string, fields: ReadonlyMap<string, UriField>): FieldPath | undefined {
-  const own = fields.get(name);
+function pathOf(name: string, parent: Field, depth: number): FieldPath | undefined {
+  if (depth === MAX_DEPTH) return undefined;
+  const members = declaredMembers(parent);
+  const own = members.get(name);
   if (own) return { steps: [name], field: own };
   const dot = name.indexOf(".");
-  const head = dot > 0 ? fields.get(name.slice(0, dot)) : undefined;
-  if (!head) return undefined;
-  const rest = name.slice(dot + 1);
-  const inner = pathOf(rest, head.members) ?? anyMember(rest, head);
-  return inner && { steps: [name.slice(0, dot), ...inner.steps], field: inner.field };
-}
-
-function anyMember(name: string, { anyMember: field }: UriField): FieldPath | undefined {
-  return field && name !== "" && name !== FORBIDDEN_KEY ? { steps: [name], field } : undefined;
+  const head = dot > 0 ? members.get(name.slice(0, dot)) : undefined;
+  const inner = head && pathOf(name.slice(dot + 1), head, depth + 1);
+  if (inner) return { steps: [name.slice(0, dot), ...inner.steps], field: inner.field };
+  // An undeclared name at the top level is a driver's parameter or a mistake.
+  const field = depth > 0 && name !== "" && name !== FORBIDDEN_KEY ? additionalMember(parent) : undefined;
+  return field && { steps: [name], field };
 }
 
 function setField(fields: Config, steps: readonly string[], value: unknown, name: string, owner: string): void {
@@ -87,7 +90,7 @@ function setField(fields: Config, steps: readonly string[], value: unknown, name
 function invalidParamError(
   name: string,
   value: string,
-  field: UriField,
+  field: Field,
   converted: { readonly json: string } | { readonly choices: readonly string[] } | { readonly key: string },
   owner: string,
 ): Error {
@@ -97,16 +100,17 @@ function invalidParamError(
   }
   const near = nearest(value, converted.choices);
   const list = `it takes: ${converted.choices.join(", ")}`;
-  const specific = field.valueHints?.[value];
+  const specific = (field.annotations["value-hints"] as Config | undefined)?.[value];
   const suggestion = near === undefined ? "" : `did you mean "${near}"? `;
   const hint = `${typeof specific === "string" ? `${specific}; ` : suggestion}${list}`;
   return configErrors.URI_CHOICE({ name, owner, value, hint });
 }
 
 /** `write csv={"separator":";"} or csv.separator=;` */
-function literalHint(name: string, field: UriField): string {
+function literalHint(name: string, field: Field): string {
   if (!field.types.has("object")) return `write ${name}=${encoded(JSON.stringify(field.example ?? ["a", "b"]))}`;
-  const [member, inner] = [...field.members].find(([, item]) => isPlain(item)) ?? [...field.members][0] ?? [];
+  const members = [...declaredMembers(field)];
+  const [member, inner] = members.find(([, item]) => isPlain(item)) ?? members[0] ?? [];
   const key = member ?? "name";
   const example = inner?.example ?? exampleFor(inner);
   const literal = encoded(JSON.stringify({ [key]: example }));
@@ -114,11 +118,11 @@ function literalHint(name: string, field: UriField): string {
   return `write ${name}=${literal} or ${name}.${key}=${encoded(dotted)}`;
 }
 
-function isPlain(field: UriField): boolean {
+function isPlain(field: Field): boolean {
   return !field.types.has("object") && !field.types.has("array");
 }
 
-function exampleFor(field: UriField | undefined): unknown {
+function exampleFor(field: Field | undefined): unknown {
   if (field?.choices[0] !== undefined) return field.choices[0];
   if (field?.types.has("boolean")) return true;
   if (field?.types.has("integer") || field?.types.has("number")) return 1;
@@ -143,7 +147,7 @@ type Converted =
  * Converts a parameter to the type of its field. Other invalid values are passed on as strings, so that validation
  * reports the expected type.
  */
-function convertParam(value: string, field: UriField): Converted {
+function convertParam(value: string, field: Field): Converted {
   const accepts = (type: string): boolean => field.types.has(type);
   const isAnything = field.types.size === 0;
   const isStructured = accepts("object") || accepts("array") || isAnything;
@@ -163,7 +167,7 @@ function convertParam(value: string, field: UriField): Converted {
 }
 
 /** Returns `undefined` if the value is valid for none of the scalar types of the field. */
-function convertScalar(value: string, field: UriField): Converted | undefined {
+function convertScalar(value: string, field: Field): Converted | undefined {
   const accepts = (type: string): boolean => field.types.has(type);
   if (accepts("string") && (field.choices.length === 0 || field.choices.includes(value))) return { value };
   if (accepts("boolean") && (value === "true" || value === "false")) return { value: value === "true" };

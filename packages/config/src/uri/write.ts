@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import type { Registry } from "@mqb/core";
 import { type EndpointDefinition, isMap, isMqbError, type SchemeDefinition, type Side } from "@mqb/core/plugin";
 import { exactJson } from "../exact.ts";
+import { additionalMember, declaredMembers, type Field, membersOf } from "../fields/field.ts";
 import { canonicalEndpoint, type EndpointParts, splitEndpoint, withoutNulls } from "./canonical.ts";
 import { UriReader } from "./endpoint.ts";
-import type { UriField } from "./fields.ts";
 import { mapChildren, UriNesting } from "./nested.ts";
 import { parseUri } from "./parse.ts";
 
@@ -34,7 +34,7 @@ class UriWriter extends UriNesting {
   }
 
   private read(uri: string, side: Side): unknown {
-    const reader = new UriReader(this.registry, this.shapes);
+    const reader = new UriReader(this.registry, this.schemas);
     try {
       return canonicalEndpoint(reader.endpoint(parseUri(uri, side), side), side, this.registry);
     } catch (error) {
@@ -52,7 +52,7 @@ class UriWriter extends UriNesting {
       const endpoint = this.registry.scheme(name)?.definition.endpoint;
       return endpoint !== undefined && this.registry.endpoint(endpoint)?.name === found.name;
     });
-    const fields = this.shapes.of(found.definition.schema).fields;
+    const fields = declaredMembers(this.schemas.field(found.definition.schema));
     for (const name of names) yield* schemeHeads(name, this.registry.scheme(name)!.definition, written, fields, side);
     if (isMap(written) && !this.registry.scheme(found.name))
       yield `${found.name}:${encodeQuery(paramsOf(written, fields))}`;
@@ -64,7 +64,7 @@ class UriWriter extends UriNesting {
       const found = this.registry.middleware(name);
       if (!found) return undefined;
       const written = this.withUris(found.definition, config, side);
-      const { fields } = this.shapes.of(found.definition.schema);
+      const fields = declaredMembers(this.schemas.field(found.definition.schema));
       if (typeof written === "string") chain += `|${found.name}?${encodeText(written)}`;
       else if (isMap(written)) chain += `|${found.name}${encodeQuery(paramsOf(written, fields))}`;
       else return undefined;
@@ -74,7 +74,7 @@ class UriWriter extends UriNesting {
 
   /** Converts nested endpoints to URIs where possible. The others remain JSON literals. */
   private withUris(definition: Pick<EndpointDefinition, "schema" | "children">, config: unknown, side: Side): unknown {
-    const inner = new UriWriter(this.registry, this.shapes, this.depth + 1);
+    const inner = new UriWriter(this.registry, this.schemas, this.depth + 1);
     return mapChildren(definition, config, side, (child, childSide) => inner.write(child, childSide) ?? child);
   }
 }
@@ -83,7 +83,7 @@ function* schemeHeads(
   name: string,
   scheme: SchemeDefinition,
   config: unknown,
-  fields: ReadonlyMap<string, UriField>,
+  fields: ReadonlyMap<string, Field>,
   side: Side,
 ): Generator<string> {
   const own = scheme.uri?.(config, side);
@@ -108,7 +108,7 @@ function remainingFields(
   scheme: SchemeDefinition,
   uri: Parameters<SchemeDefinition["config"]>[0],
   config: unknown,
-  fields: ReadonlyMap<string, UriField>,
+  fields: ReadonlyMap<string, Field>,
   side: Side,
 ): Param[] {
   if (!isMap(config)) return [];
@@ -130,7 +130,7 @@ function derivedFrom(scheme: SchemeDefinition, uri: Parameters<SchemeDefinition[
 }
 
 /** Converts fields to parameters. Flat objects use dotted names, which are more readable than JSON. */
-function paramsOf(config: Config, fields: ReadonlyMap<string, UriField>): Param[] {
+function paramsOf(config: Config, fields: ReadonlyMap<string, Field>): Param[] {
   return Object.entries(withoutNulls(config) as Config).flatMap(([name, value]): Param[] => {
     const field = fields.get(name);
     const members = isMap(value) ? Object.entries(value) : [];
@@ -140,8 +140,8 @@ function paramsOf(config: Config, fields: ReadonlyMap<string, UriField>): Param[
   });
 }
 
-function hasMember(field: UriField | undefined, name: string): boolean {
-  return field !== undefined && (field.members.has(name) || field.anyMember !== undefined);
+function hasMember(field: Field | undefined, name: string): boolean {
+  return field !== undefined && (membersOf(field).includes(name) || additionalMember(field) !== undefined);
 }
 
 function isScalar(value: unknown): boolean {
