@@ -1,5 +1,12 @@
-import type { Diagnostic, MqbError, ProbeContext, ProbeResult } from "@mqb/sdk";
-import { failedProbe, invalidConfig, optionError } from "@mqb/sql";
+import {
+  type Diagnostic,
+  diagnosticOf,
+  failedProbe,
+  type MqbError,
+  type ProbeContext,
+  type ProbeResult,
+} from "@mqb/sdk";
+import { invalidConfig } from "@mqb/sql";
 import { type CaptureConfig, consumeOf } from "./config.ts";
 
 /** Collects the results of checking the options of a CDC endpoint. */
@@ -12,7 +19,7 @@ export class OptionReport<Config extends CaptureConfig> {
   }
 
   reject(field: string, error: MqbError): void {
-    this.diagnostics.push(optionError(field, error));
+    this.diagnostics.push(diagnosticOf([field], error));
   }
 
   /** Does nothing if `reason` is `undefined`. */

@@ -1,11 +1,13 @@
 import {
   type Diagnostic,
   defineErrors,
+  describeError,
   type ErrorKind,
   errorRow,
   findMqbError,
   isMqbError,
   type MqbError,
+  type ProbeResult,
 } from "@mqb/core/plugin";
 
 /** Parameters of every common error. */
@@ -145,4 +147,10 @@ export function diagnosticOf(path: Diagnostic["path"], error: unknown): Diagnost
   if (!isMqbError(error)) throw error;
   const { code, message, hint } = error;
   return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };
+}
+
+/** Converts an error that was caught in a `probe` to a failed check, with the error's hint. */
+export function failedProbe(check: string, error: unknown): ProbeResult {
+  const hint = isMqbError(error) ? error.hint : undefined;
+  return { check, ok: false, detail: describeError(error), ...(hint && { hint }) };
 }

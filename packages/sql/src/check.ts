@@ -1,5 +1,5 @@
 import { checkTls } from "@mqb/net";
-import { type CheckContext, type Diagnostic, isMqbError, type MqbError, parseTemplate } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, diagnosticOf, isMqbError, type MqbError, parseTemplate } from "@mqb/sdk";
 import { captureOf, settingsOf } from "./change-capture.ts";
 import { checkpointLocation } from "./checkpoint/checkpoint.ts";
 import { keyNames, type SqlxConfig } from "./config.ts";
@@ -52,11 +52,6 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   return report.diagnostics;
 }
 
-/** Converts an error to a diagnostic for one option. */
-export function optionError(option: string, { code, message, hint }: MqbError): Diagnostic {
-  return { level: "error", path: [option], code, message, ...(hint !== undefined && { hint }) };
-}
-
 class Report {
   readonly diagnostics: Diagnostic[] = [];
   private readonly config: SqlxConfig;
@@ -82,7 +77,7 @@ class Report {
   }
 
   error(option: Option, error: MqbError): void {
-    this.diagnostics.push(optionError(option, error));
+    this.diagnostics.push(diagnosticOf([option], error));
   }
 
   needs(option: Option, needs: string, field: string = option): void {

@@ -1,14 +1,12 @@
 export { changeCapabilities, mirrorTargets, slotFor } from "./change-capture.ts";
-export { optionError } from "./check.ts";
 export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
-export { creationLog, requiringTable, toDescription } from "./database.ts";
+export { creationLog, requiringTable, settingsOf, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
 export { JSON_NULLS, SQL_CONTROL_KEYS } from "./metadata.ts";
 export { afterGrace, endPool, poolTimeout } from "./pool.ts";
-export { failedProbe } from "./probe.ts";
 export { copyVerbatim, isInteger } from "./sink/row-text.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";

@@ -1,4 +1,5 @@
-import { describeError, isMqbError, type ProbeContext, type ProbeResult, type Side } from "@mqb/core/plugin";
+import type { ProbeContext, ProbeResult, Side } from "@mqb/core/plugin";
+import { failedProbe } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase } from "./contract.ts";
 import { driverFor, settingsOf } from "./database.ts";
@@ -24,27 +25,10 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
       const info = await database.describe(table);
       const willCreate = context.side === "output" && config.auto_create_table === true;
       const identity = `${target} ${table.written.toLowerCase()}`;
-      if (info)
-        results.push({
-          check: "exists",
-          ok: true,
-          detail: `table ${config.table} has ${info.columns.length} columns`,
-          identity,
-        });
-      else if (willCreate)
-        results.push({
-          check: "exists",
-          ok: true,
-          detail: `table ${config.table} does not exist and will be created`,
-          identity,
-        });
-      else
-        results.push({
-          check: "exists",
-          ok: false,
-          detail: `there is no table ${config.table}`,
-          hint: "create it first",
-        });
+      const found = info ? `has ${info.columns.length} columns` : "does not exist and will be created";
+      if (info || willCreate)
+        results.push({ check: "exists", ok: true, detail: `table ${config.table} ${found}`, identity });
+      else results.push(missing(`there is no table ${config.table}`));
       if (info && context.side === "input") results.push(...(await probeCursor(config, database, context.signal)));
     } finally {
       await database.close();
@@ -57,24 +41,15 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
 
 /** Reports a missing database file without creating it. */
 function missingFile(problem: string, config: SqlxConfig, side: Side): ProbeResult {
-  if (side === "output" && config.auto_create_table === true)
-    return {
-      check: "exists",
-      ok: true,
-      detail: `${problem}, and will be created${config.table == null ? "" : ` with the table ${config.table}`}`,
-    };
-  return {
-    check: "exists",
-    ok: false,
-    detail: config.table == null ? problem : `${problem}, and with it no table ${config.table}`,
-    hint: "create it first",
-  };
+  const { table } = config;
+  if (side === "input" || config.auto_create_table !== true)
+    return missing(table == null ? problem : `${problem}, and with it no table ${table}`);
+  const detail = `${problem}, and will be created${table == null ? "" : ` with the table ${table}`}`;
+  return { check: "exists", ok: true, detail };
 }
 
-/** Reports an error as a failed check. */
-export function failedProbe(check: string, error: unknown): ProbeResult {
-  const hint = isMqbError(error) ? error.hint : undefined;
-  return { check, ok: false, detail: describeError(error), ...(hint !== undefined && { hint }) };
+function missing(detail: string): ProbeResult {
+  return { check: "exists", ok: false, detail, hint: "create it first" };
 }
 
 /** Reports why a cursor with the default `cursor_safety` could still miss a late commit. */

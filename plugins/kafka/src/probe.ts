@@ -1,5 +1,5 @@
 import {
-  describeError,
+  failedProbe,
   isMqbError,
   isTemplate,
   onAbort,
@@ -69,9 +69,4 @@ async function probeTopic(
     const detail = `topic ${topic} is created when the route starts, with ${config.partitions ?? DEFAULT_PARTITIONS} partitions`;
     return { check: "exists", ok: true, detail, identity };
   }
-}
-
-function failedProbe(check: string, error: unknown): ProbeResult {
-  const hint = isMqbError(error) ? error.hint : undefined;
-  return { check, ok: false, detail: describeError(error), ...(hint === undefined ? {} : { hint }) };
 }

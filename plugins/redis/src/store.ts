@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import {
   classifyError,
-  describeError,
   errors,
+  failedProbe,
   once,
   type StateEntry,
   type StateStore,
@@ -74,8 +74,7 @@ export const store: StoreDefinition = {
         ...(eviction ? [{ check: "eviction", ok: false, detail: eviction, hint: EVICTION_HINT }] : []),
       ];
     } catch (cause) {
-      const error = classifyError(cause, target, classify, "CONNECT_FAILED");
-      return [{ check: "reachable", ok: false, detail: describeError(error), ...(error.hint && { hint: error.hint }) }];
+      return [failedProbe("reachable", classifyError(cause, target, classify, "CONNECT_FAILED"))];
     } finally {
       if (client) await close(client);
     }

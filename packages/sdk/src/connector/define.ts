@@ -2,10 +2,8 @@ import {
   type Checkpoint,
   type CheckpointContext,
   defineEndpoint,
-  describeError,
   type EndpointDefinition,
   type EndpointSide,
-  type MqbError,
   type OpenContext,
   orAborted,
   type PluginDefinition,
@@ -13,7 +11,7 @@ import {
   type ProbeResult,
 } from "@mqb/core/plugin";
 import { once } from "../async.ts";
-import { classifyError, errors } from "../errors.ts";
+import { classifyError, errors, failedProbe } from "../errors.ts";
 import { checkDestination, isTemplate, TemplatedPublisher, templateProbe } from "../sink/templated-publisher.ts";
 import { acquireClient, type ClientDefinition, connectClient } from "./connection.ts";
 import type { ClientContext, Role, Sink, Source } from "./types.ts";
@@ -168,7 +166,8 @@ export async function probeClient<Config, Client>(
     }
   } catch (error) {
     context.signal.throwIfAborted();
-    results.push(failedCheck(classifyError(error, target, options.classify), results.length > 0));
+    const failure = classifyError(error, target, options.classify);
+    results.push(failedProbe(CHECKS.get(failure.code) ?? (results.length > 0 ? "usable" : "reachable"), failure));
   }
   return results;
 }
@@ -178,8 +177,3 @@ const CHECKS = new Map([
   [errors.PERMISSION_DENIED.code, "permissions"],
   [errors.NOT_FOUND.code, "exists"],
 ]);
-
-function failedCheck(error: MqbError, connected: boolean): ProbeResult {
-  const check = CHECKS.get(error.code) ?? (connected ? "usable" : "reachable");
-  return { check, ok: false, detail: describeError(error), ...(error.hint && { hint: error.hint }) };
-}

@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { ACKED, CaptureSource, ChangeCheckpoint, type StreamConsumer, type StreamOptions } from "@mqb/cdc";
 import { type CheckpointContext, type OpenContext, silentLogger } from "@mqb/sdk";
-import type { TablePatterns } from "@mqb/sql";
+import { settingsOf, type TablePatterns } from "@mqb/sql";
 import { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
@@ -18,17 +18,7 @@ export function connectCdc(
   config: CdcConfig,
   { path, baseDir, signal }: Pick<OpenContext, "path" | "baseDir" | "signal">,
 ): Promise<MysqlPool> {
-  const settings = {
-    url: config.url,
-    ...(config.tls == null ? {} : { tls: config.tls }),
-    maxConnections: 3,
-    minConnections: 0,
-    acquireTimeoutMs: 30_000,
-    idleTimeoutMs: 600_000,
-    maxLifetimeMs: 1_800_000,
-    testBeforeAcquire: false,
-    create: false,
-  };
+  const settings = settingsOf({ url: config.url, tls: config.tls, max_connections: 3 }, "input");
   return MysqlPool.connect(settings, { path, baseDir, signal, log: silentLogger });
 }
 

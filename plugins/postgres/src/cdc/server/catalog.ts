@@ -1,3 +1,4 @@
+import { groupBy } from "@mqb/sdk";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
@@ -57,10 +58,8 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
   );
   const changes = found[1] === "t";
   const tables: PublishedTable[] = [];
-  for (let at = 0; at < rows.length; ) {
-    const [schema, table, rowFilter, identity, , , , , kind] = rows[at]!;
-    const tableRows: (typeof rows)[number][] = [];
-    while (at < rows.length && rows[at]![0] === schema && rows[at]![1] === table) tableRows.push(rows[at++]!);
+  for (const tableRows of groupBy(rows, ([schema, table]) => JSON.stringify([schema, table])).values()) {
+    const [schema, table, rowFilter, identity, , , , , kind] = tableRows[0]!;
     const isFull = identity === "f";
     const columns = tableRows.map(([, , , , column, type, , isIdentity]) => ({
       name: column!,
