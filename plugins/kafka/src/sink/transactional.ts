@@ -22,7 +22,6 @@ import {
   isFenced,
   isNetworkFailure,
 } from "../classify.ts";
-import type { BrokerConnection } from "../client/broker.ts";
 import { kafkaErrors, unsupportedVersion } from "../errors.ts";
 import type { CommittedOffset } from "../source/group.ts";
 import type { TransactionLink, TransactionOffsets, TransactionSink, TransactionSource } from "../transaction-source.ts";
@@ -102,9 +101,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     if (!this.draining) return;
     const repeatCommit = async (): Promise<void> => {
       if (!this.identity || this.isOpen || this.transactions === 0) return;
-      const { id, epoch } = this.identity.producer;
-      const call = { transactionalId: this.id, producerId: `${id}`, producerEpoch: epoch, transactionResult: true };
-      await this.callCoordinator("EndTxn", call, "be committed");
+      await this.callCoordinator("EndTxn", this.callOf(this.identity, { transactionResult: true }), "be committed");
     };
     // The commit is already durable, so a failure to wait for it loses nothing.
     await this.exclusive(repeatCommit).catch(() => {});
@@ -243,13 +240,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   }
 
   private async addPartitions(identity: Identity, topic: string, partitions: readonly number[]): Promise<void> {
-    const { id, epoch } = identity.producer;
-    const call = {
-      transactionalId: this.id,
-      producerId: `${id}`,
-      producerEpoch: epoch,
-      topics: [{ topic, partitions }],
-    };
+    const call = this.callOf(identity, { topics: [{ topic, partitions }] });
     this.isOpen = true;
     await this.callCoordinator("AddPartitionsToTxn", call, "be begun");
   }
@@ -260,24 +251,17 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     offsets: readonly CommittedOffset[],
   ): Promise<void> {
     const { groupId, memberId, generation } = source;
-    const { id, epoch } = identity.producer;
-    const call = { transactionalId: this.id, producerId: `${id}`, producerEpoch: epoch, groupId };
+    const call = this.callOf(identity, { groupId });
     this.isOpen = true;
     await this.callCoordinator("AddOffsetsToTxn", call, "add the offsets");
     const { client } = this.records.producer;
     const member = { groupId, memberId, generation };
+    const topics = groupBy(offsets, ({ topic }) => topic);
     for (let attempt = 0; ; attempt++) {
       const broker = await client.coordinator("group", groupId, this.closing.signal);
       if (!broker.supports(TXN_OFFSET_COMMIT, TXN_OFFSETS_VERSION))
         throw unsupportedVersion(broker, "TxnOffsetCommit", TXN_OFFSETS_VERSION);
-      const body = [
-        txnOffsetsRequest(
-          this.id,
-          identity.producer,
-          member,
-          groupBy(offsets, ({ topic }) => topic),
-        ),
-      ];
+      const body = [txnOffsetsRequest(this.id, identity.producer, member, topics)];
       const request = { apiKey: TXN_OFFSET_COMMIT, name: "TxnOffsetCommit", version: TXN_OFFSETS_VERSION, body };
       await broker.ready();
       const code = parseTxnOffsets(await broker.raw({ ...request, flexible: true }));
@@ -302,16 +286,14 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   }
 
   private async abort(identity: Identity, signal: AbortSignal): Promise<void> {
-    const { id, epoch } = identity.producer;
-    const call = { transactionalId: this.id, producerId: `${id}`, producerEpoch: epoch, transactionResult: false };
+    const call = this.callOf(identity, { transactionResult: false });
     const broker = await this.records.producer.client.coordinator("transaction", this.id, signal);
     await broker.request("EndTxn", call);
   }
 
   /** If this fails, the result is unknown until both endpoints are reopened. */
   private async commit(identity: Identity): Promise<void> {
-    const { id, epoch } = identity.producer;
-    const call = { transactionalId: this.id, producerId: `${id}`, producerEpoch: epoch, transactionResult: true };
+    const call = this.callOf(identity, { transactionResult: true });
     try {
       await this.callCoordinator("EndTxn", call, "be committed");
     } catch (cause) {
@@ -321,13 +303,14 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     }
   }
 
+  /** Adds the fields that identify the transaction to those of a request. */
+  private callOf({ producer }: Identity, fields: object): object {
+    return { transactionalId: this.id, producerId: `${producer.id}`, producerEpoch: producer.epoch, ...fields };
+  }
+
   private async callCoordinator<T>(name: TransactionRequest, call: object, action: string): Promise<T> {
     for (let attempt = 0; ; attempt++) {
-      const broker: BrokerConnection = await this.records.producer.client.coordinator(
-        "transaction",
-        this.id,
-        this.closing.signal,
-      );
+      const broker = await this.records.producer.client.coordinator("transaction", this.id, this.closing.signal);
       const response = await broker.request<PartitionResponse>(name, call);
       const code = codeOf(response);
       if (code === 0) return response as T;

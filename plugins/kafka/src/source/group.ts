@@ -139,10 +139,7 @@ export class GroupMember {
       this.coordinator = undefined;
       return undefined;
     }
-    throw (
-      authorizationError(code, `the consumer group "${this.settings.groupId}"`) ??
-      this.failed("receive a heartbeat", errorName(code))
-    );
+    throw this.rejected("receive a heartbeat", code);
   }
 
   /** Commits offsets under the current generation. Returns undefined on success. */
@@ -230,19 +227,14 @@ export class GroupMember {
       return response;
     }
     if (code === CODE.MEMBER_ID_REQUIRED) this.setMember(response.memberId);
-    else if (EVICTION_ERRORS.has(code)) this.setMember("");
-    else if (COORDINATOR_ERRORS.has(code)) {
-      this.coordinator = undefined;
-      await this.backoff();
-    } else if (JOIN_CONFIG_ERRORS.has(code))
+    else if (JOIN_CONFIG_ERRORS.has(code))
       throw errors.INVALID_CONFIG(
         { target: `the consumer group "${groupId}"`, reason: `it rejected this member: ${errorName(code)}` },
         {
           hint: "use the same assignment strategy as the other members (range, roundrobin), and timeouts within the broker's limits",
         },
       );
-    else if (code !== CODE.REBALANCE_IN_PROGRESS)
-      throw authorizationError(code, `the consumer group "${groupId}"`) ?? this.failed("be joined", errorName(code));
+    else await this.prepareRejoin("be joined", code);
     return undefined;
   }
 
@@ -268,16 +260,17 @@ export class GroupMember {
       const assignment = decodeAssignment(response.memberAssignment ?? Buffer.alloc(0));
       return { assignment, generation: joined.generationId };
     }
+    await this.prepareRejoin("assign its partitions", code);
+    return undefined;
+  }
+
+  /** Handles the error of a join or sync request. Throws unless joining again can succeed. */
+  private async prepareRejoin(action: string, code: number): Promise<void> {
     if (EVICTION_ERRORS.has(code)) this.setMember("");
     else if (COORDINATOR_ERRORS.has(code)) {
       this.coordinator = undefined;
       await this.backoff();
-    } else if (code !== CODE.REBALANCE_IN_PROGRESS)
-      throw (
-        authorizationError(code, `the consumer group "${groupId}"`) ??
-        this.failed("assign its partitions", errorName(code))
-      );
-    return undefined;
+    } else if (code !== CODE.REBALANCE_IN_PROGRESS) throw this.rejected(action, code);
   }
 
   private async assignPartitions(joined: JoinResponse): Promise<{ memberId: string; memberAssignment: Buffer }[]> {
@@ -307,6 +300,12 @@ export class GroupMember {
   private async backoff(): Promise<void> {
     if (!(await sleep(this.client.clock, BACKOFF_MS, this.leaving.signal)))
       throw errors.CLOSED({ target: "the Kafka input" });
+  }
+
+  private rejected(action: string, code: number): Error {
+    return (
+      authorizationError(code, `the consumer group "${this.settings.groupId}"`) ?? this.failed(action, errorName(code))
+    );
   }
 
   private failed(action: string, reason: string): Error {
