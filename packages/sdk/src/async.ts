@@ -44,6 +44,36 @@ export class Notifier {
   }
 }
 
+/** Runs tasks one at a time, in call order. A task that fails does not affect the later ones. */
+export class Mutex {
+  private last: Promise<unknown> = Promise.resolve();
+
+  run<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.last.then(work);
+    this.last = result.catch(() => {});
+    return result;
+  }
+
+  /** Resolves when the tasks started so far have settled. */
+  idle(): Promise<unknown> {
+    return this.last;
+  }
+}
+
+/** Like `Promise.all`, but waits for all promises before it rejects with the first error. */
+export async function settleAll<T>(promises: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(promises);
+  return await Promise.all(promises);
+}
+
+/** Waits for resources that open concurrently. If one fails, closes the others and rejects with its error. */
+export function openAll<T>(openings: readonly Promise<T>[], close: (opened: T) => Promise<void>): Promise<T[]> {
+  return settleAll(openings).catch(async (error: unknown) => {
+    await Promise.allSettled(openings.map((opening) => opening.then(close)));
+    throw error;
+  });
+}
+
 /** Settles like `promise`, or rejects with `onTimeout()` after `ms` milliseconds. The operation is not canceled. */
 export function withTimeout<T>(clock: Clock, ms: number, promise: Promise<T>, onTimeout: () => Error): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -1,5 +1,5 @@
 import type { Diagnostic } from "@mqb/core/plugin";
-import { errors } from "./errors.ts";
+import { diagnosticOf, errors } from "./errors.ts";
 
 /** The name of an option, with dots for a nested one, or its path. */
 type Option = string | Diagnostic["path"];
@@ -28,9 +28,23 @@ export class Diagnostics {
     this.add("warning", errors.INVALID_CONFIG.code, option, message, hint);
   }
 
+  /** Reports a consequence of a valid value that the user may not expect. */
+  note(option: Option, message: string, hint?: string): void {
+    this.add("note", errors.INVALID_CONFIG.code, option, message, hint);
+  }
+
   /** Reports an option that is unused or deprecated. */
   noEffect(option: Option, message: string, hint?: string, level: "warning" | "note" = "warning"): void {
     this.add(level, "MQB_CONFIG_NO_EFFECT", option, message, hint);
+  }
+
+  /** Runs `validate`, and reports the `MqbError` that it throws. Other errors are rethrown. */
+  attempt(path: Diagnostic["path"], validate: () => unknown): void {
+    try {
+      validate();
+    } catch (error) {
+      this.all.push(diagnosticOf(path, error));
+    }
   }
 
   private add(level: Diagnostic["level"], code: string, option: Option, message: string, hint?: string): void {

@@ -2,7 +2,7 @@
 
 export * from "@mqb/core/plugin";
 export { type BatchFields, compileBatchFields, dottedPath, FieldKind } from "@mqb/json";
-export { bestEffort, Notifier, once, withTimeout } from "./async.ts";
+export { bestEffort, Mutex, Notifier, once, openAll, settleAll, withTimeout } from "./async.ts";
 export * from "./change-event.ts";
 export * from "./checkpoint.ts";
 export { acquireClient, type ClientDefinition } from "./connector/connection.ts";

@@ -1,5 +1,6 @@
-import type { StateEntry, StateStore } from "@mqb/sdk";
+import type { StateStore, WriteResult } from "@mqb/sdk";
 import { errors } from "./errors.ts";
+import { toStoreKey } from "./key.ts";
 import type { Reducer } from "./reducers/reducer.ts";
 
 /** A cached state. */
@@ -16,8 +17,8 @@ export interface CachedState {
   unsaved: number;
 }
 
-export function createCachedState(storeKey: string, state: unknown, version: string | null): CachedState {
-  return { storeKey, state, version, lastUse: 0, unsaved: 0 };
+export function createCachedState(storeKey: string, state: unknown): CachedState {
+  return { storeKey, state, version: null, lastUse: 0, unsaved: 0 };
 }
 
 /** The states that a batch reads and updates, by entry and key. */
@@ -27,25 +28,55 @@ export interface States {
   set(entry: number, key: string, cached: CachedState | undefined, state: unknown): void;
 }
 
-/** Loads states from the store. Rejects with STORE_READ, or with STATE if one cannot be parsed. */
+/** The entries of an aggregate, as far as the store is concerned. */
+type StoredEntries = readonly { readonly into: string; readonly reducer: Reducer }[];
+
+/**
+ * Loads the states of a batch's keys, by entry, except those that `caches` hold.
+ * @throws `STORE`, or `STATE` if a state cannot be parsed.
+ */
 export async function loadStates(
   store: StateStore,
-  entries: readonly { readonly reducer: Reducer }[],
-  targets: readonly { readonly entry: number; readonly cached: CachedState }[],
-): Promise<void> {
-  if (targets.length === 0) return;
-  let values: readonly (StateEntry | undefined)[];
-  try {
-    values = await store.getMany(targets.map(({ cached }) => cached.storeKey));
-  } catch (cause) {
-    throw errors.STORE({ action: "read from" }, { cause });
+  prefix: string,
+  entries: StoredEntries,
+  keys: readonly (string | undefined)[],
+  caches?: readonly StateCache[],
+): Promise<Map<string, CachedState>[]> {
+  const loaded = entries.map(() => new Map<string, CachedState>());
+  for (let at = 0; at < keys.length; at++) {
+    const key = keys[at];
+    const e = at % entries.length;
+    if (key === undefined || caches?.[e]?.find(key) || loaded[e]!.has(key)) continue;
+    loaded[e]!.set(key, createCachedState(toStoreKey(prefix, entries[e]!.into, key), undefined));
   }
+  const targets = loaded.flatMap((states, entry) => Array.from(states.values(), (cached) => ({ entry, cached })));
+  if (targets.length === 0) return loaded;
+  const values = await store.getMany(targets.map(({ cached }) => cached.storeKey)).catch((cause: unknown) => {
+    throw errors.STORE({ action: "read from" }, { cause });
+  });
   for (const [i, { entry, cached }] of targets.entries()) {
     const stored = values[i];
     if (!stored) continue;
     cached.state = entries[entry]!.reducer.load(stored.value);
     cached.version = stored.version;
   }
+  return loaded;
+}
+
+/** Writes each state if its stored version is unchanged. Rejects with `STORE`. */
+export function saveStates(
+  store: StateStore,
+  entries: StoredEntries,
+  changed: readonly { readonly entry: number; readonly cached: CachedState }[],
+): Promise<readonly WriteResult[]> {
+  const writes = changed.map(({ entry, cached }) => ({
+    key: cached.storeKey,
+    value: Buffer.from(entries[entry]!.reducer.save(cached.state)),
+    expectedVersion: cached.version,
+  }));
+  return store.putMany(writes).catch((cause: unknown) => {
+    throw errors.STORE({ action: "written to" }, { cause });
+  });
 }
 
 /** A bounded cache of one entry's states. */

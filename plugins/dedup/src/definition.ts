@@ -3,6 +3,7 @@ import { realpath } from "node:fs/promises";
 import {
   type CheckContext,
   type Diagnostic,
+  Diagnostics,
   defineMiddleware,
   diagnosticOf,
   type InputCapabilities,
@@ -115,20 +116,13 @@ function openMemory(
 }
 
 function check(settings: DeduplicationSettings, context: CheckContext): readonly Diagnostic[] {
-  const diagnostics: Diagnostic[] = [];
-  const attempt = (path: readonly string[], run: () => void): void => {
-    try {
-      run();
-    } catch (error) {
-      diagnostics.push(diagnosticOf(path, error));
-    }
-  };
+  const report = new Diagnostics();
   const { store, sled_path: sledPath, key, replay_response: replays } = settings;
   const hasOneStore = (store == null) !== (sledPath == null);
-  attempt(hasOneStore ? [store == null ? "sled_path" : "store"] : [], () => {
+  report.attempt(hasOneStore ? [store == null ? "sled_path" : "store"] : [], () => {
     const { kind } = parseLocation(settings, context.route, ".");
     if (replays && kind === "shared")
-      diagnostics.push(
+      report.all.push(
         diagnosticOf(
           ["replay_response"],
           invalidConfig("replay_response needs a store that keeps replies, and a database table keeps only keys", {
@@ -137,12 +131,12 @@ function check(settings: DeduplicationSettings, context: CheckContext): readonly
         ),
       );
   });
-  if (key == null) return diagnostics;
-  attempt(["key"], () => {
+  if (key == null) return report.all;
+  report.attempt(["key"], () => {
     parseKey(key, process.env);
     if (typeof key !== "string" || !isConcatenated(key, process.env)) return;
     const joined = errors.KEY_AMBIGUOUS({ key, list: asList(key) });
-    diagnostics.push({ ...diagnosticOf(["key"], joined), level: "note" });
+    report.all.push({ ...diagnosticOf(["key"], joined), level: "note" });
   });
-  return diagnostics;
+  return report.all;
 }

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { storeScheme } from "@mqb/sdk";
+import { percentDecode, storeScheme } from "@mqb/sdk";
 import type { DeduplicationSettings } from "./config.ts";
 import { invalidConfig, invalidStore } from "./errors.ts";
 
@@ -64,7 +64,7 @@ function folder(url: string, scheme: string | undefined, baseDir: string): Store
   if (path === "") throw invalidStore(url, "it names no folder");
   return {
     kind: "folder",
-    path: resolve(baseDir, scheme === undefined ? path : decode(path)),
+    path: resolve(baseDir, scheme === undefined ? path : percentDecode(path)),
     durable: durable === "true",
   };
 }
@@ -78,15 +78,6 @@ function parse(url: string, known: readonly string[]): { body: string; params: R
     throw invalidStore(url, `unknown parameter "${name}"; it takes: ${known.join(", ")}`);
   }
   return { body: head.replace(/^[a-z][a-z0-9+.-]+:/i, ""), params };
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // A % that starts no escape is literal.
-    return text;
-  }
 }
 
 /** Returns the key folder of a valid configuration, or undefined for other stores. */

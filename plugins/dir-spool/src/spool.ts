@@ -1,6 +1,7 @@
-import { lstat, mkdir, open, opendir, stat } from "node:fs/promises";
+import { lstat, mkdir, opendir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DEFAULT_MODES, type OpenContext, PRIVATE_MODES, type ProvisionContext, provision } from "@mqb/sdk";
+import { syncDirectory as sync } from "@mqb/state";
 import { type Config, suffixOf } from "./config.ts";
 import { codeOf, ignoreMissing } from "./errors.ts";
 import { GUARD_SUFFIX, isShardName } from "./names.ts";
@@ -88,15 +89,9 @@ export class Spool {
 
 /** Makes the entries of a directory durable, on platforms that support it. */
 export async function syncDirectory(path: string): Promise<void> {
-  if (process.platform === "win32") return;
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } catch (error) {
+  await sync(path).catch((error: unknown) => {
     if (codeOf(error) !== "EINVAL" && codeOf(error) !== "ENOTSUP") throw error;
-  } finally {
-    await directory.close();
-  }
+  });
 }
 
 /** Splits items into groups whose files may be open at the same time. */

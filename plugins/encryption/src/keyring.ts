@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Diagnostic, diagnosticOf } from "@mqb/sdk";
+import { type Diagnostic, Diagnostics } from "@mqb/sdk";
 import { aes256Gcm, type Cipher, xchacha } from "./cipher.ts";
 import { invalidConfig } from "./errors.ts";
 
@@ -56,26 +56,19 @@ export function openKeyring(settings: KeySettings, baseDir: string): Keyring {
 
 /** Validates the keys. Key files are not read, because they may exist only on the deployment machine. */
 export function checkKeys(settings: KeySettings): Diagnostic[] {
-  const diagnostics: Diagnostic[] = [];
-  const attempt = (path: readonly string[], run: () => void): void => {
-    try {
-      run();
-    } catch (error) {
-      diagnostics.push(diagnosticOf(path, error));
-    }
-  };
-  attempt(["key_id"], () => checkId("key_id", settings.key_id));
+  const report = new Diagnostics();
+  report.attempt(["key_id"], () => checkId("key_id", settings.key_id));
   let primary: Buffer | undefined;
-  attempt(["key"], () => {
+  report.attempt(["key"], () => {
     primary = readKey("key", settings.key, undefined);
   });
   for (const [id, text] of Object.entries(settings.decrypt_keys ?? {})) {
     const field = `decrypt_keys.${id}`;
-    attempt(["decrypt_keys", id], () => {
+    report.attempt(["decrypt_keys", id], () => {
       checkId(field, id);
       const bytes = readKey(field, text, undefined);
       if (id !== settings.key_id || !primary || !bytes || bytes.equals(primary)) return;
-      diagnostics.push({
+      report.all.push({
         level: "warning",
         path: ["decrypt_keys", id],
         code: "MQB_CONFIG_NO_EFFECT",
@@ -84,7 +77,7 @@ export function checkKeys(settings: KeySettings): Diagnostic[] {
       });
     });
   }
-  return diagnostics;
+  return report.all;
 }
 
 function checkId(field: string, id: string): string {

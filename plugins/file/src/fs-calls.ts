@@ -1,19 +1,30 @@
 import * as fs from "node:fs";
+import { promisify } from "node:util";
 
 // Uses the callback API on raw descriptors, which costs half as much per call as `FileHandle`.
 
 const SEARCH_BYTES = 64 * 1024;
 
 export function open(path: string, flags: number | string, mode?: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.open(path, flags, mode ?? 0o666, (error, fd) => (error ? reject(error) : resolve(fd)));
-  });
+  return promisify(fs.open)(path, flags, mode ?? 0o666);
 }
 
 export function close(fd: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    fs.close(fd, (error) => (error ? reject(error) : resolve()));
-  });
+  return promisify(fs.close)(fd);
+}
+
+export function truncate(fd: number, length: number): Promise<void> {
+  return promisify(fs.ftruncate)(fd, length);
+}
+
+/** Opens a file for reading while `use` runs. */
+export async function withFile<T>(path: string, use: (fd: number) => Promise<T>): Promise<T> {
+  const fd = await open(path, "r");
+  try {
+    return await use(fd);
+  } finally {
+    await close(fd);
+  }
 }
 
 /** Reads into `buffer` at `offset` and returns the byte count, which is short only at the end of the file. */
@@ -80,12 +91,6 @@ export function statIfExists(path: string): Promise<fs.BigIntStats | undefined> 
   });
 }
 
-export function truncate(fd: number, length: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    fs.ftruncate(fd, length, (error) => (error ? reject(error) : resolve()));
-  });
-}
-
 export function sync(fd: number): Promise<void> {
   return new Promise((resolve, reject) => {
     fs.fsync(fd, (error) => (error ? reject(error) : resolve()));
@@ -93,25 +98,15 @@ export function sync(fd: number): Promise<void> {
 }
 
 /** Makes file creations, renames and removals in a directory durable. */
-export async function syncDirectory(path: string): Promise<void> {
-  const fd = await open(path, "r");
-  try {
-    await sync(fd);
-  } finally {
-    await close(fd);
-  }
+export function syncDirectory(path: string): Promise<void> {
+  return withFile(path, sync);
 }
 
 /** Sets the mode and owner of a file. Rejects if the user lacks permission. */
 export async function copyOwnership(fd: number, stats: Pick<fs.BigIntStats, "mode" | "uid" | "gid">): Promise<void> {
   const current = await fstat(fd);
   // Change the owner first, because that clears the set-id bits.
-  if (current.uid !== stats.uid || current.gid !== stats.gid) {
-    await new Promise<void>((resolve, reject) => {
-      fs.fchown(fd, Number(stats.uid), Number(stats.gid), (error) => (error ? reject(error) : resolve()));
-    });
-  }
-  await new Promise<void>((resolve, reject) => {
-    fs.fchmod(fd, Number(stats.mode & 0o7777n), (error) => (error ? reject(error) : resolve()));
-  });
+  if (current.uid !== stats.uid || current.gid !== stats.gid)
+    await promisify(fs.fchown)(fd, Number(stats.uid), Number(stats.gid));
+  await promisify(fs.fchmod)(fd, Number(stats.mode & 0o7777n));
 }

@@ -1,17 +1,17 @@
-import type { OpenContext } from "@mqb/sdk";
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { type FileModes, Mutex, type OpenContext } from "@mqb/sdk";
+import { acquireFileLock } from "@mqb/state";
+import { fileErrors, reasonOf } from "./errors.ts";
 
 /** Mutual exclusion between appending to a file and rewriting it, within one bridge. */
-export class PathLock {
+export class PathLock extends Mutex {
   /** Incremented when the file is replaced, so that appenders reopen it. */
   version = 0;
-  private last: Promise<unknown> = Promise.resolve();
 
-  run<T>(work: () => Promise<T>): Promise<T> {
-    const run = this.last.then(work, work);
+  override run<T>(work: () => Promise<T>): Promise<T> {
     // The closure keeps a weakly held lock alive until the work has finished.
-    const retain = (): PathLock => this;
-    this.last = run.then(retain, retain);
-    return run;
+    return super.run(work).finally(() => this);
   }
 }
 
@@ -27,6 +27,20 @@ export function pathLock(context: Pick<OpenContext, "local">, realPath: string):
   const lock = new PathLock();
   locks.set(realPath, new WeakRef(lock));
   registry.register(lock, realPath);
+  return lock;
+}
+
+/**
+ * Creates the directory of a file that is rewritten in place, and excludes other processes from the file.
+ * @param name The path as configured, for errors.
+ */
+export async function lockOutput(path: string, name: string, modes: FileModes): Promise<{ release(): Promise<void> }> {
+  const lock = await mkdir(dirname(path), { recursive: true, mode: modes.directory })
+    .then(() => acquireFileLock(path, 0))
+    .catch((cause: unknown) => {
+      throw fileErrors.NOT_WRITABLE({ path: name, reason: reasonOf(cause) }, { cause });
+    });
+  if ("holder" in lock) throw fileErrors.LOCKED({ path: name, holder: lock.holder });
   return lock;
 }
 

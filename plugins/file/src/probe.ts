@@ -5,9 +5,10 @@ import { sniffCodec } from "@mqb/codecs";
 import { looksSealed, SNIFF_BYTES } from "@mqb/formats";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk";
 import { isTemplate, templateProbe } from "@mqb/sdk";
+import { nearestDirectory } from "@mqb/state";
 import { deletes, type FileConfig, modeOf, pathOf, writesParts } from "./config.ts";
 import { reasonOf } from "./errors.ts";
-import { close, open, readAt, statIfExists } from "./fs-calls.ts";
+import { readAt, statIfExists, withFile } from "./fs-calls.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
 import { listFiles } from "./source/file-list.ts";
 import { isStdin } from "./source/stream-input.ts";
@@ -101,12 +102,7 @@ async function probeCodec(config: FileConfig, path: string, size: number): Promi
   const configured = config.compression === "none" ? undefined : config.compression;
   let head: Buffer;
   try {
-    const fd = await open(path, "r");
-    try {
-      head = await readAt(fd, 0, SNIFF_BYTES);
-    } finally {
-      await close(fd);
-    }
+    head = await withFile(path, (fd) => readAt(fd, 0, SNIFF_BYTES));
   } catch (error) {
     return failedCheck("codec", `${config.path} cannot be read: ${reasonOf(error)}`, "check its permissions");
   }
@@ -146,14 +142,6 @@ async function probePermission(check: "readable" | "writable", path: string, mod
       `${path} is not ${check}: ${reasonOf(error)}`,
       "check its permissions, and the user that runs mqb",
     );
-  }
-}
-
-/** Returns the nearest existing ancestor directory; the sink creates the rest. */
-async function nearestDirectory(directory: string): Promise<string> {
-  for (let at = directory; ; at = dirname(at)) {
-    const stats = await statIfExists(at).catch(() => undefined);
-    if (stats || at === dirname(at)) return at;
   }
 }
 

@@ -1,6 +1,5 @@
 import { codecOfPath, type ExtensionOptions, formatExtension, isJsonLinesPath } from "@mqb/formats";
-import type { EndpointUri, SchemeDefinition } from "@mqb/sdk";
-import { errors } from "@mqb/sdk";
+import { type EndpointUri, errors, percentDecode, type SchemeDefinition } from "@mqb/sdk";
 import { formatOfPath, isDevice, LOSSLESS_CSV } from "./extensions.ts";
 
 /** `file:name`, `file:/abs/name`, `file:///abs/name`. The extension sets `compression`, and for a bare path also `format`. */
@@ -56,7 +55,7 @@ function pathOf(uri: EndpointUri): string {
     // As in mq-bridge, `file://./name` is a relative path.
     body = host === "." ? `.${body.slice(slash)}` : body.slice(slash);
   }
-  const path = decode(body);
+  const path = percentDecode(body);
   if (path === "" || path === "/") throw missingPath(`file:${uri.body}`);
   return path;
 }
@@ -64,12 +63,4 @@ function pathOf(uri: EndpointUri): string {
 function missingPath(uri: string): Error {
   const hint = "write file:name, file:/abs/name or file:///abs/name";
   return errors.INVALID_URL({ target: "file", reason: `${uri} has no path` }, { hint });
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

@@ -1,5 +1,5 @@
 import { type JsonPath, parsePath } from "@mqb/json";
-import { type CheckContext, type Diagnostic, diagnosticOf, isMqbError, systemClock } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, diagnosticOf, isMqbError, systemClock } from "@mqb/sdk";
 import { type ConfiguredLookup, configuredLookups, type LookupSettings, pathOf } from "./config.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { CacheKey } from "./key.ts";
@@ -30,20 +30,20 @@ export function check(settings: LookupSettings, { children }: CheckContext): rea
 function checkTemplates({ settings, at }: ConfiguredLookup): readonly Diagnostic[] {
   const { metadata, payload, cache } = settings;
   const compile = compiler(systemClock, { next: 0 });
-  return [
-    ...Object.entries(metadata ?? {}).flatMap(([key, text]) => diagnose([...at, "metadata", key], () => compile(text))),
-    ...(payload == null ? [] : diagnose([...at, "payload"], () => compile(payload))),
-    ...(cache == null ? [] : diagnose([...at, "cache", "key"], () => new CacheKey(cache.key, compile))),
-  ];
+  const report = new Diagnostics();
+  for (const [key, text] of Object.entries(metadata ?? {}))
+    report.attempt([...at, "metadata", key], () => compile(text));
+  if (payload != null) report.attempt([...at, "payload"], () => compile(payload));
+  if (cache != null) report.attempt([...at, "cache", "key"], () => new CacheKey(cache.key, compile));
+  return report.all;
 }
 
 function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): readonly Diagnostic[] {
-  const diagnostics: Diagnostic[] = [];
+  const report = new Diagnostics();
   const targets: { readonly into: string; readonly path: JsonPath }[] = [];
   for (const { settings, at } of lookups) {
     const { into } = settings;
-    const intoPath = [...at, "into"];
-    const found = diagnose(intoPath, () => {
+    report.attempt([...at, "into"], () => {
       const hint = "name a field of the payload, or `$` to replace the payload";
       if (at.length === 0 && noInto) throw invalidConfig("lookup.into is missing", { hint });
       if (into === "") throw invalidConfig("lookup.into is empty", { hint });
@@ -60,9 +60,8 @@ function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): re
         });
       if (path.length > 0) targets.push({ into, path });
     });
-    diagnostics.push(...found);
   }
-  return diagnostics;
+  return report.all;
 }
 
 /** Such a lookup fails for every message. mq-bridge does not check this. */
@@ -73,15 +72,6 @@ function checkReplies(lookups: readonly ConfiguredLookup[], children: CheckConte
     const error = errors.NEVER_REPLIES({ path: `lookup.${path}`, type });
     return [{ ...diagnosticOf([...lookup.at, "from"], error), level: "warning" as const }];
   });
-}
-
-function diagnose(path: Diagnostic["path"], validate: () => unknown): readonly Diagnostic[] {
-  try {
-    validate();
-    return [];
-  } catch (error) {
-    return [diagnosticOf(path, error)];
-  }
 }
 
 /** Parses `into`; the empty path is the whole payload. Throws a `config` error. */

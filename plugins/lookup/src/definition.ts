@@ -6,6 +6,7 @@ import {
   isMap,
   type MessageEffects,
   type MiddlewareContext,
+  openAll,
   outputStage,
   payloadPart,
   ReconnectingPublisher,
@@ -20,7 +21,7 @@ import { type ConfiguredLookup, configuredLookups, type LookupSettings, lookupSc
 import type { Lookup } from "./enricher.ts";
 import { CacheKey } from "./key.ts";
 import { compiler, RequestBuilder } from "./request.ts";
-import { lookupStage, openAll } from "./stage.ts";
+import { lookupStage } from "./stage.ts";
 
 /** The state of one lookup that survives reconnects. */
 interface LookupState {
@@ -74,6 +75,7 @@ function openLookups(settings: LookupSettings, context: Context): Promise<readon
       const batchedReplies = context.children[i]?.hints?.batchedReplies ?? false;
       return openLookup(configured, settings, context, batchedReplies);
     }),
+    ({ client }) => client.setup.publisher.close(),
   );
 }
 

@@ -7,6 +7,7 @@ import {
   type Side,
   type Stage,
   type StageResult,
+  settleAll,
 } from "@mqb/sdk";
 import { Enricher, type Lookup, type Policies } from "./enricher.ts";
 import { invalidConfig } from "./errors.ts";
@@ -28,16 +29,6 @@ export function lookupStage(lookups: readonly Lookup[], policies: Policies, side
     close: () => onEachEndpoint(lookups, (publisher) => publisher.close()),
     status: (inner) => statusOf(inner, lookups),
   };
-}
-
-/** Opens the endpoints concurrently. If one fails, closes the others and throws its error. */
-export async function openAll(openings: readonly Promise<Lookup>[]): Promise<readonly Lookup[]> {
-  const settled = await Promise.allSettled(openings);
-  const opened = settled.flatMap((item) => (item.status === "fulfilled" ? [item.value] : []));
-  const failure = settled.find((item) => item.status === "rejected");
-  if (!failure) return opened;
-  await Promise.allSettled(opened.map(({ client }) => client.setup.publisher.close()));
-  throw failure.reason;
 }
 
 function throwIfTransient({ rejected = [] }: StageResult, length: number): void {
@@ -63,7 +54,5 @@ function statusOf(base: EndpointStatus, lookups: readonly Lookup[]): EndpointSta
 
 /** Runs an action on all endpoints concurrently, then throws the first error. */
 async function onEachEndpoint(lookups: readonly Lookup[], action: (publisher: Publisher) => unknown): Promise<void> {
-  const settled = await Promise.allSettled(lookups.map(async ({ client }) => action(client.setup.publisher)));
-  const failure = settled.find((item) => item.status === "rejected");
-  if (failure) throw failure.reason;
+  await settleAll(lookups.map(async ({ client }) => action(client.setup.publisher)));
 }

@@ -1,5 +1,5 @@
 import { resolve, sep } from "node:path";
-import { errors } from "@mqb/sdk";
+import { errors, percentDecode } from "@mqb/sdk";
 
 export type Provider = "s3" | "gs" | "az" | "local";
 
@@ -79,12 +79,4 @@ export function compareKeys(a: string, b: string): number {
 
 function trimSlashes(path: string): string {
   return path.replace(/^\/+|\/+$/g, "");
-}
-
-function percentDecode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

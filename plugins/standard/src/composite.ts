@@ -8,11 +8,13 @@ import {
   type MessageBatch,
   type Outcome,
   type OutputCapabilities,
+  openAll,
   orAborted,
   type ProbeResult,
   type Publisher,
   type ResolvedChild,
   type Side,
+  settleAll,
   within,
 } from "@mqb/sdk";
 import * as z from "zod";
@@ -50,29 +52,18 @@ export async function probeComposite(): Promise<readonly ProbeResult[]> {
 }
 
 /** Opens publishers concurrently. If one fails, closes the others and throws its error. */
-export async function openAll(openings: readonly Promise<Publisher>[]): Promise<Publisher[]> {
-  const settled = await Promise.allSettled(openings);
-  const opened = settled.flatMap((item) => (item.status === "fulfilled" ? [item.value] : []));
-  const failure = settled.find((item) => item.status === "rejected");
-  if (!failure) return opened;
-  await Promise.allSettled(opened.map((item) => item.close()));
-  throw failure.reason;
+export function openPublishers(openings: readonly Promise<Publisher>[]): Promise<Publisher[]> {
+  return openAll(openings, (publisher) => publisher.close());
 }
 
 /** Flushes all publishers, then throws the first error, if any. */
-export function flushAll(publishers: readonly Publisher[]): Promise<void> {
-  return runAll(publishers, async (item) => item.flush?.());
+export async function flushAll(publishers: readonly Publisher[]): Promise<void> {
+  await settleAll(publishers.map(async (item) => item.flush?.()));
 }
 
 /** Closes all publishers, then throws the first error, if any. */
-export function closeAll(publishers: readonly Publisher[]): Promise<void> {
-  return runAll(publishers, (item) => item.close());
-}
-
-async function runAll(publishers: readonly Publisher[], action: (item: Publisher) => Promise<void>): Promise<void> {
-  const settled = await Promise.allSettled(publishers.map(action));
-  const failure = settled.find((item) => item.status === "rejected");
-  if (failure) throw failure.reason;
+export async function closeAll(publishers: readonly Publisher[]): Promise<void> {
+  await settleAll(publishers.map((item) => item.close()));
 }
 
 /** Returns the status of a wrapped endpoint. One that reports none is healthy. */

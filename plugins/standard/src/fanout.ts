@@ -19,7 +19,7 @@ import {
   combineStatuses,
   endpointField,
   flushAll,
-  openAll,
+  openPublishers,
   type Part,
   probeComposite,
   sendParts,
@@ -52,7 +52,7 @@ export const fanout = defineEndpoint({
     capabilities: (_, { children }) => combineCapabilities(children),
     async open(legs, context) {
       const { route, clock, log } = context;
-      const opened = await openAll(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
+      const opened = await openPublishers(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
       const accepted = context.session.ensure(ACCEPTED_CACHE, () => new AcceptedCache());
       return new FanoutPublisher({ legs: opened, accepted, route, clock, log });
     },

@@ -12,6 +12,7 @@ import {
   kindOf,
   Message,
   type MessageBatch,
+  Mutex,
   type Outcome,
   type OutputCapabilities,
   type Publisher,
@@ -73,7 +74,7 @@ class ReaderPublisher implements Publisher {
   private readonly setup: ReaderSetup;
   private readonly closing = new AbortController();
   /** Serializes reads of the source. */
-  private mutex: Promise<unknown> = Promise.resolve();
+  private readonly mutex = new Mutex();
   /** Messages that were read but not returned yet: a surplus, or the result of an aborted send. */
   private buffered: { readonly delivery: Delivery; next: number } | undefined;
 
@@ -83,9 +84,7 @@ class ReaderPublisher implements Publisher {
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (batch.length === 0) return Promise.resolve(undefined);
-    const result = this.mutex.then(() => this.replyAll(batch, signal));
-    this.mutex = result.catch(() => {});
-    return result;
+    return this.mutex.run(() => this.replyAll(batch, signal));
   }
 
   async close(): Promise<void> {

@@ -4,8 +4,8 @@ import {
   type ChildEndpoint,
   type Clock,
   type Diagnostic,
+  Diagnostics,
   defineEndpoint,
-  diagnosticOf,
   type EndpointConfig,
   type EndpointStatus,
   type ExpressionCompiler,
@@ -27,7 +27,7 @@ import {
   combineStatuses,
   endpointField,
   flushAll,
-  openAll,
+  openPublishers,
   type Part,
   probeComposite,
   sendParts,
@@ -131,21 +131,17 @@ async function open(settings: SwitchSettings, context: OpenContext): Promise<Swi
   const { route, clock, log, draining } = context;
   const router = routerOf(settings, () => context.expressions());
   const children = destinationsOf(settings);
-  const opened = await openAll(children.map(({ endpoint, path }) => context.openPublisher(endpoint, path)));
+  const opened = await openPublishers(children.map(({ endpoint, path }) => context.openPublisher(endpoint, path)));
   const destinations = new Map(children.map(({ path }, index) => [[path].flat().join("."), opened[index]!]));
   return new SwitchPublisher({ router, destinations, route, clock, log, draining });
 }
 
 /** Compiles every expression and reports errors at its configuration path. */
 function check({ when }: SwitchSettings, context: CheckContext): Diagnostic[] {
-  return (when ?? []).flatMap((item, index): Diagnostic[] => {
-    try {
-      context.expressions().predicate(item.if);
-      return [];
-    } catch (error) {
-      return [diagnosticOf(["when", index, "if"], error)];
-    }
-  });
+  const report = new Diagnostics();
+  for (const [index, item] of (when ?? []).entries())
+    report.attempt(["when", index, "if"], () => context.expressions().predicate(item.if));
+  return report.all;
 }
 
 interface SwitchSetup {

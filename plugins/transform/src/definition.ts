@@ -5,6 +5,7 @@ import {
   batchStage,
   type CheckContext,
   type Diagnostic,
+  Diagnostics,
   defineMiddleware,
   diagnosticOf,
   type OpenContext,
@@ -83,17 +84,10 @@ async function readSchema(file: string, { baseDir, session }: OpenContext): Prom
 
 /** Does not read the schema file, which may exist only on the deployment machine. */
 function check(settings: TransformSettings, context: CheckContext): readonly Diagnostic[] {
-  const diagnostics: Diagnostic[] = [];
-  const attempt = (path: readonly string[], compile: () => void): void => {
-    try {
-      compile();
-    } catch (error) {
-      diagnostics.push(diagnosticOf(path, error));
-    }
-  };
+  const report = new Diagnostics();
   const { mapping, expression, schema, schema_file } = settings;
   if (schema != null && schema_file != null)
-    diagnostics.push(
+    report.all.push(
       diagnosticOf(
         [],
         invalidConfig("transform", "transform.schema and transform.schema_file are mutually exclusive", {
@@ -101,21 +95,15 @@ function check(settings: TransformSettings, context: CheckContext): readonly Dia
         }),
       ),
     );
-  for (const [key, rule] of Object.entries(mapping ?? {})) attempt(["mapping", key], () => checkRule(key, rule));
-  if (expression != null) attempt(["expression"], () => context.expressions().evaluator(expression));
+  for (const [key, rule] of Object.entries(mapping ?? {})) report.attempt(["mapping", key], () => checkRule(key, rule));
+  if (expression != null) report.attempt(["expression"], () => context.expressions().evaluator(expression));
   if (schema != null) {
-    attempt(["schema"], () => {
+    report.attempt(["schema"], () => {
       const { ignored } = compileSchema(toJsonValue(schema), optionsOf(settings));
-      if (ignored.length === 0) return;
-      diagnostics.push({
-        level: "note",
-        path: ["schema"],
-        code: "MQB_CONFIG_NO_EFFECT",
-        message: describeIgnored(ignored),
-      });
+      if (ignored.length > 0) report.noEffect("schema", describeIgnored(ignored), undefined, "note");
     });
   }
-  return diagnostics;
+  return report.all;
 }
 
 function describeIgnored(keywords: readonly string[]): string {

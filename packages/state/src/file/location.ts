@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { percentDecode } from "@mqb/core/plugin";
 import { stateErrors } from "../errors.ts";
 import { parseStateUrl } from "../state-url.ts";
 
@@ -24,14 +25,5 @@ export function locateStateFile(url: string, baseDir: string): string {
       throw stateErrors.INVALID_URL({ url, reason: "it is not a valid path on this platform" }, { cause });
     }
   }
-  return resolve(baseDir, decode(body));
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // A % that encodes nothing is part of the name.
-    return text;
-  }
+  return resolve(baseDir, percentDecode(body));
 }

@@ -6,7 +6,7 @@ import { parseDocument } from "./document.ts";
 
 /** Inspects the state file and its directory without creating either. */
 export async function probeStore(path: string): Promise<ProbeResult[]> {
-  const directory = await nearestExistingDirectory(dirname(path));
+  const directory = await nearestDirectory(dirname(path));
   // Every write replaces the file, so the directory must be writable.
   return [await probeContents(path), await probeWritable(directory)];
 }
@@ -37,7 +37,8 @@ async function probeWritable(directory: string): Promise<ProbeResult> {
   }
 }
 
-async function nearestExistingDirectory(directory: string): Promise<string> {
+/** Returns `directory` if it exists, otherwise its nearest existing ancestor. */
+export async function nearestDirectory(directory: string): Promise<string> {
   for (let at = directory; ; at = dirname(at)) {
     if (at === dirname(at) || (await stat(at).catch(() => undefined))) return at;
   }

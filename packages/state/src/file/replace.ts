@@ -38,8 +38,8 @@ async function modeOf(path: string): Promise<number> {
   return mode & 0o777;
 }
 
-/** Makes the rename durable. Windows cannot sync a directory. */
-async function syncDirectory(directory: string): Promise<void> {
+/** Makes the entries of a directory durable. Windows cannot sync a directory, and does not need to. */
+export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === "win32") return;
   const handle = await open(directory, "r");
   try {

@@ -17,17 +17,6 @@ export interface Mode {
   close(): Promise<void>;
 }
 
-/** Runs tasks one at a time, in call order. */
-export class Mutex {
-  private last: Promise<unknown> = Promise.resolve();
-
-  run<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.last.then(work);
-    this.last = result.catch(() => {});
-    return result;
-  }
-}
-
 /** States that exist only in this process. */
 export class InMemoryMode implements Mode, States {
   private readonly aggregator: Aggregator;
@@ -57,7 +46,7 @@ export class InMemoryMode implements Mode, States {
   set(entry: number, key: string, cached: CachedState | undefined, state: unknown): void {
     // Each entry has its own table, so a key can be new in one and known in another.
     if (cached) cached.state = state;
-    else this.caches[entry]!.add(key, createCachedState("", state, null));
+    else this.caches[entry]!.add(key, createCachedState("", state));
   }
 
   async close(): Promise<void> {}

@@ -1,10 +1,9 @@
-import type { MessageBatch, StateStore } from "@mqb/sdk";
+import { type MessageBatch, Mutex, type StateStore } from "@mqb/sdk";
 import type { Aggregator, BatchResults } from "../aggregator.ts";
 import { errors } from "../errors.ts";
-import { toStoreKey } from "../key.ts";
 import type { ResultWriter } from "../result.ts";
-import { type CachedState, createCachedState, loadStates, type States } from "../states.ts";
-import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
+import { type CachedState, loadStates, type States, saveStates } from "../states.ts";
+import type { AggregatedBatch, Mode } from "./mode.ts";
 
 /** Maximum attempts when other writers change the same states. */
 const MAX_ATTEMPTS = 32;
@@ -32,13 +31,7 @@ export class SharedMode implements Mode {
     return this.mutex.run(async () => {
       const { aggregator, store } = this;
       const keys = aggregator.keys(batch);
-      const loaded = this.emptyStates(keys);
-      await loadStates(
-        store,
-        aggregator.entries,
-        loaded.flatMap((table, entry) => [...table.values()].map((cached) => ({ entry, cached }))),
-      );
-      const states = new BatchStates(loaded);
+      const states = new BatchStates(await loadStates(store, this.prefix, aggregator.entries, keys));
       const batchResults = aggregator.aggregate(batch, states, keys);
       if (!this.readOnly) await this.write(batchResults, states, keys);
       return this.writer.run(batchResults);
@@ -47,20 +40,6 @@ export class SharedMode implements Mode {
 
   async close(): Promise<void> {
     await this.mutex.run(() => this.store.close());
-  }
-
-  /** Creates an empty state for each key, by entry. */
-  private emptyStates(keys: readonly (string | undefined)[]): Map<string, CachedState>[] {
-    const { entries } = this.aggregator;
-    const loaded = entries.map(() => new Map<string, CachedState>());
-    for (let at = 0; at < keys.length; at++) {
-      const key = keys[at];
-      if (key === undefined) continue;
-      const e = at % entries.length;
-      if (!loaded[e]!.has(key))
-        loaded[e]!.set(key, createCachedState(toStoreKey(this.prefix, entries[e]!.into, key), undefined, null));
-    }
-    return loaded;
   }
 
   private async write(
@@ -72,17 +51,7 @@ export class SharedMode implements Mode {
     for (let times = 0; ; times++) {
       const changed = states.takeChanged();
       if (changed.length === 0) return;
-      const writes = changed.map(({ entry, cached }) => ({
-        key: cached.storeKey,
-        value: Buffer.from(entries[entry]!.reducer.save(cached.state)),
-        expectedVersion: cached.version,
-      }));
-      let results: Awaited<ReturnType<StateStore["putMany"]>>;
-      try {
-        results = await this.store.putMany(writes);
-      } catch (cause) {
-        throw errors.STORE({ action: "written to" }, { cause });
-      }
+      const results = await saveStates(this.store, entries, changed);
       const conflicts = entries.map(() => new Set<string>());
       for (const [i, { entry, key, cached }] of changed.entries()) {
         const result = results[i]!;

@@ -1,12 +1,10 @@
-import type { MessageBatch, StateStore } from "@mqb/sdk";
-import { errors as commonErrors } from "@mqb/sdk";
+import { errors as commonErrors, type MessageBatch, Mutex, type StateStore } from "@mqb/sdk";
 import type { Aggregator } from "../aggregator.ts";
 import { errors } from "../errors.ts";
-import { toStoreKey } from "../key.ts";
 import type { ResultWriter } from "../result.ts";
-import { type CachedState, createCachedState, loadStates, StateCache, type States } from "../states.ts";
+import { type CachedState, loadStates, StateCache, type States, saveStates } from "../states.ts";
 import type { WriterLease } from "./lease.ts";
-import { type AggregatedBatch, type Mode, Mutex } from "./mode.ts";
+import type { AggregatedBatch, Mode } from "./mode.ts";
 
 /**
  * Keeps states in memory and writes them in the background, one write at a time. If a write fails, the cached states
@@ -91,17 +89,8 @@ export class WriteBehindMode implements Mode, States {
   }
 
   private async load(keys: readonly (string | undefined)[]): Promise<void> {
-    const { entries } = this.aggregator;
-    const missing = entries.map(() => new Map<string, CachedState>());
-    for (let at = 0; at < keys.length; at++) {
-      const key = keys[at];
-      const e = at % entries.length;
-      if (key === undefined || this.caches[e]!.find(key) || missing[e]!.has(key)) continue;
-      missing[e]!.set(key, createCachedState(toStoreKey(this.prefix, entries[e]!.into, key), undefined, null));
-    }
     const { generation } = this;
-    const list = missing.flatMap((states, entry) => [...states.values()].map((cached) => ({ entry, cached })));
-    await loadStates(this.store, entries, list);
+    const missing = await loadStates(this.store, this.prefix, this.aggregator.entries, keys, this.caches);
     if (generation !== this.generation) return;
     for (const [e, states] of missing.entries()) for (const [key, cached] of states) this.caches[e]!.add(key, cached);
   }
@@ -132,21 +121,11 @@ export class WriteBehindMode implements Mode, States {
   }
 
   private async put(changed: ReadonlyMap<CachedState, number>): Promise<void> {
-    const { entries } = this.aggregator;
-    const writes = Array.from(changed, ([cached, entry]) => ({
-      key: cached.storeKey,
-      value: Buffer.from(entries[entry]!.reducer.save(cached.state)),
-      expectedVersion: cached.version,
-    }));
+    const writes = Array.from(changed, ([cached, entry]) => ({ entry, cached }));
     this.lease.check();
-    let results: Awaited<ReturnType<StateStore["putMany"]>>;
-    try {
-      results = await this.store.putMany(writes);
-    } catch (cause) {
-      throw errors.STORE({ action: "written to" }, { cause });
-    }
+    const results = await saveStates(this.store, this.aggregator.entries, writes);
     let conflicts = 0;
-    for (const [i, cached] of [...changed.keys()].entries()) {
+    for (const [i, { cached }] of writes.entries()) {
       const result = results[i]!;
       cached.unsaved -= 1;
       if (result.type === "written") cached.version = result.version;

@@ -1,4 +1,4 @@
-import { type FileHandle, mkdir, open, readdir, rm, stat } from "node:fs/promises";
+import { type FileHandle, mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { errors, folderUnavailable, notAFolder } from "../errors.ts";
 
@@ -53,17 +53,6 @@ export async function createFolder(folder: string): Promise<void> {
       () => false,
     );
     throw isFile ? notAFolder(folder, { cause }) : folderUnavailable(folder, "stored", { cause });
-  }
-}
-
-/** Makes directory entries durable. Windows cannot sync a directory and does not need to. */
-export async function syncFolder(folder: string): Promise<void> {
-  if (process.platform === "win32") return;
-  const handle = await open(folder, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }
 

@@ -2,8 +2,9 @@ import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Message } from "@mqb/sdk";
 import { describeError } from "@mqb/sdk";
+import { syncDirectory } from "@mqb/state";
 import { closedError, folderUnavailable } from "../errors.ts";
-import { fileName, syncFolder, writeAll } from "./folder.ts";
+import { fileName, writeAll } from "./folder.ts";
 import { FRAME_HEADER_SIZE, frameEnd, headerOf, readReply } from "./frame.ts";
 
 /** The segment size. Expired keys are deleted one segment at a time. */
@@ -173,7 +174,7 @@ export class Log {
     const file = await open(this.path(segment.number), "wx", 0o600);
     await writeAll(file, [header], 0);
     await file.sync();
-    await syncFolder(this.options.folder);
+    await syncDirectory(this.options.folder);
     segments.push(segment);
     this.active = { segment, file };
     await this.removeExpired();

@@ -2,10 +2,10 @@ import { randomBytes } from "node:crypto";
 import { open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger } from "@mqb/sdk";
-import { acquireFileLock, type FileLockResult } from "@mqb/state";
+import { acquireFileLock, type FileLockResult, syncDirectory } from "@mqb/state";
 import { errors, folderUnavailable, invalidConfig } from "../errors.ts";
 import { Table } from "../table/table.ts";
-import { createFolder, fileName, listFiles, removeTemporaryFiles, syncFolder, writeAll } from "./folder.ts";
+import { createFolder, fileName, listFiles, removeTemporaryFiles, writeAll } from "./folder.ts";
 import { FrameKind, HEADER_SIZE, headerOf, KEY_SIZE, keysFrame, seal, VERSION } from "./frame.ts";
 import { Log, readSegment, type Segment, type StoredReply } from "./log.ts";
 import { forEachKey, type Scan, scan } from "./scan.ts";
@@ -177,7 +177,7 @@ async function compact(folder: string, { segments, seed }: Loaded, now: number):
     await file.close();
   }
   await rename(`${path}.tmp`, path);
-  await syncFolder(folder);
+  await syncDirectory(folder);
   for (const segment of segments) await rm(join(folder, fileName(segment.number)), { force: true });
 }
 

@@ -1,8 +1,9 @@
 import { constants } from "node:fs";
-import { copyFile, link, open, rename, rm, stat } from "node:fs/promises";
+import { copyFile, link, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { syncDirectory } from "@mqb/state";
 import { folderUnavailable } from "../errors.ts";
-import { fileName, listFiles, syncFolder, writeAll } from "./folder.ts";
+import { fileName, listFiles } from "./folder.ts";
 import { HEADER_SIZE, headerOf } from "./frame.ts";
 import { readSegment } from "./log.ts";
 import { checkHeader, lockFolder } from "./open.ts";
@@ -64,7 +65,7 @@ async function repairFile(folder: string, number: number, scanned: Scan, seed: B
     await link(file, kept).catch(() => copyFile(file, kept, constants.COPYFILE_EXCL));
     await rename(`${file}.tmp`, file);
   }
-  await syncFolder(folder);
+  await syncDirectory(folder);
   const lost = usable
     ? sizeOf(scanned.damaged) + (scanned.unfinished ? sizeOf([scanned.unfinished]) : 0)
     : scanned.size;
@@ -73,13 +74,8 @@ async function repairFile(folder: string, number: number, scanned: Scan, seed: B
 
 async function write(path: string, header: Buffer, bytes: Buffer, frames: readonly Range[]): Promise<void> {
   await rm(path, { force: true });
-  const file = await open(path, "wx", 0o600);
-  try {
-    await writeAll(file, [header, ...frames.map(({ from, to }) => bytes.subarray(from, to))], 0);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  const chunks = [header, ...frames.map(({ from, to }) => bytes.subarray(from, to))];
+  await writeFile(path, Buffer.concat(chunks), { flag: "wx", mode: 0o600, flush: true });
 }
 
 function sizeOf(ranges: readonly Range[]): number {

@@ -1,5 +1,13 @@
 import { createHash } from "node:crypto";
-import { asBuffer, type Clock, type MessageBatch, type StateEntry, type StateStore, type StateWrite } from "@mqb/sdk";
+import {
+  asBuffer,
+  type Clock,
+  type MessageBatch,
+  Mutex,
+  type StateEntry,
+  type StateStore,
+  type StateWrite,
+} from "@mqb/sdk";
 import { KeyKind } from "../key/hash.ts";
 import { KeyReader } from "../key/reader.ts";
 import type { Env, KeyConfig } from "../key/template.ts";
@@ -17,7 +25,7 @@ export interface Claim {
   /** When the reservation expires. */
   until: number;
   /** Serializes the operations on this claim. */
-  mutex: Promise<unknown>;
+  readonly mutex: Mutex;
 }
 
 /** The state of a key in the store. */
@@ -49,7 +57,7 @@ export class Claims {
         versions.push(result.version);
       } else others.set(keys[i]!, stateOf(result.current));
     }
-    return { claim: { keys: reservedKeys, versions, until, mutex: Promise.resolve() }, others };
+    return { claim: { keys: reservedKeys, versions, until, mutex: new Mutex() }, others };
   }
 
   async getStates(keys: readonly string[]): Promise<ReadonlyMap<string, KeyState>> {
@@ -59,7 +67,7 @@ export class Claims {
 
   /** Extends a reservation. Returns how many keys were taken over. */
   renew(claim: Claim): Promise<number> {
-    return this.serialize(claim, async () => {
+    return claim.mutex.run(async () => {
       const until = this.clock.now() + CLAIM_MS;
       const held = heldIndices(claim);
       const results = await this.store.putMany(held.map((i) => write(claim, i, CLAIMED, until)));
@@ -76,7 +84,7 @@ export class Claims {
 
   /** Stores the accepted keys and releases the others. Returns how many were taken over. */
   settle(claim: Claim, failed: Uint8Array | undefined, expiresAt: number): Promise<number> {
-    return this.serialize(claim, async () => {
+    return claim.mutex.run(async () => {
       const held = heldIndices(claim);
       const lost = claim.versions.length - held.length;
       const accepted = failed ? held.filter((i) => failed[i] !== 1) : held;
@@ -89,12 +97,6 @@ export class Claims {
 
   close(): Promise<void> {
     return this.store.close();
-  }
-
-  private serialize<T>(claim: Claim, work: () => Promise<T>): Promise<T> {
-    const result = claim.mutex.then(work);
-    claim.mutex = result.catch(() => {});
-    return result;
   }
 }
 

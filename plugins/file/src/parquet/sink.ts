@@ -1,5 +1,5 @@
 import { createReadStream } from "node:fs";
-import { mkdir, realpath, rename, rm } from "node:fs/promises";
+import { realpath, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { createDecoder, csvSettings } from "@mqb/formats";
 import { type JsonObject, writeJson } from "@mqb/json";
@@ -13,13 +13,13 @@ import {
   fileModes,
   isMqbError,
   type MessageBatch,
+  Mutex,
   type OpenContext,
   type Outcome,
   once,
   type Publisher,
   type TableDescription,
 } from "@mqb/sdk";
-import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
 import {
@@ -34,7 +34,7 @@ import {
   truncate,
   writeAll,
 } from "../fs-calls.ts";
-import { PathLock } from "../paths.ts";
+import { lockOutput } from "../paths.ts";
 import { isStdout } from "../sink/stream-publisher.ts";
 import { journalOf, openParquetFile } from "./source.ts";
 
@@ -103,7 +103,7 @@ class JournaledParquet {
   private readonly lock: { release(): Promise<void> };
   /** The mode of a new file. */
   private mode = DEFAULT_MODES.file;
-  private readonly mutex = new PathLock();
+  private readonly mutex = new Mutex();
   private journal: { readonly fd: number; size: number } | undefined;
   private readonly declared = new Map<string, ColumnDescription>();
   private schema = new RowSchema(this.declared);
@@ -141,12 +141,7 @@ class JournaledParquet {
         ({ type }) => !/^(?:integer|float|boolean|array)$/.test(type.kind),
       );
     }
-    const lock = await mkdir(dirname(path), { recursive: true, mode: fileModes(context).directory })
-      .then(() => acquireFileLock(path, 0))
-      .catch((cause: unknown) => {
-        throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
-      });
-    if ("holder" in lock) throw fileErrors.LOCKED({ path: config.path, holder: lock.holder });
+    const lock = await lockOutput(path, config.path, fileModes(context));
     if (!context.draining)
       context.log.info(
         `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,

@@ -1,7 +1,7 @@
 import { formatErrors, openUnpacker, type Packing, parseHeader } from "@mqb/formats";
 import { MAX_HEADER_BYTES, type RecordSettings } from "../config.ts";
 import { reasonOf } from "../errors.ts";
-import { close, open, readAt } from "../fs-calls.ts";
+import { readAt, withFile } from "../fs-calls.ts";
 
 /**
  * Returns the columns of a file's header. Rejects with a `connection` error if it is unreadable, because appending a
@@ -24,9 +24,8 @@ export async function readHeader(path: string, settings: RecordSettings): Promis
 }
 
 /** Returns the first decoded bytes of a file. */
-export async function readHead(path: string, packing: Packing): Promise<Buffer> {
-  const fd = await open(path, "r");
-  try {
+export function readHead(path: string, packing: Packing): Promise<Buffer> {
+  return withFile(path, async (fd) => {
     const unpacker = await openUnpacker(packing, path);
     if (!unpacker) return await readAt(fd, 0, MAX_HEADER_BYTES);
     try {
@@ -40,9 +39,7 @@ export async function readHead(path: string, packing: Packing): Promise<Buffer> 
     } finally {
       unpacker.close();
     }
-  } finally {
-    await close(fd);
-  }
+  });
 }
 
 function sameNames(a: readonly string[], b: readonly string[]): boolean {

@@ -1,23 +1,22 @@
 import { constants } from "node:fs";
-import { mkdir, realpath } from "node:fs/promises";
+import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
 import {
   encodeUntilFailure,
   errors,
-  type FileModes,
   fileModes,
+  Mutex,
   type OpenContext,
   once,
   type Publisher,
   sessionKey,
 } from "@mqb/sdk";
-import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf, settingsConflictError } from "../errors.ts";
 import { close, fstat, open, readAt, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
-import { PathLock } from "../paths.ts";
+import { lockOutput } from "../paths.ts";
 import { compressChunks, outcomesOf } from "./encode.ts";
 import { openStreamTarget } from "./stream-publisher.ts";
 
@@ -99,7 +98,9 @@ async function openFile(
   context: OpenContext,
 ): Promise<ArrayTarget> {
   const path = await realpath(configured).catch(() => configured);
-  const create = () => ArrayFile.open(config, path, compressor, fileModes(context));
+  const modes = fileModes(context);
+  const create = async () =>
+    new ArrayFile(config, path, compressor, await lockOutput(path, config.path, modes), modes.file);
   const { value: file, release } = await context.share(`file:json:${path}`, create, (opened) => opened.close());
   if (file.compression !== config.compression) {
     await release();
@@ -119,10 +120,10 @@ class ArrayFile {
   private readonly compressor: Compressor | undefined;
   private readonly lock: { release(): Promise<void> };
   private readonly mode: number;
-  private readonly mutex = new PathLock();
+  private readonly mutex = new Mutex();
   private isDirectorySynced = false;
 
-  private constructor(
+  constructor(
     config: FileConfig,
     path: string,
     compressor: Compressor | undefined,
@@ -135,21 +136,6 @@ class ArrayFile {
     this.path = path;
     this.compressor = compressor;
     this.lock = lock;
-  }
-
-  static async open(
-    config: FileConfig,
-    path: string,
-    compressor: Compressor | undefined,
-    modes: FileModes,
-  ): Promise<ArrayFile> {
-    const lock = await mkdir(dirname(path), { recursive: true, mode: modes.directory })
-      .then(() => acquireFileLock(path, 0))
-      .catch((cause: unknown) => {
-        throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
-      });
-    if ("holder" in lock) throw fileErrors.LOCKED({ path: config.path, holder: lock.holder });
-    return new ArrayFile(config, path, compressor, lock, modes.file);
   }
 
   /** Opens the file for each batch, which also handles a file that was moved or emptied in the meantime. */

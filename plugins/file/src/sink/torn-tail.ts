@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { close, endOfLast, fstat, open, truncate } from "../fs-calls.ts";
-import { isAbandoned, type ProcessStamp, OWN_STAMP } from "../process-stamp.ts";
+import { endOfLast, fstat, truncate, withFile } from "../fs-calls.ts";
+import { isAbandoned, OWN_STAMP, type ProcessStamp } from "../process-stamp.ts";
 
 /** An append in progress: the process, the inode, the previous size and the length. */
 interface Append extends ProcessStamp {
@@ -84,12 +84,7 @@ function findTornWrite(
  * Returns the end of the last record in `[from, to)`, or `from`. Reopens the file, because appenders are write-only.
  */
 async function lastRecordEnd(path: string, from: number, to: number, terminator: Uint8Array): Promise<number> {
-  const reader = await open(path, "r");
-  try {
-    return (await endOfLast(reader, terminator, from, to)) ?? from;
-  } finally {
-    await close(reader);
-  }
+  return (await withFile(path, (fd) => endOfLast(fd, terminator, from, to))) ?? from;
 }
 
 function readMark(path: string): Append | undefined {

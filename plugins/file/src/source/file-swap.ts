@@ -5,8 +5,19 @@ import { basename, dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Clock, Logger } from "@mqb/sdk";
 import { reasonOf } from "../errors.ts";
-import { close, copyOwnership, fstat, open, readAt, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
-import { OWN_STAMP, isAbandoned } from "../process-stamp.ts";
+import {
+  close,
+  copyOwnership,
+  fstat,
+  open,
+  readAt,
+  statIfExists,
+  sync,
+  syncDirectory,
+  withFile,
+  writeAll,
+} from "../fs-calls.ts";
+import { isAbandoned, OWN_STAMP } from "../process-stamp.ts";
 
 /** The bytes `[from, to)` of an open file; to its end if `to` is omitted. */
 export interface FileRange {
@@ -178,14 +189,10 @@ export async function recover(path: string, clock: Clock, log: Logger): Promise<
 /** Inserts `late` at offset `at`. Returns false if the path names a different file by now. */
 async function splice(target: Omit<Replacement, "parts" | "readers">, at: number, late: FileRange): Promise<boolean> {
   if ((await statIfExists(target.path))?.ino !== target.ino) return false;
-  const fd = await open(target.path, "r");
-  const parts = [{ fd, from: 0, to: at }, late, { fd, from: at }];
-  let files: FileSwap | undefined;
-  try {
-    files = await FileSwap.begin({ ...target, parts, readers: 0 });
-  } finally {
-    await close(fd);
-  }
+  const files = await withFile(target.path, (fd) => {
+    const parts = [{ fd, from: 0, to: at }, late, { fd, from: at }];
+    return FileSwap.begin({ ...target, parts, readers: 0 });
+  });
   if (!files) return false;
   await delay(IDLE_MS);
   const size = await files.poll();

@@ -1,6 +1,6 @@
 import type { BigIntStats } from "node:fs";
 import { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "@mqb/formats";
-import type { Clock, Logger } from "@mqb/sdk";
+import { type Clock, type Logger, Mutex } from "@mqb/sdk";
 import { poisonRecycled } from "@mqb/sdk/unstable";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
@@ -98,7 +98,7 @@ export class RegularInput implements ByteInput {
   private readonly successors: Successor[] = [];
   /** When the replacement was first detected. */
   private replacedSince: number | undefined;
-  private busy: Promise<unknown> = Promise.resolve();
+  private readonly mutex = new Mutex();
   private closed = false;
   /** Recycled read buffers. */
   private readonly pool: Buffer[] = [];
@@ -116,7 +116,7 @@ export class RegularInput implements ByteInput {
   }
 
   next(): Promise<Chunk | "end"> {
-    return this.exclusively(() => this.readChunk());
+    return this.mutex.run(() => this.readChunk());
   }
 
   /** Callers that recycle buffers receive kernel buffers, which avoid a copy. */
@@ -127,10 +127,10 @@ export class RegularInput implements ByteInput {
 
   /** Called at the end of the file to detect growth, truncation or replacement. Waits once if nothing has changed. */
   async follow(signal: AbortSignal): Promise<FollowResult> {
-    let result = await this.exclusively(() => this.inspect());
+    let result = await this.mutex.run(() => this.inspect());
     if (result === "nothing" && this.options.draining && this.finishCompaction) {
       await this.finishCompaction();
-      result = await this.exclusively(() => this.inspect());
+      result = await this.mutex.run(() => this.inspect());
     }
     if (result !== "nothing" || this.options.draining || this.closed) return result;
     if (!this.watcher.listening) this.watcher.listen();
@@ -140,7 +140,7 @@ export class RegularInput implements ByteInput {
 
   /** Runs `work` while nothing is being read. */
   whilePaused(work: () => Promise<void>): Promise<void> {
-    return this.exclusively(work);
+    return this.mutex.run(work);
   }
 
   /**
@@ -195,7 +195,7 @@ export class RegularInput implements ByteInput {
     this.closed = true;
     this.cancelSearch?.();
     this.watcher.close();
-    await this.busy.catch(() => {});
+    await this.mutex.idle();
     for (const buffer of this.pool.splice(0)) this.releaseBuffer(buffer);
     for (const { fd } of this.successors.splice(0)) await close(fd);
     await close(this.fd);
@@ -330,7 +330,7 @@ export class RegularInput implements ByteInput {
       if ((await this.openSuccessor()) || this.closed) return;
       this.cancelSearch = this.options.clock.timer(POLL_MS, () => this.onRenamed());
     };
-    this.exclusively(search).catch(() => {});
+    this.mutex.run(search).catch(() => {});
   }
 
   /** Opens the file at the path if it is a new one. Returns false if the path does not exist. */
@@ -376,11 +376,5 @@ export class RegularInput implements ByteInput {
   /** Extends the identity's head as the file grows. Call only after verifying the existing head. */
   private async extendHead(): Promise<void> {
     if (this.generation.identity.head.length < HEAD_BYTES) this.generation.identity = await identityOf(this.fd);
-  }
-
-  private exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const run = this.busy.then(work, work);
-    this.busy = run.catch(() => {});
-    return run;
   }
 }
