@@ -5,6 +5,7 @@
  */
 
 export * from "@mqb/core/unstable";
+export { BatchBuilder } from "./batch-builder.ts";
 
 declare module "./stage/types.ts" {
   interface Stage {

@@ -1,6 +1,6 @@
 import { compileFields, type FieldFinder, FieldKind, type JsonPath, spliceFields } from "@mqb/json";
 import type { MessageBatch, Metadata } from "@mqb/sdk";
-import { fieldsFrom, GrowingBuffer, type Slab, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
+import { BatchBuilder, GrowingBuffer } from "@mqb/sdk/unstable";
 import type { BatchResults, Entry } from "./aggregator.ts";
 
 /** The output of a batch. */
@@ -17,7 +17,6 @@ export interface Result {
   readonly reasons: readonly string[];
 }
 
-const LINE_BREAK = 10;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const COMMA = 0x2c;
@@ -55,45 +54,32 @@ export class ResultWriter {
     const { batch, reasons } = batchResults;
     const { length } = batch;
     const out = new GrowingBuffer(Math.ceil(batch.byteLength * this.growth * 1.05) + 64 * length);
-    const terminated = endsInLineBreaks(batch.unsafeSlab);
-    const starts = new Uint32Array(length);
-    const ends = new Uint32Array(length);
-    const keptIndices = new Uint32Array(length);
+    const builder = new BatchBuilder(batch, out);
     const rejected: { index: number; reason: string }[] = [];
-    let addedMetadata: Map<number, readonly [string, string][]> | undefined;
+    const marks = new Map<number, readonly [string, string][]>();
     let [late, skipped]: (string | undefined)[] = [];
     const skipReasons: string[] = [];
-    let kept = 0;
     for (let index = 0; index < length; index++) {
       const reason = reasons[index];
       if (reason !== undefined && !this.skips) {
         rejected.push({ index, reason });
         continue;
       }
-      starts[kept] = out.length;
       this.write(batchResults, index, out);
-      ends[kept] = out.length;
-      keptIndices[kept] = index;
-      if (terminated) out.byte(LINE_BREAK);
+      builder.keep(index);
       if (batchResults.late || reason !== undefined) {
         const pairs = this.marksOf(batchResults, index);
         late ??= pairs.find(([key]) => key === LATE)?.[1];
         skipped ??= pairs.find(([key]) => key === SKIPPED)?.[1];
         if (reason !== undefined) skipReasons.push(reason);
-        if (pairs.length > 0) (addedMetadata ??= new Map()).set(kept, pairs);
+        if (pairs.length > 0) marks.set(index, pairs);
       }
-      kept++;
     }
     if (batch.byteLength > 0) this.growth = Math.min(out.length / batch.byteLength, 8);
-    const selection = kept < length ? keptIndices.slice(0, kept) : undefined;
-    const slab: Slab = {
-      bytes: out.written(),
-      starts: selection ? starts.slice(0, kept) : starts,
-      ends: selection ? ends.slice(0, kept) : ends,
-      ...(terminated ? { terminator: batch.unsafeSlab!.terminator! } : {}),
-    };
-    const written = slabBatch(slab, fieldsOf(batch, selection, addedMetadata), batch.shared);
-    return { batch: written, kept: selection, rejected, late, skipped, reasons: skipReasons };
+    const withMarks = (index: number): Metadata | undefined =>
+      marks.has(index) ? new Map([...batch.metadata(index), ...marks.get(index)!]) : undefined;
+    const { batch: written, origins: kept } = builder.finish(out.written(), withMarks);
+    return { batch: written, kept, rejected, late, skipped, reasons: skipReasons };
   }
 
   /** Returns the metadata that names a message's late and skipped entries. */
@@ -198,24 +184,4 @@ function put(document: Uint8Array, path: JsonPath, value: Buffer | undefined): B
 
 function isInside(path: JsonPath, other: JsonPath): boolean {
   return path.length >= other.length && other.every((step, at) => step === path[at]);
-}
-
-function endsInLineBreaks(slab: Slab | undefined): boolean {
-  return slab?.terminator?.length === 1 && slab.terminator[0] === LINE_BREAK;
-}
-
-function fieldsOf(
-  batch: MessageBatch,
-  kept: Uint32Array | undefined,
-  addedMetadata: ReadonlyMap<number, readonly [string, string][]> | undefined,
-): SlabFields {
-  const fields = fieldsFrom(batch, kept);
-  if (!addedMetadata) return fields;
-  return {
-    ...fields,
-    metadata(index): Metadata | undefined {
-      const added = addedMetadata.get(index);
-      return added ? new Map([...batch.metadata(kept ? kept[index]! : index), ...added]) : fields.metadata!(index);
-    },
-  };
 }

@@ -9,15 +9,7 @@ import {
   type Stage,
   type StageResult,
 } from "@mqb/sdk";
-import {
-  BufferPool,
-  fieldsFrom,
-  GrowingBuffer,
-  isSlabUtf8,
-  type Slab,
-  type SlabFields,
-  slabBatch,
-} from "@mqb/sdk/unstable";
+import { BatchBuilder, BufferPool, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { ExpressionStage } from "./expression.ts";
 import { type Failure, parseFailure } from "./failure.ts";
@@ -32,7 +24,6 @@ export interface Stages {
 }
 
 const ERROR_KEY = "mqb.transform_error";
-const LINE_BREAK = 10;
 const EMPTY = Buffer.alloc(0);
 
 /** Transforms each batch into one slab. Message objects are created only if an expression needs them. */
@@ -54,16 +45,12 @@ export class Transformer implements Stage {
     const { length, unsafeSlab: slab } = batch;
     const out = this.pieces;
     out.begin(slab ? slab.bytes : EMPTY);
-    const terminated = endsInLineBreaks(slab);
+    const builder = new BatchBuilder(batch, out);
     const isKnownUtf8 = isSlabUtf8(slab);
-    const starts = new Uint32Array(length);
-    const ends = new Uint32Array(length);
-    const indices = new Uint32Array(length);
     const rejected: Rejection[] = [];
-    let reasons: Map<number, string> | undefined;
+    const reasons = new Map<number, string>();
     const { mapping, expression, schema } = this.stages;
     (mapping ?? expression ?? schema)?.begin(batch);
-    let count = 0;
     for (let index = 0; index < length; index++) {
       const bytes = slab ? slab.bytes : batch.payload(index);
       const start = slab ? slab.starts[index]! : 0;
@@ -77,27 +64,14 @@ export class Transformer implements Stage {
           continue;
         }
         out.copy(bytes, start, end);
-        (reasons ??= new Map()).set(count, failureText(failure));
+        reasons.set(index, failureText(failure));
       }
-      starts[count] = mark;
-      ends[count] = out.length;
-      indices[count++] = index;
-      if (terminated) out.byte(LINE_BREAK);
+      builder.keep(index);
     }
-    const kept = count < length ? indices.slice(0, count) : undefined;
-    const written: Slab = {
-      bytes: out.join(this.pool.take),
-      starts: kept ? starts.slice(0, count) : starts,
-      ends: kept ? ends.slice(0, count) : ends,
-      ...(terminated ? { terminator: slab!.terminator! } : {}),
-    };
-    const unsafeRelease = (): void => this.pool.release(written.bytes);
-    return {
-      batch: slabBatch(written, fieldsOf(batch, kept, reasons), batch.shared),
-      origins: kept,
-      rejected,
-      unsafeRelease,
-    };
+    const withReason = (index: number): Metadata | undefined =>
+      reasons.has(index) ? new Map(batch.metadata(index)).set(ERROR_KEY, reasons.get(index)!) : undefined;
+    const written = out.join(this.pool.take);
+    return { ...builder.finish(written, withReason), rejected, unsafeRelease: () => this.pool.release(written) };
   }
 
   private transformMessage(
@@ -156,27 +130,4 @@ export class Transformer implements Stage {
 
 export function failureText({ path, reason, text }: Failure): string {
   return `transform failed at ${path} [${reason}]: ${text}`;
-}
-
-/** A stage only writes a line break if the payload contained one. */
-function endsInLineBreaks(slab: Slab | undefined): boolean {
-  const { terminator = EMPTY } = slab ?? {};
-  return terminator.length === 1 && terminator[0] === LINE_BREAK;
-}
-
-function fieldsOf(
-  batch: MessageBatch,
-  kept: Uint32Array | undefined,
-  reasons: ReadonlyMap<number, string> | undefined,
-): SlabFields {
-  const fields = fieldsFrom(batch, kept);
-  if (!reasons) return fields;
-  return {
-    ...fields,
-    metadata(index): Metadata | undefined {
-      const reason = reasons.get(index);
-      if (reason === undefined) return fields.metadata!(index);
-      return new Map(batch.metadata(kept ? kept[index]! : index)).set(ERROR_KEY, reason);
-    },
-  };
 }
