@@ -1,7 +1,7 @@
 import type { XXHash, XXHashAPI } from "xxhash-wasm";
-import { type Compressor, memberChunks, type SyncDecompressor } from "./codec.ts";
+import { type Compressor, memberChunks } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
-import { InputQueue } from "./input-queue.ts";
+import { FrameDecompressor } from "./frame-decompressor.ts";
 import { type Lz4, loadLz4, loadXxhash } from "./libraries.ts";
 import { decompressBounded } from "./limits.ts";
 import { compressEach, PAYLOAD, type PayloadCodec } from "./payload-codec.ts";
@@ -17,7 +17,6 @@ const LZ4_MAGIC = 0x184d2204;
 /** For smaller input, the thread pool costs more than the compression. */
 const MIN_ASYNC_BYTES = 16 * 1024;
 const HISTORY_BYTES = 64 * 1024;
-const CHUNK_BYTES = 256 * 1024;
 
 interface Frame {
   readonly independent: boolean;
@@ -27,93 +26,24 @@ interface Frame {
 }
 
 /** Decodes lz4 frames block by block, so that memory stays below two blocks of at most 4 MiB. */
-export class Lz4Decompressor implements SyncDecompressor {
-  private readonly source: string;
+export class Lz4Decompressor extends FrameDecompressor<Frame> {
   private readonly lz4: Lz4;
   private readonly xxhash: XXHashAPI;
-  private readonly input = new InputQueue();
-  private frame: Frame | undefined;
-  /** Remaining bytes of a skippable frame. */
-  private skip = 0;
-  private history: Buffer = Buffer.alloc(0);
-  /** Thrown after the preceding output has been returned. */
-  private failure: unknown;
+  private history: Buffer = EMPTY;
 
   constructor(source: string, lz4: Lz4, xxhash: XXHashAPI) {
+    super(source, "lz4", LZ4_MAGIC);
     this.lz4 = lz4;
     this.xxhash = xxhash;
-    this.source = source;
   }
 
-  push(bytes: Buffer): void {
-    this.input.push(bytes);
-  }
-
-  async pull(): Promise<Buffer | undefined> {
-    return this.next();
-  }
-
-  next(): Buffer | undefined {
-    const chunks: Buffer[] = [];
-    let length = 0;
-    while (!this.failure && length < CHUNK_BYTES) {
-      const chunk = this.step();
-      if (chunk === undefined) break;
-      if (chunk.length === 0) continue;
-      chunks.push(chunk);
-      length += chunk.length;
-    }
-    if (length === 0) {
-      if (this.failure) throw this.failure;
-      return undefined;
-    }
-    return chunks.length === 1 ? chunks[0] : Buffer.concat(chunks, length);
-  }
-
-  finish(): void {
-    const missing = this.frame || this.skip > 0 || this.input.length > 0;
-    if (missing) throw codecErrors.TRUNCATED({ ...this.end(), codec: "lz4", missing: "a frame" });
-  }
-
-  close(): void {}
-
-  /** Returns the next chunk, or undefined if input is incomplete or corrupt. */
-  private step(): Buffer | undefined {
-    try {
-      return this.frame ? this.block(this.frame) : this.header();
-    } catch (error) {
-      this.failure = error;
-      return undefined;
-    }
-  }
-
-  /** Reads a frame header. Returns an empty chunk on success, or undefined if more input is needed. */
-  private header(): Buffer | undefined {
-    if (this.skip > 0) {
-      this.skip -= this.input.drop(this.skip);
-      return this.skip > 0 ? undefined : EMPTY;
-    }
-    this.input.dropZeros();
-    const head = this.input.peek(4);
-    if (head === undefined) return undefined;
-    const magic = head.readUInt32LE(0);
-    if ((magic & 0xfffffff0) >>> 0 === 0x184d2a50) {
-      const size = this.input.peek(8);
-      if (size === undefined) return undefined;
-      this.skip = size.readUInt32LE(4);
-      this.input.drop(8);
-      return EMPTY;
-    }
-    if (magic !== LZ4_MAGIC) {
-      if (this.input.offset === 0) throw codecErrors.WRONG_CODEC({ source: this.source, codec: "lz4" });
-      throw this.corrupt("unexpected data follows the last frame");
-    }
+  protected header(): boolean {
     const flags = this.input.peek(7);
-    if (flags === undefined) return undefined;
+    if (flags === undefined) return false;
     const flg = flags[4]!;
     const size = 7 + (flg & 8 ? 8 : 0) + (flg & 1 ? 4 : 0);
     const data = this.input.peek(size);
-    if (data === undefined) return undefined;
+    if (data === undefined) return false;
     const blockSize = (data[5]! >> 4) & 7;
     if (flg >> 6 !== 1 || blockSize < 4) throw this.corrupt("its header is of an unknown version");
     if (((this.xxhash.h32Raw(data.subarray(4, size - 1)) >> 8) & 0xff) !== data[size - 1])
@@ -127,17 +57,17 @@ export class Lz4Decompressor implements SyncDecompressor {
     };
     this.history = EMPTY;
     this.input.drop(size);
-    return EMPTY;
+    return true;
   }
 
-  private block(frame: Frame): Buffer | undefined {
+  protected step(frame: Frame): boolean {
     const word = this.input.peek(4)?.readUInt32LE(0);
-    if (word === undefined) return undefined;
+    if (word === undefined) return false;
     if (word === 0) return this.endOfFrame(frame);
     const size = word & 0x7fffffff;
     if (size > frame.blockMax) throw this.corrupt(`a block of ${size} bytes in a frame of ${frame.blockMax}`);
     const data = this.input.peek(4 + size + (frame.blockChecksums ? 4 : 0));
-    if (data === undefined) return undefined;
+    if (data === undefined) return false;
     const block = data.subarray(4, 4 + size);
     if (frame.blockChecksums && this.xxhash.h32Raw(block) !== data.readUInt32LE(4 + size))
       throw this.corrupt("a block's checksum does not match");
@@ -145,7 +75,8 @@ export class Lz4Decompressor implements SyncDecompressor {
     frame.checksum?.update(chunk);
     if (!frame.independent) this.updateHistory(chunk);
     this.input.drop(data.length);
-    return chunk;
+    this.emit(chunk);
+    return true;
   }
 
   private decode(block: Buffer, frame: Frame): Buffer {
@@ -170,23 +101,15 @@ export class Lz4Decompressor implements SyncDecompressor {
     }
   }
 
-  private endOfFrame(frame: Frame): Buffer | undefined {
+  private endOfFrame(frame: Frame): boolean {
     const size = frame.checksum ? 8 : 4;
     const data = this.input.peek(size);
-    if (data === undefined) return undefined;
+    if (data === undefined) return false;
     if (frame.checksum && frame.checksum.digest() !== data.readUInt32LE(4))
       throw this.corrupt("the content's checksum does not match");
     this.input.drop(size);
     this.frame = undefined;
-    return EMPTY;
-  }
-
-  private corrupt(reason: string): Error {
-    return codecErrors.CORRUPT({ source: this.source, offset: this.input.offset, codec: "lz4", reason });
-  }
-
-  private end(): { source: string; offset: number } {
-    return { source: this.source, offset: this.input.offset + this.input.length };
+    return true;
   }
 }
 

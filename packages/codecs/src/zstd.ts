@@ -1,8 +1,9 @@
+import { asBuffer } from "@mqb/core/plugin";
 import type { Decompress } from "fzstd";
 import type { XXHash, XXHashAPI } from "xxhash-wasm";
-import { type Compressor, memberChunks, type SyncDecompressor } from "./codec.ts";
+import { type Compressor, memberChunks } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
-import { InputQueue } from "./input-queue.ts";
+import { FrameDecompressor } from "./frame-decompressor.ts";
 import { loadXxhash, loadZstd, type Zstd } from "./libraries.ts";
 import { allowedBytes, decompressBounded, limitError } from "./limits.ts";
 import { compressEach, PAYLOAD, type PayloadCodec } from "./payload-codec.ts";
@@ -13,7 +14,6 @@ export const ZSTD_LEVEL = 3;
 const MAX_BUFFERED_FRAME = 2 * 1024 * 1024;
 /** The default limit of the zstd tool. */
 const ZSTD_WINDOW_MAX = 128 * 1024 * 1024;
-const CHUNK_BYTES = 256 * 1024;
 
 export async function loadZstdCompressor(): Promise<Compressor> {
   const zstd = await loadZstd();
@@ -51,77 +51,17 @@ interface Frame {
  * Splits the input into frames, because decoders silently drop a second frame. A frame of ordinary size is decoded whole by the WebAssembly module; one that is
  * larger is decoded as a stream, so that memory stays bounded by the window.
  */
-export class ZstdDecompressor implements SyncDecompressor {
-  private readonly source: string;
+export class ZstdDecompressor extends FrameDecompressor<Frame> {
   private readonly decoders: ZstdDecoders;
   private readonly windowMax: number;
-  private readonly input = new InputQueue();
-  private frame: Frame | undefined;
-  private skip = 0;
-  private chunks: Buffer[] = [];
-  private length = 0;
-  /** Thrown after the preceding output has been returned. */
-  private failure: unknown;
 
   constructor(source: string, decoders: ZstdDecoders, windowMax = ZSTD_WINDOW_MAX) {
-    this.source = source;
+    super(source, "zstd", ZSTD_MAGIC);
     this.decoders = decoders;
     this.windowMax = windowMax;
   }
 
-  push(bytes: Buffer): void {
-    this.input.push(bytes);
-  }
-
-  async pull(): Promise<Buffer | undefined> {
-    return this.next();
-  }
-
-  next(): Buffer | undefined {
-    this.chunks = [];
-    this.length = 0;
-    try {
-      while (!this.failure && this.length < CHUNK_BYTES && (this.frame ? this.step(this.frame) : this.header()));
-    } catch (error) {
-      this.failure = error;
-    }
-    if (this.length === 0) {
-      if (this.failure) throw this.failure;
-      return undefined;
-    }
-    return this.chunks.length === 1 ? this.chunks[0] : Buffer.concat(this.chunks, this.length);
-  }
-
-  finish(): void {
-    if (!this.frame && this.skip === 0 && this.input.length === 0) return;
-    const offset = this.input.offset + this.input.length;
-    throw codecErrors.TRUNCATED({ source: this.source, offset, codec: "zstd", missing: "a frame" });
-  }
-
-  close(): void {
-    this.chunks = [];
-  }
-
-  /** Reads a frame header. False when more input is needed. */
-  private header(): boolean {
-    if (this.skip > 0) {
-      this.skip -= this.input.drop(this.skip);
-      return this.skip === 0;
-    }
-    this.input.dropZeros();
-    const magic = this.input.peek(4)?.readUInt32LE(0);
-    if (magic === undefined) return false;
-    if ((magic & 0xfffffff0) >>> 0 === 0x184d2a50) {
-      const size = this.input.peek(8)?.readUInt32LE(4);
-      if (size === undefined) return false;
-      this.input.drop(8);
-      this.skip = size;
-      return true;
-    }
-    if (magic !== ZSTD_MAGIC) {
-      if (this.input.offset === 0) throw codecErrors.WRONG_CODEC({ source: this.source, codec: "zstd" });
-      throw this.corrupt("unexpected data follows the last frame");
-    }
+  protected header(): boolean {
     const header = readZstdHeader(this.input.peek(Math.min(this.input.length, ZSTD_HEADER_MAX))!);
     if (header === undefined) return false;
     if (header.dictionary) throw this.corrupt("it needs a dictionary");
@@ -144,8 +84,7 @@ export class ZstdDecompressor implements SyncDecompressor {
     return true;
   }
 
-  /** Advances by one block or the frame trailer. False if more input is needed. */
-  private step(frame: Frame): boolean {
+  protected step(frame: Frame): boolean {
     if (frame.complete) return this.endOfFrame(frame);
     const head = this.input.copyAt(frame.stream ? 0 : frame.scanned, 3);
     if (head === undefined) return false;
@@ -221,20 +160,6 @@ export class ZstdDecompressor implements SyncDecompressor {
       throw this.corrupt("a block cannot be decoded", cause);
     }
   }
-
-  private emit(chunk: Buffer): void {
-    if (chunk.length === 0) return;
-    this.chunks.push(chunk);
-    this.length += chunk.length;
-  }
-
-  private corrupt(reason: string, cause?: unknown): Error {
-    return codecErrors.CORRUPT({ source: this.source, offset: this.input.offset, codec: "zstd", reason }, { cause });
-  }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 /** RFC 8878 recommends that decoders support windows of at least this size. */
