@@ -12,13 +12,15 @@ import { type Slab, slabBatch } from "@mqb/sdk/unstable";
 
 /**
  * Concatenates batches. Slab-backed batches are copied into one slab, which lets a sink write them in one call and
- * frees their large source buffers. Other batches are linked without copying.
+ * frees their large source buffers. The messages of other batches are not copied.
  */
 export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   if (parts.length === 1) return parts[0]!;
   const slabs = parts.map((part) => part.unsafeSlab);
-  const partIndex = new PartIndex(parts);
-  return slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, partIndex) : new JoinedBatch(partIndex);
+  if (slabs.every((slab) => slab !== undefined)) return joinSlabs(slabs, new PartIndex(parts));
+  const messages: Message[] = [];
+  for (const part of parts) for (let index = 0; index < part.length; index++) messages.push(part.at(index));
+  return batchOf(messages);
 }
 
 /** Maps an index of the joined batch to its part. Caches the last part, because access is mostly sequential. */
@@ -45,52 +47,8 @@ class PartIndex {
   }
 }
 
-const messageAt = (part: MessageBatch, index: number): Message => part.at(index);
-const payloadAt = (part: MessageBatch, index: number): Uint8Array => part.payload(index);
 const idAt = (part: MessageBatch, index: number): MessageId => part.id(index);
 const metadataAt = (part: MessageBatch, index: number): Metadata => part.metadata(index);
-
-class JoinedBatch implements MessageBatch {
-  readonly length: number;
-  private readonly partIndex: PartIndex;
-  private bytes = -1;
-
-  constructor(partIndex: PartIndex) {
-    this.partIndex = partIndex;
-    this.length = partIndex.length;
-  }
-
-  get byteLength(): number {
-    if (this.bytes < 0) this.bytes = this.partIndex.parts.reduce((sum, part) => sum + part.byteLength, 0);
-    return this.bytes;
-  }
-
-  at(index: number): Message {
-    return this.partIndex.read(index, messageAt);
-  }
-
-  payload(index: number): Uint8Array {
-    return this.partIndex.read(index, payloadAt);
-  }
-
-  id(index: number): MessageId {
-    return this.partIndex.read(index, idAt);
-  }
-
-  metadata(index: number): Metadata {
-    return this.partIndex.read(index, metadataAt);
-  }
-
-  select(indices: Uint32Array): MessageBatch {
-    const selected = new Array<Message>(indices.length);
-    for (let i = 0; i < indices.length; i++) selected[i] = this.at(indices[i]!);
-    return batchOf(selected);
-  }
-
-  *[Symbol.iterator](): Iterator<Message> {
-    for (const part of this.partIndex.parts) yield* part;
-  }
-}
 
 function joinSlabs(slabs: readonly Slab[], partIndex: PartIndex): MessageBatch {
   const terminator = commonTerminator(slabs);

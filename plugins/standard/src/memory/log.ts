@@ -27,10 +27,6 @@ export class EventLog {
     return this.entries.length;
   }
 
-  get subscriberCount(): number {
-    return this.subscribers.size;
-  }
-
   get first(): number {
     return this.base;
   }
