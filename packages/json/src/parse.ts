@@ -11,7 +11,7 @@ export interface ParseOptions {
   /** Maximum document size. Default: unlimited. */
   readonly maxBytes?: number;
   /** How duplicate keys are handled. Default: `last`, as in mq-bridge and JavaScript. */
-  readonly duplicateKeys?: "last" | "first" | "reject";
+  readonly duplicateKeys?: "last" | "reject";
 }
 
 const DEFAULT_DEPTH = 512;
@@ -40,7 +40,7 @@ class Parser {
   private readonly bytes: Uint8Array;
   private readonly end: number;
   private readonly maxDepth: number;
-  private readonly duplicates: "last" | "first" | "reject";
+  private readonly duplicates: "last" | "reject";
   private at = 0;
 
   constructor(bytes: Uint8Array, { maxDepth = DEFAULT_DEPTH, duplicateKeys = "last" }: ParseOptions) {
@@ -88,9 +88,8 @@ class Parser {
       this.skipWhitespace();
       if (!this.consume(COLON)) throw this.expected("a colon");
       const value = this.value(depth);
-      const isDuplicate = members.has(key);
-      if (isDuplicate && this.duplicates === "reject") throw jsonErrors.DUPLICATE_KEY({ offset });
-      if (!isDuplicate || this.duplicates === "last") members.set(key, value);
+      if (this.duplicates === "reject" && members.has(key)) throw jsonErrors.DUPLICATE_KEY({ offset });
+      members.set(key, value);
       this.skipWhitespace();
       if (this.bytes[this.at] === CLOSE_OBJECT) break;
       if (!this.consume(COMMA)) throw this.expected("a comma or }");

@@ -21,21 +21,6 @@ export function readString(bytes: Uint8Array, start: number, end: number): strin
   return buffer.toString(ascii ? "latin1" : "utf8", start + 1, end - 1);
 }
 
-/** Parses a number value as a double. */
-export function readNumber(bytes: Uint8Array, start: number, end: number): number {
-  // Fast path for short integers.
-  if (end - start <= 9) {
-    let value = 0;
-    for (let at = start; ; at++) {
-      if (at === end) return value;
-      const digit = bytes[at]! - 48;
-      if (digit < 0 || digit > 9) break;
-      value = value * 10 + digit;
-    }
-  }
-  return Number(asBuffer(bytes).toString("latin1", start, end));
-}
-
 /**
  * Parses up to 15 characters of digits with an optional sign and decimal point; returns NaN for anything else. The
  * result is correctly rounded, because the numerator and the power of ten are exact. Zero is unsigned.

@@ -1,4 +1,4 @@
-import { compileFields, FieldKind, formatPath, numberText, parsePath, readNumber, readString } from "@mqb/json";
+import { compileFields, FieldKind, formatPath, numberText, parsePath, readString } from "@mqb/json";
 import { describe, expect, test } from "vitest";
 import { INVALID, VALID } from "./corpus.ts";
 
@@ -100,11 +100,4 @@ describe("reading", () => {
     const bytes = Buffer.from(`x${text}x`);
     expect(readString(bytes, 1, bytes.length - 1)).toBe(JSON.parse(text));
   });
-
-  test.each(["0", "7", "123456789", "1234567890", "-5", "1.5", "1e3", "9007199254740993", "1e400"])(
-    "the number %s",
-    (text) => {
-      expect(readNumber(Buffer.from(`,${text},`), 1, 1 + text.length)).toBe(Number(text));
-    },
-  );
 });

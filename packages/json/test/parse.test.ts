@@ -42,11 +42,8 @@ describe("parsing", () => {
     );
   });
 
-  test.each([
-    ["last", '{"a":2}'],
-    ["first", '{"a":1}'],
-  ] as const)("uses the %s duplicate key", (duplicateKeys, expected) => {
-    expect(writeJson(parseJson(Buffer.from('{"a":1,"a":2}'), { duplicateKeys })).toString()).toBe(expected);
+  test("uses the last duplicate key", () => {
+    expect(writeJson(parseJson(Buffer.from('{"a":1,"a":2}'))).toString()).toBe('{"a":2}');
   });
 
   test("rejects duplicate keys if configured", () => {

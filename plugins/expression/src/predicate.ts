@@ -1,8 +1,8 @@
-import { FieldKind } from "@mqb/json";
+import { FieldKind, formatPath } from "@mqb/json";
 import { isMqbError, type Matches, type MessageBatch, type Predicate } from "@mqb/sdk";
 import { type BulkTest, TestResult } from "./compile/bulk.ts";
 import { compileTest } from "./compile/compile.ts";
-import { Fields, formatPath } from "./compile/fields.ts";
+import { Fields } from "./compile/fields.ts";
 import { type Code, Frame } from "./compile/frame.ts";
 import { expressionErrors } from "./errors.ts";
 import { MessageSource } from "./message-source.ts";

@@ -48,8 +48,3 @@ function constantStep(key: Node): string | number | undefined {
   if (key.type === "number" && /^\d{1,9}$/.test(key.text)) return Number(key.text);
   return undefined;
 }
-
-/** Formats a path for error messages: `a.b[0]`. */
-export function formatPath(path: JsonPath): string {
-  return path.map((step, at) => (typeof step === "number" ? `[${step}]` : `${at > 0 ? "." : ""}${step}`)).join("");
-}

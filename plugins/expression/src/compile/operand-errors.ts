@@ -1,7 +1,8 @@
+import { formatPath } from "@mqb/json";
 import { evaluationError } from "../errors.ts";
 import type { Node } from "../syntax/tree.ts";
 import { isNumber, type Value } from "../value.ts";
-import { chainOf, formatPath } from "./fields.ts";
+import { chainOf } from "./fields.ts";
 import type { Operator } from "./operators.ts";
 
 /** A binary operator and its operand nodes. */

@@ -1,4 +1,4 @@
-import { Decimal, doubleText, JsonNumber, powerOfTen } from "@mqb/json";
+import { Decimal, doubleText, JsonNumber } from "@mqb/json";
 import { evaluationError } from "../errors.ts";
 import { createNumber, decimalOf, type ZenNumber } from "./decimal.ts";
 
@@ -103,12 +103,6 @@ function plainText(value: number): string {
   return decimal ? numberText(new Decimal(decimal.coefficient, decimal.scale)) : text;
 }
 
-function isSame(
-  number: number,
-  { coefficient, scale }: { readonly coefficient: bigint; readonly scale: number },
-): boolean {
-  const other = decimalOf(String(number));
-  if (!other) return false;
-  const maxScale = Math.max(other.scale, scale);
-  return other.coefficient * powerOfTen(maxScale - other.scale) === coefficient * powerOfTen(maxScale - scale);
+function isSame(number: number, decimal: Decimal): boolean {
+  return decimalOf(String(number))?.compare(decimal) === 0;
 }

@@ -1,4 +1,4 @@
-import { JsonNumber } from "@mqb/json";
+import { doubleText, JsonNumber } from "@mqb/json";
 
 const MINUS = 45;
 const POINT = 46;
@@ -83,20 +83,8 @@ export function coerceToString(number: string): string {
 }
 
 function losslessForm(double: number, exact: string): string {
-  const text = formatDouble(double);
+  const text = doubleText(double);
   return new JsonNumber(text).equals(new JsonNumber(exact)) ? text : exact;
-}
-
-/** Formats a double as mq-bridge does: `100.0`, `1e+16`, `0.00001`, `1e-6`. */
-function formatDouble(double: number): string {
-  if (double === 0) return Object.is(double, -0) ? "-0.0" : "0.0";
-  const [, sign, first, rest = "", power] = /^(-?)(\d)(?:\.(\d+))?e([+-]\d+)$/.exec(double.toExponential())!;
-  const exponent = Number(power);
-  const digits = `${first}${rest}`;
-  if (exponent >= 16 || exponent < -5) return `${sign}${first}${rest === "" ? "" : `.${rest}`}e${power}`;
-  if (exponent < 0) return `${sign}0.${"0".repeat(-exponent - 1)}${digits}`;
-  const whole = digits.slice(0, exponent + 1).padEnd(exponent + 1, "0");
-  return `${sign}${whole}.${digits.slice(exponent + 1) || "0"}`;
 }
 
 /** Removes leading zeros. A regular expression would take quadratic time. */
