@@ -2,9 +2,10 @@ import { checkTls, tlsSchema } from "@mqb/net";
 import { proxySchema } from "@mqb/net/http-client";
 import {
   type ChangeMode,
-  changeMode,
   type CheckContext,
+  changeMode,
   type Diagnostic,
+  Diagnostics,
   errors,
   field,
   hasTokens,
@@ -118,64 +119,55 @@ export function changeModeOf(config: Config, context: Parameters<typeof changeMo
   return config.columns ? "append" : changeMode(config.apply_changes, context);
 }
 
-type Report = (level: Diagnostic["level"], option: keyof Config, message: string, hint: string) => void;
-
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {
-  const diagnostics = [...checkTls(config.tls, ["tls"], "client")];
-  const report: Report = (level, option, message, hint) =>
-    diagnostics.push({ level, path: [option], code: errors.INVALID_CONFIG.code, message, hint });
+  const report = new Diagnostics(checkTls(config.tls, ["tls"], "client"));
   if (parseUrl(config.url).protocol === "http:" && config.tls?.required)
-    report("error", "tls", "tls.required is set, but the URL begins with http://", "use https://");
+    report.error("tls", "tls.required is set, but the URL begins with http://", "use https://");
   const problem = side === "output" && hasTokens(config.table) ? undefined : validateTableName(config.table);
-  if (problem) report("error", "table", `invalid table name: ${problem}`, "create a view with such a name");
+  if (problem) report.error("table", `invalid table name: ${problem}`, "create a view with such a name");
   if (side === "input") checkInput(config, report);
   else if (config.lookup_query != null) checkLookup(config, config.lookup_query, report);
   else checkInsert(config, report);
-  return diagnostics;
+  return report.all;
 }
 
-function checkInput(config: Config, report: Report): void {
+function checkInput(config: Config, report: Diagnostics): void {
   const { cursor_column: column, select_columns: selected } = config;
-  if (column == null) report("error", "cursor_column", "an input needs cursor_column", "name an increasing column");
+  if (column == null) report.error("cursor_column", "an input needs cursor_column", "name an increasing column");
   else if (!selected.split(",").some((name) => [column, "*"].includes(name.trim())))
-    report("error", "select_columns", `select_columns omits the cursor column "${column}"`, "add it");
+    report.error("select_columns", `select_columns omits the cursor column "${column}"`, "add it");
   if ((config.cursor_id == null) !== (config.checkpoint_store == null)) {
     const message = "the position is not stored, so a restart reads the table from the beginning";
-    report("warning", "checkpoint_store", message, "set both cursor_id and checkpoint_store");
+    report.warning("checkpoint_store", message, "set both cursor_id and checkpoint_store");
   }
   if (config.checkpoint_store != null && !/^[a-z][\w+.-]*:/i.test(config.checkpoint_store)) {
     const hint = "use a URL, such as file:///var/lib/mqb/cursors.json";
-    report("error", "checkpoint_store", "ClickHouse cannot store the position", hint);
+    report.error("checkpoint_store", "ClickHouse cannot store the position", hint);
   }
 }
 
-function checkLookup(config: Config, query: string, report: Report): void {
+function checkLookup(config: Config, query: string, report: Diagnostics): void {
   parseLookup(query);
   for (const option of ["columns", "apply_changes", "async_insert", "auto_create_table"] as const) {
-    if (config[option]) report("error", option, `${option} cannot be combined with lookup_query`, "remove one of them");
+    if (config[option]) report.error(option, `${option} cannot be combined with lookup_query`, "remove one of them");
   }
 }
 
-function checkInsert(config: Config, report: Report): void {
+function checkInsert(config: Config, report: Diagnostics): void {
   const { columns } = config;
   if (columns && config.auto_create_table)
-    report("error", "auto_create_table", "auto_create_table cannot be combined with columns", "create the table first");
+    report.error("auto_create_table", "auto_create_table cannot be combined with columns", "create the table first");
   if (columns && config.apply_changes)
-    report(
-      "error",
-      "apply_changes",
-      "apply_changes cannot be combined with columns",
-      "map the fields with a transform",
-    );
+    report.error("apply_changes", "apply_changes cannot be combined with columns", "map the fields with a transform");
   if (columns && Object.keys(columns).length === 0)
-    report("error", "columns", "columns is empty", "remove it to insert the payload's fields");
+    report.error("columns", "columns is empty", "remove it to insert the payload's fields");
   for (const [name, value] of Object.entries(columns ?? {})) {
     if (typeof parseColumn(value) !== "string" || !/\$\{(?:payload|metadata|message):/.test(value)) continue;
     const message = `the value of "${name}" is not a single token, so it is stored literally`;
-    report("warning", "columns", message, "compute it with a transform middleware");
+    report.warning("columns", message, "compute it with a transform middleware");
   }
   if (config.async_insert && !config.wait_for_async_insert) {
     const message = "messages are acknowledged before ClickHouse has stored them, and can be lost";
-    report("warning", "wait_for_async_insert", message, "set it to true");
+    report.warning("wait_for_async_insert", message, "set it to true");
   }
 }

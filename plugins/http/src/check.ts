@@ -1,6 +1,6 @@
 import { checkTls } from "@mqb/net";
 import { parseListenAddress } from "@mqb/net/http-listener";
-import { type CheckContext, checkTrust, type Diagnostic, Diagnostics, diagnosticOf, errors, type Side } from "@mqb/sdk";
+import { type CheckContext, checkTrust, type Diagnostic, Diagnostics, errors, type Side } from "@mqb/sdk";
 import type { HttpConfig } from "./config.ts";
 import { parseTarget } from "./sink/target.ts";
 import { encodeValue, FRAMING } from "./wire/headers.ts";
@@ -15,8 +15,8 @@ export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnosti
 }
 
 function checkInput(config: HttpConfig, report: Diagnostics): void {
-  attempt("url", () => parseListenAddress(config.url), report);
-  attempt("receive_streamable", () => checkStreamable(config), report);
+  report.attempt(["url"], () => parseListenAddress(config.url));
+  report.attempt(["receive_streamable"], () => checkStreamable(config));
   // A webhook signature does not count, because it covers only the body.
   const authenticated = Boolean(config.basic_auth ?? (config.tls?.required && config.tls.ca_file));
   const remedy = "set basic_auth, or require client certificates with tls.ca_file";
@@ -32,7 +32,7 @@ function checkInput(config: HttpConfig, report: Diagnostics): void {
 }
 
 function checkOutput(config: HttpConfig, report: Diagnostics): void {
-  attempt("url", () => parseTarget(config.url), report);
+  report.attempt(["url"], () => parseTarget(config.url));
   const hasHeader = Object.keys(config.custom_headers ?? {}).some((name) => name.toLowerCase() === "authorization");
   if (config.oauth2 && (config.basic_auth || hasHeader)) {
     const message = `"oauth2" cannot be combined with "basic_auth" or an Authorization header in "custom_headers"`;
@@ -53,14 +53,6 @@ function checkHeaders(config: HttpConfig, side: Side, report: Diagnostics): void
     else if (FRAMING.has(lower) || lower === "host") report.error(path, `${header} is set by the connection itself`);
     else if (encodeValue(value) === undefined)
       report.error(path, `${header} has a value with a line break or control character`);
-  }
-}
-
-function attempt(option: string, read: () => unknown, report: Diagnostics): void {
-  try {
-    read();
-  } catch (error) {
-    report.all.push(diagnosticOf([option], error));
   }
 }
 

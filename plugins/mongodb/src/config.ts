@@ -1,10 +1,10 @@
 import { checkTls, type TlsConfig, tlsSchema } from "@mqb/net";
 import {
   type ChangeMode,
-  changeMode,
   type CheckContext,
+  changeMode,
   type Diagnostic,
-  errors,
+  Diagnostics,
   field,
   hasTokens,
   integer,
@@ -168,68 +168,59 @@ export function tlsOf(tls: TlsConfig | null | undefined): TlsConfig | undefined 
   return tls ? { ...tls, key_file: tls.key_file ?? tls.cert_file } : undefined;
 }
 
-type Report = (level: Diagnostic["level"], option: keyof Config, message: string, hint?: string) => void;
-
 export function check(config: Config, context: CheckContext): Diagnostic[] {
-  const diagnostics = [...checkTls(tlsOf(config.tls), ["tls"], "client")];
-  const report: Report = (level, option, message, hint) =>
-    diagnostics.push({ level, path: [option], code: errors.INVALID_CONFIG.code, message, ...(hint && { hint }) });
-  if (parseUrl(config.url).collection) report("error", "url", "the URL cannot name a collection", "set collection");
+  const report = new Diagnostics(checkTls(tlsOf(config.tls), ["tls"], "client"));
+  if (parseUrl(config.url).collection) report.error("url", "the URL cannot name a collection", "set collection");
   const collection = collectionOf(config, context);
   const problem = collectionProblem(collection.replace(TOKEN, "x"));
-  if (problem) report("error", "collection", problem);
+  if (problem) report.error("collection", problem);
   if (hasTokens(collection) && (context.side === "input" || isLookup(config) || config.request_reply))
-    report("error", "collection", "only an output that writes without request_reply accepts a template");
-  if (config.meta_collection) report("warning", "meta_collection", "meta_collection has no effect", "remove it");
+    report.error("collection", "only an output that writes without request_reply accepts a template");
+  if (config.meta_collection) report.warning("meta_collection", "meta_collection has no effect", "remove it");
   (context.side === "input" ? checkInput : checkOutput)(config, report);
-  return diagnostics;
+  return report.all;
 }
 
-function checkInput(config: Config, report: Report): void {
+function checkInput(config: Config, report: Diagnostics): void {
   const mode = modeOf(config);
-  if (config.change_stream != null) report("warning", "change_stream", "change_stream is deprecated", "use consume");
+  if (config.change_stream != null) report.warning("change_stream", "change_stream is deprecated", "use consume");
   if (config.cursor_id && !usesChangeStream(config)) {
     const level = mode === "snapshot" ? "error" : "warning";
-    report(level, "cursor_id", `cursor_id does not apply to consume: ${mode}`, "remove it, or use capture_all");
+    report[level]("cursor_id", `cursor_id does not apply to consume: ${mode}`, "remove it, or use capture_all");
   }
   if (config.checkpoint_store && !config.cursor_id)
-    report("warning", "checkpoint_store", "checkpoint_store has no effect without cursor_id", "set cursor_id");
+    report.warning("checkpoint_store", "checkpoint_store has no effect without cursor_id", "set cursor_id");
   if (capturesChanges(config) && unwrapOf(config) === "any")
-    report(
-      "warning",
-      "format",
-      `consume: ${mode} delivers whole documents`,
-      "remove format, or use consume: subscriber",
-    );
+    report.warning("format", `consume: ${mode} delivers whole documents`, "remove format, or use consume: subscriber");
   if (config.source_metadata && mode === "delete")
-    report("warning", "source_metadata", "a work queue has no positions", "remove source_metadata");
+    report.warning("source_metadata", "a work queue has no positions", "remove source_metadata");
   attempt(report, "receive_query", () => {
     const filter = parseFilter(config.receive_query);
     if (usesChangeStream(config)) streamFilter(filter);
     if (filter.size > 0 && capturesChanges(config))
-      report("note", "receive_query", "deletes, and updates after which a document does not match, are not delivered");
+      report.note("receive_query", "deletes, and updates after which a document does not match, are not delivered");
   });
 }
 
-function checkOutput(config: Config, report: Report): void {
+function checkOutput(config: Config, report: Diagnostics): void {
   const roles = (["find", "aggregate_query", "request_reply", "report_outcome", "apply_changes"] as const).filter(
     (option) => config[option],
   );
-  if (roles.length > 1) report("error", roles[1]!, `${roles.join(" and ")} cannot be combined`, "keep one of them");
+  if (roles.length > 1) report.error(roles[1]!, `${roles.join(" and ")} cannot be combined`, "keep one of them");
   if (isLookup(config)) attempt(report, config.find ? "find" : "aggregate_query", () => analyzeLookup(config));
   for (const token of config.id_field?.match(TOKEN) ?? []) {
     const [segment] = parseTemplate(token, process.env);
     if (typeof segment === "object" && segment.source.from !== "payload" && segment.source.from !== "metadata")
-      report("error", "id_field", `${token} may differ on redelivery; only payload and metadata tokens are allowed`);
+      report.error("id_field", `${token} may differ on redelivery; only payload and metadata tokens are allowed`);
   }
   if (config.ttl_seconds != null && formatOf(config) === "raw")
-    report("note", "ttl_seconds", "a raw document expires only if it has a date in created_at");
+    report.note("ttl_seconds", "a raw document expires only if it has a date in created_at");
 }
 
-function attempt(report: Report, option: keyof Config, validate: () => unknown): void {
+function attempt(report: Diagnostics, option: keyof Config, validate: () => unknown): void {
   try {
     validate();
   } catch (error) {
-    report("error", option, `invalid ${option}: ${(error as Error).message}`);
+    report.error(option, `invalid ${option}: ${(error as Error).message}`);
   }
 }

@@ -1,5 +1,5 @@
 import { checkTls } from "@mqb/net";
-import { type CheckContext, type Diagnostic, Diagnostics, diagnosticOf, hasTokens } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, Diagnostics, hasTokens } from "@mqb/sdk";
 import type { NatsConfig } from "./config.ts";
 import { parseServers } from "./servers.ts";
 import { nameProblem, subjectProblem } from "./subjects.ts";
@@ -16,11 +16,7 @@ const STREAM_FIELDS = [
 
 export function check(config: NatsConfig, { side }: CheckContext): readonly Diagnostic[] {
   const report = new Diagnostics();
-  try {
-    parseServers(config.url);
-  } catch (error) {
-    report.all.push(diagnosticOf(["url"], error));
-  }
+  report.attempt(["url"], () => parseServers(config.url));
   checkNames(config, side, report);
   checkCredentials(config, report);
   report.all.push(...checkTls(config.tls, ["tls"], "client"));
