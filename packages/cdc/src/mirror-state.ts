@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { type Session, sessionKey } from "@mqb/sdk";
+import { Mutex, type Session, sessionKey } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
 
@@ -50,7 +50,7 @@ export class MirrorState {
   private readonly session: Session;
   private readonly server: string;
   private isDirty = true;
-  private writing: Promise<void> = Promise.resolve();
+  private readonly writes = new Mutex();
 
   private constructor(
     checkpoint: ChangeCheckpoint | undefined,
@@ -158,7 +158,7 @@ export class MirrorState {
         throw error;
       }
     };
-    return (this.writing = this.writing.then(write, write));
+    return this.writes.run(write);
   }
 
   private set(name: string, entry: Entry): void {

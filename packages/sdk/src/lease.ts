@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type LeaseContext, sleep } from "@mqb/core/plugin";
+import { Mutex } from "./async.ts";
 import { checkpointErrors } from "./errors.ts";
 import { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 
@@ -49,7 +50,7 @@ export class Lease {
   private text: string | undefined;
   /** The record before the lease, restored on release if no position was written. It may be in an older format. */
   private original: string | undefined;
-  private writing: Promise<unknown> = Promise.resolve();
+  private readonly writes = new Mutex();
   private cancelRenewal: (() => void) | undefined;
   private state: "held" | "lost" | "released" = "held";
 
@@ -147,7 +148,7 @@ export class Lease {
   }
 
   private update(position: () => string | undefined, keepLease: boolean): Promise<void> {
-    const done = this.writing.then(async () => {
+    return this.writes.run(async () => {
       const { record } = this;
       this.holder = { ...this.holder, revision: this.holder.revision + 1 };
       while (this.state === "held" || !keepLease) {
@@ -173,8 +174,6 @@ export class Lease {
       }
       throw error;
     });
-    this.writing = done.catch(() => {});
-    return done;
   }
 
   private scheduleRenewal(): void {

@@ -2,7 +2,7 @@ import { existsSync, type Stats, unwatchFile, watchFile } from "node:fs";
 import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import { type Clock, describeError, type Logger } from "@mqb/core/plugin";
-import { METRICS, MetricsRegistry, Notifier, withTimeout } from "@mqb/sdk";
+import { METRICS, MetricsRegistry, Mutex, Notifier, withTimeout } from "@mqb/sdk";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import {
   errorsOf,
@@ -58,7 +58,7 @@ export class Supervisor {
   private readonly context: HostContext;
   private readonly taps = new Map<string, Tap>();
   private session: Session | undefined;
-  private queue: Promise<unknown> = Promise.resolve();
+  private readonly changes = new Mutex();
   private pending = 0;
   private unnamedRoutes = 0;
   /** Notified when a route ends or a change has been applied. */
@@ -268,14 +268,14 @@ export class Supervisor {
 
   private serialize<T>(change: (session: Session) => Promise<T>): Promise<T> {
     this.pending += 1;
-    const result = this.queue
-      .then(() => change(this.current))
-      .finally(() => {
+    return this.changes.run(async () => {
+      try {
+        return await change(this.current);
+      } finally {
         this.pending -= 1;
         this.changed.notify();
-      });
-    this.queue = result.catch(() => {});
-    return result;
+      }
+    });
   }
 
   private async startRoutes(routes: RouteSet, loaded: LoadedConfiguration, options: RunOptions): Promise<void> {

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { Mutex } from "@mqb/sdk";
 import { sqliteErrors } from "../errors.ts";
 import { classify, isBusy } from "./classify.ts";
 import type { Connection, Prepared } from "./provider.ts";
@@ -18,7 +19,7 @@ export class Session {
   private readonly connection: Connection;
   private readonly lockTimeoutMs: number;
   private readonly prepared = new Map<string, Prepared>();
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly mutex = new Mutex();
   private closing: Promise<void> | undefined;
   /** In WAL mode, SQLite keeps writing to a deleted file. */
   private readonly isFileRemoved: () => boolean;
@@ -52,7 +53,7 @@ export class Session {
 
   /** Runs synchronous work. It is retried after a lock conflict, so it must be a single statement. */
   use<T>(work: () => T): Promise<T> {
-    return this.exclusively(() => this.retryWhileBusy(work));
+    return this.mutex.run(() => this.retryWhileBusy(work));
   }
 
   /** Like `use`, for a statement that may write. */
@@ -67,7 +68,7 @@ export class Session {
 
   /** Runs work in a write transaction. */
   transaction<T>(work: () => T | Promise<T>): Promise<T> {
-    return this.exclusively(async () => {
+    return this.mutex.run(async () => {
       this.checkFile();
       await this.retryWhileBusy(() => this.connection.exec("BEGIN IMMEDIATE"));
       try {
@@ -83,7 +84,7 @@ export class Session {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.exclusively(async () => {
+    return (this.closing ??= this.mutex.run(async () => {
       this.prepared.clear();
       this.connection.close();
       await this.afterClose();
@@ -93,12 +94,6 @@ export class Session {
   /** Not a connection error: continuing in a new file would hide the loss of the old one. */
   private checkFile(): void {
     if (this.isFileRemoved()) throw sqliteErrors.FILE_REMOVED({ target: this.target });
-  }
-
-  private exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.last.then(work);
-    this.last = result.catch(() => {});
-    return result;
   }
 
   private async retryWhileBusy<T>(work: () => T): Promise<T> {

@@ -5,9 +5,10 @@ import {
   type ChangeMode,
   type ColumnDescription,
   type ColumnType,
-  describeError,
   errors as commonErrors,
+  describeError,
   type MessageBatch,
+  Mutex,
   type OpenContext,
   readChangeEvent,
   type TableDescription,
@@ -68,7 +69,7 @@ export class TableSchema {
   private readonly problems = new Map<string, FieldProblem>();
   private isPrepared = false;
   private hasChanges = false;
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly mutex = new Mutex();
 
   constructor(setup: SchemaSetup) {
     this.setup = setup;
@@ -99,7 +100,7 @@ export class TableSchema {
    */
   async prepare(input: MessageBatch | TableDescription): Promise<Preparation> {
     if (this.isPrepared || !writesColumns(this.setup.config)) return "unchanged";
-    return await this.serialized(async () => {
+    return await this.mutex.run(async () => {
       if (this.isPrepared) return "unchanged";
       const { config, database, table, target } = this.setup;
       const batch = "primaryKey" in input ? undefined : input;
@@ -118,7 +119,7 @@ export class TableSchema {
   async evolve(batch: MessageBatch): Promise<void> {
     const { database, table } = this.setup;
     if (this.state.writes !== "columns") return;
-    await this.serialized(async () => {
+    await this.mutex.run(async () => {
       if (this.source && !this.source.untyped) this.source = (await this.describe(batch)) ?? this.source;
       const info = this.isEvolving && (await database.describe(table));
       if (info) await this.alter(info, batch);
@@ -151,12 +152,6 @@ export class TableSchema {
   private recordProblem(fields: readonly string[], { field, reason }: FieldProblem): void {
     if (this.problems.size >= MAX_PROBLEMS) this.problems.clear();
     this.problems.set(digestOf(fields), { field: field.slice(0, MAX_NAME_LENGTH), reason });
-  }
-
-  private serialized<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.last.then(work);
-    this.last = result.catch(() => {});
-    return result;
   }
 
   private async describe(batch: MessageBatch): Promise<TableDescription | undefined> {
