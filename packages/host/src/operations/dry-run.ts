@@ -1,5 +1,5 @@
 import type { ConfiguredRoute, Redactor } from "@mqb/config";
-import { createBridge, type Registry } from "@mqb/core";
+import { createBridge, type Registered, type Registry } from "@mqb/core";
 import {
   type AccountingSnapshot,
   type Consumer,
@@ -9,6 +9,7 @@ import {
   type Publisher,
   silentLogger,
 } from "@mqb/core/plugin";
+import { wrapConsumer } from "@mqb/sdk";
 import * as z from "zod";
 import { type LoadedConfiguration, loadRunnable } from "../configuration/load.ts";
 import { defineOperation, type OperationContext, verbatim } from "../operation.ts";
@@ -79,8 +80,6 @@ interface DryRunObserver {
   written(batch: MessageBatch, path: string, type: string): void;
 }
 
-type Registered<D> = { readonly name: string; readonly plugin: string; readonly definition: D };
-
 /**
  * Wraps a registry so that the route's source reports to the observer, and sinks only report to it. Structural endpoints
  * are unchanged. The read-only bridge prevents the side effects of sources, middlewares and stores.
@@ -100,43 +99,34 @@ function intercept({ name, definition }: Registered<EndpointDefinition>, observe
   if (structural) return definition;
   return {
     ...definition,
-    ...(input
-      ? {
-          input: {
-            ...input,
-            open: async (config, context) =>
-              observed(await input.open(config, context), context.path === "input" ? observer : undefined),
-          },
-        }
-      : {}),
-    ...(output
-      ? {
-          output: {
-            ...output,
-            readOnly: true,
-            open: (_, context): Publisher => ({
-              send: async (batch) => {
-                observer.written(batch, context.path, name);
-                return undefined;
-              },
-              close: async () => {},
-            }),
-          },
-        }
-      : {}),
+    ...(input && {
+      input: {
+        ...input,
+        open: async (config, context) =>
+          observed(await input.open(config, context), context.path === "input" ? observer : undefined),
+      },
+    }),
+    ...(output && {
+      output: {
+        ...output,
+        readOnly: true,
+        open: (_, context): Publisher => ({
+          send: async (batch) => void observer.written(batch, context.path, name),
+          close: async () => {},
+        }),
+      },
+    }),
   };
 }
 
 function observed(inner: Consumer, observer: DryRunObserver | undefined): Consumer {
-  return {
+  return wrapConsumer(inner, {
     async receive(max, signal) {
       const delivery = await inner.receive(max, signal);
       observer?.read(delivery.batch);
       return delivery;
     },
-    close: () => inner.close(),
-    ...(inner.status ? { status: () => inner.status!() } : {}),
-  };
+  });
 }
 
 type Trace = z.output<typeof traceSchema>;
