@@ -14,7 +14,7 @@ const MINIMUM_NODE = [20, 19];
  * Installs pnpm and the dependencies, and builds the JavaScript. Steps that are up to date are skipped. Prints one line to
  * standard error if there is work to do, and the output of a step only if it fails.
  * @param {{ build?: boolean, types?: boolean }} [options] `types` also checks the types of the sources and writes the
- * declaration files, which only type checks and packing need. `MQB_NO_BUILD` overrides both.
+ * declaration files, which only type checks and packing need. `MQB_NO_BUILD` overrides only `build`.
  * @returns {NodeJS.ProcessEnv} the environment for child processes, with pnpm and the tools on the PATH
  */
 export function bootstrap({ build = true, types = false } = {}) {
@@ -39,7 +39,7 @@ export function bootstrap({ build = true, types = false } = {}) {
     });
   }
   if (builds) buildPackages(env);
-  if (builds && types) buildTypes(env);
+  if (types) buildTypes(env);
   return env;
 }
 
