@@ -8,7 +8,7 @@ import { isText, locate, nearestNode, type Path, pathAsWritten, type SourceNode 
 import { type CoercedRoute, coerceRoute, keyOfPath } from "./fields/coerce.ts";
 import { explainInvalidValue, formatValue } from "./fields/explain.ts";
 import { misplacedHint, rewordProblem, withoutFollowUps } from "./fields/reword.ts";
-import { createSchemas, type Schemas, withCachedSchemas } from "./fields/schemas.ts";
+import { createSchemas, type Schemas } from "./fields/schemas.ts";
 import { type VisitedValue, walkRoute } from "./fields/walk.ts";
 import {
   createLintContext,
@@ -120,7 +120,7 @@ class ConfigurationChecker {
 
   constructor(configuration: Configuration, registry: Registry, defaults: RouteDefaults, options: CheckOptions) {
     this.configuration = configuration;
-    this.registry = withCachedSchemas(options.isolated ? withoutUris(registry) : registry);
+    this.registry = options.isolated ? withoutUris(registry) : registry;
     this.defaults = defaults;
     this.options = options;
     const endpoints: Record<string, unknown> = Object.create(null);

@@ -22,7 +22,6 @@ export {
   type SourceVariable,
   type SubstitutedValue,
 } from "./document/source-map.ts";
-export { withCachedSchemas } from "./fields/schemas.ts";
 export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./names.ts";
 export { isSecretName } from "./redact/secret-names.ts";

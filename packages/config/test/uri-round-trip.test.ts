@@ -6,15 +6,14 @@ import { pick, randomFrom } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { endpointFromUri, toUri } from "../src/index.ts";
 import { canonicalEndpoint } from "../src/uri/canonical.ts";
-import { withCachedSchemas } from "./cached-schemas.ts";
 import { fakePlugin } from "./fake-plugin.ts";
 import { structural } from "./fake-structural.ts";
 import { ConfigGenerator } from "./generate-config.ts";
 
 const SEED = 20_261_130;
 const registries: Record<string, Registry> = {
-  bundled: createRegistry([standard, file].map(withCachedSchemas)),
-  fakes: createRegistry([fakePlugin, structural].map(withCachedSchemas)),
+  bundled: createRegistry([standard, file]),
+  fakes: createRegistry([fakePlugin, structural]),
 };
 
 /** The generated configurations and their results. */

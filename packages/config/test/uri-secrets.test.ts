@@ -12,14 +12,13 @@ import {
   parseUri,
   redactUri,
 } from "../src/index.ts";
-import { withCachedSchemas } from "./cached-schemas.ts";
 import { fakePlugin } from "./fake-plugin.ts";
 import { structural } from "./fake-structural.ts";
 
 const MARKER = "Zq7mArKeR";
 const registries = [
-  createRegistry([fakePlugin, structural].map(withCachedSchemas), { packageFor }),
-  createRegistry([standard, file].map(withCachedSchemas), { packageFor }),
+  createRegistry([fakePlugin, structural], { packageFor }),
+  createRegistry([standard, file], { packageFor }),
 ];
 
 /** Passwords with every URI delimiter before, inside and after the marker. */

@@ -20,9 +20,8 @@ export function secretsOfPlans(plans: readonly RoutePlan[]): string[] {
   return [...found];
 }
 
-/** Calls `found` with each outermost secret value and its route-relative path. Each JSON Schema is generated once. */
+/** Calls `found` with each outermost secret value and its route-relative path. */
 export function forEachSecret(plans: readonly RoutePlan[], found: (value: unknown, path: Path) => void): void {
-  const schemas = new Map<ConfigSchema, JsonSchema | undefined>();
   const marked = new WeakMap<JsonSchema, boolean>();
   const mayContainSecret = (schema: JsonSchema): boolean => {
     let result = marked.get(schema);
@@ -30,8 +29,7 @@ export function forEachSecret(plans: readonly RoutePlan[], found: (value: unknow
     return result;
   };
   const inspect = (schema: ConfigSchema, config: unknown, path: Path): void => {
-    if (!schemas.has(schema)) schemas.set(schema, jsonSchemaOf(schema));
-    const root = schemas.get(schema);
+    const root = jsonSchemaOf(schema);
     if (root && mayContainSecret(root)) walk(root, config, path, { root, mayContainSecret, found });
   };
   const visit = ({ definition, config, configPath, middlewares, children }: ResolvedEndpoint): void => {

@@ -1,13 +1,7 @@
 import { performance } from "node:perf_hooks";
 import type { Registry } from "@mqb/core";
 import { pick, type Random, randomFrom } from "@mqb/testkit";
-import {
-  checkConfiguration,
-  listValues,
-  loadConfiguration,
-  renderProblem,
-  withCachedSchemas,
-} from "../../src/index.ts";
+import { checkConfiguration, listValues, loadConfiguration, renderProblem } from "../../src/index.ts";
 import { mutate, randomEnvironment } from "./mutate.ts";
 
 export interface FuzzResult {
@@ -34,7 +28,6 @@ const SMALL = 10 * 1024;
 
 /** Loads, checks, renders and lists mutated documents. Each has its own seed for reproduction. */
 export function fuzzDocuments({ registry, documents, count, seed }: FuzzOptions): FuzzResult {
-  const known = withCachedSchemas(registry);
   const times: number[] = [];
   const failures: { seed: number; reason: string; text: string }[] = [];
   let rejected = 0;
@@ -44,7 +37,7 @@ export function fuzzDocuments({ registry, documents, count, seed }: FuzzOptions)
     const start = performance.now();
     let reason: string | undefined;
     try {
-      const outcome = checkOne(text, known, random);
+      const outcome = checkOne(text, registry, random);
       if (outcome.isRejected) rejected += 1;
       reason = outcome.reason;
     } catch (error) {
