@@ -47,6 +47,14 @@ export class Decimal {
     return left < right ? -1 : 1;
   }
 
+  /** Returns all digits without an exponent, such as `-0.50`. */
+  toString(): string {
+    const { coefficient, scale } = this.expand();
+    if (scale === 0) return String(coefficient);
+    const digits = String(coefficient < 0n ? -coefficient : coefficient).padStart(scale + 1, "0");
+    return `${coefficient < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+  }
+
   #coefficientAt(scale: number): bigint {
     return scale === this.scale ? this.coefficient : this.coefficient * powerOfTen(scale - this.scale);
   }

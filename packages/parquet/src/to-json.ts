@@ -1,4 +1,4 @@
-import { doubleText, parseJson, writeJson } from "@mqb/json";
+import { Decimal, doubleText, parseJson, writeJson } from "@mqb/json";
 import type { SchemaElement, SchemaTree, TimeUnit } from "hyparquet";
 import { parquetErrors } from "./errors.ts";
 
@@ -137,9 +137,7 @@ function decimalOf(scale: number): Formatter {
   return (value: number | bigint | Uint8Array) => {
     const unscaled =
       typeof value === "object" ? BigInt.asIntN(value.length * 8, BigInt(`0x0${hex(value)}`)) : BigInt(value);
-    if (scale === 0) return String(unscaled);
-    const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
-    return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+    return String(new Decimal(unscaled, scale));
   };
 }
 

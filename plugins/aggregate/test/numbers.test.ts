@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { add, compare, type Exact, readExact } from "../src/number/exact.ts";
-import { formatExact } from "../src/number/format.ts";
+import { add, compare, type Exact, formatExact, readExact } from "../src/number/exact.ts";
 import { byK, results } from "./setup.ts";
 
 const read = (text: string): Exact => readExact(text)!;

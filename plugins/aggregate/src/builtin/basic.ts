@@ -1,7 +1,5 @@
 import type { JsonPath } from "@mqb/json";
-import type { GrowingBuffer } from "@mqb/sdk/unstable";
-import { add, compare, type Exact, toDouble } from "../number/exact.ts";
-import { writeDouble, writeExact, writeInteger } from "../number/format.ts";
+import { add, compare, type Exact, formatDouble, formatExact, toDouble } from "../number/exact.ts";
 
 /** The numeric state of all fields of an entry, concatenated. */
 export type Slots = Exact[];
@@ -27,11 +25,9 @@ export interface Builtin {
   readonly timed: boolean;
   /** Updates the state. `value` is the number at `path`, or 0. */
   update(slots: Slots, at: number, value: Exact, step: Step): void;
-  /** Writes the result as JSON, decayed by `seconds`. */
-  writeResult(slots: Slots, at: number, seconds: number, out: GrowingBuffer): void;
+  /** Returns the result as JSON, decayed by `seconds`. */
+  result(slots: Slots, at: number, seconds: number): string;
 }
-
-const MAX_INT32 = 2 ** 31 - 1;
 
 /** The number of messages. */
 export class Count implements Builtin {
@@ -44,10 +40,8 @@ export class Count implements Builtin {
     slots[at] = (slots[at] as number) + 1;
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
-    const count = slots[at] as number;
-    if (count <= MAX_INT32) writeInteger(count, out);
-    else out.text(String(count));
+  result(slots: Slots, at: number): string {
+    return String(slots[at]);
   }
 }
 
@@ -68,8 +62,8 @@ export class Selected implements Builtin {
     slots[at] = step.first ? value : this.select(slots[at]!, value, step);
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
-    writeExact(slots[at]!, out);
+  result(slots: Slots, at: number): string {
+    return formatExact(slots[at]!);
   }
 }
 
@@ -88,8 +82,8 @@ export class Sum implements Builtin {
     slots[at] = add(slots[at]!, value);
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
-    writeExact(slots[at]!, out);
+  result(slots: Slots, at: number): string {
+    return formatExact(slots[at]!);
   }
 }
 
@@ -113,7 +107,7 @@ export class Mean implements Builtin {
     slots[at + 1] = add(slots[at + 1]!, 1);
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
-    writeDouble(toDouble(slots[at]!) / toDouble(slots[at + 1]!), out);
+  result(slots: Slots, at: number): string {
+    return formatDouble(toDouble(slots[at]!) / toDouble(slots[at + 1]!));
   }
 }

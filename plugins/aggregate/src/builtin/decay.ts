@@ -1,7 +1,5 @@
 import type { JsonPath } from "@mqb/json";
-import type { GrowingBuffer } from "@mqb/sdk/unstable";
-import { type Exact, toDouble } from "../number/exact.ts";
-import { writeDouble } from "../number/format.ts";
+import { type Exact, formatDouble, toDouble } from "../number/exact.ts";
 import type { Builtin, Slots, Step } from "./basic.ts";
 
 /** How old values decay: by a smoothing factor per message, or by a half-life in seconds. */
@@ -54,8 +52,8 @@ export class Ema extends Weighted implements Builtin {
     slots[at + 1] = (slots[at + 1] as number) * retained + weight;
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
-    writeDouble((slots[at] as number) / (slots[at + 1] as number), out);
+  result(slots: Slots, at: number): string {
+    return formatDouble((slots[at] as number) / (slots[at + 1] as number));
   }
 }
 
@@ -88,13 +86,13 @@ export class Variance extends Weighted implements Builtin {
     slots[at + 3] = (slots[at + 3] as number) * retained * retained + weight * weight;
   }
 
-  writeResult(slots: Slots, at: number, _seconds: number, out: GrowingBuffer): void {
+  result(slots: Slots, at: number): string {
     const total = slots[at] as number;
     const degreesOfFreedom = total - (slots[at + 3] as number) / total;
     // The variance is undefined if one value has nearly all the weight.
     const variance =
       degreesOfFreedom > EPSILON ? Math.max(0, (slots[at + 2] as number) / degreesOfFreedom) : Number.NaN;
-    writeDouble(this.root ? Math.sqrt(variance) : variance, out);
+    return formatDouble(this.root ? Math.sqrt(variance) : variance);
   }
 }
 
@@ -119,8 +117,8 @@ export class Decayed implements Builtin {
     slots[at] = late ? before + part * decay : before * decay + part;
   }
 
-  writeResult(slots: Slots, at: number, seconds: number, out: GrowingBuffer): void {
-    writeDouble((slots[at] as number) * (seconds > 0 ? decayFactor(this.halfLife, seconds) : 1), out);
+  result(slots: Slots, at: number, seconds: number): string {
+    return formatDouble((slots[at] as number) * (seconds > 0 ? decayFactor(this.halfLife, seconds) : 1));
   }
 }
 

@@ -1,4 +1,4 @@
-import { Decimal } from "@mqb/json";
+import { Decimal, doubleText } from "@mqb/json";
 
 /**
  * An exact decimal. A `number` represents the decimal of its shortest string form, for up to 15 digits; longer values
@@ -64,12 +64,22 @@ export function toDouble(value: Exact): number {
   return typeof value === "number" ? value : Number(digitsOf(value));
 }
 
+/** Formats a number as mq-bridge does (`20.0`, `1e+16`) if that is exact, otherwise with all digits. */
+export function formatExact(value: Exact): string {
+  if (typeof value === "number") return formatDouble(value);
+  const digits = digitsOf(value);
+  const double = Number(digits);
+  return Number.isFinite(double) && compare(double, value) === 0 ? doubleText(double) : digits;
+}
+
+/** Formats a double as JSON, or as null if it is not finite. */
+export function formatDouble(value: number): string {
+  return Number.isFinite(value) ? doubleText(value) : "null";
+}
+
 /** Formats all digits, with at least one fractional digit. */
-export function digitsOf({ coefficient, scale }: Decimal): string {
-  const negative = coefficient < 0n;
-  const digits = String(negative ? -coefficient : coefficient).padStart(scale + 1, "0");
-  const point = digits.length - scale;
-  return `${negative ? "-" : ""}${digits.slice(0, point)}.${digits.slice(point) || "0"}`;
+function digitsOf(value: Decimal): string {
+  return value.scale === 0 ? `${value}.0` : String(value);
 }
 
 /** Removes trailing zeros, and returns a `number` if that is exact. */

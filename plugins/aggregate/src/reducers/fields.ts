@@ -3,8 +3,7 @@ import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { Builtin, Slots, Step } from "../builtin/basic.ts";
 import { errors } from "../errors.ts";
 import type { FieldReader, Paths } from "../field-reader.ts";
-import { type Exact, isBounded, readExact, toDouble } from "../number/exact.ts";
-import { formatExact } from "../number/format.ts";
+import { type Exact, formatExact, isBounded, readExact, toDouble } from "../number/exact.ts";
 import type { Reducer } from "./reducer.ts";
 
 interface Field {
@@ -81,7 +80,7 @@ export class FieldsReducer implements Reducer<Slots> {
     for (let i = 0; i < fields.length; i++) {
       const { builtin, at, prefix } = fields[i]!;
       out.put(prefix);
-      builtin.writeResult(slots, at, seconds, out);
+      out.ascii(builtin.result(slots, at, seconds));
     }
     out.byte(CLOSE);
     return true;

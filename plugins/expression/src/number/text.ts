@@ -61,13 +61,10 @@ function isPlain(text: string): boolean {
   return points <= 1 && text.length > first;
 }
 
-/** Formats a number for `string(x)` and templates. */
+/** Formats a number for `string(x)` and templates, without an exponent. */
 export function numberText(value: ZenNumber): string {
-  if (typeof value === "number") return plainText(value);
-  const digits = String(value.coefficient < 0n ? -value.coefficient : value.coefficient).padStart(value.scale + 1, "0");
-  const sign = value.coefficient < 0n ? "-" : "";
-  if (value.scale === 0) return sign + digits;
-  return `${sign}${digits.slice(0, -value.scale)}.${digits.slice(-value.scale)}`;
+  const text = String(value);
+  return text.includes("e") ? String(decimalOf(text) ?? text) : text;
 }
 
 /**
@@ -93,14 +90,6 @@ export function jsonNumberText(value: ZenNumber): string {
 /** Formats a number as JSON with all of its digits. */
 export function exactNumberText(value: ZenNumber): string {
   return typeof value === "number" ? String(value) : (value.text ?? numberText(value));
-}
-
-/** Formats a number without an exponent. */
-function plainText(value: number): string {
-  const text = String(value);
-  if (!text.includes("e")) return text;
-  const decimal = decimalOf(text);
-  return decimal ? numberText(new Decimal(decimal.coefficient, decimal.scale)) : text;
 }
 
 function isSame(number: number, decimal: Decimal): boolean {

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
+import { Decimal, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 
 export type JsonKind = "null" | "boolean" | "number" | "string" | "array" | "object";
 
@@ -158,9 +158,7 @@ function decimal(precision: number, scale: number, size: number | undefined): Co
     read(value) {
       if (value.length > MAX_DECIMAL_DIGITS || scale > MAX_DECIMAL_DIGITS) throw new Error("a decimal is too long");
       const unscaled = BigInt.asIntN(value.length * 8, BigInt(`0x0${value.toString("hex")}`));
-      const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
-      const text = scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
-      return new JsonNumber(unscaled < 0n ? `-${text}` : text);
+      return new JsonNumber(String(new Decimal(unscaled, scale)));
     },
     write(json, isDefault) {
       if (isDefault && typeof json === "string") return bytes(size).write(json, true);
