@@ -2,7 +2,6 @@ import { batchOf, type Evaluator, type Message } from "@mqb/sdk";
 import { compileWriter } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";
-import { numberScratch } from "./compile/write-number.ts";
 import { writeValue } from "./compile/writer.ts";
 import { MessageSource } from "./message-source.ts";
 import { parseExpression } from "./syntax/parser.ts";
@@ -15,7 +14,6 @@ export function compileEvaluator(source: string): Required<Evaluator> {
   // The payload must be an object, even if the expression does not read it.
   const messages = new MessageSource(fields);
   const frame = new Frame(messages);
-  const digits = numberScratch();
   const compute = (): Value => {
     frame.reset();
     return code(frame);
@@ -32,12 +30,12 @@ export function compileEvaluator(source: string): Required<Evaluator> {
       const mark = into.length;
       frame.reset();
       try {
-        if (writer(frame, messages, into)) return;
+        writer(frame, messages, into);
       } catch {
         // The writer evaluates in a different order; fall back to the closures for the first error in source order.
+        into.length = mark;
+        writeValue(compute(), into);
       }
-      into.length = mark;
-      writeValue(compute(), into, digits);
     },
   };
 }

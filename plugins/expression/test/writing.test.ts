@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import expression from "@mqb/expression";
 import { expect, test } from "vitest";
-import { numberScratch, writeNumber } from "../src/compile/write-number.ts";
+import { writeValue } from "../src/compile/writer.ts";
 import { Bytes } from "./bytes.ts";
 import { bothForms } from "./messages.ts";
 
@@ -138,10 +138,9 @@ test("numbers are written as JavaScript writes them", () => {
   ];
   for (let i = 0; i < 3000; i++)
     numbers.push((((i * 7919) % 100_003) - 50_000) / 10 ** (i % 9), Math.sin(i) * 10 ** (i % 20));
-  const digits = numberScratch();
   for (const number of numbers) {
     const into = new Bytes();
-    writeNumber(number, into, digits);
+    writeValue(number, into);
     expect(into.text).toBe(String(number));
   }
 });
