@@ -28,8 +28,7 @@ interface Rule {
 /** An output field with a rule, child fields, or both. */
 interface OutputField {
   readonly name: string;
-  /** `"name":`, and the same after a brace and after a comma. */
-  readonly first: Buffer;
+  /** `"name":` after a brace and after a comma. */
   readonly opening: Buffer;
   readonly next: Buffer;
   rule: number;
@@ -58,15 +57,11 @@ export class Mapping {
   private readonly requiredRules: readonly number[];
   private readonly located: BatchFields;
   private readonly outputFields: readonly OutputField[];
-  /** Whether no output field has children. */
-  private readonly isFlat: boolean;
-  private readonly scratch = new GrowingBuffer();
 
   constructor(rules: readonly (Rule & { readonly steps: ReturnType<typeof parsePath> })[]) {
     this.rules = rules;
     this.located = compileBatchFields(rules.map(({ steps }) => steps));
     this.outputFields = buildOutputFields(rules);
-    this.isFlat = this.outputFields.every(({ children }) => children.length === 0);
     this.requiredRules = [...rules.keys()].filter(
       (index) => rules[index]!.required && rules[index]!.default === undefined,
     );
@@ -89,40 +84,18 @@ export class Mapping {
       const rule = this.requiredRules[i]!;
       if (located.kind(rule) === FieldKind.absent) return this.failMissing(this.rules[rule]!);
     }
-    if (this.isFlat) return this.writeFlat(out);
-    const { scratch } = this;
-    scratch.length = 0;
-    if (!this.writeObject(this.outputFields, "$", scratch)) return false;
-    out.copy(scratch.bytes, 0, scratch.length);
-    return true;
+    return this.writeObject(this.outputFields, "$", out);
   }
 
-  private writeFlat(out: ByteSink): boolean {
-    const { outputFields, located, rules } = this;
-    let count = 0;
-    for (let i = 0; i < outputFields.length; i++) {
-      const { rule, opening, next } = outputFields[i]!;
-      const isPresent = located.kind(rule) !== FieldKind.absent;
-      const fallback = isPresent ? undefined : rules[rule]!.default;
-      if (!isPresent && !fallback) continue;
-      out.constant(count++ === 0 ? opening : next);
-      if (fallback) out.constant(fallback);
-      else out.copy(located.bytes, located.start(rule), located.end(rule));
-    }
-    if (count === 0) out.byte(OPEN);
-    out.byte(CLOSE);
-    return true;
-  }
-
-  private writeObject(outputFields: readonly OutputField[], path: string, out: GrowingBuffer): boolean {
-    out.byte(OPEN);
+  private writeObject(outputFields: readonly OutputField[], path: string, out: ByteSink): boolean {
     let count = 0;
     for (let i = 0; i < outputFields.length; i++) {
       const outputField = outputFields[i]!;
       if (!this.has(outputField)) continue;
-      out.put(count++ === 0 ? outputField.first : outputField.next);
+      out.constant(count++ === 0 ? outputField.opening : outputField.next);
       if (!this.value(outputField, path, out)) return false;
     }
+    if (count === 0) out.byte(OPEN);
     out.byte(CLOSE);
     return true;
   }
@@ -138,26 +111,27 @@ export class Mapping {
     return this.located.kind(rule) !== FieldKind.absent || this.rules[rule]!.default !== undefined;
   }
 
-  private value(outputField: OutputField, path: string, out: GrowingBuffer): boolean {
-    if (!this.hasOwn(outputField)) return this.writeObject(outputField.children, path, out);
-    if (outputField.children.length === 0 || !outputField.children.some((child) => this.has(child))) {
-      this.writeOwnValue(outputField.rule, out);
-      return true;
+  private value(outputField: OutputField, path: string, out: ByteSink): boolean {
+    const { children, name, rule } = outputField;
+    if (children.length > 0) {
+      if (!this.hasOwn(outputField)) return this.writeObject(children, path, out);
+      if (children.some((child) => this.has(child))) return this.writeMerged(outputField, path + keySegment(name), out);
     }
-    return this.writeMerged(outputField, `${path}${keySegment(outputField.name)}`, out);
+    this.writeOwnValue(rule, out);
+    return true;
   }
 
-  private writeOwnValue(rule: number, out: GrowingBuffer): void {
+  private writeOwnValue(rule: number, out: ByteSink): void {
     const { located } = this;
-    if (located.kind(rule) === FieldKind.absent) out.put(this.rules[rule]!.default!);
+    if (located.kind(rule) === FieldKind.absent) out.constant(this.rules[rule]!.default!);
     else out.copy(located.bytes, located.start(rule), located.end(rule));
   }
 
   /** Slow path for a copied field that also has mapped children. */
-  private writeMerged(outputField: OutputField, path: string, out: GrowingBuffer): boolean {
-    const mark = out.length;
-    this.writeOwnValue(outputField.rule, out);
-    const copied = Buffer.from(out.written(mark));
+  private writeMerged(outputField: OutputField, path: string, out: ByteSink): boolean {
+    const scratch = new GrowingBuffer();
+    this.writeOwnValue(outputField.rule, scratch);
+    const copied = scratch.written();
     if (copied[0] !== OPEN) {
       const firstChild = outputField.children.find((child) => this.has(child))!;
       const text = `cannot set '${firstChild.name}': parent is a ${kindName(copied)}`;
@@ -167,11 +141,10 @@ export class Mapping {
     const edits: FieldEdit[] = [];
     for (const child of outputField.children) {
       if (!this.has(child)) continue;
-      const from = out.length;
-      if (!this.value(child, path, out)) return false;
-      edits.push({ path: [child.name], value: Buffer.from(out.written(from)) });
+      const from = scratch.length;
+      if (!this.value(child, path, scratch)) return false;
+      edits.push({ path: [child.name], value: scratch.written(from) });
     }
-    out.length = mark;
     out.put(spliceFields(copied, 0, copied.length, edits));
     return true;
   }
@@ -217,9 +190,8 @@ function sortOutputFields(outputFields: OutputField[]): void {
 }
 
 function createOutputField(name: string): OutputField {
-  const first = Buffer.from(`${JSON.stringify(name)}:`);
-  const [opening, next] = [Buffer.from(`{${first}`), Buffer.from(`,${first}`)];
-  return { name, first, opening, next, rule: NO_RULE, children: [] };
+  const label = `${JSON.stringify(name)}:`;
+  return { name, opening: Buffer.from(`{${label}`), next: Buffer.from(`,${label}`), rule: NO_RULE, children: [] };
 }
 
 function kindName(value: Buffer): string {
