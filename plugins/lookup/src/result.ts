@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { asBuffer, errors as commonErrors, type Message, type Outcome } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 
@@ -96,37 +96,19 @@ function noReply(target: string): Error {
 }
 
 const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
 
-/**
- * Removes the whitespace between JSON tokens, so that a message stays on one line. Returns the input if it has none.
- */
+/** Removes the whitespace between the tokens of valid JSON, so that a message stays on one line. */
 function compactJson(json: Uint8Array): Uint8Array {
+  const { length } = json;
+  const parts: Uint8Array[] = [];
   let from = 0;
-  while (from < json.length && !isBlank(json[from]!)) from = afterToken(json, from);
-  if (from >= json.length) return json;
-  const out = new Uint8Array(json.length);
-  out.set(json.subarray(0, from));
-  let to = from;
-  for (let at = from; at < json.length; ) {
-    if (isBlank(json[at]!)) {
-      at++;
-      continue;
+  for (let at = 0; at < length; ) {
+    const next = skipJsonWhitespace(json, at, length);
+    if (next > at) {
+      parts.push(json.subarray(from, at));
+      from = next;
     }
-    const end = afterToken(json, at);
-    while (at < end) out[to++] = json[at++]!;
+    at = json[next] === QUOTE ? scanJsonString(json, next + 1, length) + 1 : next + 1;
   }
-  return out.subarray(0, to);
-}
-
-/** Returns the offset after a string, or after one byte of any other token. */
-function afterToken(json: Uint8Array, at: number): number {
-  if (json[at] !== QUOTE) return at + 1;
-  let end = at + 1;
-  while (json[end] !== QUOTE) end += json[end] === BACKSLASH ? 2 : 1;
-  return end + 1;
-}
-
-function isBlank(byte: number): boolean {
-  return byte === 32 || byte === 10 || byte === 13 || byte === 9;
+  return parts.length === 0 ? json : Buffer.concat([...parts, json.subarray(from)]);
 }
