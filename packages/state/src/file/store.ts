@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import type { Clock, StateEntry, StateStore, StateWrite, StoreDefinition, WriteResult } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
 import { stateErrors } from "../errors.ts";
+import { GroupCommit } from "../group-commit.ts";
 import { acquireFileLock } from "../lock.ts";
 import { type Entries, formatDocument, parseDocument } from "./document.ts";
 import { createEntry, type FileEntry, nextRevision } from "./entry.ts";
@@ -39,12 +40,8 @@ interface Snapshot {
 
 const ABSENT = "absent";
 
-interface PendingWrite {
-  /** Changes the entries; called with the lock held. Returns whether it changed any. */
-  apply(entries: Map<string, FileEntry>): boolean;
-  done(): void;
-  fail(error: unknown): void;
-}
+/** Changes the entries; called with the lock held. Returns whether it changed any. */
+type Change = (entries: Map<string, FileEntry>) => boolean;
 
 /**
  * A JSON file shared between handles and processes. Each write reloads the file under a lock. Calls that arrive during
@@ -55,8 +52,7 @@ class FileStore implements StateStore {
   private readonly clock: Clock;
   private readonly lockWaitMs: number;
   private snapshot: Snapshot = { entries: new Map(), fingerprint: ABSENT };
-  private pendingWrites: PendingWrite[] = [];
-  private flushing: Promise<void> | undefined;
+  private readonly changes = new GroupCommit<Change>((changes) => this.withLock(() => this.write(changes)));
   private cleaned = false;
   private closed = false;
 
@@ -92,7 +88,7 @@ class FileStore implements StateStore {
 
   async close(): Promise<void> {
     this.closed = true;
-    await this.flushing;
+    await this.changes.idle();
   }
 
   /** Returns the current content, rereading the file only if it changed. */
@@ -109,26 +105,8 @@ class FileStore implements StateStore {
     }
   }
 
-  private change(apply: PendingWrite["apply"]): Promise<void> {
-    if (this.closed) return Promise.reject(stateErrors.CLOSED({}));
-    return new Promise((done, fail) => {
-      this.pendingWrites.push({ apply, done, fail });
-      this.flushing ??= this.flush();
-    });
-  }
-
-  private async flush(): Promise<void> {
-    while (this.pendingWrites.length > 0) {
-      const pendingWrites = this.pendingWrites;
-      this.pendingWrites = [];
-      try {
-        await this.withLock(() => this.write(pendingWrites));
-        for (const pending of pendingWrites) pending.done();
-      } catch (error) {
-        for (const pending of pendingWrites) pending.fail(error);
-      }
-    }
-    this.flushing = undefined;
+  private change(apply: Change): Promise<void> {
+    return this.closed ? Promise.reject(stateErrors.CLOSED({})) : this.changes.add(apply);
   }
 
   private async withLock(write: () => Promise<void>): Promise<void> {
@@ -146,11 +124,11 @@ class FileStore implements StateStore {
     }
   }
 
-  private async write(pendingWrites: readonly PendingWrite[]): Promise<void> {
+  private async write(changes: readonly Change[]): Promise<void> {
     if (!this.cleaned) await removeTemporaryFiles(this.path);
     this.cleaned = true;
     const entries = new Map((await this.load()).entries);
-    const changed = pendingWrites.map((pending) => pending.apply(entries)).includes(true);
+    const changed = changes.map((apply) => apply(entries)).includes(true);
     if (!changed) return;
     for (const [key, entry] of entries) if (!this.live(entry)) entries.delete(key);
     await replaceFile(this.path, formatDocument(entries));

@@ -2,7 +2,7 @@ import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Message } from "@mqb/sdk";
 import { describeError } from "@mqb/sdk";
-import { syncDirectory } from "@mqb/state";
+import { GroupCommit, syncDirectory } from "@mqb/state";
 import { closedError, folderUnavailable } from "../errors.ts";
 import { fileName, writeAll } from "./folder.ts";
 import { FRAME_HEADER_SIZE, frameEnd, headerOf, readReply } from "./frame.ts";
@@ -42,16 +42,16 @@ export interface LogOptions {
 interface PendingAppend {
   readonly frames: readonly Buffer[];
   readonly expiresAt: number;
-  resolve(written: StoredReply): void;
-  reject(error: unknown): void;
+  /** Set when the frames are written. */
+  written?: StoredReply;
 }
 
 /**
  * An append-only log of keys, whose segments are deleted when they have expired. An append survives a process crash,
  * and with `durable` a power failure. Concurrent appends are written together.
  *
- * At most one flush runs (`flushing`), and it takes all queued `appends`. A failed write fails only its own appends. A failed
- * fsync sets `failure`, after which every append fails until the log is reopened.
+ * A failed write fails only its own appends. A failed fsync sets `failure`, after which every append fails
+ * until the log is reopened.
  */
 export class Log {
   /** Every append waits for an fsync. */
@@ -59,8 +59,11 @@ export class Log {
   private readonly options: LogOptions;
   private active: { readonly segment: Segment; readonly file: FileHandle } | undefined;
   private isAppendable: boolean;
-  private appends: PendingAppend[] = [];
-  private flushing: Promise<void> | undefined;
+  private readonly appends = new GroupCommit<PendingAppend>((appends) =>
+    this.write(appends).catch((cause: unknown) => {
+      throw folderUnavailable(this.options.folder, "stored", { cause });
+    }),
+  );
   private cancelSync: (() => void) | undefined;
   private syncing: Promise<void> | undefined;
   private failure: unknown;
@@ -72,12 +75,11 @@ export class Log {
   }
 
   /** Appends frames whose keys expire by `expiresAt`, and resolves with the position of the first. */
-  append(frames: readonly Buffer[], expiresAt: number): Promise<StoredReply> {
-    if (this.closed) return Promise.reject(closedError());
-    return new Promise((resolve, reject) => {
-      this.appends.push({ frames, expiresAt, resolve, reject });
-      this.flushing ??= this.flush();
-    });
+  async append(frames: readonly Buffer[], expiresAt: number): Promise<StoredReply> {
+    if (this.closed) throw closedError();
+    const append: PendingAppend = { frames, expiresAt };
+    await this.appends.add(append);
+    return append.written!;
   }
 
   /** Reads a stored reply, or returns undefined if its segment was deleted. */
@@ -102,7 +104,7 @@ export class Log {
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
-    await this.flushing;
+    await this.appends.idle();
     const isDirty = this.cancelSync !== undefined;
     this.cancelSync?.();
     this.cancelSync = undefined;
@@ -115,20 +117,6 @@ export class Log {
     } finally {
       await this.options.release();
     }
-  }
-
-  private async flush(): Promise<void> {
-    while (this.appends.length > 0) {
-      const appends = this.appends;
-      this.appends = [];
-      try {
-        await this.write(appends);
-      } catch (cause) {
-        const error = folderUnavailable(this.options.folder, "stored", { cause });
-        for (const append of appends) append.reject(error);
-      }
-    }
-    this.flushing = undefined;
   }
 
   private async write(appends: readonly PendingAppend[]): Promise<void> {
@@ -149,7 +137,7 @@ export class Log {
       const from = segment.size;
       for (const frame of append.frames) segment.size += frame.length;
       segment.expiresAt = Math.max(segment.expiresAt, append.expiresAt);
-      append.resolve({ segment: segment.number, from, to: segment.size });
+      append.written = { segment: segment.number, from, to: segment.size };
     }
   }
 

@@ -1,8 +1,9 @@
-import { readFile, rm, stat, writeFile } from "node:fs/promises";
+import { rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type Checkpoint, type CheckpointContext, errors, PRIVATE_MODES } from "@mqb/sdk";
 import { type FileConfig, modeOf } from "../config.ts";
-import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
+import { fileErrors } from "../errors.ts";
+import { readIfExists } from "./offset-file.ts";
 
 const DIGITS = 20;
 
@@ -17,7 +18,7 @@ export function groupCheckpoint(
   return {
     source: `file:${config.path}:${config.group_id}`,
     async read() {
-      const text = await textOf(position);
+      const text = await readIfExists(position);
       if (text === undefined) return undefined;
       if (!/^\s*\d{1,20}\s*$/.test(text)) {
         throw fileErrors.NOT_READABLE({ path: position, reason: "it holds no offset of a stored position" });
@@ -27,7 +28,7 @@ export function groupCheckpoint(
     async write(value) {
       const [, digits] = /^(?:int:)?(\d{1,20})$/.exec(value) ?? [];
       if (digits === undefined) throw invalidPosition(config, value, "it is a number of bytes, e.g. int:0");
-      const size = (await statOf(path))?.size;
+      const size = (await stat(path).catch(() => undefined))?.size;
       if (size !== undefined && BigInt(digits) > BigInt(size)) {
         throw invalidPosition(config, value, `the file has ${size} bytes`);
       }
@@ -48,17 +49,4 @@ function invalidPosition({ path }: FileConfig, value: string, reason: string): E
     { target: path, reason: `"${value}" cannot be the position: ${reason}` },
     { hint: "a position must be the start of a record; mqb checkpoint reset reads from the beginning" },
   );
-}
-
-async function textOf(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (cause) {
-    if (systemCodeOf(cause) === "ENOENT") return undefined;
-    throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
-  }
-}
-
-async function statOf(path: string): Promise<{ readonly size: number } | undefined> {
-  return await stat(path).catch(() => undefined);
 }

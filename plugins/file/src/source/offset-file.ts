@@ -3,6 +3,7 @@ import { constants } from "node:fs";
 import { access, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Logger, PRIVATE_MODES } from "@mqb/sdk";
+import { GroupCommit } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, truncate, write } from "../fs-calls.ts";
 import type { FileIdentity } from "./identity.ts";
@@ -31,9 +32,11 @@ export class OffsetFile {
   private stored: string | undefined;
   /** The file of the last stored position. */
   private file: PendingPosition["file"] | undefined;
-  private pending: PendingPosition | undefined;
-  private waiters: { resolve: () => void; reject: (error: unknown) => void }[] = [];
-  private running: Promise<void> | undefined;
+  private readonly positions = new GroupCommit<PendingPosition>((positions) =>
+    this.write(positions.at(-1)!).catch((cause: unknown) => {
+      throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
+    }),
+  );
 
   constructor(path: string, log: Logger) {
     this.path = path;
@@ -63,29 +66,24 @@ export class OffsetFile {
 
   /** Returns the stored position, or undefined if it is missing or invalid. */
   async load(): Promise<StoredPosition | undefined> {
-    const text = await this.readIfExists(this.path);
+    const text = await readIfExists(this.path);
     if (text === undefined) return undefined;
     if (!/^\s*\d{1,20}\s*$/.test(text)) {
       this.log.warn(`${this.path} contains no valid offset; ignoring it`);
       return undefined;
     }
-    this.stored = await this.readIfExists(this.idPath);
+    this.stored = await readIfExists(this.idPath);
     return { offset: Number(text), identity: parseIdentity(this.stored) };
   }
 
   /** Stores a position. Calls during a write are coalesced into the next one. Rejects with a coded error. */
   store(offset: number, file: { readonly identity: FileIdentity }): Promise<void> {
-    this.pending = { offset, file };
-    const stored = new Promise<void>((resolve, reject) => {
-      this.waiters.push({ resolve, reject });
-    });
-    this.running ??= this.run();
-    return stored;
+    return this.positions.add({ offset, file });
   }
 
   /** Syncs and closes the file. */
   async close(): Promise<void> {
-    await this.running;
+    await this.positions.idle();
     if (this.fd === undefined) return;
     const fd = this.fd;
     this.fd = undefined;
@@ -94,21 +92,6 @@ export class OffsetFile {
     } finally {
       await close(fd);
     }
-  }
-
-  private async run(): Promise<void> {
-    while (this.waiters.length > 0) {
-      const waiters = this.waiters;
-      this.waiters = [];
-      try {
-        await this.write(this.pending!);
-        for (const waiter of waiters) waiter.resolve();
-      } catch (cause) {
-        const error = fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
-        for (const waiter of waiters) waiter.reject(error);
-      }
-    }
-    this.running = undefined;
   }
 
   private async write({ offset, file }: PendingPosition): Promise<void> {
@@ -140,14 +123,14 @@ export class OffsetFile {
     const count = await write(this.fd, [digits], 0);
     if (count < digits.length) throw new Error(`only ${count} of ${digits.length} digits were written`);
   }
+}
 
-  private async readIfExists(path: string): Promise<string | undefined> {
-    try {
-      return await readFile(path, "utf8");
-    } catch (cause) {
-      if (systemCodeOf(cause) === "ENOENT") return undefined;
-      throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
-    }
+export async function readIfExists(path: string): Promise<string | undefined> {
+  try {
+    return await readFile(path, "utf8");
+  } catch (cause) {
+    if (systemCodeOf(cause) === "ENOENT") return undefined;
+    throw fileErrors.NOT_READABLE({ path, reason: reasonOf(cause) }, { cause });
   }
 }
 
