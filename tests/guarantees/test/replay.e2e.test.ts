@@ -257,7 +257,7 @@ describe("required_delivery: effectively_once", () => {
     const config = { input, output, required_delivery: "effectively_once", exit_on_empty: true };
     const route = newBridge().route<unknown>("r", config);
     await route.start();
-    expect((await route.done).drops).toMatchObject([{ code: "MQB_SQL_KEY_TOKEN_MISSING" }]);
+    expect((await route.done).drops).toMatchObject([{ code: "MQB_REJECTED" }]);
     expect(await read()).toEqual([]);
   });
 
