@@ -1,5 +1,5 @@
 import { Message } from "@mqb/core/plugin";
-import { describe, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { testMiddleware } from "../src/index.ts";
 import {
   filterConsumer,
@@ -8,6 +8,16 @@ import {
   passConsumer,
   passPublisher,
 } from "./support/middlewares.ts";
+
+beforeEach(() => {
+  vi.spyOn(console, "error");
+});
+
+afterEach(() => {
+  const printed = [...vi.mocked(console.error).mock.calls];
+  vi.restoreAllMocks();
+  expect(printed, "a passing scenario prints nothing").toEqual([]);
+});
 
 const removed = (n: number): Message => new Message(`unwanted ${n}`);
 

@@ -1,5 +1,5 @@
 import { createBridge, createRegistry, type Route, type RouteResult } from "@mqb/core";
-import type { Message, Side } from "@mqb/core/plugin";
+import { type Message, type Side, silentLogger } from "@mqb/core/plugin";
 import { FakeClock } from "../fakes/clock.ts";
 import { CollectingPublisher } from "../fakes/collecting-publisher.ts";
 import { messages } from "../fakes/messages.ts";
@@ -34,7 +34,14 @@ export class RouteLab {
     const { plugins = [], references = {}, allowFaultInjection = false, baseDir } = tested.context?.() ?? {};
     const registry = createRegistry([...new Set([tested.plugin, ...plugins]), fakes]);
     const directory = baseDir === undefined ? {} : { baseDir };
-    const bridge = createBridge({ registry, clock: this.clock, endpoints: references, ...directory });
+    // The scenarios cause failures on purpose, so the warnings of the route would only obscure the test report.
+    const bridge = createBridge({
+      registry,
+      log: silentLogger,
+      clock: this.clock,
+      endpoints: references,
+      ...directory,
+    });
     const raw = typeof tested.config === "function" ? (tested.config as (side: Side) => unknown)(side) : tested.config;
     const middlewares = [{ [tested.middleware]: raw ?? {} }];
     this.route = bridge.route<unknown>("test", {
