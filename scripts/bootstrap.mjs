@@ -73,7 +73,7 @@ function buildTypes(env) {
  * @param {string[]} args
  * @param {NodeJS.ProcessEnv} env
  */
-function runQuietly(command, args, env) {
+export function runQuietly(command, args, env) {
   const shell = process.platform === "win32" && command !== process.execPath;
   const { status, signal, error, stdout, stderr } = spawnSync(command, args, {
     cwd: root,

@@ -19,6 +19,7 @@ try {
       ...GROUPS,
       ...packages.map(({ folder }) => `${folder}/package.json`),
       ...filesIn("scripts/build"),
+      "scripts/workspace.mjs",
       "pnpm-lock.yaml",
       "tsconfig.base.json",
       ...results.flatMap(({ sources }) => sources),
