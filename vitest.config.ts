@@ -54,7 +54,7 @@ export default defineConfig({
         isolate: false,
         server: { deps: { inline: [/mqb-plugin-/] } },
       }),
-      tier("e2e"),
+      tier("e2e", { isolate: false }),
       tier("integration"),
       tier("serial", { fileParallelism: false }),
       tier("nightly", { fileParallelism: false, testTimeout: 600_000 }),

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { tryRun } from "../bootstrap.mjs";
 import { expectedScripts } from "../generate/package-scripts.mjs";
@@ -46,7 +46,9 @@ export function selectPackages(task, names, { affected }, env) {
 export function runLocalTests(packages, env, results) {
   if (packages.length === 0) return;
   const folders = packages.map(({ folder }) => `${folder}/test/`);
-  runVitest(["--project=unit", "--project=e2e", ...folders], resultsFile(".", "test"), env, results);
+  // One more than there are cores, because end-to-end tests also wait for timers and child processes.
+  const workers = `--maxWorkers=${availableParallelism() + 1}`;
+  runVitest(["--project=unit", "--project=e2e", workers, ...folders], resultsFile(".", "test"), env, results);
 }
 
 /**
