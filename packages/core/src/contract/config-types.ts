@@ -5,7 +5,7 @@ import type { OnError } from "./disposition.ts";
 /**
  * The configuration types of the installed endpoints, by key. Plugins augment it for `Bridge.route` and `defineConfig`.
  * @example
- * declare module "@mqb/core/plugin" { interface EndpointConfigs { file: FileConfig } }
+ * declare module "@mqb/sdk" { interface EndpointConfigs { file: FileConfig } }
  */
 // biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
 export interface EndpointConfigs {}
@@ -17,7 +17,7 @@ export interface MiddlewareConfigs {}
 /**
  * The endpoints that support only one side. Augmented by plugins.
  * @example
- * declare module "@mqb/core/plugin" { interface EndpointSides { postgres_cdc: "input" } }
+ * declare module "@mqb/sdk" { interface EndpointSides { postgres_cdc: "input" } }
  */
 // biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
 export interface EndpointSides {}

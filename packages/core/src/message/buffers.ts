@@ -192,6 +192,9 @@ export function poisonRecycled(bytes: Uint8Array): void {
 /**
  * Validates all payloads of a slab as UTF-8 in one call. False means only that each must be validated separately:
  * there is no slab, or the bytes between the payloads are invalid or too many.
+ *
+ * True holds only for payloads that begin and end with an ASCII character, as JSON does, because a character can span two
+ * adjacent payloads.
  */
 export function isSlabUtf8(slab: Slab | undefined): boolean {
   if (!slab) return false;

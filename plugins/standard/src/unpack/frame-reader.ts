@@ -5,7 +5,7 @@
 export interface FrameReader {
   /** The declared message count, already checked against the frame size. */
   readonly count: number;
-  /** See `pack/layout.ts`. */
+  /** A combination of `HAS_METADATA` and `HAS_IDS`. */
   readonly flags: number;
   /** Offset of the next record; after the last record, the expected end of the frame. */
   at: number;
