@@ -47,8 +47,8 @@ export function runLocalTests(packages, env, results) {
   if (packages.length === 0) return;
   const folders = packages.map(({ folder }) => `${folder}/test/`);
   // One more than there are cores, because end-to-end tests also wait for timers and child processes.
-  const workers = `--maxWorkers=${availableParallelism() + 1}`;
-  runVitest(["--project=unit", "--project=e2e", workers, ...folders], resultsFile(".", "test"), env, results);
+  const withWorkers = { VITEST_MAX_WORKERS: `${availableParallelism() + 1}`, ...env };
+  runVitest(["--project=unit", "--project=e2e", ...folders], resultsFile(".", "test"), withWorkers, results);
 }
 
 /**
