@@ -41,7 +41,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   ),
   NOT_A_PLUGIN: config<{ what: string }>(
     (p) => `${p.what} is not an mqb plugin`,
-    "its default export must be created with definePlugin from @mqb/core/plugin",
+    "its default export must be created with definePlugin from @mqb/sdk",
   ),
   API_VERSION: config<{ plugin: string; offered: unknown; wanted: string }>(
     (p) => `plugin ${p.plugin} requires plugin API version ${p.offered}; this mqb supports ${p.wanted}`,
