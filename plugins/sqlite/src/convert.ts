@@ -23,6 +23,11 @@ export function holdsBytes({ type }: ColumnInfo): boolean {
   return BYTES.test(type);
 }
 
+/** Whether the column stores every string unchanged. */
+export function storesStringsVerbatim({ type }: ColumnInfo): boolean {
+  return !BYTES.test(type) && /^(?:text|blob)$/.test(affinityOf(type));
+}
+
 /** Encodes a record field for its column. */
 export function columnEncoder({ name, type }: ColumnInfo): Encoder {
   const affinity = affinityOf(type);

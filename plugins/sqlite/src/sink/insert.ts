@@ -1,6 +1,5 @@
 import {
   type Bound,
-  chunks,
   type Duplicates,
   type Encoder,
   type InsertPlan,
@@ -11,14 +10,16 @@ import {
 import { Cast, hasCast, textValue } from "../cast.ts";
 import { GroupCommit } from "../client/group-commit.ts";
 import type { Session } from "../client/session.ts";
-import { columnEncoder, tokenEncoder } from "../convert.ts";
+import { columnEncoder, storesStringsVerbatim, tokenEncoder } from "../convert.ts";
+import { FlatRows } from "./flat-rows.ts";
 
 /** The maximum number of values per statement. Larger statements are slower. */
 const MAX_VALUES = 256;
 
 /** Writes rows with several statements in one transaction. */
 export function prepareInsert(session: Session, plan: InsertPlan): PreparedInsert {
-  const { encoders, whole, repeated } = plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
+  const { encoders, storesVerbatim, whole, repeated } =
+    plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
   const width = encoders.length;
   // A power of two divides the usual batch sizes evenly.
   const rowsPerStatement =
@@ -27,28 +28,33 @@ export function prepareInsert(session: Session, plan: InsertPlan): PreparedInser
   const multiRow =
     repeated === undefined || rowsPerStatement === 1 ? undefined : repeatedSql(repeated, width, rowsPerStatement);
   const commits = new GroupCommit(session);
-  const execute = async (rows: readonly (readonly Bound[])[]): Promise<Duplicates> => {
+  // `values` contains the values of all rows in order.
+  const run = async (values: readonly Bound[], rows = values.length / width): Promise<Duplicates> => {
     let written = 0;
     await commits.write(() => {
       written = 0;
-      for (const chunk of chunks(rows, rowsPerStatement)) {
-        if (multiRow !== undefined && chunk.length === rowsPerStatement && !chunk.some(hasCast)) {
-          written += Number(session.prepare(multiRow).run(...flatten(chunk)).changes);
+      for (let at = 0; at < rows; at += rowsPerStatement) {
+        const count = Math.min(rowsPerStatement, rows - at);
+        const chunk = values.slice(at * width, (at + count) * width);
+        if (multiRow !== undefined && count === rowsPerStatement && !hasCast(chunk)) {
+          written += Number(session.prepare(multiRow).run(...chunk).changes);
           continue;
         }
-        for (const row of chunk) {
+        for (let i = 0; i < count; i++) {
+          const row = chunk.slice(i * width, (i + 1) * width);
           const { sql, order } = hasCast(row) ? sqlOf(whole, row) : single;
           written += Number(session.prepare(sql).run(...valuesOf(order, row)).changes);
         }
       }
     });
-    return plan.kind === "template" && plan.skipsDuplicates ? rows.length - written : undefined;
+    return plan.kind === "template" && plan.skipsDuplicates ? rows - written : undefined;
   };
   return {
     encoders,
     text: (_value, text) => textValue(text),
     bytes: (_value, bytes) => bytes,
-    execute,
+    ...(width > 0 && { bulk: () => new FlatRows({ encoders, storesVerbatim, run }) }),
+    execute: (rows) => run(flatten(rows), rows.length),
   };
 }
 
@@ -68,13 +74,14 @@ export function valuesOf(order: readonly number[], row: readonly Bound[]): Bound
 
 interface InsertStatement {
   readonly encoders: readonly Encoder[];
+  readonly storesVerbatim: readonly boolean[];
   readonly whole: StatementPieces;
   readonly repeated: Extract<InsertPlan, { readonly kind: "template" }>["repeated"];
 }
 
 function templateStatement(plan: Extract<InsertPlan, { readonly kind: "template" }>): InsertStatement {
   const encoders = new Array<Encoder>(plan.values).fill(tokenEncoder);
-  return { encoders, whole: plan.whole, repeated: plan.repeated };
+  return { encoders, storesVerbatim: encoders.map(() => true), whole: plan.whole, repeated: plan.repeated };
 }
 
 export function columnStatement(plan: Extract<InsertPlan, { readonly kind: "columns" }>): InsertStatement {
@@ -91,6 +98,7 @@ export function columnStatement(plan: Extract<InsertPlan, { readonly kind: "colu
       : "";
   return {
     encoders: columns.map(columnEncoder),
+    storesVerbatim: columns.map(storesStringsVerbatim),
     whole: [head, ...row, tail],
     repeated: { head, row, tail },
   };
