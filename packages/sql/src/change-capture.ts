@@ -56,12 +56,38 @@ export function slotFor(id: string): string {
   return `mqb_${id.toLowerCase().replace(/[^a-z0-9_]/g, "_")}`.slice(0, 63);
 }
 
-/** An open SQL sink, as the mirror source of the same route sees it. */
+/**
+ * An open SQL sink, as the mirror source of the same route sees it. Source tables are named as in `mqb.change.table`.
+ * `beginCopy`, `commitCopy` and `addColumns` are called only while no message is in flight.
+ */
 export interface MirrorTarget {
   readonly database: SqlDatabase;
   readonly dialect: Dialect;
-  /** Maps a name as in `mqb.change.table` to the table that receives its changes. */
+  /** Returns the table that receives the changes of a source table. */
   readonly tableFor: (source: string) => TableName;
+  /** The sink skips replayed changes by their position, so they cannot duplicate rows that have no key. */
+  readonly storesPositions: boolean;
+  /**
+   * Returns, with the reason, those of `sources` that need a new copy: the target table is missing, a change showed that
+   * it has diverged, or a repair was requested. A table stays listed, also after a restart, until a copy is committed.
+   */
+  staleTables(sources: readonly string[]): Promise<ReadonlyMap<string, string>>;
+  /** Set by the source. The sink calls it when it has marked a table as stale. */
+  onStale?: (() => void) | undefined;
+  /** Set by the source. Whether the copy of a table may already include this change, so that it proves no divergence. */
+  mayBeReplayed?: ((source: string, position: string) => boolean) | undefined;
+  /**
+   * Announces that all messages until `commitCopy` belong to a copy of this table: a truncate event if one is needed, and
+   * then its rows. The description of the input is stable meanwhile. A sink that receives none of them changes nothing.
+   * Another `beginCopy`, or closing the sink, discards an uncommitted copy.
+   * @param isFirst This mirror has never started a copy of the table.
+   * @returns Whether the sink needs the truncate event even in a first copy.
+   */
+  beginCopy(source: string, isFirst: boolean): Promise<boolean>;
+  /** Replaces the table's rows with the copy, atomically. */
+  commitCopy(): Promise<void>;
+  /** The source table has gained columns that are NULL in all rows. Adds them, or marks the table as stale. */
+  addColumns(source: string): Promise<void>;
 }
 
 /** The SQL sinks of a route. Each registers itself while it is open, which begins before the source opens. */

@@ -128,7 +128,35 @@ export interface SqlDatabase {
   transaction<T>(work: (execute: SqlDatabase["execute"]) => Promise<T>): Promise<T>;
   /** Replaces this package's checkpoint and state tables in a dialect that needs other statements. */
   readonly stateTables?: StateTables;
+  /** Returns a view whose operations can share a transaction. It does not count toward `maxConnections`. */
+  reserve(signal: AbortSignal): Promise<SqlConnection>;
   close(): Promise<void>;
+}
+
+/**
+ * A database whose operations, including those of the objects that it has prepared, run one at a time and join its open
+ * transaction. Within one, each operation is atomic by a savepoint, so a rejected write leaves the transaction usable.
+ * After an error that ends the transaction, such as a deadlock or a lost connection, every operation and `commit` throw
+ * a `connection` error until `rollback`. `close` rolls back, and leaves the pool open.
+ */
+export interface SqlConnection extends SqlDatabase {
+  /** `false` for MySQL, where DDL between `begin` and `commit` throws, because it would commit the transaction. */
+  readonly hasTransactionalDdl: boolean;
+  begin(signal: AbortSignal): Promise<void>;
+  commit(): Promise<void>;
+  /** Never rejects. */
+  rollback(): Promise<void>;
+  /**
+   * Runs `work` between `begin` and `commit`, and rolls back if it rejects. Without transactional DDL, a DDL statement
+   * rolls the transaction back, takes effect on its own, and makes `work` run again from its start.
+   */
+  atomically<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T>;
+  /**
+   * From now on, also within an open transaction, writes check no foreign keys and run no referential actions. On
+   * PostgreSQL they fire no triggers either; MySQL and SQLite cannot disable triggers.
+   * @throws An environment fault that names the missing privilege.
+   */
+  actAsReplica(): Promise<void>;
 }
 
 /** The dialect-specific parts of creating and altering tables. */

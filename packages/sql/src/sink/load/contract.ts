@@ -1,0 +1,28 @@
+import type { MessageBatch, Outcome, TableDescription } from "@mqb/sdk";
+import type { SqlConnection } from "../../contract.ts";
+
+export interface LoadOptions {
+  /** `replace` removes the rows that the table had. `append` keeps them. */
+  readonly mode: "replace" | "append";
+  /**
+   * Gives the table this definition, whether it is missing or has other columns or another key. Indexes, grants and
+   * views on an existing table survive, or `commit` throws and names the object.
+   */
+  readonly definition?: TableDescription | undefined;
+  /** Write without firing triggers or checking foreign keys. See `SqlConnection.actAsReplica`. */
+  readonly asReplica?: boolean | undefined;
+  /** Runs first in each transaction that locks or changes the table. It throws to prevent the change. */
+  readonly guard?: ((connection: SqlConnection) => Promise<void>) | undefined;
+  /** Runs last in the transaction that makes the rows visible, or right after it if that needs DDL on MySQL. */
+  readonly beforeCommit?: ((connection: SqlConnection) => Promise<void>) | undefined;
+}
+
+/** Rows that become visible together. Until `commit` resolves, readers see the table as it was. Calls never overlap. */
+export interface TableLoad {
+  /** Writes rows as `Publisher.send` does, and reads no change event from their metadata. The load survives a rejected row. */
+  send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
+  /** @throws If the table is unchanged, or the outcome is unknown. */
+  commit(signal: AbortSignal): Promise<void>;
+  /** Discards the rows unless they are committed, and releases the connection. Idempotent, and never rejects. */
+  close(): Promise<void>;
+}
