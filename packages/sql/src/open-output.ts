@@ -40,6 +40,11 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     database: shared.value,
     dialect,
     tableFor: (source) => (isMirror(config) ? mirrorTableName(source, dialect) : parseTableName(config.table, "table")),
+    storesPositions: false,
+    staleTables: async () => new Map(),
+    beginCopy: async () => false,
+    commitCopy: async () => {},
+    addColumns: async () => {},
   };
   if (writesColumns(config) && !isTemplated(config)) mirrorTargets(context).add(mirrorTarget);
   const release = (): Promise<void> => {
