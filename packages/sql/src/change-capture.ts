@@ -72,6 +72,8 @@ export interface MirrorTarget {
    * it has diverged, or a repair was requested. A table stays listed, also after a restart, until a copy is committed.
    */
   staleTables(sources: readonly string[]): Promise<ReadonlyMap<string, string>>;
+  /** Set by the source: its server and database, without credentials. It tells two mirrors into one table apart. */
+  origin?: string | undefined;
   /** Set by the source. The sink calls it when it has marked a table as stale. */
   onStale?: (() => void) | undefined;
   /** Set by the source. Whether the copy of a table may already include this change, so that it proves no divergence. */
