@@ -103,6 +103,9 @@ export interface ConnectContext {
  * `permanent` for an invalid row, and `config` for wrong credentials or a missing database.
  */
 export interface SqlDatabase {
+  readonly dialect: Dialect;
+  /** See `SqlDriver.target`. */
+  readonly target: string;
   /** Returns `undefined` if there is no such table or view. */
   describe(table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined>;
   /** Creates the queue table of `auto_create_table` unless it exists. */
@@ -142,18 +145,24 @@ export interface SqlDatabase {
 export interface SqlConnection extends SqlDatabase {
   /** `false` for MySQL, where DDL between `begin` and `commit` throws, because it would commit the transaction. */
   readonly hasTransactionalDdl: boolean;
+  /** Starts a transaction that may stay idle for any time. On SQLite it blocks every other writer of the file. */
   begin(signal: AbortSignal): Promise<void>;
   commit(): Promise<void>;
   /** Never rejects. */
   rollback(): Promise<void>;
   /**
    * Runs `work` between `begin` and `commit`, and rolls back if it rejects. Without transactional DDL, a DDL statement
-   * rolls the transaction back, takes effect on its own, and makes `work` run again from its start.
+   * rolls the transaction back, takes effect on its own, and makes `work` run again from its start. So does a deferred
+   * constraint that fails the commit: in the next run, it fails the operation that violates it. A server ends the
+   * transaction if it is idle for 30 seconds.
    */
   atomically<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T>;
+  /** Like `execute` within the open transaction, but without the round trip for a savepoint: an error ends it. */
+  executeOrAbort: SqlDatabase["execute"];
   /**
    * From now on, also within an open transaction, writes check no foreign keys and run no referential actions. On
-   * PostgreSQL they fire no triggers either; MySQL and SQLite cannot disable triggers.
+   * PostgreSQL they fire no triggers either; MySQL and SQLite cannot disable triggers. On SQLite, the first call is like
+   * DDL on MySQL: it repeats the work of `atomically`, and throws after `begin`.
    * @throws An environment fault that names the missing privilege.
    */
   actAsReplica(): Promise<void>;

@@ -135,6 +135,11 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `cannot use ${p.target}: ${p.reason}`,
     hint: "check the privileges, the table definition and that the database is writable",
   }),
+  FENCED: errorRow<{ target: string; route: string }>({
+    kind: "connection",
+    message: (p) => `another process has taken over the writes of route ${p.route} to ${p.target}`,
+    hint: "this is expected after a failover or a rebalance; routes that are not replicas of each other need different names",
+  }),
   ACCESS_DENIED: errorRow<DatabaseFailure>({
     kind: "config",
     message: (p) => `${p.target} rejected the connection settings: ${p.reason}`,

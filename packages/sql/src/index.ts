@@ -8,6 +8,8 @@ export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
 export { JSON_NULLS, SQL_CONTROL_KEYS } from "./metadata.ts";
 export { afterGrace, endPool, poolTimeout } from "./pool.ts";
 export { TableRegistry } from "./sink/mirror/registry.ts";
+export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
+export { PositionTable } from "./sink/position/position-table.ts";
 export { copyVerbatim, isInteger } from "./sink/row-text.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";

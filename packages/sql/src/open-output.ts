@@ -24,7 +24,7 @@ import { mirrorTableName, parseTableName, type TableName, tryParseTableName } fr
 
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 /** A message must not be able to address system catalogs or mqb's own tables. */
-const RESERVED = /^(?:pg_|sqlite_|mqb_(?:state|applied_changes|cursors_))/i;
+const RESERVED = /^(?:pg_|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|rebuilt))/i;
 
 type Routing = Pick<RoutingSetup, "resolve" | "expected">;
 /** Returns why a message must not address a table. */

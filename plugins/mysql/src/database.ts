@@ -3,19 +3,18 @@ import {
   requiringTable,
   type SchemaDialect,
   type SqlDatabase,
-  type SqlValue,
   type TableName,
   type TablePurpose,
 } from "@mqb/sql";
 import { describe as describeTable, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
-import type { MysqlPool } from "./client/pool.ts";
-import type { Session } from "./client/session.ts";
+import type { Connections } from "./client/pool.ts";
+import { reserve } from "./client/reserve.ts";
 import { mysqlType } from "./column-types.ts";
-import { bytesLiteral, quoteName, textLiteral } from "./literal.ts";
+import { quoteName } from "./literal.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { prepareLookup } from "./sink/lookup.ts";
-import { checkSize } from "./sink/statement.ts";
+import { execute } from "./sink/statement.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { prepareScan } from "./source/scan.ts";
@@ -23,16 +22,18 @@ import { AGGREGATE, DEDUP, ENTRIES, type Layout, POSITIONS } from "./state/layou
 import { PositionTable } from "./state/positions.ts";
 import { RowStore } from "./state/row-store.ts";
 
-export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
+export function mysqlDatabase(pool: Connections): SqlDatabase {
   const describe = (table: TableName, signal?: AbortSignal): Promise<MysqlTable | undefined> =>
     pool.use((session) => describeTable(session, table), signal);
   const existing = requiringTable(describe, pool.target);
   const database: SqlDatabase = {
+    dialect: "mysql",
+    target: pool.target,
     describe,
     async createQueueTable(table) {
       const index = quoteName(`idx_${table.table}_locked_until`.slice(0, 64));
       const columns = `id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY, payload LONGBLOB NOT NULL, locked_until DATETIME(6), created_at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6), KEY ${index} (locked_until)`;
-      await pool.use((session) => session.query(`CREATE TABLE IF NOT EXISTS ${nameOf(table)} (${columns})`));
+      await pool.define((session) => session.query(`CREATE TABLE IF NOT EXISTS ${nameOf(table)} (${columns})`));
     },
     schemaDialect: () => pool.use(async ({ isMariaDb }) => schemaDialect(pool, isMariaDb)),
     async prepareInsert(plan, signal) {
@@ -54,21 +55,34 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
     },
     prepareScan: (source) => prepareScan(pool, source),
     queue: async (table) => openQueue(pool, await existing(table)),
-    execute: (sql, values) => pool.use((session) => run(session, sql, values, pool.target)),
-    transaction: (work) => pool.transaction((session) => work((sql, values) => run(session, sql, values, pool.target))),
+    execute: (sql, values) =>
+      pool[commitsImplicitly(sql) ? "define" : "use"]((session) => execute(session, sql, values, pool.target)),
+    transaction: (work) =>
+      pool.transaction((session) => work((sql, values) => execute(session, sql, values, pool.target))),
     stateTables: {
       positions: (table, onCreate) => new PositionTable(pool, table, onCreate),
       store: (kept, table, clock) => new RowStore(database, LAYOUTS[kept], table, clock),
     },
+    reserve: async () => reserve(pool.single(), mysqlDatabase),
     close: () => pool.close(),
   };
   return database;
 }
 
+/** Whitespace, comments, and the start of a comment that the server executes. */
+const LEADING = /^(?:\s|(?:#|--\s).*|\/\*M?!\d*|\/\*[\s\S]*?\*\/)*/;
+/** https://dev.mysql.com/doc/refman/8.4/en/implicit-commit.html */
+const IMPLICIT_COMMIT =
+  /^(?:(?:create|drop)\b(?!\s+(?:or\s+replace\s+)?temporary\b)|(?:alter|rename|truncate|grant|revoke|lock|analyze|check|optimize|repair|flush|begin|start|commit)\b)/i;
+
+function commitsImplicitly(sql: string): boolean {
+  return IMPLICIT_COMMIT.test(sql.replace(LEADING, ""));
+}
+
 /** A duplicate name, too many columns, a row or definition that is too large, and a reserved name. */
 const INVALID_COLUMNS: ReadonlySet<unknown> = new Set([1060, 1117, 1118, 1166]);
 
-function schemaDialect(pool: MysqlPool, isMariaDb: boolean): SchemaDialect {
+function schemaDialect(pool: Connections, isMariaDb: boolean): SchemaDialect {
   // The default collations treat keys as equal if they differ in case, accents or trailing spaces.
   const exact = isMariaDb ? "utf8mb4_nopad_bin" : "utf8mb4_0900_bin";
   return {
@@ -88,7 +102,7 @@ function schemaDialect(pool: MysqlPool, isMariaDb: boolean): SchemaDialect {
       return keyColumns > 0 && /^(?:var)?char\(/.test(declared) ? `${declared} COLLATE ${exact}` : declared;
     },
     async changeType(table, column, type) {
-      await pool.use((session) => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${type}`));
+      await pool.define((session) => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${type}`));
     },
   };
 }
@@ -99,21 +113,3 @@ const LAYOUTS: Readonly<Record<TablePurpose, Layout>> = {
   positions: POSITIONS,
   aggregate: AGGREGATE,
 };
-
-/** Replaces each `?` with a literal. Statements with values contain no other question mark. */
-async function run(
-  session: Session,
-  sql: string,
-  values: readonly SqlValue[],
-  target: string,
-): Promise<readonly (readonly SqlValue[])[]> {
-  let n = 0;
-  const text = values.length === 0 ? sql : sql.replace(/\?/g, () => literalOf(values[n++] ?? null));
-  return (await session.query(checkSize(text, session, target))).rows;
-}
-
-function literalOf(value: SqlValue): string {
-  if (value === null) return "NULL";
-  if (typeof value === "string") return textLiteral(value);
-  return typeof value === "bigint" ? String(value) : bytesLiteral(value);
-}

@@ -3,14 +3,14 @@ import {
   quoteIdentifier,
   requiringTable,
   type SqlDatabase,
-  type SqlValue,
   type TableInfo,
   type TableName,
 } from "@mqb/sql";
 import type pg from "pg";
 import { describe as describeTable } from "./catalog.ts";
-import type { PostgresPool } from "./client/pool.ts";
-import { raw } from "./client/query.ts";
+import type { Connections } from "./client/pool.ts";
+import { execute, raw } from "./client/query.ts";
+import { reserve } from "./client/reserve.ts";
 import { postgresType } from "./column-types.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
@@ -20,14 +20,16 @@ import { openQueue } from "./source/queue.ts";
 import { openSelectedQueue } from "./source/selected-queue.ts";
 
 const TOO_MANY_COLUMNS = "54011";
+/** The end of the name in a CREATE statement. */
+const CREATED_NAME = /([^\s."(]*)"?(?: ?\(| ON | AS |$)/;
 
-const BYTEA = 17;
-
-export function postgresDatabase(pool: PostgresPool): SqlDatabase {
+export function postgresDatabase(pool: Connections): SqlDatabase {
   const describe = (table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined> =>
     pool.use((client) => describeTable(client, table), signal);
   const existing = requiringTable(describe, pool.target);
   return {
+    dialect: "postgres",
+    target: pool.target,
     describe,
     async createQueueTable(table) {
       if (await describe(table)) return;
@@ -37,7 +39,7 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
         .join(".");
       const index = folded(`idx_${table.table}_locked_until`);
       await pool.transaction(async (client) => {
-        await lockForDdl(client);
+        await lockForDdl(client, table.table);
         await client.query(
           `CREATE TABLE IF NOT EXISTS ${name} (id BIGSERIAL PRIMARY KEY, payload BYTEA NOT NULL, locked_until TIMESTAMPTZ, created_at TIMESTAMPTZ DEFAULT now())`,
         );
@@ -46,9 +48,12 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
     },
     createSchema: (name) =>
       pool.transaction(async (client) => {
-        await lockForDdl(client);
         // IF NOT EXISTS would require the CREATE privilege even for a schema that exists.
-        if ((await raw(client, "SELECT 1 FROM pg_namespace WHERE nspname = $1", [name])).rows.length > 0) return false;
+        const exists = async () =>
+          (await raw(client, "SELECT 1 FROM pg_namespace WHERE nspname = $1", [name])).rowCount > 0;
+        if (await exists()) return false;
+        await lockForDdl(client, name);
+        if (await exists()) return false;
         await client.query(`CREATE SCHEMA ${quoteIdentifier(name)}`);
         return true;
       }),
@@ -83,37 +88,29 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
       return select === undefined ? openQueue(pool, info) : openSelectedQueue(pool, info, select);
     },
     execute(sql, values) {
-      if (!/^CREATE /.test(sql)) return pool.use((client) => run(client, sql, values));
+      if (!/^CREATE /.test(sql)) return pool.use((client) => execute(client, sql, values));
       return pool.transaction(async (client) => {
-        await lockForDdl(client);
-        return run(client, sql, values);
+        await lockForDdl(client, CREATED_NAME.exec(sql)?.[1] ?? "");
+        return execute(client, sql, values);
       });
     },
     supportsArrays: true,
-    transaction: (work) => pool.transaction((client) => work((sql, values) => run(client, sql, values))),
+    transaction: (work) => pool.transaction((client) => work((sql, values) => execute(client, sql, values))),
+    reserve: async () => reserve(pool.single(), postgresDatabase),
     close: () => pool.close(),
   };
 }
 
-/** Serializes DDL, because concurrent CREATE statements conflict in the catalog even with IF NOT EXISTS. */
-async function lockForDdl(client: pg.PoolClient): Promise<void> {
-  await client.query("SELECT pg_advisory_xact_lock(hashtext('mqb creates a table'))");
-}
-
-async function run(client: pg.PoolClient, sql: string, values: readonly SqlValue[]): Promise<SqlValue[][]> {
-  let n = 0;
-  // Without values, a question mark is part of a quoted name.
-  const text = values.length === 0 ? sql : sql.replace(/\?/g, () => `$${++n}`);
-  const bound = values.map((value) => {
-    if (typeof value === "bigint") return String(value);
-    return value instanceof Uint8Array ? Buffer.from(value) : value;
-  });
-  const { rows, fields } = await raw(client, text, bound);
-  return rows.map((row) =>
-    row.map((value, i) =>
-      value !== null && fields[i]!.dataTypeID === BYTEA ? Buffer.from(value.slice(2), "hex") : value,
-    ),
-  );
+/**
+ * Serializes the creation of objects with one name, because concurrent CREATE statements conflict in the catalog even
+ * with IF NOT EXISTS. The lock lasts until the transaction ends, so it must not cover other names.
+ */
+async function lockForDdl(client: pg.PoolClient, name: string): Promise<void> {
+  const lastWord = name
+    .toLowerCase()
+    .split(/[\s."]/)
+    .at(-1);
+  await raw(client, "SELECT pg_advisory_xact_lock(hashtext('mqb creates'), hashtext($1))", [lastWord]);
 }
 
 function folded(name: string): string {

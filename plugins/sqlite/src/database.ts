@@ -15,7 +15,7 @@ import {
   withPlaceholders,
 } from "@mqb/sql";
 import { isTransient } from "./client/classify.ts";
-import type { Session } from "./client/session.ts";
+import { type Access, execute } from "./client/session.ts";
 import { neutralType, sqliteType } from "./column-types.ts";
 import { affinityOf } from "./convert.ts";
 import { prepareInsert } from "./sink/insert.ts";
@@ -24,13 +24,14 @@ import { prepareLookup } from "./sink/lookup.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 
-export function sqliteDatabase(session: Session): SqlDatabase {
+export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"]): SqlDatabase {
   const describe = (table: TableName): Promise<TableInfo | undefined> =>
     session.use(() => describeTable(session, table));
   const existing = requiringTable(describe, session.target);
-  const run = (sql: string, values: readonly SqlValue[]): SqlValue[][] =>
-    (session.prepare(sql).all(...values) as unknown[][]).map((row) => row.map(toSqlValue));
+  const run = (sql: string, values: readonly SqlValue[]): SqlValue[][] => execute(session, sql, values);
   return {
+    dialect: "sqlite",
+    target: session.target,
     describe,
     async createQueueTable(table) {
       const name = qualifiedName(table);
@@ -73,12 +74,13 @@ export function sqliteDatabase(session: Session): SqlDatabase {
     queue: async (table) => openQueue(session, await existing(table)),
     execute: (sql, values) => session.write(() => run(sql, values)),
     transaction: (work) => session.transaction(() => work(async (sql, values) => run(sql, values))),
+    reserve,
     close: () => session.close(),
   };
 }
 
 /** Reports an invalid statement at startup. */
-async function validateStatement(session: Session, whole: readonly (string | number)[], field: string): Promise<void> {
+async function validateStatement(session: Access, whole: readonly (string | number)[], field: string): Promise<void> {
   const sql = withPlaceholders(whole);
   // Such a statement would write a file that the host has not checked.
   if (/^[\s;]*(?:attach|vacuum)\b/i.test(sql.replace(/--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)/g, " ")))
@@ -92,7 +94,7 @@ async function validateStatement(session: Session, whole: readonly (string | num
 }
 
 /** SQLite cannot alter a column, so the table is rebuilt with its indexes and triggers. */
-function changeType(session: Session, table: string, column: string, type: string): void {
+function changeType(session: Access, table: string, column: string, type: string): void {
   const name = parseTableName(table, "table");
   const { columns, primaryKey = [] } = describeTable(session, name)!;
   const definitions = columns.map(
@@ -113,7 +115,7 @@ function changeType(session: Session, table: string, column: string, type: strin
     session.prepare(sql).run();
 }
 
-function describeTable(session: Session, table: TableName): TableInfo | undefined {
+function describeTable(session: Access, table: TableName): TableInfo | undefined {
   const schema = table.schema ?? null;
   const rows = session
     .prepare('SELECT name, type, hidden, pk, "notnull" FROM pragma_table_xinfo(?, ?) ORDER BY cid')
@@ -157,9 +159,4 @@ function describeTable(session: Session, table: TableName): TableInfo | undefine
 function coercionOf(type: string): Coercion | undefined {
   if (/^json/i.test(type)) return { type: "json", strings: "parse" };
   return affinityOf(type) === "real" ? { type: "float64" } : undefined;
-}
-
-function toSqlValue(value: unknown): SqlValue {
-  if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;
-  return String(value);
 }

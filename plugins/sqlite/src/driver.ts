@@ -3,7 +3,8 @@ import { PRIVATE_MODES } from "@mqb/sdk";
 import { type ConnectContext, invalidConfig, type SqlDatabase, type SqlDriver } from "@mqb/sql";
 import { classify, isTransient } from "./client/classify.ts";
 import { collectStatements, loadProvider } from "./client/provider.ts";
-import { BLOCKING_MS, Session } from "./client/session.ts";
+import { reserve } from "./client/reserve.ts";
+import { type Access, BLOCKING_MS, Session } from "./client/session.ts";
 import { absolute, type Location, parseLocation } from "./client/url.ts";
 import { sqliteDatabase } from "./database.ts";
 import { sqliteErrors } from "./errors.ts";
@@ -51,6 +52,22 @@ interface Options extends Pick<ConnectContext, "readOnly" | "assertWritable"> {
 
 /** Opens a database. Throws a `config` error if the file is missing or is not a database. */
 export async function connect(url: string, options: Options): Promise<SqlDatabase> {
+  const session = await openSession(url, options);
+  const location = parseLocation(url) as Location;
+  const isInMemory = absolute(location, options.baseDir) === ":memory:";
+  const reserveAnother: SqlDatabase["reserve"] = async () => {
+    // A second connection to a database in memory would open another database.
+    if (isInMemory) return reserve(session, async () => {}, databaseOn);
+    // Fails if the file has been removed, instead of continuing in a new one.
+    await session.write(() => {});
+    const own = await openSession(url, options);
+    return reserve(own, () => own.close(), databaseOn);
+  };
+  const databaseOn = (access: Access): SqlDatabase => sqliteDatabase(access, reserveAnother);
+  return databaseOn(session);
+}
+
+async function openSession(url: string, options: Options): Promise<Session> {
   const { baseDir, create, lockTimeoutMs, writeAhead = false } = options;
   const location = parseLocation(url);
   if (typeof location === "string") throw invalidConfig(`url: ${location}`);
@@ -80,7 +97,7 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
     await session.use(() => session.prepare("SELECT count(*) FROM sqlite_master").get());
     // In WAL mode, `@photostructure/sqlite` would not sync commits, so a power failure could lose acknowledged rows.
     await session.use(() => session.prepare("PRAGMA synchronous = FULL").run());
-    return sqliteDatabase(session);
+    return session;
   } catch (cause) {
     connection?.close();
     // A lock or a full disk is not a configuration error.

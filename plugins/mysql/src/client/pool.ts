@@ -1,7 +1,15 @@
 import { connect, isIP, type Socket } from "node:net";
 import { tlsFailure } from "@mqb/net";
 import { errors as commonErrors, Notifier, orAborted, systemClock } from "@mqb/sdk";
-import { afterGrace, type ConnectContext, type ConnectSettings, endPool, invalidConfig, poolTimeout } from "@mqb/sql";
+import {
+  afterGrace,
+  type ConnectContext,
+  type ConnectSettings,
+  endPool,
+  IDLE_TRANSACTION_SECONDS,
+  invalidConfig,
+  poolTimeout,
+} from "@mqb/sql";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
 import { Session } from "./session.ts";
@@ -16,6 +24,12 @@ const CONNECT_MS = 10_000;
 type Limits = Pick<
   ConnectSettings,
   "maxConnections" | "minConnections" | "acquireTimeoutMs" | "idleTimeoutMs" | "maxLifetimeMs" | "testBeforeAcquire"
+>;
+
+/** A pool, or a reserved connection whose operations join its open transaction. */
+export type Connections = Pick<
+  MysqlPool,
+  "target" | "use" | "transaction" | "inTransaction" | "define" | "single" | "close"
 >;
 
 /**
@@ -110,6 +124,25 @@ export class MysqlPool {
       }
       throw classified;
     }
+  }
+
+  /** Like `use`, for a statement that commits implicitly, such as DDL. */
+  define<T>(work: (session: Session) => Promise<T>): Promise<T> {
+    return this.use(work);
+  }
+
+  /**
+   * Returns a separate pool for the same database, with one connection that it opens on first use. It closes an idle
+   * connection before the timeout for idle transactions would.
+   */
+  single(): MysqlPool {
+    const idleTimeoutMs = Math.min(this.limits.idleTimeoutMs, (IDLE_TRANSACTION_SECONDS * 1000) / 2);
+    return new MysqlPool(this.open, this.target, {
+      ...this.limits,
+      minConnections: 0,
+      maxConnections: 1,
+      idleTimeoutMs,
+    });
   }
 
   close(): Promise<void> {

@@ -7,7 +7,7 @@ import {
   withPlaceholders,
 } from "@mqb/sql";
 import { isStatementError } from "../client/classify.ts";
-import type { MysqlPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { columnEncoder, kindOf, tokenEncoder } from "../convert.ts";
 import { bytesLiteral, quoteName, textLiteral } from "../literal.ts";
@@ -24,7 +24,7 @@ const binding: Pick<PreparedInsert, "text" | "bytes"> = {
 };
 
 export async function prepareTemplate(
-  pool: MysqlPool,
+  pool: Connections,
   plan: TemplatePlan,
   signal?: AbortSignal,
 ): Promise<PreparedInsert> {
@@ -52,7 +52,7 @@ export async function prepareTemplate(
 }
 
 /** @param keys The unique keys of the table. */
-export function prepareColumns(pool: MysqlPool, plan: ColumnsPlan, keys: TableInfo["uniqueKeys"]): PreparedInsert {
+export function prepareColumns(pool: Connections, plan: ColumnsPlan, keys: TableInfo["uniqueKeys"]): PreparedInsert {
   return multiRowInsert(pool, columnStatement(plan, keys), plan.columns.map(columnEncoder), plan.columns.map(kindOf));
 }
 
@@ -96,7 +96,7 @@ export function isDuplicate(error: unknown): boolean {
 }
 
 function multiRowInsert(
-  pool: MysqlPool,
+  pool: Connections,
   repeated: Repeated,
   encoders: LiteralStatement["encoders"],
   kinds: LiteralStatement["kinds"],
@@ -116,7 +116,7 @@ function multiRowInsert(
   };
 }
 
-function executeMany(pool: MysqlPool, repeated: Repeated, skipsDuplicates: boolean): LiteralStatement["run"] {
+function executeMany(pool: Connections, repeated: Repeated, skipsDuplicates: boolean): LiteralStatement["run"] {
   return async (tuples, signal) => {
     try {
       const written = await run(pool, (session) => statementsOf(repeated, tuples, session, pool.target), false, signal);
@@ -134,7 +134,7 @@ function executeMany(pool: MysqlPool, repeated: Repeated, skipsDuplicates: boole
 
 /** Runs the statements atomically, and returns the number of affected rows. */
 function run(
-  pool: MysqlPool,
+  pool: Connections,
   statementsFor: (session: Session) => readonly string[],
   needsTransaction: boolean,
   signal: AbortSignal,
@@ -155,7 +155,7 @@ async function runAll(session: Session, statements: readonly string[]): Promise<
 
 /** Prepares a configured statement, so that an invalid one fails at startup. */
 export async function validateStatement(
-  pool: MysqlPool,
+  pool: Connections,
   sql: string,
   values: number,
   field: string,

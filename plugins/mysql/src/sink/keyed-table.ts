@@ -1,12 +1,16 @@
 import { type Bound, type ColumnInfo, type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql";
-import type { MysqlPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { columnEncoder, kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import { checkAutoIncrement } from "./auto-increment.ts";
 import { columnStatement, isDuplicate } from "./insert.ts";
 import { checkSize, interpolate, statementsOf } from "./statement.ts";
 
-export function keyedTable(pool: MysqlPool, { sql: table, uniqueKeys }: TableInfo, key: readonly string[]): KeyedTable {
+export function keyedTable(
+  pool: Connections,
+  { sql: table, uniqueKeys }: TableInfo,
+  key: readonly string[],
+): KeyedTable {
   return {
     quote: quoteName,
     encoder: columnEncoder,

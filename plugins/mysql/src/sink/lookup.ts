@@ -1,5 +1,5 @@
 import { type Bound, type PreparedLookup, sqlErrors, type StatementPieces, withPlaceholders } from "@mqb/sql";
-import type { MysqlPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import type { Field, Session } from "../client/session.ts";
 import { tokenEncoder } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
@@ -15,7 +15,7 @@ const MAX_LOOKUPS = 100;
 
 /** A read-only query is batched. One that writes runs once per row, in one transaction. */
 export async function prepareLookup(
-  pool: MysqlPool,
+  pool: Connections,
   statement: StatementPieces,
   signal?: AbortSignal,
 ): Promise<PreparedLookup> {
@@ -46,7 +46,7 @@ export async function prepareLookup(
  * the query writes, cannot be a subquery, or would return other results in a batch.
  */
 async function batchedQuery(
-  pool: MysqlPool,
+  pool: Connections,
   query: StatementPieces,
   fields: readonly Field[],
 ): Promise<StatementPieces | undefined> {
@@ -68,7 +68,7 @@ async function batchedQuery(
   return (await isValidQuery(pool, whole)) ? whole : undefined;
 }
 
-async function isValidQuery(pool: MysqlPool, pattern: StatementPieces): Promise<boolean> {
+async function isValidQuery(pool: Connections, pattern: StatementPieces): Promise<boolean> {
   try {
     await pool.use((session) => session.prepare(`SELECT 0${withPlaceholders(pattern)}`));
     return true;

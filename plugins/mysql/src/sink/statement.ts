@@ -1,5 +1,6 @@
-import { type Bound, rejectedStatement, type StatementPieces } from "@mqb/sql";
+import { type Bound, rejectedStatement, type StatementPieces, type SqlValue } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
+import { bytesLiteral, textLiteral } from "../literal.ts";
 
 /** A statement whose VALUES tuple is repeated for each row. */
 export interface Repeated {
@@ -53,4 +54,22 @@ export function checkSize(sql: string, { maxPacket }: Session, target: string): 
   if (bytes <= maxPacket - 16) return sql;
   const reason = `a row of ${bytes} bytes is longer than max_allowed_packet (${maxPacket})`;
   throw rejectedStatement({ target, reason });
+}
+
+/** Replaces each `?` with a literal. Statements with values contain no other question mark. */
+export async function execute(
+  session: Session,
+  sql: string,
+  values: readonly SqlValue[],
+  target: string,
+): Promise<readonly (readonly SqlValue[])[]> {
+  let n = 0;
+  const text = values.length === 0 ? sql : sql.replace(/\?/g, () => literalOf(values[n++] ?? null));
+  return (await session.query(checkSize(text, session, target))).rows;
+}
+
+function literalOf(value: SqlValue): string {
+  if (value === null) return "NULL";
+  if (typeof value === "string") return textLiteral(value);
+  return typeof value === "bigint" ? String(value) : bytesLiteral(value);
 }

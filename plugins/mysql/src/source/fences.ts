@@ -1,5 +1,5 @@
 import type { Fences } from "@mqb/sql";
-import type { Isolation, MysqlPool } from "../client/pool.ts";
+import type { Isolation, Connections } from "../client/pool.ts";
 
 /** Small enough that a busy table rarely changes within it between two queries. */
 const CHUNK_ROWS = 50_000;
@@ -17,7 +17,7 @@ export interface CursorRanges {
  * rows: a range is complete if a later committed read finds the same rows. This takes no locks and needs only SELECT.
  */
 export async function prepareFences(
-  pool: Pick<MysqlPool, "target" | "use" | "transaction">,
+  pool: Pick<Connections, "target" | "use" | "transaction">,
   preparing: AbortSignal,
   ranges: CursorRanges,
 ): Promise<Fences> {

@@ -10,7 +10,7 @@ import {
   sqlErrors,
 } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
-import type { MysqlPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import { prepareFences } from "./fences.ts";
@@ -18,7 +18,7 @@ import { RowBytes, type ValueForm } from "./row-bytes.ts";
 
 const FIRST_BYTES = 64 * 1024;
 
-export type PagePool = Pick<MysqlPool, "target" | "use" | "transaction">;
+export type PagePool = Pick<Connections, "target" | "use" | "transaction">;
 
 /** Reads pages as JSON lines, converted directly from the protocol's bytes. */
 export function preparePages(pool: PagePool, source: PageSource, table: MysqlTable): PreparedPages {

@@ -1,11 +1,11 @@
 import { type Claim, claimMethods, queueTypes, retryOnDeadlock, type SqlQueue } from "@mqb/sql";
 import type { MysqlTable } from "../catalog.ts";
-import type { MysqlPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { textLiteral } from "../literal.ts";
 
 /** Reads a table as a queue. The expiry time of a lease, in UTC, also identifies its owner. */
-export function openQueue(pool: MysqlPool, { sql, columns }: MysqlTable): SqlQueue {
+export function openQueue(pool: Connections, { sql, columns }: MysqlTable): SqlQueue {
   const isInteger = (type: string): boolean => /^(?:tinyint|smallint|mediumint|int|bigint)\b/.test(type);
   const types = queueTypes(columns, pool.target, { isInteger, ignoresCase: true });
   const precision = /\((\d)\)/.exec(types.lockedUntil)?.[1] ?? "0";

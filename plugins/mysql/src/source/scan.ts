@@ -1,7 +1,7 @@
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { type PreparedScan, type ScanSource, sqlErrors } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
-import type { MysqlPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { type Field, holdsBytes, type Session } from "../client/session.ts";
 import { neutralType } from "../column-types.ts";
 import { formOf, selectList } from "./pages.ts";
@@ -33,7 +33,7 @@ const TYPE_NAMES: Readonly<Record<number, string>> = {
 };
 
 /** Streams the result of one statement, so that all rows come from one snapshot. */
-export async function prepareScan(pool: MysqlPool, { from, readOnly }: ScanSource): Promise<PreparedScan> {
+export async function prepareScan(pool: Connections, { from, readOnly }: ScanSource): Promise<PreparedScan> {
   const table =
     typeof from === "string" ? await pool.use((session) => describeQuery(session, from)) : (from as MysqlTable);
   // Wrapping a query can lose its order, but the server prints a FLOAT with only six digits, and ZEROFILL is not JSON.

@@ -1,7 +1,7 @@
 import type { CheckpointStorage } from "@mqb/sdk";
 import { sqlErrors } from "@mqb/sql";
 import { describe } from "../catalog.ts";
-import type { MysqlPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 
 /** mq-bridge's layout. The key column ignores case if the database's collation does. */
@@ -21,13 +21,13 @@ export function upsertPosition(table: string, key: string, value: string, update
 
 /** Positions in mq-bridge's table layout. The first write creates the table. */
 export class PositionTable implements CheckpointStorage {
-  private readonly pool: MysqlPool;
+  private readonly pool: Connections;
   private readonly name: string;
   private readonly table: string;
   private readonly onCreate: (() => void) | undefined;
   private isKnownToExist = false;
 
-  constructor(pool: MysqlPool, name: string, onCreate?: () => void) {
+  constructor(pool: Connections, name: string, onCreate?: () => void) {
     this.onCreate = onCreate;
     this.pool = pool;
     this.name = name;

@@ -18,6 +18,15 @@ import { target as targetOf } from "./url.ts";
 /** A pooler may run each transaction on another server connection, so each one carries its settings. */
 const BEGIN_BEHIND_POOLER = `BEGIN; ${setStatements("LOCAL")}`;
 
+export function beginStatement(client: pg.ClientBase): string {
+  return isBehindPooler(client) ? BEGIN_BEHIND_POOLER : "BEGIN";
+}
+
+/** A pool, or a reserved connection whose operations join its open transaction. */
+export type Connections = Pick<PostgresPool, "target" | "use" | "transaction" | "single" | "close">;
+
+type Driver = Pick<typeof pg, "Client" | "Pool">;
+
 /**
  * The connections to one database, on top of the driver's pool. It is open until `close`, which rejects the callers that
  * wait for a connection and destroys the connections in `used` after a grace period. A client is in `used` while
@@ -25,6 +34,7 @@ const BEGIN_BEHIND_POOLER = `BEGIN; ${setStatements("LOCAL")}`;
  */
 export class PostgresPool {
   readonly target: string;
+  private readonly driver: Driver;
   private readonly pool: pg.Pool;
   private readonly settings: ConnectSettings;
   private readonly candidates: Candidates;
@@ -36,7 +46,8 @@ export class PostgresPool {
   private readonly lifetime = new AbortScope();
   private closing: Promise<void> | undefined;
 
-  private constructor(driver: Pick<typeof pg, "Client" | "Pool">, settings: ConnectSettings, candidates: Candidates) {
+  private constructor(driver: Driver, settings: ConnectSettings, candidates: Candidates) {
+    this.driver = driver;
     this.target = targetOf(settings.url);
     this.settings = settings;
     this.candidates = candidates;
@@ -70,12 +81,25 @@ export class PostgresPool {
 
   /** Runs `work` on one server connection, which is discarded after a `connection` error. */
   use<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.run(work, false, signal);
+    return this.run(work, (client) => isBehindPooler(client) && BEGIN_BEHIND_POOLER, signal);
   }
 
   /** Commits if `work` resolves, and rolls back otherwise. */
   transaction<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.run(work, true, signal);
+    return this.run(work, beginStatement, signal);
+  }
+
+  /** Like `use`, for `work` that starts and ends a transaction itself. */
+  hold<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.run(work, () => false, signal);
+  }
+
+  /** Returns a separate pool for the same database, with one connection that it opens on first use. */
+  single(): PostgresPool {
+    const settings = { ...this.settings, minConnections: 0, maxConnections: 1 };
+    const pool = new PostgresPool(this.driver, settings, this.candidates);
+    pool.current = this.current;
+    return pool;
   }
 
   close(): Promise<void> {
@@ -84,12 +108,12 @@ export class PostgresPool {
 
   private async run<T>(
     work: (client: pg.PoolClient) => Promise<T>,
-    isAtomic: boolean,
+    beginFor: (client: pg.PoolClient) => string | false,
     signal?: AbortSignal,
   ): Promise<T> {
     if (this.closing) throw commonErrors.CLOSED({ target: this.target });
     const client = await this.acquire(signal);
-    const begin = isBehindPooler(client) ? BEGIN_BEHIND_POOLER : isAtomic && "BEGIN";
+    const begin = beginFor(client);
     this.used.add(client);
     let broken: Error | undefined;
     const onError = (error: Error): void => {

@@ -1,5 +1,7 @@
+import type { SqlValue } from "@mqb/sql";
 import type pg from "pg";
 
+const BYTEA = 17;
 const RAW_TEXT_TYPES = { getTypeParser: () => (value: string) => value } as unknown as pg.CustomTypesConfig;
 
 export interface RawResult {
@@ -42,6 +44,23 @@ export async function rawRows(
   values: readonly unknown[] = [],
 ): Promise<RawResult["rows"]> {
   return (await raw(client, text, values)).rows;
+}
+
+/** Implements `SqlDatabase.execute`. */
+export async function execute(client: pg.ClientBase, sql: string, values: readonly SqlValue[]): Promise<SqlValue[][]> {
+  let n = 0;
+  // Without values, a question mark is part of a quoted name.
+  const text = values.length === 0 ? sql : sql.replace(/\?/g, () => `$${++n}`);
+  const bound = values.map((value) => {
+    if (typeof value === "bigint") return String(value);
+    return value instanceof Uint8Array ? Buffer.from(value) : value;
+  });
+  const { rows, fields } = await raw(client, text, bound);
+  return rows.map((row) =>
+    row.map((value, i) =>
+      value !== null && fields[i]!.dataTypeID === BYTEA ? Buffer.from(value.slice(2), "hex") : value,
+    ),
+  );
 }
 
 /** Runs several statements without parameters in one round trip, and returns the rows of the last one. */

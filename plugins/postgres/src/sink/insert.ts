@@ -12,7 +12,7 @@ import {
 } from "@mqb/sql";
 import { parameterTypes } from "../catalog.ts";
 import { binaryRows, copiesAsInserts, copyIn } from "../client/copy.ts";
-import type { PostgresPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { numbered, raw } from "../client/query.ts";
 import {
   checked,
@@ -30,7 +30,7 @@ import { statementName, unnested } from "./unnest.ts";
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
 /** The pool, or the one connection of a transaction. */
-type Connections = Pick<PostgresPool, "use">;
+type Lender = Pick<Connections, "use">;
 type Values = Pick<TextStatement, "encoders" | "conversions">;
 
 const TEXT: PgType = { sql: "pg_catalog.text", base: "pg_catalog.text" };
@@ -43,7 +43,7 @@ const binding: Pick<PreparedInsert, "text" | "bytes"> = {
 };
 
 export async function prepareTemplate(
-  pool: PostgresPool,
+  pool: Connections,
   plan: TemplatePlan,
   copied: TableInfo | undefined,
   signal?: AbortSignal,
@@ -84,7 +84,7 @@ export async function prepareTemplate(
   };
 }
 
-export function prepareColumns(pool: Connections, { table, columns, key, copy }: ColumnsPlan): PreparedInsert {
+export function prepareColumns(pool: Lender, { table, columns, key, copy }: ColumnsPlan): PreparedInsert {
   const types = columns.map(typeOf);
   const encoders = columns.map((column, i) => columnEncoder(types[i]!, column.name));
   const names = columns.map((column) => column.name);
@@ -129,14 +129,14 @@ function explainIdentityConflict(
   };
 }
 
-function copyInsert(pool: Connections, sql: string, values: Values): PreparedInsert {
+function copyInsert(pool: Lender, sql: string, values: Values): PreparedInsert {
   const run: TextStatement["run"] = ([lines], signal) => pool.use((client) => copyIn(client, sql, lines!), signal);
   return textInsert({ ...values, form: "lines", run });
 }
 
 /** @param columns The column of each parameter, for errors. */
 function arrayStatement(
-  pool: Connections,
+  pool: Lender,
   sql: string,
   values: Values,
   columns: readonly string[] = [],
@@ -173,7 +173,7 @@ function textInsert(statement: TextStatement): PreparedInsert {
 
 /** Adapts an insert to a plan with `payloadsInto`. Bytes are sent with a binary COPY, which needs no hex encoding. */
 async function payloadInsert(
-  pool: PostgresPool,
+  pool: Connections,
   insert: PreparedInsert,
   { payloadsInto: table }: TemplatePlan,
   [type]: readonly PgType[],

@@ -1,13 +1,13 @@
 import { type Bound, type KeyedTable, quoteIdentifier, type Sql, type TableInfo } from "@mqb/sql";
 import type pg from "pg";
-import type { PostgresPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 import { columnEncoder } from "../convert.ts";
 import { prepareColumns, typeOf } from "./insert.ts";
 
 const UNIQUE_VIOLATION = "23505";
 
-export function keyedTable(pool: PostgresPool, { sql: table }: TableInfo, key: readonly string[]): KeyedTable {
+export function keyedTable(pool: Connections, { sql: table }: TableInfo, key: readonly string[]): KeyedTable {
   return {
     quote: quoteIdentifier,
     encoder: (column) => columnEncoder(typeOf(column), column.name),

@@ -1,7 +1,7 @@
 import type { PreparedLookup, StatementPieces } from "@mqb/sql";
 import type pg from "pg";
 import { parameterTypes, validateStatement } from "../catalog.ts";
-import type { PostgresPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { numbered, raw } from "../client/query.ts";
 import { checked, tokenEncoder } from "../convert.ts";
 import { ResultJson } from "./result-json.ts";
@@ -11,7 +11,7 @@ type Rows = Parameters<PreparedLookup["execute"]>[0];
 
 /** A read-only query runs once per batch. One that writes runs once per row, in one transaction. */
 export async function prepareLookup(
-  pool: PostgresPool,
+  pool: Connections,
   query: StatementPieces,
   signal?: AbortSignal,
 ): Promise<PreparedLookup> {

@@ -1,5 +1,5 @@
 import { type ColumnInfo, type Fences, positionValues, type TableInfo } from "@mqb/sql";
-import type { PostgresPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 
 /** Finds the column's sequence, whether owned or named by its default, and its cache size. */
@@ -66,7 +66,7 @@ const OLDEST_TRANSACTION_ID = "SELECT txid_snapshot_xmin(txid_current_snapshot()
 
 /** Decides how to find the open transactions that may commit rows with already assigned values of the cursor. */
 export async function prepareFences(
-  pool: PostgresPool,
+  pool: Connections,
   table: TableInfo,
   key: readonly ColumnInfo[],
   signal: AbortSignal,
@@ -97,7 +97,7 @@ interface LockSetup {
   readonly watchesAll: boolean;
 }
 
-function byLocks(pool: PostgresPool, { table, key, sequence, watchesAll }: LockSetup): Fences {
+function byLocks(pool: Connections, { table, key, sequence, watchesAll }: LockSetup): Fences {
   const type = key[0]!.neutral;
   // Allows for rounding, and for a local time in any zone.
   const tolerance = type?.kind === "timestamp" && type.utc ? "1 second" : "13 hours";
@@ -129,7 +129,7 @@ function byLocks(pool: PostgresPool, { table, key, sequence, watchesAll }: LockS
 }
 
 /** Waits for every transaction of the server that has written anything. */
-function byTransactionId(pool: PostgresPool): Fences {
+function byTransactionId(pool: Connections): Fences {
   const read = async (sql: string, signal: AbortSignal): Promise<bigint> =>
     BigInt((await pool.use((client) => rawRows(client, sql), signal))[0]![0]!);
   return {

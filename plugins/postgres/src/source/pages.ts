@@ -16,7 +16,7 @@ import {
 } from "@mqb/sql";
 import { columnTypes, describeQuery } from "../catalog.ts";
 import { copyOut } from "../client/copy.ts";
-import type { PostgresPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
 import { type UserType, UserTypes } from "../user-types.ts";
@@ -30,7 +30,7 @@ const FIRST_BYTES = 64 * 1024;
 const SCAN_PAGE_BYTES = 1024 * 1024;
 
 /** Reads pages with COPY and converts its output to JSON lines without creating a value per field. */
-export async function preparePages(pool: PostgresPool, source: PageSource, table: TableInfo): Promise<PreparedPages> {
+export async function preparePages(pool: Connections, source: PageSource, table: TableInfo): Promise<PreparedPages> {
   const { target } = pool;
   const key = cursorColumns(source.cursor, table, target);
   const order = orderColumns(source, table, target);
@@ -80,7 +80,7 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
 }
 
 /** Reads a table or query with one COPY, so that all rows come from one snapshot. */
-export async function prepareScan(pool: PostgresPool, { from, rfc3339, readOnly }: ScanSource): Promise<PreparedScan> {
+export async function prepareScan(pool: Connections, { from, rfc3339, readOnly }: ScanSource): Promise<PreparedScan> {
   const { target } = pool;
   const { table, types } = await pool.use(async (client) =>
     typeof from === "string" ? describeQuery(client, from) : { table: from, types: await columnTypes(client, from) },
@@ -109,7 +109,7 @@ function copyOf(columns: readonly PageColumn[], from: string): string {
 
 /** @param columns The OID of each column's type. */
 async function userTypesOf(
-  pool: PostgresPool,
+  pool: Connections,
   columns: ReadonlyMap<string, number>,
 ): Promise<ReadonlyMap<string, UserType>> {
   const types = new UserTypes();

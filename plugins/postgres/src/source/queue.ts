@@ -1,10 +1,10 @@
 import { type Claim, claimMethods, queueTypes, retryOnDeadlock, type SqlQueue, type TableInfo } from "@mqb/sql";
-import type { PostgresPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { arrayOf, lastRows, type RawResult, raw } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
-export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQueue {
+export function openQueue(pool: Connections, { sql, columns }: TableInfo): SqlQueue {
   const unquoted = columns.map(({ name, type }) => ({ name, type: withoutQuotes(type) }));
   const types = queueTypes(unquoted, pool.target, { isInteger: (type) => /^pg_catalog\.int[248]$/.test(type) });
   const bytes = types.payload === "pg_catalog.bytea" ? "t.payload" : "convert_to(t.payload::text, 'UTF8')";

@@ -1,6 +1,6 @@
 import { type Claim, claimMethods, retryOnDeadlock, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import { parameterTypes, validateStatement } from "../catalog.ts";
-import type { PostgresPool } from "../client/pool.ts";
+import type { Connections } from "../client/pool.ts";
 import { arrayOf, type RawResult, raw, rawRows } from "../client/query.ts";
 
 const field = "select_query";
@@ -12,7 +12,7 @@ const INTEGERS: readonly number[] = [20, 21, 23];
  * statement set, so that rows are released only if no other consumer has claimed them.
  */
 export async function openSelectedQueue(
-  pool: PostgresPool,
+  pool: Connections,
   { sql, columns }: TableInfo,
   select: string,
 ): Promise<SqlQueue> {

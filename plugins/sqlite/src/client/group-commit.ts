@@ -1,13 +1,13 @@
 import { setImmediate } from "node:timers/promises";
 import { kindOf } from "@mqb/sdk";
-import type { Session } from "./session.ts";
+import type { Access } from "./session.ts";
 
 /** Writes from one turn of the event loop share a transaction, because the disk sync is half of the cost of a batch. */
 export class GroupCommit {
-  private readonly session: Session;
+  private readonly session: Access;
   private next: { readonly works: (() => void)[]; readonly done: Promise<void> } | undefined;
 
-  constructor(session: Session) {
+  constructor(session: Access) {
     this.session = session;
   }
 
@@ -15,6 +15,7 @@ export class GroupCommit {
    * Runs `work` atomically and resolves after the commit. If one write of a group fails, each is retried on its own.
    */
   async write(work: () => void): Promise<void> {
+    if (this.session.isReserved) return await this.session.transaction(work);
     const { works, done } = (this.next ??= { works: [], done: this.commitSoon() });
     works.push(work);
     try {

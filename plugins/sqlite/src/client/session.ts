@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Mutex } from "@mqb/sdk";
+import type { SqlValue } from "@mqb/sql";
 import { sqliteErrors } from "../errors.ts";
 import { classify, isBusy } from "./classify.ts";
 import type { Connection, Prepared } from "./provider.ts";
@@ -9,6 +10,22 @@ const MAX_PREPARED = 300;
 /** SQLite's own busy timeout, which blocks the event loop. Longer waits use asynchronous retries. */
 export const BLOCKING_MS = 5;
 const RETRY_INTERVAL_MS = 10;
+
+/** A session, or a reserved connection whose operations join its open transaction. */
+export type Access = Pick<Session, "target" | "prepare" | "use" | "write" | "transaction" | "close"> & {
+  /** The caller decides when writes are committed, so waiting for others would only prolong the lock. */
+  readonly isReserved?: true;
+};
+
+/** Implements `SqlDatabase.execute` for a caller that has access to the session. */
+export function execute(session: Access, sql: string, values: readonly SqlValue[]): SqlValue[][] {
+  return (session.prepare(sql).all(...values) as unknown[][]).map((row) => row.map(toSqlValue));
+}
+
+function toSqlValue(value: unknown): SqlValue {
+  if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;
+  return String(value);
+}
 
 /**
  * One connection with serialized access. It waits for locks of other processes without blocking the event loop, and
@@ -68,19 +85,36 @@ export class Session {
 
   /** Runs work in a write transaction. */
   transaction<T>(work: () => T | Promise<T>): Promise<T> {
-    return this.mutex.run(async () => {
-      this.checkFile();
-      await this.retryWhileBusy(() => this.connection.exec("BEGIN IMMEDIATE"));
-      try {
-        const result = await work();
-        await this.retryWhileBusy(() => this.connection.exec("COMMIT"));
-        this.checkFile();
-        return result;
-      } catch (error) {
+    return this.hold(async () => {
+      await this.begin();
+      const result = await work();
+      await this.commit();
+      return result;
+    });
+  }
+
+  /** Gives `work` exclusive access, for `begin`, `exec` and `commit`. Rolls back if it rejects. */
+  hold<T>(work: () => Promise<T>): Promise<T> {
+    return this.mutex.run(() =>
+      work().catch((error: unknown) => {
         this.rollBack();
         throw classify(error, this.target);
-      }
-    });
+      }),
+    );
+  }
+
+  async begin(): Promise<void> {
+    this.checkFile();
+    await this.retryWhileBusy(() => this.exec("BEGIN IMMEDIATE"));
+  }
+
+  exec(sql: string): void {
+    this.connection.exec(sql);
+  }
+
+  async commit(): Promise<void> {
+    await this.retryWhileBusy(() => this.exec("COMMIT"));
+    this.checkFile();
   }
 
   close(): Promise<void> {

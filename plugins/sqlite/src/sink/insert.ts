@@ -9,7 +9,7 @@ import {
 } from "@mqb/sql";
 import { Cast, hasCast, textValue } from "../cast.ts";
 import { GroupCommit } from "../client/group-commit.ts";
-import type { Session } from "../client/session.ts";
+import type { Access } from "../client/session.ts";
 import { columnEncoder, storesStringsVerbatim, tokenEncoder } from "../convert.ts";
 import { FlatRows } from "./flat-rows.ts";
 
@@ -17,7 +17,7 @@ import { FlatRows } from "./flat-rows.ts";
 const MAX_VALUES = 256;
 
 /** Writes rows with several statements in one transaction. */
-export function prepareInsert(session: Session, plan: InsertPlan): PreparedInsert {
+export function prepareInsert(session: Access, plan: InsertPlan): PreparedInsert {
   const { encoders, storesVerbatim, whole, repeated } =
     plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
   const width = encoders.length;

@@ -6,11 +6,11 @@ import {
   type TableInfo,
   type TableTransaction,
 } from "@mqb/sql";
-import type { Session } from "../client/session.ts";
+import type { Access } from "../client/session.ts";
 import { columnEncoder } from "../convert.ts";
 import { columnStatement, sqlOf, valuesOf } from "./insert.ts";
 
-export function keyedTable(session: Session, { sql: table }: TableInfo, key: readonly string[]): KeyedTable {
+export function keyedTable(session: Access, { sql: table }: TableInfo, key: readonly string[]): KeyedTable {
   const run = (pieces: StatementPieces, values: readonly Bound[]): unknown[][] => {
     const { sql, order } = sqlOf(pieces, values);
     return session.prepare(sql).all(...valuesOf(order, values)) as unknown[][];

@@ -1,12 +1,12 @@
 import { type Bound, type Encoder, type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
 import { hasCast, textValue } from "../cast.ts";
-import type { Session } from "../client/session.ts";
+import type { Access } from "../client/session.ts";
 import { tokenEncoder } from "../convert.ts";
 import { quotingBytes, quotingText, RowJson } from "../source/row-json.ts";
 import { sqlOf, valuesOf } from "./insert.ts";
 
 /** Runs the lookups of a batch in one transaction, so that each sees the writes of earlier ones. */
-export async function prepareLookup(session: Session, query: StatementPieces): Promise<PreparedLookup> {
+export async function prepareLookup(session: Access, query: StatementPieces): Promise<PreparedLookup> {
   const { sql, order } = sqlOf(query);
   const columns = await session.use(() => session.prepare(sql).columns());
   if (columns.length === 0) {

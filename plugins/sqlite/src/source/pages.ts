@@ -15,7 +15,7 @@ import {
   type TableInfo,
 } from "@mqb/sql";
 import { isTransient } from "../client/classify.ts";
-import type { Session } from "../client/session.ts";
+import type { Access } from "../client/session.ts";
 import { neutralType } from "../column-types.ts";
 import { affinityOf, holdsBytes } from "../convert.ts";
 import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
@@ -27,7 +27,7 @@ const SCAN_PAGE_BYTES = 1024 * 1024;
 const MAX_SCAN_ROWS = 16_384;
 const ROWID_NAMES = ["_rowid_", "rowid", "oid"];
 
-export async function preparePages(session: Session, source: PageSource, table: TableInfo): Promise<PreparedPages> {
+export async function preparePages(session: Access, source: PageSource, table: TableInfo): Promise<PreparedPages> {
   const key = cursorColumns(source.cursor, table, session.target);
   const order = orderColumns(source, table, session.target);
   const kinds = await Promise.all(order.map((column) => kindOf(session, table.sql, column)));
@@ -74,7 +74,7 @@ export async function preparePages(session: Session, source: PageSource, table: 
  * Reads a table in ranges of its rowid, and holds no lock in between, so that the sink can write to the same file. A
  * query, a view or a table without a rowid is first copied to a temporary table.
  */
-export async function prepareScan(session: Session, { from }: ScanSource): Promise<PreparedScan> {
+export async function prepareScan(session: Access, { from }: ScanSource): Promise<PreparedScan> {
   const table = typeof from === "string" ? await describeQuery(session, from) : from;
   const rowid = ROWID_NAMES.find((alias) => !table.columns.some(({ name }) => name.toLowerCase() === alias));
   if (rowid === undefined)
@@ -110,7 +110,7 @@ export async function prepareScan(session: Session, { from }: ScanSource): Promi
   };
 }
 
-async function describeQuery(session: Session, query: string): Promise<TableInfo> {
+async function describeQuery(session: Access, query: string): Promise<TableInfo> {
   const columns = await session
     .use(() => session.prepare(query).columns())
     .catch((cause: Error) => {
@@ -131,7 +131,7 @@ async function describeQuery(session: Session, query: string): Promise<TableInfo
 
 /** Returns a function that reads the rows of `SELECT … <from>` as JSON lines. */
 function rowReader(
-  session: Session,
+  session: Access,
   columns: readonly ColumnInfo[],
   buffers: BufferPool,
 ): (from: string, values: readonly unknown[]) => Promise<RowPage> {
@@ -187,7 +187,7 @@ function ambiguousColumns(rows: readonly unknown[][], columns: readonly ColumnIn
 }
 
 /** Uses the declared type or, if that is inconclusive, the smallest stored value. */
-async function kindOf(session: Session, tableSql: string, { name, type }: ColumnInfo): Promise<"int" | "str"> {
+async function kindOf(session: Access, tableSql: string, { name, type }: ColumnInfo): Promise<"int" | "str"> {
   const affinity = affinityOf(type);
   if (affinity === "integer") return "int";
   if (affinity === "text") return "str";

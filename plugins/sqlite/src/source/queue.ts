@@ -1,5 +1,5 @@
 import { chunks, type Claim, queueTypes, type SqlQueue, type TableInfo } from "@mqb/sql";
-import type { Session } from "../client/session.ts";
+import type { Access } from "../client/session.ts";
 import { affinityOf } from "../convert.ts";
 import { textAsBytes } from "./row-json.ts";
 
@@ -8,7 +8,7 @@ const LATER = "strftime('%Y-%m-%d %H:%M:%f', 'now', ?)";
 const MAX_IDS = 500;
 
 /** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
-export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQueue {
+export function openQueue(session: Access, { sql, columns }: TableInfo): SqlQueue {
   queueTypes(columns, session.target, { isInteger: (type) => affinityOf(type) === "integer", ignoresCase: true });
   const free = `locked_until IS NULL OR locked_until <= ${NOW}`;
   const lease = (ms: number): string => `+${(ms / 1000).toFixed(3)} seconds`;

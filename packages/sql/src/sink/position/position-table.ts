@@ -1,0 +1,132 @@
+import { hash, randomUUID } from "node:crypto";
+import { codeOf, describeError, errors as commonErrors, kindOf, orAborted, systemClock, within } from "@mqb/sdk";
+import type { SqlConnection, SqlDatabase } from "../../contract.ts";
+import { errors } from "../../errors.ts";
+import { type Evict, POSITIONS_TABLE, ROW_LOCKS, type RowLocks } from "./row-locks.ts";
+
+/** How long a former holder has to finish its transaction, and the interval between attempts to terminate it. */
+const EVICT_AFTER_MS = 2000;
+
+/** Identifies the writer whose positions the rows hold. */
+export interface PositionOwner {
+  readonly route: string;
+  readonly sink: string;
+}
+
+interface Held {
+  readonly id: string;
+  /** Unique to the epoch. Unlike the counter, it does not repeat after the row has been deleted. */
+  readonly owner: string;
+}
+
+/**
+ * The table `mqb_positions` of a target, with one row per route, sink and stream partition. A partition is in `held`
+ * from `acquire` on, until the next `acquire` replaces its epoch. Only the latest epoch of all processes passes `lock`,
+ * and a new epoch waits for the row's lock, so no transaction of a former holder commits after `acquire` has resolved.
+ */
+export class PositionTable {
+  private readonly database: SqlDatabase;
+  private readonly writer: PositionOwner;
+  private readonly locks: RowLocks;
+  private readonly held = new Map<string, Held>();
+
+  private constructor(database: SqlDatabase, writer: PositionOwner) {
+    this.database = database;
+    this.writer = writer;
+    this.locks = ROW_LOCKS[database.dialect];
+  }
+
+  /**
+   * Creates the table unless it exists.
+   * @throws An environment fault that contains the statement to run, if the user may not create the table.
+   */
+  static async open(database: SqlDatabase, writer: PositionOwner, signal: AbortSignal): Promise<PositionTable> {
+    const table = new PositionTable(database, writer);
+    try {
+      // IF NOT EXISTS would require the CREATE privilege even for a table that exists.
+      if (!(await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }, signal)))
+        await orAborted(database.execute(table.locks.createTable, []), signal);
+    } catch (error) {
+      throw table.explain(error);
+    }
+    return table;
+  }
+
+  /**
+   * Takes a new epoch in a transaction of its own, so the caller must have none open. If a former holder keeps the row
+   * locked for two seconds, its session is terminated.
+   * @throws A `connection` error if the lock is not released, as when a suspended process holds that of a SQLite file.
+   */
+  async acquire(partition: string, signal: AbortSignal): Promise<void> {
+    const { route, sink } = this.writer;
+    const held = { id: hash("sha256", JSON.stringify([route, sink, partition])), owner: randomUUID() };
+    const labels = [route, sink, partition].map((label) => label.replaceAll("\0", " "));
+    const connection = await this.database.reserve(signal);
+    let evictionError: unknown;
+    try {
+      await connection.atomically(async () => {
+        const evict = await this.locks.prepareEviction?.(connection, held.id);
+        const claim = connection.execute(this.locks.claim, [held.id, ...labels, held.owner]);
+        const settled = claim.catch(() => {});
+        while (evict && !(await within(systemClock, EVICT_AFTER_MS, settled)))
+          await this.evict(evict, signal).catch((error: unknown) => (evictionError = error));
+        await claim;
+      }, signal);
+    } catch (error) {
+      throw codeOf(error) === commonErrors.THROTTLED.code
+        ? this.stillLocked(error, evictionError)
+        : this.explain(error);
+    } finally {
+      await connection.close();
+    }
+    this.held.set(partition, held);
+  }
+
+  /**
+   * Locks the partition's row until the open transaction of `connection` ends, and returns the stored position.
+   * @throws A `connection` error if another process has acquired the partition since this one did.
+   */
+  async lock(connection: SqlConnection, partition: string): Promise<string | undefined> {
+    const { id, owner } = this.heldRow(partition);
+    const row = await this.locks.lock(connection, id, owner);
+    if (row) return row[0] === null ? undefined : String(row[0]);
+    throw errors.FENCED({ target: this.database.target, route: this.writer.route });
+  }
+
+  /** Sets or clears the position, in a transaction that has called `lock`. */
+  async store(connection: SqlConnection, partition: string, position: string | undefined): Promise<void> {
+    const update = `UPDATE ${POSITIONS_TABLE} SET last_position = ? WHERE id = ?`;
+    await connection.executeOrAbort(update, [position ?? null, this.heldRow(partition).id]);
+  }
+
+  private heldRow(partition: string): Held {
+    const held = this.held.get(partition);
+    if (!held) throw new Error(`the partition ${partition} has not been acquired`);
+    return held;
+  }
+
+  private async evict(evict: Evict, signal: AbortSignal): Promise<void> {
+    const connection = await this.database.reserve(signal);
+    try {
+      await orAborted(evict(connection), signal);
+    } finally {
+      await connection.close();
+    }
+  }
+
+  private stillLocked(cause: unknown, evictionError: unknown): Error {
+    const { target, dialect } = this.database;
+    const locked =
+      dialect === "sqlite" ? "the database file" : `the row of route ${this.writer.route} in ${POSITIONS_TABLE}`;
+    const denied = evictionError ? `, and its session cannot be terminated: ${describeError(evictionError)}` : "";
+    const reason = `another process, such as a suspended former leader, keeps ${locked} locked${denied}`;
+    return errors.ENVIRONMENT({ target, reason }, { cause, hint: "resume or kill that process" });
+  }
+
+  private explain(cause: unknown): unknown {
+    if (codeOf(cause) !== errors.ENVIRONMENT.code && kindOf(cause, "retryable") !== "permanent") return cause;
+    const reason = `positions are stored in the table ${POSITIONS_TABLE}: ${describeError(cause)}`;
+    const hint = `grant the user SELECT, INSERT and UPDATE on it; if it is missing, first run: ${this.locks.createTable}`;
+    return errors.ENVIRONMENT({ target: this.database.target, reason }, { cause, hint });
+  }
+}
