@@ -45,8 +45,8 @@ export interface StoredPosition {
   readonly server: string | undefined;
 }
 
-/** `backfill` is the progress of `capture_all`, and `tables` the state of a mirror. */
-type Document = "backfill" | "tables";
+/** `backfill` is the progress of `capture_all`, `tables` the state of a mirror, and `reader` the leader's server process. */
+type Document = "backfill" | "tables" | "reader";
 type Context = Pick<CheckpointContext, "baseDir" | "clock" | "openStore">;
 
 /**
@@ -129,7 +129,9 @@ export class ChangeCheckpoint {
     const mirrored = await this.readDocument<object>("tables").catch(() => undefined);
     if (mirrored) await this.writeDocument("tables", { ...mirrored, server: "" });
     await this.store.deleteMany(
-      ["", ":server", ":backfill", ...(mirrored ? [] : [":tables"])].map((suffix) => this.setup.key + suffix),
+      ["", ":server", ":backfill", ":reader", ...(mirrored ? [] : [":tables"])].map(
+        (suffix) => this.setup.key + suffix,
+      ),
     );
     this.writtenServer = undefined;
   }

@@ -29,6 +29,11 @@ export const cdcErrors = defineErrors("MQB_CDC", {
     message: (p) => `the route would write to its own source table ${p.table}`,
     hint: "use another database or table as the target",
   }),
+  NOT_COPIED: errorRow<{ tables: string }>({
+    kind: "connection",
+    message: (p) => `${p.tables} could not be copied: locked or altered whenever a snapshot began`,
+    hint: "run the command again when the migration has ended",
+  }),
   STREAM: errorRow<{ target: string; reason: string }>({
     kind: "connection",
     message: (p) => `the change stream of ${p.target} cannot be read: ${p.reason}`,

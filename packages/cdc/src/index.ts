@@ -15,7 +15,7 @@ export { ChangeFields, type ChangeNames, changeNames } from "./fields.ts";
 export { ChangeLog } from "./log.ts";
 export type { ChangeFilter } from "./log-consumer.ts";
 export { MirrorConsumer, type MirrorSource } from "./mirror-consumer.ts";
-export { MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
+export { isRewritten, MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
 export { rejectSelfMirror, type SessionLock } from "./mirror-target.ts";
 export type { PartialProgress } from "./phased-consumer.ts";
 export {

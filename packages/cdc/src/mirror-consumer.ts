@@ -7,70 +7,94 @@ import {
   EMPTY_DELIVERY,
   type EndpointStatus,
   isEndOfInput,
+  Mutex,
   Notifier,
-  type OpenContext,
   once,
 } from "@mqb/sdk";
 import type {} from "@mqb/sdk/unstable";
-import { compareTables, sourceTableName } from "@mqb/sql";
+import { compareTables, mirrorTargets, sourceTableName } from "@mqb/sql";
 import { DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
+import { cdcErrors } from "./errors.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
+import { type MirrorContext, MirrorCopy } from "./mirror-copy.ts";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
-import { missingInTarget } from "./mirror-target.ts";
-import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
+import type { SnapshotConsumer, SnapshotReader } from "./snapshot-consumer.ts";
 import type { StreamConsumer } from "./stream-consumer.ts";
 
 /** The database-specific part of a mirror. */
 export interface MirrorSource {
   /** Lists the selected tables, and makes sure that the log has their changes from now on. */
   listTables(): Promise<readonly MirrorTable[]>;
+  /** The definitions of the tables must not change until the reader is closed. It may omit tables. */
   beginSnapshot(tables: readonly MirrorTable[]): Promise<SnapshotReader>;
-  openStream(skips: ChangeFilter): Promise<StreamConsumer>;
+  /**
+   * Whether the pending `beginSnapshot` is certain to include every change that was logged before this call. With this
+   * method the stream continues while a snapshot waits; without it, the stream is closed first.
+   */
+  isSnapshotWaiting?(): Promise<boolean>;
+  /** Before a drain ends: resolves when `listTables` reflects the earlier changes of these tables. */
+  settle?(tables: readonly MirrorTable[]): Promise<void>;
+  /** @param refresh Lists the tables again, for a change whose definition is newer than the last list. */
+  openStream(skips: ChangeFilter, refresh: () => Promise<void>): Promise<StreamConsumer>;
   /** Interrupts pending calls. */
   close(): Promise<void>;
 }
 
 interface MirrorSetup {
+  /** The server and the database, without credentials. */
+  readonly origin: string;
   readonly source: MirrorSource;
   readonly state: MirrorState;
   readonly refreshIntervalMs: number | null | undefined;
-  readonly context: Pick<OpenContext, "clock" | "log" | "local" | "route">;
+  readonly context: MirrorContext;
 }
 
 /** Half of the events that the journal of a SQL sink retains to recognize a replay. */
 const MAX_REPLAYED_EVENTS = 50_000;
+/** The delay between a sink's report of a stale table and the refresh, which bounds the rate of copies. */
+const STALE_REFRESH_MS = 1000;
+const SNAPSHOT_POLL_MS = 20;
+/** At its end, a drain copies tables that keep changing this often, and tries this often to copy a locked table. */
+const DRAIN_ROUNDS = 2;
+const DRAIN_ATTEMPTS = 20;
 
 /**
- * `consume: mirror`. Alternates between copying the tables that need it and streaming changes.
+ * `consume: mirror`. Alternates between copying the tables that need it and streaming changes. Each table is copied at
+ * a known log position, and its changes up to that position are skipped.
  *
- * Each table is copied at a known log position, and its changes up to that position are skipped. An interrupted table
- * is copied again after a truncate event: rows from two snapshots could not be reconciled with one stream.
- *
- * States: copying (`finishCopy` is set) or streaming (`streaming`) → waiting for the deliveries in flight (`next`) →
- * switching (`switching`) → copying or streaming. A failed switch or `close` sets `failure`, which is final.
+ * States: copying (`copy`) or streaming (`stream`) → waiting for the deliveries in flight (`next`) → switching
+ * (`switching`) → copying or streaming. A snapshot may be pending (`isPreparing`) while it streams. A failed switch or
+ * `close` sets `failure`, which is final.
  *
  * Invariants:
  * - At most one phase is open, and a phase is closed for a switch only when all its deliveries are committed.
- * - A table is stored as incomplete before its copy starts, and as complete only after all its rows are acked.
- * - A commit resolves only after the state is stored.
- * - The stream skips the changes of a table that has no complete copy, because its next copy includes them.
+ * - The stream skips the changes of a table that has no complete copy, because its next copy includes them. While a
+ *   snapshot is pending, a delivery with such changes is `held` until that is certain.
+ * - The state is stored before a commit advances the position.
+ * - When a drain ends, each table that existed at its start is at least as recent as that start.
  */
 export class MirrorConsumer implements Consumer {
   private readonly setup: MirrorSetup;
   private readonly changed: Notifier;
+  private readonly refreshes = new Mutex();
   private phase!: SnapshotConsumer | StreamConsumer;
+  private copy: MirrorCopy | undefined;
+  private stream: StreamConsumer | undefined;
   /** Opens the next phase once the deliveries in flight are committed. */
   private next: (() => Promise<void>) | undefined;
   private switching: Promise<void> | undefined;
-  private streaming: StreamConsumer | undefined;
+  private isPreparing = false;
+  private hasSkipped = false;
+  private held: Delivery | undefined;
   private receiving: AbortController | undefined;
   private failure: { readonly error: unknown } | undefined;
   private tables: readonly MirrorTable[] = [];
-  private finishCopy: (() => Promise<void>) | undefined;
+  /** The tables that existed at the start, and were not copied since. */
+  private readonly uncopied = new Set<string>();
   private inFlight = 0;
   private nacks = 0;
-  private hasCheckedAtEnd = false;
-  private lastRefreshError: string | undefined;
+  private drainRounds = 0;
+  private refreshError: string | undefined;
   private cancelRefresh: () => void = () => {};
 
   private constructor(setup: MirrorSetup) {
@@ -79,12 +103,13 @@ export class MirrorConsumer implements Consumer {
   }
 
   static async open(setup: MirrorSetup): Promise<MirrorConsumer> {
-    const { source, state, context } = setup;
-    // A target table that was dropped would otherwise receive only the future changes.
-    for (const table of await missingInTarget(context, await source.listTables()))
-      if (state.wasStarted(table)) state.invalidate(table);
     const consumer = new MirrorConsumer(setup);
-    await consumer.copyOrStream();
+    try {
+      await consumer.start();
+    } catch (error) {
+      await consumer.copy?.close();
+      throw error;
+    }
     return consumer;
   }
 
@@ -93,10 +118,9 @@ export class MirrorConsumer implements Consumer {
       if (this.failure) throw this.failure.error;
       if (this.next && this.inFlight === 0) this.switchPhase(this.next);
       if (this.next || this.switching) await this.changed.wait(signal);
-      else {
-        const delivery = await this.poll(max, signal);
-        if (delivery !== EMPTY_DELIVERY) return this.track(delivery);
-      }
+      else if (!this.held) await this.poll(max, signal);
+      else if (await this.mayDeliver()) return this.track(this.held);
+      else await this.changed.wait(signal, SNAPSHOT_POLL_MS);
     }
     return EMPTY_DELIVERY;
   }
@@ -105,52 +129,107 @@ export class MirrorConsumer implements Consumer {
     this.failure ??= { error: new Error("the mirror was closed") };
     this.cancelRefresh();
     this.changed.notify();
-    await this.phase.close();
+    await this.closePhase();
     await this.setup.source.close();
     await this.switching;
     // The switch may have opened another phase.
-    await this.phase.close();
+    await this.closePhase();
   });
 
   status(): EndpointStatus {
     const status = this.phase.status();
-    if (!this.switching) return status;
-    return { healthy: true, target: status.target, details: { mode: "preparing" } };
+    const pending = this.pending.map(sourceTableName);
+    const details = { ...(this.switching ? { mode: "preparing" } : status.details), pending_tables: pending };
+    if (this.switching) return { healthy: true, target: status.target, details };
+    return { ...status, ...(this.refreshError !== undefined && { healthy: false, error: this.refreshError }), details };
   }
 
-  private async poll(max: number, signal: AbortSignal): Promise<Delivery> {
+  /** The tables that need a copy. */
+  private get pending(): MirrorTable[] {
+    return this.tables.filter((table) => !this.setup.state.isComplete(table));
+  }
+
+  private get isStreaming(): boolean {
+    return this.stream !== undefined && !this.next && !this.failure;
+  }
+
+  private async start(): Promise<void> {
+    const { source, state, context } = this.setup;
+    for (const target of mirrorTargets(context)) {
+      target.origin = this.setup.origin;
+      target.onStale = () => this.scheduleRefresh(STALE_REFRESH_MS);
+      target.mayBeReplayed = (name) => state.mayOverlap(name, this.stream?.log.confirmed ?? 0n);
+    }
+    await this.refresh();
+    for (const table of this.tables) this.uncopied.add(sourceTableName(table));
+    const { pending } = this;
+    const canStream = source.isSnapshotWaiting !== undefined && pending.length < this.tables.length;
+    if (pending.length > 0 && !canStream) return this.copyPending();
+    await this.openStream();
+    if (pending.length > 0) this.requestCopy();
+  }
+
+  /** Reads the next delivery into `held`. */
+  private async poll(max: number, signal: AbortSignal): Promise<void> {
     const receiving = new AbortScope(signal);
     this.receiving = receiving;
+    this.hasSkipped = false;
     try {
-      return await this.phase.receive(max, receiving.signal);
+      const delivery = await this.phase.receive(max, receiving.signal);
+      if (delivery !== EMPTY_DELIVERY) this.held = delivery;
     } catch (error) {
       if (!isEndOfInput(error)) throw error;
-      if (this.finishCopy) this.next = this.finishCopy;
-      else if (!this.hasCheckedAtEnd && (await this.pendingTables()).length > 0) {
-        // One more round only, so that a drain ends even if the schema keeps changing.
-        this.hasCheckedAtEnd = true;
-        this.next = () => this.copyOrStream();
-      } else throw error;
-      return EMPTY_DELIVERY;
+      if (this.next) return;
+      if (!this.stream) this.next = () => this.copyNextTable();
+      else if (this.inFlight > 0 || this.isPreparing) await this.changed.wait(signal);
+      else if (await this.isDrained()) throw error;
     } finally {
       receiving.release();
     }
   }
 
+  private async mayDeliver(): Promise<boolean> {
+    if (!this.isPreparing || !this.hasSkipped) return true;
+    return await this.setup.source.isSnapshotWaiting!();
+  }
+
+  /** Called at the end of the stream. Requests another round of copies if the drain needs one. */
+  private async isDrained(): Promise<boolean> {
+    const { source, state, context } = this.setup;
+    const isUncopied = (table: MirrorTable): boolean => this.uncopied.has(sourceTableName(table));
+    if (this.drainRounds++ === 0)
+      await source.settle?.(this.tables.filter((table) => isUncopied(table) && state.isComplete(table)));
+    await this.refresh();
+    // A periodic refresh may have requested a copy meanwhile.
+    if (!this.isStreaming || this.isPreparing) return false;
+    const { pending } = this;
+    if (pending.length === 0) return true;
+    const outdated = pending.filter(isUncopied).map(sourceTableName);
+    if (this.drainRounds <= (outdated.length > 0 ? DRAIN_ATTEMPTS : DRAIN_ROUNDS)) {
+      this.requestCopy();
+      return false;
+    }
+    if (outdated.length > 0) throw cdcErrors.NOT_COPIED({ tables: outdated.join(", ") });
+    context.log.warn(`${pending.map(sourceTableName).join(", ")} changed during the drain, and the next run copies it`);
+    return true;
+  }
+
   private track(delivery: Delivery): Delivery {
+    const { state } = this.setup;
     const nacksBefore = this.nacks;
+    this.held = undefined;
     this.inFlight++;
     return {
-      batch: delivery.batch,
-      unsafeRecycle: () => delivery.unsafeRecycle?.(),
+      ...delivery,
       commit: async (dispositions) => {
         const isNack = ({ type }: Disposition): boolean => type === "nack";
         try {
           if (this.nacks === nacksBefore) this.nacks += dispositions?.some(isNack) ? 1 : 0;
           else if (!dispositions?.every(isNack)) await this.invalidateKeylessTables();
+          await state.save();
           await delivery.commit(dispositions);
-          if (this.streaming) this.setup.state.confirm(this.streaming.log.confirmed);
-          await this.setup.state.save();
+          if (this.stream) state.confirm(this.stream.log.confirmed);
+          await state.save();
         } finally {
           this.inFlight--;
           this.changed.notify();
@@ -159,20 +238,29 @@ export class MirrorConsumer implements Consumer {
     };
   }
 
+  /** Whether the sinks skip a replayed change, so that it cannot duplicate a row that has no key. */
+  private get skipsReplays(): boolean {
+    const targets = [...mirrorTargets(this.setup.context)];
+    return targets.length > 0 && targets.every(({ storesPositions }) => storesPositions);
+  }
+
   /** A batch that was written after a nack is redelivered, which would duplicate rows that have no key. */
   private async invalidateKeylessTables(): Promise<void> {
     const keyless = this.tables.filter(({ hasKey }) => !hasKey);
-    if (keyless.length === 0) return;
-    for (const table of keyless) this.setup.state.invalidate(table);
+    if (keyless.length === 0 || (this.stream && this.skipsReplays)) return;
+    for (const table of keyless) this.setup.state.invalidate(table, "it has no key, and a batch overtook a failed one");
     await this.setup.state.save();
     throw new Error("a batch overtook a failed one, so the tables without a key are copied again");
   }
 
+  /** A held delivery is dropped: the next stream starts before it. */
   private switchPhase(open: () => Promise<void>): void {
-    this.next = this.finishCopy = this.streaming = undefined;
+    this.next = this.stream = this.held = undefined;
     this.cancelRefresh();
     this.switching = this.phase
       .close()
+      // A refresh must not apply an older catalog to a newer copy.
+      .then(() => this.refreshes.run(async () => {}))
       .then(() => (this.failure ? undefined : open()))
       .catch((error: unknown) => {
         this.failure ??= { error };
@@ -183,53 +271,68 @@ export class MirrorConsumer implements Consumer {
       });
   }
 
-  private async pendingTables(): Promise<MirrorTable[]> {
-    const { source, state } = this.setup;
-    this.tables = (await source.listTables()).toSorted(compareTables);
-    const pending = state.reconcile(this.tables);
-    await state.save();
-    return pending;
+  private async closePhase(): Promise<void> {
+    await Promise.all([this.phase.close(), this.copy?.close()]);
   }
 
-  private async copyOrStream(): Promise<void> {
-    const pending = await this.pendingTables();
-    await (pending.length > 0 ? this.copy(pending) : this.stream());
+  private switchTo(open: () => Promise<void>): void {
+    this.next = open;
+    this.receiving?.abort();
+    this.changed.notify();
   }
 
-  private async copy(pending: MirrorTable[]): Promise<void> {
+  /** Leaves the stream for a copy of the pending tables, as late as the source allows. */
+  private requestCopy(): void {
     const { source, state, context } = this.setup;
-    // A truncate event also makes the sink create a table that has no rows.
-    const missing = await missingInTarget(context, pending);
-    const scans = pending.map((table) => ({ ...table, truncate: state.wasStarted(table) || missing.includes(table) }));
-    const replaced = pending.filter((table) => state.wasStarted(table)).map(sourceTableName);
-    if (replaced.length > 0) context.log.warn(`replacing all rows with a new copy of ${replaced.join(", ")}`);
-    context.log.info(`copying ${pending.map(sourceTableName).join(", ")}`);
-    for (const table of pending) state.invalidate(table);
-    await state.save();
-    const reader = await source.beginSnapshot(pending);
-    const completeFirst = (count: number): Promise<void> => {
-      for (const table of pending.splice(0, count)) state.complete(table, reader.position);
-      return state.save();
-    };
-    this.phase = new SnapshotConsumer({
-      reader,
-      scans,
-      clock: context.clock,
-      onProgress: (last) => completeFirst(pending.findIndex((table) => compareTables(table, last) === 0)),
-    });
-    this.finishCopy = async () => {
-      await completeFirst(pending.length);
-      context.log.info("the tables are copied; streaming changes");
-      await this.stream();
-    };
+    if (!source.isSnapshotWaiting) return void this.switchTo(() => this.refresh().then(() => this.copyPending()));
+    const { pending } = this;
+    this.isPreparing = true;
+    source.beginSnapshot(pending).then(
+      async (reader) => {
+        if (this.failure) return await reader.close();
+        this.copy = new MirrorCopy(reader, pending, state, context);
+        this.switchTo(() => {
+          this.isPreparing = false;
+          return this.copyNextTable();
+        });
+      },
+      (error: unknown) => {
+        this.failure ??= { error };
+        this.receiving?.abort();
+        this.changed.notify();
+      },
+    );
   }
 
-  private async stream(): Promise<void> {
+  private async copyPending(): Promise<void> {
+    const { source, state, context } = this.setup;
+    const { pending } = this;
+    if (pending.length === 0) return this.openStream();
+    this.copy = new MirrorCopy(await source.beginSnapshot(pending), pending, state, context);
+    await this.copyNextTable();
+  }
+
+  private async copyNextTable(): Promise<void> {
+    const copy = this.copy!;
+    const rows = await copy.next();
+    if (rows) {
+      this.phase = rows;
+      return;
+    }
+    await copy.close();
+    this.copy = undefined;
+    for (const name of copy.copied) this.uncopied.delete(name);
+    if (copy.copied.length > 0) this.setup.context.log.info("the tables are copied; streaming changes");
+    await this.openStream();
+  }
+
+  private async openStream(): Promise<void> {
     const { source, state } = this.setup;
+    const { skipsReplays } = this;
     const transaction = { position: -1n, keylessEvents: new Map<string, number>() };
-    const stream = await source.openStream((table, position) => {
-      if (state.includes(table, position)) return true;
-      if (table.keyColumns.length > 0) return false;
+    const skips: ChangeFilter = (table, position) => {
+      if (state.includes(table, position)) return (this.hasSkipped = true);
+      if (skipsReplays || table.keyColumns.length > 0) return false;
       // A restart replays a transaction from its start, which duplicates keyless rows unless the sink recognizes them.
       if (transaction.position !== position) transaction.keylessEvents.clear();
       transaction.position = position;
@@ -237,42 +340,53 @@ export class MirrorConsumer implements Consumer {
       transaction.keylessEvents.set(sourceTableName(table), count);
       if (count === MAX_REPLAYED_EVENTS) state.forbidReplay(table, position);
       return false;
-    });
-    this.phase = this.streaming = stream;
-    this.scheduleRefresh(stream);
+    };
+    this.phase = this.stream = await source.openStream(skips, () => this.refresh());
+    this.scheduleRefresh();
   }
 
-  private scheduleRefresh(stream: StreamConsumer): void {
-    if (!this.isStreaming(stream)) return;
-    const { context, refreshIntervalMs } = this.setup;
-    this.cancelRefresh = context.clock.timer(refreshIntervalMs ?? DEFAULT_REFRESH_INTERVAL_MS, () => {
-      void this.refresh(stream).then(() => this.scheduleRefresh(stream));
-    });
-  }
-
-  /** Looks for new and altered tables. A failure does not stop the changes of the other tables. */
-  private async refresh(stream: StreamConsumer): Promise<void> {
+  /** Compares the source's catalog and the sinks' reports with the state. */
+  private refresh(): Promise<void> {
     const { source, state, context } = this.setup;
-    try {
-      const tables = await source.listTables();
-      if (!this.isStreaming(stream)) return;
-      this.tables = tables;
-      const pending = state.reconcile(tables);
+    return this.refreshes.run(async () => {
+      this.tables = (await source.listTables()).toSorted(compareTables);
+      for (const table of state.reconcile(this.tables)) {
+        for (const target of mirrorTargets(context)) await target.addColumns(sourceTableName(table));
+        state.accept(table);
+      }
+      const complete = new Map(this.tables.filter((t) => state.isComplete(t)).map((t) => [sourceTableName(t), t]));
+      for (const target of mirrorTargets(context))
+        for (const [name, reason] of await target.staleTables([...complete.keys()]))
+          state.invalidate(complete.get(name)!, reason);
       await state.save();
-      this.lastRefreshError = undefined;
-      // The stream first catches up with the previous copy, so that a table that keeps changing cannot starve it.
-      if (pending.length === 0 || stream.log.confirmed < state.latestPosition || !this.isStreaming(stream)) return;
-      this.next = () => this.copyOrStream();
-      this.receiving?.abort();
-    } catch (error) {
-      const reason = describeError(error);
-      if (this.failure || reason === this.lastRefreshError) return;
-      this.lastRefreshError = reason;
-      context.log.error(`new and altered tables are not mirrored until this error is fixed: ${reason}`);
-    }
+    });
   }
 
-  private isStreaming(stream: StreamConsumer): boolean {
-    return !this.next && !this.failure && this.streaming === stream;
+  private scheduleRefresh(atMostMs = Infinity): void {
+    if (!this.isStreaming) return;
+    const { context, refreshIntervalMs } = this.setup;
+    this.cancelRefresh();
+    this.cancelRefresh = context.clock.timer(
+      Math.min(atMostMs, refreshIntervalMs ?? DEFAULT_REFRESH_INTERVAL_MS),
+      () => void this.refreshWhileStreaming().then(() => this.scheduleRefresh()),
+    );
+  }
+
+  /** A failure makes the source unhealthy, but does not stop the changes of the other tables. */
+  private async refreshWhileStreaming(): Promise<void> {
+    const { state, context } = this.setup;
+    const { stream } = this;
+    try {
+      await this.refresh();
+      this.refreshError = undefined;
+    } catch (error) {
+      const message = `new and altered tables are not mirrored until this error is fixed: ${describeError(error)}`;
+      if (!this.failure && message !== this.refreshError) context.log.error(message);
+      this.refreshError = message;
+      return;
+    }
+    if (!this.isStreaming || this.isPreparing || stream !== this.stream || this.pending.length === 0) return;
+    // The stream first catches up with the previous copy, so that a table that keeps changing cannot starve it.
+    if (stream!.log.confirmed >= state.latestPosition) this.requestCopy();
   }
 }

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { Mutex, type Session, sessionKey } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
@@ -14,6 +15,8 @@ export interface MirrorTable extends SourceTable {
   readonly hasKey: boolean;
   readonly parts: readonly TablePart[];
   readonly versions?: TableVersions;
+  /** For a table whose updates and deletes are not in the log: a counter of them. */
+  readonly unloggedChanges?: number | undefined;
 }
 
 /**
@@ -28,8 +31,13 @@ interface TableVersions {
 interface Entry {
   /** The copy includes all changes up to this log position. Absent until a copy is complete. */
   readonly position?: bigint;
+  /** The copy may also include changes up to this position. */
+  readonly upperBound?: string | undefined;
   readonly parts: readonly string[];
   readonly versions?: TableVersions | undefined;
+  readonly unloggedChanges?: number | undefined;
+  /** Why the table needs a new copy. */
+  readonly reason?: string | undefined;
 }
 
 interface Document {
@@ -88,23 +96,40 @@ export class MirrorState {
     return this.entries.has(sourceTableName(table));
   }
 
+  isComplete(table: SourceTable): boolean {
+    return this.entries.get(sourceTableName(table))?.position !== undefined;
+  }
+
+  /** Why a table that was started has no complete copy. */
+  reason(table: SourceTable): string {
+    return this.entries.get(sourceTableName(table))?.reason ?? "its stored position is no longer usable";
+  }
+
   /** Whether a copy of the table, past or future, includes the change at `position`. */
   includes(table: SourceTable, position: bigint): boolean {
     const copied = this.entries.get(sourceTableName(table))?.position;
     return copied === undefined || position <= copied;
   }
 
-  /** Marks a table as incomplete, so that it is copied from the start. */
-  invalidate(table: SourceTable): void {
-    this.set(sourceTableName(table), { parts: [] });
+  /** Whether the copy of the table with this name may include changes after `position`, although they are delivered. */
+  mayOverlap(name: string, position: bigint): boolean {
+    return position < BigInt(this.entries.get(name)?.upperBound ?? 0);
   }
 
-  invalidateAll(): void {
-    for (const name of this.entries.keys()) this.set(name, { parts: [] });
+  /**
+   * Marks a table as incomplete, so that it is copied from the start.
+   * @param reason A clause for the log, such as `its definition has changed`. The first one is kept.
+   */
+  invalidate(table: SourceTable, reason?: string): void {
+    this.invalidateNamed(sourceTableName(table), reason);
   }
 
-  complete(table: MirrorTable, position: bigint): void {
-    this.set(sourceTableName(table), { position, parts: table.parts.map(digest), versions: table.versions });
+  invalidateAll(reason?: string): void {
+    for (const name of this.entries.keys()) this.invalidateNamed(name, reason);
+  }
+
+  complete(table: MirrorTable, position: bigint, upperBound?: bigint): void {
+    this.set(sourceTableName(table), { position, upperBound: upperBound?.toString(), ...factsOf(table) });
   }
 
   /** Makes a restart copy the table again, unless the transaction at `position` is confirmed first. */
@@ -118,25 +143,29 @@ export class MirrorState {
       if (position <= confirmed) this.isDirty = this.unreplayable.delete(name);
   }
 
-  /** Compares the catalog with the state, and returns the tables that need a copy. */
+  /**
+   * Compares the catalog with the state, and invalidates the tables whose rows may have changed without events.
+   * @returns The tables that have gained harmless parts. Pass each to `accept` once the target has its columns.
+   */
   reconcile(tables: readonly MirrorTable[]): MirrorTable[] {
     const listed = new Set(tables.map(sourceTableName));
-    for (const [name, { position }] of this.entries)
-      if (position !== undefined && !listed.has(name)) this.set(name, { parts: [] });
+    for (const name of this.entries.keys())
+      if (!listed.has(name)) this.invalidateNamed(name, "it was dropped, renamed or not selected for a while");
     return tables.filter((table) => {
-      const { position, parts = [], versions } = this.entries.get(sourceTableName(table)) ?? {};
-      if (position === undefined) return true;
-      const added = table.parts.filter((part) => !parts.includes(digest(part)));
-      const isMoved = versions?.storage !== table.versions?.storage;
-      const isAltered = versions?.columns !== table.versions?.columns;
-      const isStale =
-        (isMoved && isAltered) ||
-        table.parts.length - added.length < parts.length ||
-        added.some(({ hasData }) => hasData);
-      if (isStale) this.invalidate(table);
-      else if (added.length > 0 || isMoved || isAltered) this.complete(table, position);
-      return isStale;
+      const entry = this.entries.get(sourceTableName(table));
+      if (entry?.position === undefined) return false;
+      const reason = staleReason(entry, table);
+      if (reason !== undefined) this.invalidate(table, reason);
+      else if (table.parts.length > entry.parts.length) return true;
+      else if (!isDeepStrictEqual(entry.versions, table.versions)) this.accept(table);
+      return false;
     });
+  }
+
+  /** Records a harmless change of a table's definition. */
+  accept(table: MirrorTable): void {
+    const entry = this.entries.get(sourceTableName(table));
+    if (entry?.position !== undefined) this.set(sourceTableName(table), { ...entry, ...factsOf(table) });
   }
 
   /** Resolves when all changes so far are stored. */
@@ -161,10 +190,33 @@ export class MirrorState {
     return this.writes.run(write);
   }
 
+  private invalidateNamed(name: string, reason: string | undefined): void {
+    const entry = this.entries.get(name);
+    if (!entry || entry.position !== undefined) this.set(name, { parts: [], reason });
+  }
+
   private set(name: string, entry: Entry): void {
     this.entries.set(name, entry);
     this.isDirty = true;
   }
+}
+
+function factsOf({ parts, versions, unloggedChanges }: MirrorTable): Omit<Entry, "position"> {
+  return { parts: parts.map(digest), versions, unloggedChanges };
+}
+
+function staleReason({ parts, versions, unloggedChanges }: Entry, table: MirrorTable): string | undefined {
+  const added = table.parts.filter((part) => !parts.includes(digest(part)));
+  if (table.parts.length - added.length < parts.length || added.some(({ hasData }) => hasData))
+    return "its definition has changed";
+  if (isRewritten(versions, table.versions)) return "it was altered and rewritten";
+  if (unloggedChanges !== table.unloggedChanges) return "it has no replica identity, and rows were updated or deleted";
+  return undefined;
+}
+
+/** See `TableVersions`. */
+export function isRewritten(before: TableVersions | undefined, after: TableVersions | undefined): boolean {
+  return before?.storage !== after?.storage && before?.columns !== after?.columns;
 }
 
 function digest({ definition }: TablePart): string {

@@ -5,14 +5,6 @@ import { cdcErrors } from "./errors.ts";
 
 type Context = Pick<OpenContext, "local" | "route">;
 
-/** Returns the tables that a sink of the route lacks. */
-export async function missingInTarget<T extends SourceTable>(context: Context, tables: readonly T[]): Promise<T[]> {
-  const missing = new Set<T>();
-  for (const { database, tableFor } of mirrorTargets(context))
-    for (const table of tables) if (!(await database.describe(tableFor(sourceTableName(table))))) missing.add(table);
-  return [...missing];
-}
-
 /** The statements for a session lock that is visible exactly to the sessions that can reach the source's tables. */
 export interface SessionLock {
   readonly dialect: Dialect;

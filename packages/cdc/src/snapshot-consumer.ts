@@ -27,8 +27,12 @@ export interface SnapshotOutput {
 export interface SnapshotReader {
   /** The state includes every change up to this log position. */
   readonly position: bigint;
+  /** Set if the state may also include later changes, up to this position. */
+  readonly upperBound?: bigint | undefined;
   readonly fields: Omit<FieldOptions, "isSnapshot">;
   readonly status: Pick<EndpointStatus, "target" | "details">;
+  /** For a mirror: the table was locked, altered or dropped when the snapshot began, and needs another one. */
+  omits?(table: SourceTable): boolean;
   read(scan: TableScan, output: SnapshotOutput): Promise<void>;
   /** The payload's value of a single-column primary key, as `TableScan.after` takes it. */
   resumeKey(table: SourceTable, payload: Buffer): string | undefined;

@@ -9,7 +9,9 @@ it("copies a table again after a restart within a transaction that cannot be rep
   const state = await MirrorState.load(undefined, session, "a");
   const pendingAfterRestart = async (server = "a") => {
     await state.save();
-    return (await MirrorState.load(undefined, session, server)).reconcile([TABLE]);
+    const restarted = await MirrorState.load(undefined, session, server);
+    restarted.reconcile([TABLE]);
+    return restarted.isComplete(TABLE) ? [] : [TABLE];
   };
   state.complete(TABLE, 10n);
   state.forbidReplay(TABLE, 20n);

@@ -58,7 +58,7 @@ export function slotFor(id: string): string {
 
 /**
  * An open SQL sink, as the mirror source of the same route sees it. Source tables are named as in `mqb.change.table`.
- * `beginCopy`, `commitCopy` and `addColumns` are called only while no message is in flight.
+ * `beginCopy` and `commitCopy` are called only while no message is in flight. The other methods may overlap a send.
  */
 export interface MirrorTarget {
   readonly database: SqlDatabase;

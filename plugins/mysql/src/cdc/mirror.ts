@@ -43,6 +43,7 @@ export async function openMirror(resources: Resources, server: Server, patterns:
     );
   }
   return MirrorConsumer.open({
+    origin: target,
     state,
     context,
     refreshIntervalMs: config.refresh_interval_ms,

@@ -65,8 +65,10 @@ export class Feed {
   }
 
   private resolveTypes(): void {
-    for (const { type } of this.decoder.pendingRelation?.columns ?? []) this.types.set(type, this.catalog.get(type));
-    this.decoder.resolveRelation();
+    const { pendingRelation } = this.decoder;
+    if (!pendingRelation) return;
+    for (const { type } of pendingRelation.columns) this.types.set(type, this.catalog.get(type));
+    this.decoder.resolveRelation([pendingRelation]);
   }
 
   /** Returns all ready rows as messages. */

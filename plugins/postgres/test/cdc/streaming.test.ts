@@ -34,15 +34,15 @@ async function openStream(): Promise<StreamConsumer> {
     tickMs: 60_000,
     idleTimeoutMs: 60_000,
     types,
-    queryCatalog: async ({ columns }) => {
-      const wanted = columns.map(({ type }) => type);
-      if (wanted.every((type) => types.has(type))) return [];
+    queryCatalog: async (relation) => {
+      const wanted = relation.columns.map(({ type }) => type);
+      if (wanted.every((type) => types.has(type))) return [relation];
       queried.push(wanted);
       await new Promise<void>((resolve) => {
         respond = resolve;
       });
       for (const type of wanted) if (!types.has(type)) types.set(type, { kind: "array", element: 23, delimiter: "," });
-      return [];
+      return [relation];
     },
     splitsKeyChange: false,
     isTemporary: false,

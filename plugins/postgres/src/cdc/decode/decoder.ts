@@ -37,7 +37,7 @@ export interface Replay {
 export class Decoder {
   /** Set when a spooled transaction has committed. Replay it before the next message. */
   replay: Replay | undefined;
-  /** Set when the catalog must be queried before the next message, for column types or the primary key. */
+  /** Set when the catalog must be queried before the next message, for column types or the primary key, or by a mirror. */
   pendingRelation: RelationMessage | undefined;
   private readonly types: UserTypes;
   private readonly isMirror: boolean;
@@ -128,11 +128,10 @@ export class Decoder {
     this.log.commit(lsn);
   }
 
-  /** Continues after the catalog query for `pendingRelation`. */
-  resolveRelation(primaryKey: readonly string[] = []): void {
-    const { pendingRelation } = this;
+  /** Continues after the catalog query for `pendingRelation`, with the relations that it has defined or changed. */
+  resolveRelation(relations: readonly RelationMessage[]): void {
     this.pendingRelation = undefined;
-    if (pendingRelation) this.describe({ ...pendingRelation, primaryKey });
+    for (const relation of relations) this.describe(relation);
   }
 
   private change(bytes: Buffer, at: number, end: number): void {
@@ -187,12 +186,12 @@ export class Decoder {
 
   private relation(fields: FieldReader): void {
     const described = readDescription(fields);
-    if (!described.isFull && described.columns.every(({ type }) => this.types.has(type))) this.describe(described);
-    else this.pendingRelation = described;
+    if (this.isMirror || needsCatalog(described, this.types)) this.pendingRelation = described;
+    else this.describe(described);
   }
 
   private describe(described: RelationMessage): void {
-    this.relations.set(described.oid, relationOf(described, this.types, this.isMirror));
+    this.relations.set(described.oid, { ...relationOf(described, this.types, this.isMirror), described });
     this.lastOid = -1;
   }
 
@@ -243,6 +242,11 @@ export class Decoder {
     this.streamSpools.delete(xid);
     void spool.discard();
   }
+}
+
+/** Whether the message lacks facts that decoding needs: the primary key or a column's type. */
+export function needsCatalog({ isFull, columns }: RelationMessage, types: UserTypes): boolean {
+  return isFull || columns.some(({ type }) => !types.has(type));
 }
 
 function readBegin(fields: FieldReader): void {

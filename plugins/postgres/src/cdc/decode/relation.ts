@@ -6,6 +6,8 @@ import { type Column, columnOf } from "./column.ts";
 export interface Relation extends RowTable<Column> {
   /** Updates are delivered as a delete of the old row and an insert. */
   readonly splitsUpdates: boolean;
+  /** Absent for a table that is read from a snapshot. */
+  readonly described?: RelationMessage;
 }
 
 /** Reads the fields of a message, with bounds checks. */
@@ -62,6 +64,8 @@ export interface RelationMessage {
   readonly columns: readonly { readonly name: string; readonly type: number; readonly isKey: boolean }[];
   /** From the catalog. With REPLICA IDENTITY FULL the stream marks every column as a key column. */
   readonly primaryKey?: readonly string[];
+  /** For a partitioned table: the oid of the partition that the server described last. */
+  readonly partition?: number;
 }
 
 /** Reads a Relation message after its type byte. */

@@ -1,12 +1,4 @@
-import { randomBytes } from "node:crypto";
-import {
-  cdcErrors,
-  MirrorConsumer,
-  MirrorState,
-  rejectSelfMirror,
-  type SessionLock,
-  type SnapshotReader,
-} from "@mqb/cdc";
+import { cdcErrors, MirrorConsumer, MirrorState, rejectSelfMirror, type SessionLock } from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
 import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
@@ -14,8 +6,10 @@ import { rawRows } from "../../client/query.ts";
 import { syncPublications } from "../server/publication.ts";
 import { findSelectedTables, type SelectedTable } from "../server/selected-tables.ts";
 import { identifyServer } from "../server/server.ts";
-import { createSlot, existingSlot } from "../server/slot.ts";
-import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
+import { existingSlot } from "../server/slot.ts";
+import { waitForStatistics } from "../server/statistics.ts";
+import { ExactSnapshots } from "../snapshot/exact-snapshots.ts";
+import { MirrorCatalog } from "./mirror-catalog.ts";
 import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import type { Resources } from "./resources.ts";
@@ -40,27 +34,45 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
   await publishSelectedTables(resources, admin, tables);
   if (!found) {
     if (!state.isNew) context.log.warn(`the replication slot "${slot}" is missing, so all tables are copied again`);
-    state.invalidateAll();
+    state.invalidateAll("the replication slot was missing");
     await state.save();
     resources.forgetAcks();
     await warnOfIdleSlots(resources, admin);
     await createMainSlot(resources, false);
   } else if (state.isNew) {
     // The slot shows that an earlier run has written to the target.
-    for (const table of tables) state.invalidate(table);
+    for (const table of tables) state.invalidate(table, "the replication slot exists, but no state was stored");
   }
+  const catalog = new MirrorCatalog(state);
+  const snapshots = new ExactSnapshots(resources);
   return MirrorConsumer.open({
+    origin: target,
     state,
     context,
     refreshIntervalMs: config.refresh_interval_ms,
     source: {
       listTables: () =>
-        resources.withConnection(async (client) =>
-          publishSelectedTables(resources, client, (await findSelectedTables(client, config)).tables),
+        resources.withConnection(async (client) => {
+          const selected = await findSelectedTables(client, config);
+          return catalog.update(await publishSelectedTables(resources, client, selected.tables));
+        }),
+      beginSnapshot: (pending) => snapshots.begin(pending as readonly SelectedTable[]),
+      isSnapshotWaiting: () => snapshots.isWaiting(),
+      async settle(uncopied) {
+        if (uncopied.some(({ unloggedChanges }) => unloggedChanges !== undefined))
+          await resources.withConnection((client) => waitForStatistics(client, context));
+      },
+      openStream: (skips, refresh) =>
+        resources.withConnection((client) =>
+          openStream(resources, client, {
+            requiresSlot: true,
+            onRelation: (relation) => catalog.onRelation(relation, refresh),
+            skips(table, position) {
+              catalog.checkChange(table, position);
+              return skips(table, position);
+            },
+          }),
         ),
-      beginSnapshot: () => beginExactSnapshot(resources),
-      openStream: (skips) =>
-        resources.withConnection((client) => openStream(resources, client, { requiresSlot: true, skips })),
       close: () => resources.dispose(),
     },
   });
@@ -92,19 +104,6 @@ export async function publishSelectedTables(
     ...table,
     parts: [...table.parts, { definition: `published ${memberships.get(table.oid)}`, hasData: true }],
   }));
-}
-
-/** A temporary slot is the only way to learn the exact log position of a snapshot. */
-async function beginExactSnapshot(resources: Resources): Promise<SnapshotReader> {
-  const { config, context, target } = resources;
-  const replication = await resources.connect(true);
-  const options = { slot: `mqb_snapshot_${randomBytes(8).toString("hex")}`, exports: true, isTemporary: true };
-  const { lsn, snapshot } = await createSlot(replication, options, target, context);
-  const client = await beginSnapshot(resources, { client: replication, name: snapshot!, lsn });
-  // Read in the snapshot, so that it includes a column that was added a moment ago.
-  const { tables } = await findSelectedTables(client, config);
-  await resources.loadTypes(client, tables);
-  return snapshotReader(resources, client, tables, lsn);
 }
 
 /** Changing the arguments of `mqb copy` derives a new slot name and abandons the old slot. */

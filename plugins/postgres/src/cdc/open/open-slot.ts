@@ -4,7 +4,6 @@ import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
 import { errors } from "../../errors.ts";
 import { publicationsOf } from "../config.ts";
-import type { SlotState } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { identifyServer } from "../server/server.ts";
 import { createSlot } from "../server/slot.ts";
@@ -60,13 +59,24 @@ function logCreation({ config, context, slot, target }: Resources, lsn: bigint, 
   else context.log.warn(`${gap}. This server was promoted or restored, which can lose a slot; ${advice}`);
 }
 
-/** Ends the server process of this route's previous stream, which may not have noticed the disconnect yet. */
+/** Stores the server process of a stream that is about to start, so that the next holder of the lease can end it. */
+export async function recordSender({ checkpoint, context }: Resources, client: pg.Client): Promise<void> {
+  if (!checkpoint || context.readOnly) return;
+  const [[pid] = []] = await rawRows(client, "SELECT pg_backend_pid()");
+  await checkpoint.writeDocument("reader", Number(pid));
+}
+
+/**
+ * Ends the server process of this route's previous stream, which may not have noticed the disconnect yet, or may belong
+ * to a suspended leader. Call it only while holding the checkpoint's lease.
+ */
 export async function terminateOwnSender(
-  { context: { session, clock }, slot }: Resources,
+  { context: { session, clock, readOnly }, slot, checkpoint }: Resources,
   admin: pg.Client,
-  { activePid }: SlotState,
+  activePid: number | undefined,
 ): Promise<void> {
-  if (activePid === undefined || session.get(PROCESS) !== activePid) return;
+  if (activePid === undefined || readOnly) return;
+  if (session.get(PROCESS) !== activePid && (await checkpoint?.readDocument("reader")) !== activePid) return;
   await rawRows(admin, "SELECT pg_terminate_backend($1::int)", [activePid]);
   for (let attempt = 0; attempt < 20; attempt++) {
     const [row] = await rawRows(admin, "SELECT active_pid FROM pg_replication_slots WHERE slot_name = $1", [slot]);

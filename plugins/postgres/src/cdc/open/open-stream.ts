@@ -4,13 +4,15 @@ import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { publicationsOf } from "../config.ts";
+import { needsCatalog } from "../decode/decoder.ts";
+import type { RelationMessage } from "../decode/relation.ts";
 import { primaryKeyOf, type SlotState, versionOf } from "../server/catalog.ts";
 import { formatLsn, METADATA_NAMES, parseLsn } from "../server/lsn.ts";
 import { currentPosition, endOfLog, identifyServer, senderTimeout } from "../server/server.ts";
 import { copySlot, existingSlot } from "../server/slot.ts";
 import { heartbeatOf } from "../stream/keep-alive.ts";
 import { SlotReader, type SlotReaderSetup } from "../stream/slot-reader.ts";
-import { createMainSlot, terminateOwnSender } from "./open-slot.ts";
+import { createMainSlot, recordSender, terminateOwnSender } from "./open-slot.ts";
 import type { Resources } from "./resources.ts";
 
 /** The server that the positions in the session belong to. */
@@ -20,23 +22,26 @@ interface StreamOptions {
   /** A snapshot relies on the slot, so a missing one must not be created. */
   readonly requiresSlot: boolean;
   readonly skips?: ChangeFilter;
+  /** Called for each Relation message of a mirror. Returns it, and any other relation that it changes. */
+  readonly onRelation?: (relation: RelationMessage) => Promise<readonly RelationMessage[]>;
 }
 
 export async function openStream(
   resources: Resources,
   admin: pg.Client,
-  { requiresSlot, skips }: StreamOptions,
+  { requiresSlot, skips, onRelation }: StreamOptions,
 ): Promise<StreamConsumer> {
   const { config, context, target, slot } = resources;
   const found = await existingSlot(admin, config, target);
   if (!found && requiresSlot) throw errors.SLOT_DROPPED({ slot, target });
-  if (found) await terminateOwnSender(resources, admin, found);
+  if (found) await terminateOwnSender(resources, admin, found.activePid);
   else await createMainSlot(resources, false);
   const client = await resources.connect(true);
   const server = await identifyServer(client, target);
   const position = await positionOf(resources, admin, found, server);
   // Streaming would occupy and advance the route's slot, so a dry run reads a copy that ends with its connection.
   const streamed = context.readOnly ? await copySlot(client, slot, target) : slot;
+  await recordSender(resources, client);
   const [version, timeoutMs] = [await versionOf(admin), await senderTimeout(admin)];
   const end = context.draining ? await endOfLog(admin) : undefined;
   const isMirror = resources.consume === "mirror";
@@ -55,11 +60,14 @@ export async function openStream(
     log: context.log,
     serverEnd: () => resources.withConnection(currentPosition),
     types: resources.types,
-    queryCatalog: (table) =>
-      resources.withConnection(async (other) => {
+    async queryCatalog(table) {
+      const withKey = async (other: pg.Client): Promise<RelationMessage> => {
         await resources.loadTypes(other, [table]);
-        return primaryKeyOf(other, table.oid, isMirror);
-      }),
+        return { ...table, primaryKey: await primaryKeyOf(other, table.oid, isMirror) };
+      };
+      const relation = needsCatalog(table, resources.types) ? await resources.withConnection(withKey) : table;
+      return (await onRelation?.(relation)) ?? [relation];
+    },
   };
   const options = { position, end, names: METADATA_NAMES, server, skips };
   const consumer = await resources.stream(options, (host) => new SlotReader(setup, host));

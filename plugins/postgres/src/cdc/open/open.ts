@@ -5,7 +5,7 @@ import type pg from "pg";
 import { describe } from "../../catalog.ts";
 import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";
-import { findPublication, type PublishedTable } from "../server/catalog.ts";
+import { findPublication, findSlot, type PublishedTable } from "../server/catalog.ts";
 import { parseLsn } from "../server/lsn.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
@@ -13,7 +13,7 @@ import { checkServer, currentPosition } from "../server/server.ts";
 import { existingSlot, waitForSlot } from "../server/slot.ts";
 import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
 import { openMirror, publishSelectedTables } from "./open-mirror.ts";
-import { createMainSlot, PINNED } from "./open-slot.ts";
+import { createMainSlot, PINNED, terminateOwnSender } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import { Resources } from "./resources.ts";
 
@@ -70,6 +70,7 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {
     await resources.acquire();
+    await terminateOwnSender(resources, admin, (await findSlot(admin, resources.slot))?.activePid);
     await waitForSlot(admin, config, resources.context);
   }
   if (consume === "mirror") return openMirror(resources, admin);

@@ -9,6 +9,10 @@ import type { PublishedTable } from "./catalog.ts";
 export interface SelectedTable extends PublishedTable, MirrorTable {
   readonly oid: string;
   readonly isUnlogged: boolean;
+  /** The oids of its leaf partitions. */
+  readonly partitions: readonly string[];
+  /** Differs between two reads of the catalog if the table was replaced or altered in between. */
+  readonly definition: string;
 }
 
 interface Details {
@@ -19,11 +23,10 @@ interface Details {
   readonly isUnlogged: boolean;
   /** `relreplident`: default, full, index or nothing. */
   readonly identity: "d" | "f" | "i" | "n";
-  /** Changes when the table is renamed, even if it gets its old name back. */
-  readonly version: string;
+  readonly keyConstraint: string | null;
   readonly versions: NonNullable<MirrorTable["versions"]>;
-  /** The oid and name of each enum label that the columns can contain. */
-  readonly labels: readonly string[];
+  /** The enum labels and the attributes of composite types that the columns can contain. */
+  readonly typeParts: readonly TablePart[];
   readonly serverVersion: number;
   readonly columns: readonly {
     readonly name: string;
@@ -34,7 +37,11 @@ interface Details {
   }[];
   readonly primaryKey: readonly string[] | null;
   readonly identityIndex: readonly string[] | null;
-  readonly partitions: readonly (TablePart & { readonly identity: string; readonly isUnlogged: boolean })[];
+  readonly partitions: readonly (TablePart & {
+    readonly oid: string;
+    readonly identity: string;
+    readonly isUnlogged: boolean;
+  })[];
   /** The number of updated and deleted rows, from the cumulative statistics. */
   readonly modified: number;
 }
@@ -50,43 +57,53 @@ const indexColumns = (flag: string): string => `(
   JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = k.attnum
   WHERE x.indrelid = c.oid AND x.${flag} AND x.indimmediate AND x.indisvalid)`;
 
-/** Follows domains, arrays and composite types. */
-const ENUM_LABELS = `(
+/** Follows domains, arrays and composite types. `xmin` reveals a label that was renamed and got its name back. */
+const TYPE_PARTS = `(
   WITH RECURSIVE used (oid) AS (
     SELECT c.reltype
     UNION SELECT nested.oid FROM used JOIN pg_type u ON u.oid = used.oid, LATERAL (
       SELECT u.typbasetype UNION ALL SELECT u.typelem
       UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = u.typrelid AND attnum > 0) nested (oid))
-  SELECT coalesce(json_agg(concat_ws(' ', e.oid, e.enumlabel)), '[]') FROM pg_enum e
-  WHERE e.enumtypid = ANY (ARRAY(SELECT oid FROM used)))`;
+  SELECT coalesce(json_agg(json_build_object('definition', definition, 'hasData', has_data) ORDER BY definition), '[]') FROM (
+    SELECT concat_ws(' ', 'label', e.oid, e.xmin, e.enumlabel), false FROM pg_enum e
+    WHERE e.enumtypid = ANY (ARRAY(SELECT oid FROM used))
+    UNION ALL SELECT concat_ws(' ', 'attribute', a.attrelid, a.attnum, a.atttypid, a.attname), true
+    FROM pg_type u JOIN pg_attribute a ON a.attrelid = u.typrelid AND a.attnum > 0
+    WHERE u.oid = ANY (ARRAY(SELECT oid FROM used)) AND u.oid <> c.reltype) part (definition, has_data))`;
+
+/** Reading the size would wait for a migration, which may itself be waiting for the mirror's snapshot. */
+const PARTITION_HAS_DATA = `CASE
+  WHEN p.oid IN (SELECT relation FROM pg_locks WHERE mode = 'AccessExclusiveLock') THEN true
+  ELSE coalesce(pg_relation_size(p.oid), 0) > 0 END`;
 
 const DETAILS = `
 SELECT json_build_object(
   'oid', c.oid::text, 'schema', n.nspname, 'table', c.relname, 'isPartitioned', c.relkind = 'p',
-  'isUnlogged', c.relpersistence <> 'p', 'identity', c.relreplident, 'version', t.xmin::text,
+  'isUnlogged', c.relpersistence <> 'p', 'identity', c.relreplident, 
+  'keyConstraint', (SELECT oid::text FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
   'serverVersion', current_setting('server_version_num')::int,
   'versions', json_build_object('storage', c.relfilenode::text, 'columns', (
     SELECT coalesce(sum(xmin::text::bigint), 0)::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0)),
-  'labels', ${ENUM_LABELS},
+  'typeParts', ${TYPE_PARTS},
   'primaryKey', ${indexColumns("indisprimary")},
   'identityIndex', ${indexColumns("indisreplident")},
   'columns', (
     SELECT coalesce(json_agg(json_build_object(
       'name', a.attname, 'type', a.atttypid::bigint, 'isGenerated', a.attgenerated <> '',
-      'definition', concat_ws(' ', a.attnum, a.atttypid, a.atttypmod, a.attname),
+      'definition', concat_ws(' ', a.attnum, a.atttypid, a.atttypmod, a.attgenerated, a.attname),
       'hasData', a.atthasdef OR a.atthasmissing OR a.attnotnull OR ct.typdefault IS NOT NULL) ORDER BY a.attnum), '[]')
     FROM pg_attribute a JOIN pg_type ct ON ct.oid = a.atttypid
     WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped),
   'partitions', leaves.list,
   'modified', leaves.modified + pg_stat_get_tuples_updated(c.oid) + pg_stat_get_tuples_deleted(c.oid))
-FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_type t ON t.oid = c.reltype,
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace,
 LATERAL (
   WITH RECURSIVE tree AS (
     SELECT inhrelid, xmin::text AS attached FROM pg_inherits WHERE inhparent = c.oid AND c.relkind = 'p'
     UNION ALL SELECT i.inhrelid, tree.attached || ' ' || i.xmin::text FROM pg_inherits i JOIN tree ON i.inhparent = tree.inhrelid)
   SELECT coalesce(json_agg(json_build_object(
-      'definition', concat_ws(' ', 'partition', p.oid, p.relfilenode, tree.attached), 'hasData', coalesce(pg_relation_size(p.oid), 0) > 0,
-      'identity', p.relreplident, 'isUnlogged', p.relpersistence <> 'p' OR p.relkind = 'f')), '[]') AS list,
+      'definition', concat_ws(' ', 'partition', p.oid, p.relfilenode, tree.attached), 'hasData', ${PARTITION_HAS_DATA},
+      'oid', p.oid::text, 'identity', p.relreplident, 'isUnlogged', p.relpersistence <> 'p' OR p.relkind = 'f') ORDER BY p.oid), '[]') AS list,
     coalesce(sum(pg_stat_get_tuples_updated(p.oid) + pg_stat_get_tuples_deleted(p.oid)), 0) AS modified
   FROM tree JOIN pg_class p ON p.oid = tree.inhrelid AND p.relkind <> 'p') leaves
 WHERE c.oid = ANY ($1::oid[])`;
@@ -112,7 +129,16 @@ function toTable(details: Details): SelectedTable {
   const key = usableKey ?? [];
   const isFull = !lacksIdentity && details.identity === "f";
   const columns = details.columns.filter(({ isGenerated }) => !isGenerated);
-  const modified = lacksIdentity ? details.modified : "";
+  // With REPLICA IDENTITY FULL, the log does not show that the primary key was missing for a while.
+  const keyConstraint = isFull ? details.keyConstraint : "";
+  const parts: TablePart[] = [
+    { definition: `table ${oid} ${JSON.stringify(key)} ${keyConstraint}`, hasData: true },
+    // A generated column is not copied, but it keeps its values when it becomes an ordinary one.
+    ...details.columns,
+    // The log has no events for rows that come or go with a partition.
+    ...partitions,
+    ...details.typeParts,
+  ];
   return {
     oid,
     schema,
@@ -125,13 +151,10 @@ function toTable(details: Details): SelectedTable {
     primaryKey: key,
     hasKey: key.length > 0,
     columns: columns.map(({ name, type }) => ({ name, type, isKey: isFull || key.includes(name) })),
-    // The log has no events for rows that come or go with a partition.
-    parts: [
-      { definition: `table ${oid} ${details.version} ${JSON.stringify(key)} ${modified}`, hasData: true },
-      ...columns,
-      ...partitions,
-      ...details.labels.map((label) => ({ definition: `label ${label}`, hasData: false })),
-    ],
+    partitions: partitions.map((partition) => partition.oid),
+    parts,
+    definition: JSON.stringify(parts.map(({ definition }) => definition)),
+    unloggedChanges: lacksIdentity ? details.modified : undefined,
     versions: details.versions,
   };
 }

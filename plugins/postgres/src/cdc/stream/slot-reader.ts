@@ -26,8 +26,8 @@ export interface SlotReaderSetup extends KeepAliveSetup, Pick<OpenContext, "log"
   readonly slot: string;
   readonly publication: string;
   readonly types: UserTypes;
-  /** Loads the column types of a table into `types` and returns its primary key columns. */
-  readonly queryCatalog: (table: RelationMessage) => Promise<readonly string[]>;
+  /** Loads the column types of a table into `types` and returns it with its primary key, and any other relation that it changes. */
+  readonly queryCatalog: (table: RelationMessage) => Promise<readonly RelationMessage[]>;
   readonly splitsKeyChange: boolean;
   readonly isMirror?: boolean;
   /** Drop the slot when the route ends with no unacked change. */

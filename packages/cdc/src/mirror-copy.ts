@@ -1,0 +1,72 @@
+import type { OpenContext } from "@mqb/sdk";
+import { mirrorTargets, sourceTableName } from "@mqb/sql";
+import type { MirrorState, MirrorTable } from "./mirror-state.ts";
+import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
+
+export type MirrorContext = Pick<OpenContext, "clock" | "log" | "local" | "route">;
+
+/**
+ * Copies the tables of one snapshot, one at a time, so that a sink can replace each of them atomically.
+ *
+ * A table is stored as incomplete before its first row is read, and as complete only after the sinks have committed it.
+ * `next` is called only when every row of the previous table is acked.
+ */
+export class MirrorCopy {
+  private readonly reader: SnapshotReader;
+  private readonly remaining: MirrorTable[];
+  private readonly state: MirrorState;
+  private readonly context: MirrorContext;
+  private current: MirrorTable | undefined;
+  private rows = 0;
+  /** The names of the tables that are complete. */
+  readonly copied: string[] = [];
+
+  constructor(reader: SnapshotReader, tables: readonly MirrorTable[], state: MirrorState, context: MirrorContext) {
+    this.reader = reader;
+    this.remaining = tables.filter((table) => !reader.omits?.(table));
+    this.state = state;
+    this.context = context;
+  }
+
+  /** Commits the current table. Returns the rows of the next one, or `undefined` after the last. */
+  async next(): Promise<SnapshotConsumer | undefined> {
+    if (this.current) await this.commit(this.current);
+    this.current = this.remaining.shift();
+    return this.current && this.begin(this.current);
+  }
+
+  /** Ends the snapshot, and interrupts a table that is being read. */
+  close(): Promise<void> {
+    return this.reader.close();
+  }
+
+  private async begin(table: MirrorTable): Promise<SnapshotConsumer> {
+    const { reader, state, context } = this;
+    const name = sourceTableName(table);
+    const isFirst = !state.wasStarted(table);
+    if (isFirst) context.log.info(`copying ${name}`);
+    else context.log.warn(`copying ${name} again: ${state.reason(table)}`);
+    // Rows from two snapshots could not be reconciled with one stream.
+    let truncate = !isFirst;
+    for (const target of mirrorTargets(context)) if (await target.beginCopy(name, isFirst)) truncate = true;
+    state.invalidate(table, "its copy was interrupted");
+    await state.save();
+    return new SnapshotConsumer({
+      reader: { ...reader, close: async () => {} },
+      scans: [{ ...table, truncate }],
+      rows: this.rows,
+      clock: context.clock,
+      onProgress: async ({ rows }) => {
+        this.rows = rows;
+      },
+    });
+  }
+
+  private async commit(table: MirrorTable): Promise<void> {
+    const { reader, state, context } = this;
+    for (const target of mirrorTargets(context)) await target.commitCopy();
+    state.complete(table, reader.position, reader.upperBound);
+    await state.save();
+    this.copied.push(sourceTableName(table));
+  }
+}
