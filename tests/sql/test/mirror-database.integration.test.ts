@@ -1,41 +1,12 @@
 import { createBridge } from "@mqb/core";
-import { recordingLogger, TempDir } from "@mqb/testkit";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { recordingLogger } from "@mqb/testkit";
+import { describe, expect, it } from "vitest";
 import { mirrorUri, runCli, schemaOf } from "./cli.ts";
-import { createDatabase, type Database, drain, isPostgres, registry, type Server } from "./databases.ts";
+import { drain, isPostgres, registry } from "./databases.ts";
+import { createMirror } from "./mirror.ts";
 
 const TIMEOUT = { timeout: 300_000 };
 const POLL = { timeout: 60_000 };
-
-async function createMirror(from: Server, to: Server, ...statements: string[]) {
-  const source = await createDatabase(from, ...statements);
-  const target = await createDatabase(to);
-  const dir = await TempDir.create();
-  onTestFinished(() => dir.remove());
-  const options = { url: source.url, tables: "*", checkpoint_store: dir.file("state.json"), refresh_interval_ms: 50 };
-  const input = isPostgres(from)
-    ? { postgres_cdc: { ...options, slot_name: source.name } }
-    : { mysql_cdc: { ...options, cursor_id: "c" } };
-  const route = { input, output: { sqlx: { url: target.url } } };
-  const rows = async (database: Database, table: string) => (await database.query(`SELECT * FROM ${table}`)).sort();
-  const inTarget = (table: string): string => (isPostgres(to) ? `${schemaOf(source)}.${table}` : table);
-  return {
-    source,
-    target,
-    dir,
-    route,
-    inTarget,
-    targetRows: (table: string) => rows(target, inTarget(table)),
-    async write(...sql: string[]) {
-      for (const statement of sql) await source.query(statement);
-    },
-    /** Drains the mirror and compares the tables. */
-    async expectMirrored(...tables: string[]) {
-      await drain(route);
-      for (const table of tables) expect(await rows(target, inTarget(table)), table).toEqual(await rows(source, table));
-    },
-  };
-}
 
 describe.each([
   ["postgres", "postgres"],
