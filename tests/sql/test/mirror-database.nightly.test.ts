@@ -6,6 +6,7 @@ import pg from "pg";
 import { expect, it } from "vitest";
 import { mirrorUri, runCli, schemaOf, startCli } from "./cli.ts";
 import { createDatabase, type Database, isPostgres } from "./databases.ts";
+import { createMirror } from "./mirror.ts";
 
 const KILLS = 10;
 const IDS = 200;
@@ -181,3 +182,11 @@ it.each(["postgres", "mariadb", "mysql9"] as const)(
     );
   },
 );
+
+it("a drain sees an update of a table without an identity that the server has not counted yet", async () => {
+  const mirror = await createMirror("postgres", "sqlite", "CREATE TABLE t (v int)", "INSERT INTO t VALUES (1)");
+  await mirror.expectMirrored("t");
+  // The session reports the first statement at once, and the second after 10 s.
+  await mirror.write("SELECT count(*) FROM t", "UPDATE t SET v = 2");
+  await mirror.expectMirrored("t");
+}, 120_000);
