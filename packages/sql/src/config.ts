@@ -67,6 +67,25 @@ export const sqlxSchema = z
         "Create a missing table. With `columns` it gets the input's column types, or types inferred from the first batch; otherwise it is a queue table (id, payload, locked_until, created_at). Default: on in a URI and without `table`.",
     }),
     bulk_copy: flag.meta({ ...output, default: false, description: "Write with COPY. PostgreSQL only." }),
+    load_mode: z
+      .enum(["atomic_append", "replace"])
+      .nullish()
+      .meta({
+        ...output,
+        description:
+          "Write all rows of a drain as one unit, which readers see only when it is complete. `atomic_append` adds them; `replace` also removes the old rows. A failed or interrupted load leaves the table unchanged. In a mirror, `replace` allows the first copy to remove rows that the target already has. Default: each batch is committed on its own.",
+      }),
+    before_load: text.meta({
+      ...output,
+      description:
+        "With `load_mode`: statements, separated by semicolons, that run in the load's transaction before it changes the table.",
+      examples: ["DELETE FROM sales WHERE day = CURRENT_DATE"],
+    }),
+    after_load: text.meta({
+      ...output,
+      description:
+        "With `load_mode`: statements that run in the load's transaction after its last row. If one fails, the load is rolled back.",
+    }),
     lookup_query: text.meta({
       ...output,
       "x-mqb-template": true,

@@ -15,6 +15,8 @@ import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
 import type { CheckpointStorage, PassStart } from "@mqb/sdk";
+import type { LoadPlan } from "./sink/load/contract.ts";
+import type { LoadJob } from "./sink/load/load-job.ts";
 import type { TableName } from "./table-name.ts";
 
 declare module "@mqb/core/plugin" {
@@ -131,6 +133,8 @@ export interface SqlDatabase {
   transaction<T>(work: (execute: SqlDatabase["execute"]) => Promise<T>): Promise<T>;
   /** Replaces this package's checkpoint and state tables in a dialect that needs other statements. */
   readonly stateTables?: StateTables;
+  /** Prepares a load on `job.connection`, and may leave a transaction open. */
+  startLoad(job: LoadJob): Promise<LoadPlan>;
   /** Returns a view whose operations can share a transaction. It does not count toward `maxConnections`. */
   reserve(signal: AbortSignal): Promise<SqlConnection>;
   close(): Promise<void>;

@@ -50,6 +50,10 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `cannot define the table ${p.target}: ${p.reason}`,
     hint: "reshape the messages with a transform, or create the table first; auto_create_table without columns creates a queue table for any payload",
   }),
+  LOAD: errorRow<DatabaseFailure>({
+    kind: "config",
+    message: (p) => `cannot load ${p.target}, which is unchanged: ${p.reason}`,
+  }),
   NO_DESTINATION: errorRow<{ target: string }>({
     kind: "config",
     message: (p) => `the output ${p.target} has no table, and the input does not name one`,

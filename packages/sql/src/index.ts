@@ -10,6 +10,8 @@ export { afterGrace, endPool, poolTimeout } from "./pool.ts";
 export { TableRegistry } from "./sink/mirror/registry.ts";
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
 export { PositionTable } from "./sink/position/position-table.ts";
+export type { ForeignKey, LoadPlan, TableChanges } from "./sink/load/contract.ts";
+export type { LoadJob } from "./sink/load/load-job.ts";
 export { copyVerbatim, isInteger } from "./sink/row-text.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";

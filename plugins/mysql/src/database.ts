@@ -13,6 +13,7 @@ import { mysqlType } from "./column-types.ts";
 import { quoteName } from "./literal.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
+import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { execute } from "./sink/statement.ts";
 import { preparePages } from "./source/pages.ts";
@@ -53,6 +54,7 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
         async () => preparePages(pool, source, await existing(source.table)),
       );
     },
+    startLoad,
     prepareScan: (source) => prepareScan(pool, source),
     queue: async (table) => openQueue(pool, await existing(table)),
     execute: (sql, values) =>

@@ -14,6 +14,7 @@ import { reserve } from "./client/reserve.ts";
 import { postgresType } from "./column-types.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
+import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
@@ -82,6 +83,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
         async () => preparePages(pool, source, await existing(source.table)),
       );
     },
+    startLoad,
     prepareScan: (source) => prepareScan(pool, source),
     async queue(table, select) {
       const info = await existing(table);

@@ -20,6 +20,7 @@ import { neutralType, sqliteType } from "./column-types.ts";
 import { affinityOf } from "./convert.ts";
 import { prepareInsert } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
+import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
@@ -70,6 +71,7 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
         async () => JSON.stringify(await describe(source.table)),
         async () => preparePages(session, source, await existing(source.table)),
       ),
+    startLoad,
     prepareScan: (source) => prepareScan(session, source),
     queue: async (table) => openQueue(session, await existing(table)),
     execute: (sql, values) => session.write(() => run(sql, values)),

@@ -1,5 +1,6 @@
 import type { MessageBatch, Outcome, TableDescription } from "@mqb/sdk";
-import type { SqlConnection } from "../../contract.ts";
+import type { SqlConnection, TableInfo } from "../../contract.ts";
+import type { TableName } from "../../table-name.ts";
 
 export interface LoadOptions {
   /** `replace` removes the rows that the table had. `append` keeps them. */
@@ -11,13 +12,19 @@ export interface LoadOptions {
   readonly definition?: TableDescription | undefined;
   /** Write without firing triggers or checking foreign keys. See `SqlConnection.actAsReplica`. */
   readonly asReplica?: boolean | undefined;
-  /** Runs first in each transaction that locks or changes the table. It throws to prevent the change. */
+  /**
+   * Runs first in each transaction that locks or changes the table, and may run several times. It throws to prevent the
+   * change. A load with a guard is a mirror's copy: it writes columns, and its rows have distinct keys.
+   */
   readonly guard?: ((connection: SqlConnection) => Promise<void>) | undefined;
   /** Runs last in the transaction that makes the rows visible, or right after it if that needs DDL on MySQL. */
   readonly beforeCommit?: ((connection: SqlConnection) => Promise<void>) | undefined;
 }
 
-/** Rows that become visible together. Until `commit` resolves, readers see the table as it was. Calls never overlap. */
+/**
+ * Rows that become visible together. Until `commit` resolves, readers see the table as it was. Calls never overlap, and
+ * nothing is locked before the first of them.
+ */
 export interface TableLoad {
   /** Writes rows as `Publisher.send` does, and reads no change event from their metadata. The load survives a rejected row. */
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
@@ -25,4 +32,32 @@ export interface TableLoad {
   commit(signal: AbortSignal): Promise<void>;
   /** Discards the rows unless they are committed, and releases the connection. Idempotent, and never rejects. */
   close(): Promise<void>;
+}
+
+/** How a driver carries out a load. */
+export interface LoadPlan {
+  /** The table itself or a staging table. If it is missing, the first rows create it. */
+  readonly into: TableName;
+  /** COPY has the same effect as INSERT. */
+  readonly canCopy?: boolean;
+  /** Makes the rows visible. */
+  commit(): Promise<void>;
+}
+
+/** How a table differs from `LoadOptions.definition`. */
+export interface TableChanges {
+  readonly table: TableInfo;
+  readonly added: readonly string[];
+  readonly dropped: readonly string[];
+  readonly retyped: readonly string[];
+  /** The new primary key if it changes. Empty if there is none. */
+  readonly key: readonly string[] | undefined;
+}
+
+/** A foreign key, with quoted names. */
+export interface ForeignKey {
+  readonly name: string;
+  readonly child: string;
+  readonly parent: string;
+  readonly columns: readonly (readonly [child: string, parent: string])[];
 }

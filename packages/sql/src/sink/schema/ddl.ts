@@ -27,7 +27,7 @@ export class TableDdl {
    */
   async create({ columns, primaryKey }: TableDescription): Promise<string> {
     const { quote, tableOptions = "" } = this.dialect;
-    for (const name of [this.name.schema ?? this.name.table, this.name.table]) this.checkName(name);
+    this.checkNames();
     const parts = columns.map((column) => this.definition(column, primaryKey));
     if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(quote).join(", ")})`);
     const definition = `(${parts.join(", ")})`;
@@ -52,6 +52,11 @@ export class TableDdl {
     const type = this.typeOf(column, []);
     await this.dialect.changeType(table, column.name, type);
     return type;
+  }
+
+  /** @throws A `config` error if the database would reject or shorten the name of the table or its schema. */
+  checkNames(): void {
+    for (const name of [this.name.schema ?? this.name.table, this.name.table]) this.checkName(name);
   }
 
   typeOf({ name, type, native }: ColumnDescription, key: readonly string[]): string {

@@ -1,0 +1,204 @@
+import {
+  type ForeignKey,
+  type LoadJob,
+  type LoadPlan,
+  qualifiedName,
+  quoteIdentifier,
+  quoteString,
+  type TableChanges,
+  type TableInfo,
+  type TableName,
+} from "@mqb/sql";
+
+/**
+ * A load is one transaction, so a killed one leaves nothing behind. Old rows are deleted rather than truncated, because
+ * TRUNCATE blocks readers and empties the table for older snapshots. The rows go to a temporary table first only if the
+ * table must be altered, which blocks readers until the commit, or if a DELETE would affect rows that reference it.
+ */
+export async function startLoad(job: LoadJob): Promise<LoadPlan> {
+  const { table, options } = job;
+  if (options.definition && table.schema !== undefined) await job.connection.createSchema?.(table.schema);
+  await job.begin();
+  const schema = table.schema === undefined ? "current_schema()" : quoteString(table.schema);
+  await job.lock(
+    `SELECT pg_try_advisory_xact_lock(hashtext('mqb loads a table'), hashtext(lower(${schema} || '.' || ${quoteString(table.table)})))`,
+  );
+  await job.runScript("before_load");
+  const info = await job.describe();
+  if (!info) return intoNewTable(job);
+
+  const staging = { ...job.staging, schema: "pg_temp" };
+  if (options.definition) {
+    await job.create(staging, { withKey: false });
+    const changes = await job.compare(info, staging);
+    if (changes) return withNewDefinition(job, changes, staging);
+    await job.run(`DROP TABLE ${qualifiedName(staging)}`);
+  }
+  if (options.mode === "replace") {
+    const keys = options.asReplica ? [] : await referencingKeys(job, info);
+    if (keys.length > 0) return mergingRows(job, info, staging, keys);
+    await job.run(`DELETE FROM ${await ownRows(job, info)}`);
+  }
+  // COPY bypasses rules, and fails for views and with row security.
+  const plain = await job.run(
+    `SELECT 1 FROM pg_class WHERE oid = ${oidOf(info)} AND relkind IN ('r', 'p') AND NOT relhasrules AND NOT relrowsecurity`,
+  );
+  return { into: table, canCopy: plain.length > 0, commit: () => job.commit() };
+}
+
+/** Building the primary key after the rows is faster than maintaining it. */
+async function intoNewTable(job: LoadJob): Promise<LoadPlan> {
+  const { table, options } = job;
+  const key = options.definition?.primaryKey ?? [];
+  if (options.definition) await job.create(table, { withKey: false });
+  return {
+    into: table,
+    canCopy: true,
+    async commit() {
+      if (key.length > 0) await job.run(`ALTER TABLE ${qualifiedName(table)} ADD PRIMARY KEY (${job.list(key)})`);
+      await job.commit();
+      if (options.definition) job.logCreation();
+    },
+  };
+}
+
+/** Alters the emptied table in place, which preserves everything that refers to it. */
+async function withNewDefinition(job: LoadJob, changes: TableChanges, staging: TableName): Promise<LoadPlan> {
+  const { table: info, added, dropped, retyped, key } = changes;
+  await rejectObstacles(job, changes);
+  const commit = async (): Promise<void> => {
+    await job.run(`LOCK TABLE ${info.sql}`);
+    await rejectObstacles(job, changes);
+    const keys = job.options.asReplica ? [] : await referencingKeys(job, info);
+    if (keys[0]) throw job.obstacle(`the foreign key ${keys[0].name} of ${keys[0].child}`);
+    const [oldKey] = key
+      ? await job.run(`SELECT conname FROM pg_constraint WHERE conrelid = ${oidOf(info)} AND contype = 'p'`)
+      : [];
+    const released = (key && info.primaryKey?.filter((name) => !key.includes(name) && !dropped.includes(name))) || [];
+    const clauses = [
+      ...(oldKey ?? []).map((name) => `DROP CONSTRAINT ${quoteIdentifier(name)}`),
+      ...released.map((name) => `ALTER ${quoteIdentifier(name)} DROP NOT NULL`),
+      ...added.map((name) => `ADD ${quoteIdentifier(name)} ${job.typeOf(name)}`),
+      ...dropped.map((name) => `DROP ${quoteIdentifier(name)}`),
+      ...retyped.map((name) => `ALTER ${quoteIdentifier(name)} TYPE ${job.typeOf(name)} USING NULL`),
+    ];
+    await job.run(`DELETE FROM ${await ownRows(job, info)}`);
+    for (const clause of clauses) {
+      await job.run(`ALTER TABLE ${info.sql} ${clause}`).catch(async (cause: Error) => {
+        throw job.error(
+          `${clause} failed: ${cause.message}`,
+          "drop the indexes, constraints and defaults that use the column",
+          cause,
+        );
+      });
+    }
+    await job.run(await insertFrom(job, info, staging), `DROP TABLE ${qualifiedName(staging)}`);
+    if (key?.length) await job.run(`ALTER TABLE ${info.sql} ADD PRIMARY KEY (${job.list(key)})`);
+    await job.commit();
+  };
+  return { into: staging, canCopy: true, commit };
+}
+
+/** Finds the objects that ALTER TABLE would drop silently or fail for. */
+async function rejectObstacles(job: LoadJob, { table, dropped, retyped, key }: TableChanges): Promise<void> {
+  const oid = oidOf(table);
+  const among = (names: readonly string[]): string =>
+    `a.attname = ANY (ARRAY[${names.map(quoteString).join(", ")}]::name[])`;
+  const [obstacle] = await job.run(`
+    SELECT pg_describe_object(d.classid, d.objid, 0)
+    FROM pg_depend d JOIN pg_attribute a ON a.attrelid = d.refobjid AND a.attnum = d.refobjsubid
+    WHERE d.refclassid = 'pg_class'::regclass AND d.refobjid = ${oid}
+      AND (${among(dropped)} OR (${among(retyped)} AND d.classid = ANY ('{pg_rewrite,pg_trigger,pg_policy}'::regclass[])))
+      AND NOT (d.classid = 'pg_constraint'::regclass AND d.objid IN (SELECT oid FROM pg_constraint WHERE conrelid = ${oid} AND contype IN ('p', 'n')))
+      AND NOT (d.classid = 'pg_attrdef'::regclass AND d.objid IN (SELECT oid FROM pg_attrdef WHERE adrelid = ${oid} AND adnum = a.attnum))
+    UNION ALL
+    SELECT pg_describe_object('pg_constraint'::regclass, f.oid, 0) FROM pg_constraint f JOIN pg_constraint p ON p.conindid = f.conindid
+    WHERE ${key !== undefined} AND f.contype = 'f' AND p.contype = 'p' AND p.conrelid = ${oid}
+    UNION ALL
+    SELECT 'the inheriting table ' || c.oid::regclass FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
+    WHERE inhparent = ${oid} AND NOT c.relispartition
+    LIMIT 1`);
+  if (obstacle) throw job.obstacle(obstacle[0]!.replace(/^rule _RETURN on /, ""));
+}
+
+/** Updates the rows that remain, so that no referential action runs for the rows that reference them. */
+async function mergingRows(
+  job: LoadJob,
+  info: TableInfo,
+  staging: TableName,
+  keys: readonly ForeignKey[],
+): Promise<LoadPlan> {
+  if (!job.canStage)
+    throw job.error(
+      `${keys[0]!.child} references it, and insert_query cannot preserve the referenced rows`,
+      "use columns: auto, or load another table and update this one in after_load",
+    );
+  const name = qualifiedName(staging);
+  await job.run(`CREATE TABLE ${name} (LIKE ${info.sql} INCLUDING ALL EXCLUDING IDENTITY)`);
+  const identities = await job.run(
+    `SELECT attname, pg_get_serial_sequence(${quoteString(info.sql)}, attname) FROM pg_attribute WHERE attrelid = ${oidOf(info)} AND attidentity <> '' AND NOT attisdropped`,
+  );
+  for (const [column, sequence] of identities)
+    await job.run(
+      `ALTER TABLE ${name} ALTER ${quoteIdentifier(column!)} SET DEFAULT nextval(${quoteString(sequence!)})`,
+    );
+  const commit = async (): Promise<void> => {
+    const own = await ownRows(job, info);
+    // The row locks keep other transactions from adding references after the check.
+    await job.run(`SELECT count(*) FROM (SELECT FROM ${own} FOR UPDATE) locked`, `ANALYZE ${name}`);
+    await job.rejectOrphans(
+      keys.map((key) => ({ ...key, parent: name, child: key.child === key.parent ? name : key.child })),
+    );
+    const matches = keys[0]!.columns.map(([, column]) => `t.${column} = s.${column}`).join(" AND ");
+    const fixed = info.columns.filter(({ identity }) => identity).map((column) => quoteIdentifier(column.name));
+    const columns = (await job.transferredColumns((await job.describe(staging))!)).filter(
+      (column) => !fixed.includes(column),
+    );
+    const update = `UPDATE ${own} t SET ${columns.map((column) => `${column} = s.${column}`).join(", ")} FROM ${name} s WHERE ${matches}`;
+    const remove = `DELETE FROM ${own} t WHERE NOT EXISTS (SELECT FROM ${name} s WHERE ${matches})`;
+    const insert = `${await insertFrom(job, info, staging)} s WHERE NOT EXISTS (SELECT FROM ${own} t WHERE ${matches})`;
+    // Foreign keys are checked after the whole statement. Each part waits for the one before, to free unique values.
+    const after = (part: string): string => `AND (SELECT count(*) FROM ${part}) >= 0`;
+    const updated = columns.length > 0 ? `${update} ${after("removed")} RETURNING 1` : "TABLE removed";
+    await job.run(
+      `WITH removed AS (${remove} RETURNING 1), updated AS (${updated}) ${insert} ${after("removed")} ${after("updated")}`,
+      `DROP TABLE ${name}`,
+    );
+    await job.commit();
+  };
+  return { into: staging, canCopy: true, commit };
+}
+
+/** The foreign keys that reference the table, those on its primary key first. */
+async function referencingKeys(job: LoadJob, info: TableInfo): Promise<ForeignKey[]> {
+  const columnName = (table: string, number: string): string =>
+    `(SELECT quote_ident(attname) FROM pg_attribute WHERE attrelid = ${table} AND attnum = ${number})`;
+  const rows = await job.run(`
+    SELECT conname, conrelid::regclass, confrelid::regclass,
+      (SELECT json_agg(ARRAY[${columnName("conrelid", "k.child")}, ${columnName("confrelid", "k.parent")}]) FROM unnest(conkey, confkey) k(child, parent))
+    FROM pg_constraint JOIN pg_index ON indexrelid = conindid
+    WHERE contype = 'f' AND (confrelid = ${oidOf(info)} OR (conparentid = 0 AND confrelid IN (SELECT relid FROM pg_partition_tree(${oidOf(info)}))))
+    ORDER BY indisprimary DESC, conname`);
+  return rows.map(([name, child, parent, columns]) => ({
+    name: name!,
+    child: child!,
+    parent: parent!,
+    columns: JSON.parse(columns!) as ForeignKey["columns"],
+  }));
+}
+
+async function insertFrom(job: LoadJob, info: TableInfo, staging: TableName): Promise<string> {
+  const columns = (await job.transferredColumns((await job.describe(staging))!)).join(", ");
+  return `INSERT INTO ${info.sql} (${columns}) OVERRIDING SYSTEM VALUE SELECT ${columns} FROM ${qualifiedName(staging)}`;
+}
+
+/** The table with its partitions, but without the tables that inherit from it. */
+async function ownRows(job: LoadJob, info: TableInfo): Promise<string> {
+  const isPartitioned =
+    (await job.run(`SELECT 1 FROM pg_class WHERE oid = ${oidOf(info)} AND relkind = 'p'`)).length > 0;
+  return isPartitioned ? info.sql : `ONLY ${info.sql}`;
+}
+
+function oidOf({ sql }: TableInfo): string {
+  return `${quoteString(sql)}::regclass`;
+}
