@@ -370,6 +370,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/debezium':
+        specifier: workspace:*
+        version: link:../../plugins/debezium
       '@mqb/dedup':
         specifier: workspace:*
         version: link:../../plugins/dedup
@@ -1149,6 +1152,43 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+
+  plugins/debezium:
+    dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../kafka
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../postgres
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
 
   plugins/dedup:
     dependencies:
@@ -2370,6 +2410,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/debezium':
+        specifier: workspace:*
+        version: link:../../plugins/debezium
       '@mqb/dedup':
         specifier: workspace:*
         version: link:../../plugins/dedup
@@ -2463,6 +2506,36 @@ importers:
       mongodb:
         specifier: 'catalog:'
         version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
+      mysql2:
+        specifier: 'catalog:'
+        version: 3.24.6(@types/node@20.19.43)
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
+  tests/mirror:
+    dependencies:
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
       mysql2:
         specifier: 'catalog:'
         version: 3.24.6(@types/node@20.19.43)
