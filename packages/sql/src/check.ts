@@ -7,7 +7,8 @@ import type { SqlDriver } from "./contract.ts";
 import { driverFor } from "./database.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
-import { plainColumns, tailOf } from "./statement/insert.ts";
+import { CONVERSION_OPTIONS } from "./sink/unstorable.ts";
+import { insertedColumns, plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
 import { parseStatement, type Statement } from "./statement/parse.ts";
 import { checkedQuery, checkSelect, isQueue } from "./statement/select.ts";
@@ -110,12 +111,29 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
       report.needs(option, "columns: auto");
   if (key != null && keyNames(key).length === 0) report.needs("key", "the name of a column");
 
+  if (config.exactly_once && context.routeInput?.changes && context.routeInput.positions === "transient") {
+    const isApplied = changeModeOf(config, context) === "apply";
+    const needs = "consume: capture_new on the input, or a key, because the rows of a snapshot have no position";
+    if (!isApplied && key == null) report.needs("exactly_once", needs);
+  }
   checkInsert(config, driver, report);
+  checkConversions(config, report);
   if (lookup == null) return;
-  for (const option of report.enabled(["insert_query", "columns", "auto_create_table", "bulk_copy"]))
+  for (const option of report.enabled(["insert_query", "columns", "auto_create_table", "bulk_copy", "exactly_once"]))
     report.conflict(option, "lookup_query", "an output either writes or replies");
   const query = report.attempt("lookup_query", () => parseStatement(lookup, "lookup_query"));
   if (query) report.diagnostics.push(...checkLookup(query));
+}
+
+/** A conversion depends on the type of the column that receives the value. */
+function checkConversions(config: SqlxConfig, report: Report): void {
+  const { insert_query: insert } = config;
+  const options = CONVERSION_OPTIONS.filter((option) => (config[option] ?? "reject") !== "reject");
+  if (options.length === 0 || writesColumns(config)) return;
+  if (insert != null && report.attempt("insert_query", () => insertedColumns(parseStatement(insert, "insert_query"))))
+    return;
+  for (const option of options)
+    report.needs(option, "columns: auto, or an insert_query with one token for each column that it lists");
 }
 
 function checkOutputTable(

@@ -49,6 +49,11 @@ export const sqlxSchema = z
       description:
         "With `columns` or without `table`: `true` applies change events from any input, by `key` or else by the primary key; `false` writes them as ordinary rows. Default: the events of a CDC input are applied, and any other event fails.",
     }),
+    exactly_once: flag.meta({
+      ...output,
+      description:
+        "Store the input's position in the table `mqb_positions`, in the transaction that writes the rows, and skip redelivered messages. It needs no key. The input must be Kafka, JetStream, a SQL cursor or a change stream.",
+    }),
     json_strings: z
       .enum(["parse", "keep"])
       .nullish()
@@ -56,6 +61,33 @@ export const sqlxSchema = z
         ...output,
         description:
           "With `columns: auto`: whether a string for a JSON column is JSON text (`parse`, as MySQL and SQLite inputs emit it) or a JSON string (`keep`, as PostgreSQL inputs do). Detected for CDC inputs; otherwise the target's own convention applies.",
+      }),
+    invalid_dates: z
+      .enum(["reject", "set_null", "clamp"])
+      .nullish()
+      .meta({
+        ...output,
+        default: "reject",
+        description:
+          "Converts a date or timestamp such as `0000-00-00`, `2024-00-10` or `2024-02-30`, and for MySQL also `infinity` and dates before year 1 or after 9999. `set_null`: write NULL. `clamp`: write the nearest date that the column stores. `reject`: fail the message if the database cannot store it.",
+      }),
+    invalid_times: z
+      .enum(["reject", "set_null", "clamp"])
+      .nullish()
+      .meta({
+        ...output,
+        default: "reject",
+        description:
+          "Converts a time that is negative or later than `24:00:00`, as MySQL's TIME allows. `set_null`: write NULL. `clamp`: write `00:00:00` or `24:00:00`. `reject`: fail the message if the database cannot store it.",
+      }),
+    nul_characters: z
+      .enum(["reject", "remove", "replace"])
+      .nullish()
+      .meta({
+        ...output,
+        default: "reject",
+        description:
+          "Converts the NUL characters in text, JSON and arrays, which PostgreSQL cannot store. `remove`: omit them. `replace`: write U+FFFD instead. `reject`: fail the message if the database cannot store it.",
       }),
     extra_column: text.meta({
       ...output,

@@ -121,6 +121,12 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `column ${p.column} cannot store the value exactly: ${p.reason}`,
     hint: "widen the column, or round the value with a transform",
   }),
+  UNSTORABLE: errorRow<{ target: string; column: string; value: string; option: string; modes: string }>({
+    kind: "permanent",
+    // The remedy is in the message, because an error that wraps this one has its own hint.
+    message: (p) =>
+      `column ${p.column} of ${p.target} cannot store ${p.value}; to convert such values, set ${p.option} to ${p.modes}`,
+  }),
   CHANGE: errorRow<{ operation: string; reason: string; hint: string }>({
     kind: "permanent",
     message: (p) => `cannot apply the ${p.operation} event: ${p.reason}`,

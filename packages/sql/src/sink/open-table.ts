@@ -28,6 +28,7 @@ import { payloadRows } from "./rows.ts";
 import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
 import { templateRows, TokenValues } from "./token-values.ts";
+import { conversionsOf, explainingRejections } from "./unstorable.ts";
 import { Warnings } from "./warnings.ts";
 
 /** The state of one table that survives reconnects. */
@@ -160,7 +161,8 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
   sink.addedColumns.update(info.columns);
   const types = sink.schema.fieldTypes;
   const signature = JSON.stringify([info, sink.schema.sourceKey, types, [...types.described], [...types.inferred]]);
-  return { value: columnWriter(sink, info, types), signature };
+  const map = new ColumnMap(info.columns, undefined);
+  return { value: explainingRejections(columnWriter(sink, info, types), { ...sink, map }), signature };
 }
 
 async function loadLookup(
@@ -177,7 +179,7 @@ async function loadLookup(
 }
 
 async function loadTemplate(
-  { config, context, database, warnings }: Sink,
+  { config, context, database, dialect, target, warnings }: Sink,
   query: string,
   signal: AbortSignal,
 ): Promise<Loaded<BatchWriter>> {
@@ -191,8 +193,15 @@ async function loadTemplate(
   const map = new ColumnMap(info?.columns ?? [], undefined);
   const columns = inserted?.columns.map((name) => map.find(name));
   const key = context.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
-  const rows = templateRows(insert, new TokenValues(statement, insert, warnings, columns, key));
-  return { value: rowWriter(rows), signature: JSON.stringify([insert.signature, columns]) };
+  const rows = templateRows(
+    insert,
+    new TokenValues(statement, insert, warnings, columns, key, conversionsOf(config, dialect)),
+  );
+  // Finds the column of a token that is a top-level field.
+  const find = (field: string): ColumnInfo | undefined =>
+    columns?.[statement.sources.findIndex((source) => source.from === "payload" && source.path.join(".") === field)];
+  const value = explainingRejections(rowWriter(rows), { config, dialect, target, map: { find } });
+  return { value, signature: JSON.stringify([insert.signature, columns]) };
 }
 
 async function payloadWriter({ database }: Sink, { sql }: TableInfo, signal: AbortSignal): Promise<BatchWriter> {
@@ -220,7 +229,8 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     config.bulk_copy ?? (sink.dialect === "postgres" && key.length === 0 && sink.schemaState.isCreated === true);
   const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, copy });
-  const setup = { columns, key, extra, warnings, types, jsonStrings: config.json_strings ?? undefined };
+  const conversions = conversionsOf(config, sink.dialect);
+  const setup = { columns, key, extra, warnings, types, conversions, jsonStrings: config.json_strings ?? undefined };
   // An upsert can be repeated, so it does no harm if it overtakes a row that then fails.
   const keepsOrder = context.stopsAtFailure === true && key.length === 0;
   const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));

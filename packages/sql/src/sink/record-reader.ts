@@ -1,13 +1,14 @@
 import { isUtf8 } from "node:buffer";
 import { FieldKind, framingError } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
-import type { ColumnInfo, ValueWriter } from "../contract.ts";
+import type { ColumnInfo, Kind, ValueWriter } from "../contract.ts";
 import { errors, rejected } from "../errors.ts";
 import { isJsonNull } from "../metadata.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
 import { type Converter, converterFor, type FieldTypes, isFullyChecked, jsonStringsOf } from "./convert.ts";
 import { kindAt, Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
+import type { Conversion, Conversions } from "./unstorable.ts";
 import { adaptValue, type Field, JSON_NULL, type ValueContext } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -20,7 +21,9 @@ export interface RecordSetup {
   /** The column that collects fields without a column of their own. */
   readonly extra: string | undefined;
   readonly jsonStrings?: "parse" | "keep" | undefined;
+  readonly key?: readonly string[];
   readonly types?: FieldTypes;
+  readonly conversions?: Conversions | undefined;
   readonly warnings: Warnings;
 }
 
@@ -31,6 +34,7 @@ interface Check {
   readonly field: string;
   readonly convert: Converter | undefined;
   readonly isCoerced: boolean;
+  readonly conversion: Conversion | undefined;
 }
 
 /** Maps the fields of a JSON object to columns. Holds one record at a time: call `read` again after an `await`. */
@@ -69,7 +73,7 @@ export class RecordReader {
     const checks = this.checksOf(mapping);
     if (checks.length > 0) this.adapt(mapping, checks, batch, index);
     if (mapping.unmapped.length === 0) return mapping;
-    if (this.setup.extra !== undefined) this.collectExtra(mapping);
+    if (this.setup.extra !== undefined) this.collectExtra(mapping, batch, index);
     else if (this.verified.has(mapping)) this.setup.warnings.count("omitted_fields", batch, index);
     return mapping;
   }
@@ -160,7 +164,8 @@ export class RecordReader {
       if (field === undefined) return [];
       const convert = types && converterFor(field, column, types);
       const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
-      return convert || isCoerced ? { index, field, convert, isCoerced } : [];
+      const conversion = this.setup.conversions?.(column, types?.described.get(field));
+      return convert || isCoerced || conversion ? { index, field, convert, isCoerced, conversion } : [];
     });
     this.checks.set(mapping, checks);
     return checks;
@@ -169,7 +174,8 @@ export class RecordReader {
   private adapt({ columns, members }: Mapping, checks: readonly Check[], batch: MessageBatch, index: number): void {
     const { bytes } = this;
     const context = this.contextOf(batch, index);
-    for (const { index: i, field, convert, isCoerced } of checks) {
+    for (const check of checks) {
+      const { index: i, field, conversion } = check;
       const start = this.members.starts[members[i]!]!;
       const end = this.members.ends[members[i]!]!;
       const kind = kindAt(bytes, start);
@@ -179,14 +185,30 @@ export class RecordReader {
       if (kind === FieldKind.null) {
         if (column.coercion?.type === "json" && isJsonNull(batch.metadata(index), field)) replacement = JSON_NULL;
       } else {
-        const converted = convert?.(kind, bytes, start, end);
-        if (converted)
+        const storable = conversion?.apply(kind, bytes, start, end, context.jsonStrings);
+        if (storable) this.reportConversion(conversion!, column, storable, context);
+        if (!storable) replacement = adaptField(check, column, kind, bytes, start, end, context);
+        else if (storable.kind === FieldKind.null) replacement = storable;
+        else
           replacement =
-            adaptValue(column, converted.kind, converted.bytes, 0, converted.bytes.length, context) ?? converted;
-        else if (isCoerced) replacement = adaptValue(column, kind, bytes, start, end, context);
+            adaptField(check, column, storable.kind, storable.bytes, 0, storable.bytes.length, context) ?? storable;
       }
       if (replacement) (this.replacements ??= new Map()).set(i, replacement);
     }
+  }
+
+  private reportConversion(
+    { option, warning }: Conversion,
+    { name, notNull }: ColumnInfo,
+    { kind }: Field,
+    context: ValueContext,
+  ): void {
+    const isKey = this.setup.key?.includes(name) === true;
+    if (kind === FieldKind.null && (notNull || isKey))
+      throw rejected(
+        `${option}: set_null cannot convert a value for column ${name}, which is NOT NULL or part of the key; use clamp`,
+      );
+    context.report("converted_values", isKey ? `${warning}, and rows whose keys become equal are merged` : warning);
   }
 
   private contextOf(batch: MessageBatch, index: number): ValueContext {
@@ -210,7 +232,7 @@ export class RecordReader {
   }
 
   /** Merges the unmapped fields with the record's own object for the extra column, whose keys take precedence. */
-  private collectExtra({ columns, members, unmapped }: Mapping): void {
+  private collectExtra({ columns, members, unmapped }: Mapping, batch: MessageBatch, position: number): void {
     const { bytes } = this;
     const { starts, ends, shape } = this.members;
     const index = columns.findIndex(({ name }) => name === this.setup.extra);
@@ -232,6 +254,26 @@ export class RecordReader {
         this.setup.warnings.warn("a field is omitted because the record's own value for extra_column has the same key");
     }
     const json = `{${[...fields].map(([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
-    (this.replacements ??= new Map()).set(index, { kind: FieldKind.object, bytes: Buffer.from(json) });
+    const collected = Buffer.from(json);
+    const conversion = this.setup.conversions?.(columns[index]!);
+    const storable = conversion?.apply(FieldKind.object, collected, 0, collected.length, () => undefined);
+    if (storable) this.setup.warnings.report("converted_values", conversion!.warning, batch, position);
+    (this.replacements ??= new Map()).set(index, storable ?? { kind: FieldKind.object, bytes: collected });
   }
+}
+
+/** Returns the replacement for a value that is not null, or `undefined` to keep it. */
+function adaptField(
+  { convert, isCoerced }: Check,
+  column: ColumnInfo,
+  kind: Kind,
+  bytes: Buffer,
+  start: number,
+  end: number,
+  context: ValueContext,
+): Field | undefined {
+  const converted = convert?.(kind, bytes, start, end);
+  if (converted)
+    return adaptValue(column, converted.kind, converted.bytes, 0, converted.bytes.length, context) ?? converted;
+  return isCoerced ? adaptValue(column, kind, bytes, start, end, context) : undefined;
 }

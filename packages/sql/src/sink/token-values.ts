@@ -7,6 +7,7 @@ import { errors, rejected } from "../errors.ts";
 import { isJsonNull } from "../metadata.ts";
 import type { Statement } from "../statement/parse.ts";
 import { type Encoded, EncodedRow, encodeEach, positionsOf, type RowBuilder, rowsFor } from "./rows.ts";
+import { type Conversion, type Conversions, convertValue } from "./unstorable.ts";
 import { adaptValue, type Field, JSON_NULL, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -40,6 +41,7 @@ export class TokenValues {
   private readonly warnings: Warnings | undefined;
   /** For each token, the column that would coerce its value, if known. */
   private readonly coerced: readonly (ColumnInfo | undefined)[];
+  private readonly conversions: readonly (Conversion | undefined)[];
   private readonly binding: Binding;
   /** The tokens that must have a value, because a NULL key never conflicts. */
   private readonly keyTokens: readonly number[];
@@ -55,7 +57,9 @@ export class TokenValues {
     warnings: Warnings | undefined,
     columns: readonly (ColumnInfo | undefined)[] = [],
     keyTokens: readonly number[] = [],
+    conversions?: Conversions,
   ) {
+    this.conversions = columns.map((column) => column && conversions?.(column));
     this.keyTokens = keyTokens;
     // A string token for a JSON column is JSON text on every database.
     this.coerced = columns.map((column) =>
@@ -99,13 +103,20 @@ export class TokenValues {
     for (let i = 0; i < sources.length; i++) {
       const source = sources[i]!;
       const text = source.from === "metadata" ? batch.metadata(index).get(source.key) : undefined;
-      if (text !== undefined) writer.bound(i, this.binding.text(i, wellFormed(text)));
+      if (text !== undefined) writer.bound(i, this.encodeText(batch, index, i, wellFormed(text)));
       else if (source.from === "metadata" || !this.writeField(batch, index, i, writer)) {
         this.warnings?.warn(`a message has no value for ${tokens[i]}; NULL is bound instead`);
         this.warnings?.count("missing_values", batch, index);
         writer.bound(i, null);
       }
     }
+  }
+
+  private encodeText(batch: MessageBatch, index: number, token: number, text: string): Bound {
+    const conversion = this.conversions[token];
+    const storable = conversion ? convertValue(conversion, text, true) : text;
+    if (storable !== text) this.warnings?.report("converted_values", conversion!.warning, batch, index);
+    return typeof storable === "string" ? this.binding.text(token, storable) : null;
   }
 
   /** Returns false if the payload lacks the field. */
@@ -117,13 +128,24 @@ export class TokenValues {
     }
     const field = this.fieldIndexes[token]!;
     if (fields.kind(field) === FieldKind.absent) return false;
-    const kind = fields.kind(field) as Kind;
+    let kind = fields.kind(field) as Kind;
+    let { bytes } = fields;
+    let start = fields.start(field);
+    let end = fields.end(field);
+    const conversion = this.conversions[token];
+    const storable = conversion?.apply(kind, bytes, start, end, () => "parse");
+    if (storable) {
+      this.warnings?.report("converted_values", conversion!.warning, batch, index);
+      ({ kind, bytes } = storable);
+      start = 0;
+      end = bytes.length;
+    }
     const column = this.coerced[token];
     const adapted =
       kind === FieldKind.null
         ? this.adaptNull(batch, index, token)
         : column &&
-          adaptValue(column, kind, fields.bytes, fields.start(field), fields.end(field), {
+          adaptValue(column, kind, bytes, start, end, {
             jsonStrings: () => undefined,
             decodesHex: false,
             report: (loss, message) => this.warnings?.report(loss, message, batch, index),
@@ -131,7 +153,7 @@ export class TokenValues {
           });
     if (adapted) writer.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
     else if (kind === FieldKind.null) writer.bound(token, null);
-    else writer.field(token, kind, fields.bytes, fields.start(field), fields.end(field));
+    else writer.field(token, kind, bytes, start, end);
     return true;
   }
 

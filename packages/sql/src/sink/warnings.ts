@@ -11,6 +11,7 @@ export type Loss =
   | "replaced_rows"
   | "rejected_writes"
   | "coerced_values"
+  | "converted_values"
   | "ambiguous_values"
   | "invalid_utf8";
 

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { isJsonObject, parseJson } from "@mqb/json";
 import type { ColumnInfo, SqlDatabase, TableInfo } from "../contract.ts";
+import { type Conversion, type Conversions, convertValue } from "../sink/unstorable.ts";
 import { columnCanonicalizer } from "./canonical.ts";
 import { RowDiff, type Unmatched } from "./row-diff.ts";
 
@@ -27,6 +28,8 @@ export interface TableComparison {
 export interface OpenTable {
   readonly database: SqlDatabase;
   readonly info: TableInfo;
+  /** Those of a target apply to the values of the source before they are compared. */
+  readonly conversions?: Conversions | undefined;
 }
 
 export interface CompareOptions {
@@ -58,9 +61,15 @@ export async function compareTable(
   const diff = new RowDiff(MAX_MEMORY_BYTES);
   const failed = new AbortController();
   const scan = async (table: OpenTable, sign: number, stored: (column: ColumnInfo) => ColumnInfo | undefined) => {
+    const conversion = (column: ColumnInfo): Conversion | undefined =>
+      table === source && counterpart(column) ? target?.conversions?.(counterpart(column)!, column.neutral) : undefined;
     const encoder = (list: readonly ColumnInfo[], maxLength: number) =>
       rowEncoder(
-        list.map((column) => [column.neutral ? column : (counterpart(column) ?? column), stored(column)]),
+        list.map((column) => [
+          column.neutral ? column : (counterpart(column) ?? column),
+          stored(column),
+          conversion(column),
+        ]),
         maxLength,
       );
     const [encodeKey, encodeValues] = [encoder(keys, MAX_KEY_LENGTH), encoder(values, MAX_VALUE_LENGTH)];
@@ -107,16 +116,23 @@ export async function compareTable(
 
 /** Encodes some columns of a row as a JSON array on one line. */
 function rowEncoder(
-  columns: readonly (readonly [compareAs: ColumnInfo, stored: ColumnInfo | undefined])[],
+  columns: readonly (readonly [
+    compareAs: ColumnInfo,
+    stored: ColumnInfo | undefined,
+    conversion: Conversion | undefined,
+  ])[],
   maxLength: number,
 ): (row: ReturnType<typeof parseJson>, jsonNulls: readonly string[] | undefined) => string {
-  const fields = columns.map(([compareAs, stored]) => ({
+  const fields = columns.map(([compareAs, stored, conversion]) => ({
     name: stored?.name,
+    conversion,
+    isJsonText: stored?.neutral?.kind === "json" && stored.neutral.serialized === true,
     convert: columnCanonicalizer(compareAs, stored),
   }));
   return (row, jsonNulls) => {
-    const encoded = fields.map(({ name, convert }) => {
-      const value = name !== undefined && isJsonObject(row) ? row.get(name) : undefined;
+    const encoded = fields.map(({ name, conversion, isJsonText, convert }) => {
+      let value = name !== undefined && isJsonObject(row) ? row.get(name) : undefined;
+      if (conversion && value !== undefined) value = convertValue(conversion, value, isJsonText);
       if (value === undefined || (value === null && !jsonNulls?.includes(name!))) return null;
       const text = convert(value);
       // A hash is longer than a short value, so that the two cannot be confused.

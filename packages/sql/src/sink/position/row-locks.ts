@@ -56,7 +56,7 @@ const postgres: RowLocks = {
  * connection id and a unique suffix to `locked_by`, where a dirty read finds it.
  */
 const mysql: RowLocks = {
-  createTable: `CREATE TABLE IF NOT EXISTS ${POSITIONS_TABLE} (${COLUMNS}, last_position MEDIUMTEXT, locked_by VARCHAR(64)) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4`,
+  createTable: `CREATE TABLE IF NOT EXISTS ${POSITIONS_TABLE} (${COLUMNS}, last_position LONGTEXT, locked_by VARCHAR(64)) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4`,
   claim: `${INSERT}, locked_by) VALUES (?, ?, ?, ?, ?, 1, CONCAT(CONNECTION_ID(), ' ', owner)) ON DUPLICATE KEY UPDATE epoch = epoch + 1, owner = VALUES(owner), locked_by = VALUES(locked_by)`,
   async prepareEviction(connection, id) {
     const [own] = await connection.executeOrAbort("SELECT CONNECTION_ID()", []);

@@ -18,6 +18,7 @@ import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract
 import { creationLog } from "../../database.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
+import { allowingNulls } from "../unstorable.ts";
 import { ColumnMap } from "../column-map.ts";
 import type { FieldTypes } from "../convert.ts";
 import { hasChangeEvents } from "../mirror/writer.ts";
@@ -198,7 +199,9 @@ export class TableSchema {
     const { context, database, table, target } = this.setup;
     if (table.schema !== undefined && (await database.createSchema?.(table.schema)))
       creationLog(context.log).info(`created the schema ${table.schema} for ${target}`);
-    creationLog(context.log).info(`created the table ${target} ${await ddl.create(description)}`);
+    creationLog(context.log).info(
+      `created the table ${target} ${await ddl.create(allowingNulls(description, this.setup.config))}`,
+    );
     for (const column of description.columns) this.remember(column);
     this.state.writes = "columns";
     this.state.isCreated = true;
