@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import {
@@ -45,8 +46,12 @@ export interface StoredPosition {
   readonly server: string | undefined;
 }
 
-/** `backfill` is the progress of `capture_all`, `tables` the state of a mirror, and `reader` the leader's server process. */
-type Document = "backfill" | "tables" | "reader";
+/**
+ * `backfill` is the progress of `capture_all`, `tables` the state of a mirror, `history` what a mirror remembers of
+ * earlier events, and `reader` the leader's server process.
+ */
+const DOCUMENTS = ["incarnation", "backfill", "tables", "reader"] as const;
+type Document = (typeof DOCUMENTS)[number];
 type Context = Pick<CheckpointContext, "baseDir" | "clock" | "openStore">;
 
 /**
@@ -90,6 +95,11 @@ export class ChangeCheckpoint {
     this.session = session;
   }
 
+  /** Takes the lease from any holder, until `close`. */
+  async takeOver(context: Pick<OpenContext, "route" | "clock" | "signal">): Promise<void> {
+    await this.position.acquire!({ ...context, preempts: true, draining: true, standby: () => () => {}, onLost() {} });
+  }
+
   /** Makes the consumer fail when another process takes the lease. */
   guard(consumer: Consumer): void {
     const receive = consumer.receive.bind(consumer);
@@ -124,16 +134,40 @@ export class ChangeCheckpoint {
     return this.write(`:${name}`, JSON.stringify(value));
   }
 
+  /** Returns a random name that lasts until the position is reset, after which the log may repeat positions. */
+  async incarnation(): Promise<string> {
+    const stored = await this.readDocument<string>("incarnation");
+    const incarnation = stored ?? randomUUID();
+    if (stored === undefined) await this.writeDocument("incarnation", incarnation);
+    return incarnation;
+  }
+
+  /** Call it before the position moves back, or to another log. */
+  endIncarnation(): Promise<void> {
+    return this.store.deleteMany([`${this.setup.key}:incarnation`]);
+  }
+
+  /** @throws If another process has taken the lease. */
+  async renewLease(): Promise<void> {
+    await this.position.renew();
+  }
+
   /** A mirror keeps the names of its tables, so that the next copy replaces their rows. */
   async clear(): Promise<void> {
     const mirrored = await this.readDocument<object>("tables").catch(() => undefined);
     if (mirrored) await this.writeDocument("tables", { ...mirrored, server: "" });
     await this.store.deleteMany(
-      ["", ":server", ":backfill", ":reader", ...(mirrored ? [] : [":tables"])].map(
+      ["", ":server", ":incarnation", ":backfill", ":history", ":reader", ...(mirrored ? [] : [":tables"])].map(
         (suffix) => this.setup.key + suffix,
       ),
     );
     this.writtenServer = undefined;
+  }
+
+  /** Deletes the position with its lease, and every document. */
+  async remove(): Promise<void> {
+    const suffixes = ["", ...["server", ...DOCUMENTS].map((name) => `:${name}`)];
+    await this.store.deleteMany(suffixes.map((suffix) => this.setup.key + suffix));
   }
 
   async close(): Promise<void> {

@@ -12,6 +12,7 @@ import type { SlabFields } from "@mqb/sdk/unstable";
 import { JSON_NULLS } from "@mqb/sql";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
+import type { LogPartition } from "./partition.ts";
 
 /** The system-specific metadata keys of a change. */
 export interface ChangeNames {
@@ -64,6 +65,8 @@ export interface FieldOptions {
   readonly isSnapshot: boolean;
   /** Identifies the pass over a snapshot within which rows are numbered. */
   readonly pass?: number;
+  /** Set for a stream whose positions a sink stores. */
+  readonly partition?: LogPartition | undefined;
 }
 
 const DIGITS = Buffer.from("0123456789abcdef");

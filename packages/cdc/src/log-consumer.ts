@@ -8,6 +8,7 @@ import {
   type EndpointStatus,
   endOfInput,
   firstNack,
+  NO_POSITIONS,
   Notifier,
   type Span,
 } from "@mqb/sdk";
@@ -115,6 +116,7 @@ export abstract class LogConsumer implements Consumer {
     const span = this.tracker.deliver(range, to - from);
     this.log.retain(range);
     const batch = slabBatch(slab, new ChangeFields(chunk, from, this.fields));
+    batch.positions = this.fields.partition?.deliver(chunk, from) ?? NO_POSITIONS;
     const selected = this.selectedRows(range);
     let isRecycled = false;
     return {
@@ -151,7 +153,10 @@ export abstract class LogConsumer implements Consumer {
     if (isStale) return;
     const before = log.confirmed;
     const last = acked && { chunk: acked.item.chunk, row: acked.item.from + acked.to - 1 };
-    if (last) log.ack(last, last.row + 1);
+    if (last) {
+      this.fields.partition?.ack(last.chunk, last.row);
+      log.ack(last, last.row + 1);
+    }
     if (hasNacked) {
       log.rewind();
       this.rows.notify();

@@ -1,9 +1,10 @@
-import { type Consumer, type OpenContext, sessionKey, type TableDescription } from "@mqb/sdk";
+import { type Consumer, fencePredecessor, type OpenContext, sessionKey, type TableDescription } from "@mqb/sdk";
 import { ChangeIds } from "./change-id.ts";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { type CaptureConfig, type ConsumeMode, consumeOf } from "./config.ts";
 import type { ChangeNames, FieldOptions } from "./fields.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
+import { LogPartition } from "./partition.ts";
 import {
   type PartialProgress,
   PhasedConsumer,
@@ -26,7 +27,7 @@ export interface StreamOptions {
   /** Set by a mirror, which opens several streams and disposes of the source itself. */
   readonly skips?: ChangeFilter | undefined;
   /** Runs before each write of the position. */
-  readonly beforeCheckpoint?: (() => Promise<void>) | undefined;
+  readonly beforeCheckpoint?: ((position: bigint) => Promise<void>) | undefined;
 }
 
 /**
@@ -42,6 +43,8 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
   /** Absent until the connector opens it, and without a `checkpoint_store`. */
   checkpoint: ChangeCheckpoint | undefined;
   private readonly owner: string;
+  /** Set by `fence`. */
+  private partition: LogPartition | undefined;
 
   /** @param owner The slot or cursor that owns the position. */
   constructor(config: Config, context: OpenContext, target: string, owner: string) {
@@ -61,6 +64,33 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
       this.forgetAcks();
       this.context.session.delete(PROGRESS);
     });
+  }
+
+  /**
+   * Makes the sinks that store positions reject the writes of a former leader. Call it once this process is the only reader.
+   * @param identify Called only if there is such a sink. `server` stays the same through a failover, and `timeline` does not.
+   */
+  async fence(
+    identify: () => Promise<{ readonly server: string; readonly timeline?: string | undefined }>,
+    endOfLog: () => Promise<bigint>,
+  ): Promise<void> {
+    const { positionLink, readOnly } = this.context;
+    if (!positionLink || readOnly) return;
+    const { server, timeline = "" } = await identify();
+    const incarnation = timeline + ((await this.checkpoint?.incarnation()) ?? "");
+    this.partition = new LogPartition(`${server}/${this.owner}`, incarnation, endOfLog);
+    await fencePredecessor(positionLink, this.partition);
+    // A process that was suspended just before would have fenced its successor.
+    await this.checkpoint?.renewLease();
+  }
+
+  /** Makes the sinks forget their positions, because the log may repeat them for other changes. */
+  protected async beginIncarnation(): Promise<void> {
+    const { checkpoint, partition } = this;
+    await checkpoint!.endIncarnation();
+    if (!partition) return;
+    partition.incarnation = await checkpoint!.incarnation();
+    partition.beginStream();
   }
 
   /** Discards the position that the session has, so that the next stream starts at a stored one. */
@@ -100,13 +130,14 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
     const { position, end, names, server, skips, beforeCheckpoint } = options;
     const { target, checkpoint, context } = this;
     const write = async (confirmed: bigint): Promise<void> => {
-      await beforeCheckpoint?.();
+      await beforeCheckpoint?.(confirmed);
       await checkpoint!.writePosition(names.formatPosition(confirmed), server);
     };
     const description = `the position of ${this.owner} in the log of ${target}`;
     const checkpointer = checkpoint && new LatestWriter(write, context.log, description);
     const release = async (): Promise<void> => (skips ? undefined : this.dispose());
-    const fields = this.fieldOptions(names);
+    const fields = { ...this.fieldOptions(names), partition: this.partition };
+    this.partition?.beginStream();
     return StreamConsumer.open({ target, position, end, fields, skips, checkpointer, context, release }, createReader);
   }
 

@@ -1,4 +1,4 @@
-import { batchOf, Message, type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { batchOf, inheritPositions, Message, type MessageBatch, type Metadata, SOURCE_PREFIX } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 
 /** Returns the metadata that a sink writes: everything except the `mqb.src.*` keys. */
@@ -11,10 +11,13 @@ export function outgoingMetadata(metadata: Metadata): [name: string, value: stri
  * lazily, once per message.
  */
 export function withMetadata(batch: MessageBatch, change: (index: number) => Metadata | undefined): MessageBatch {
-  if (!batch.unsafeSlab) return batchOf(Array.from(batch, (message, index) => replaceMetadata(message, change(index))));
+  if (!batch.unsafeSlab) {
+    const messages = Array.from(batch, (message, index) => replaceMetadata(message, change(index)));
+    return inheritPositions(batchOf(messages), batch);
+  }
   const cache = new Array<Metadata | undefined>(batch.length);
   const metadata = (index: number): Metadata => (cache[index] ??= change(index) ?? batch.metadata(index));
-  return slabBatch(batch.unsafeSlab, { ...fieldsFrom(batch), metadata });
+  return inheritPositions(slabBatch(batch.unsafeSlab, { ...fieldsFrom(batch), metadata }), batch);
 }
 
 function replaceMetadata(message: Message, metadata: Metadata | undefined): Message {

@@ -14,6 +14,7 @@ export function changeCapabilities({ hasSnapshot }: { readonly hasSnapshot: bool
     stableIds: true,
     // Each snapshot numbers its rows anew.
     positions: hasSnapshot ? "transient" : "replayable",
+    tracksPositions: true,
     originKeys: ["mqb.src.postgres_*", "mqb.src.mysql_*", SOURCE_SNAPSHOT],
     metadataKeys: ["postgres.*", "mysql.*", "mqb.*"],
     bounded: true,

@@ -8,7 +8,7 @@ import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
-import { changeModeOf, isMirror } from "./sink/mode.ts";
+import { changeModeOf, isMirror, storedPositionsOf } from "./sink/mode.ts";
 import { isQueue } from "./statement/select.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
@@ -91,7 +91,8 @@ const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
 function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCapabilities {
   const replies = config.lookup_query != null;
   const appliesChanges = changeModeOf(config, context) === "apply";
-  const keepsOrder = appliesChanges || config.columns === "detect" || isMirror(config);
+  const storesPositions = storedPositionsOf(config, context);
+  const keepsOrder = storesPositions !== undefined || appliesChanges || config.columns === "detect" || isMirror(config);
   return {
     appliesChanges,
     confirms: true,
@@ -99,6 +100,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
     // With concurrent batches, an older value could overwrite a newer one.
     ordered: !replies && (isUpsert(config) || keepsOrder || OVERWRITES.test(config.insert_query ?? "")),
     ...replayCapabilities(config, context),
+    storesPositions,
     unsafeBufferReuse: true,
   };
 }

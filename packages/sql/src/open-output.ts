@@ -18,6 +18,7 @@ import { driverFor, openDatabase } from "./database.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
 import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState } from "./sink/open-table.ts";
+import { PositionStore } from "./sink/position/position-store.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
 import { nameProblem } from "./sink/schema/names.ts";
 import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "./table-name.ts";
@@ -36,24 +37,30 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   const target = driver.target(config.url);
   const states = context.session.ensure(TABLE_STATES, () => new Map());
   const shared = await openDatabase(driver, config, context);
+  const positions = await PositionStore.open(shared.value, config, context).catch(async (error: unknown) => {
+    await shared.release();
+    throw error;
+  });
+  const database = positions?.connection ?? shared.value;
   const mirrorTarget: MirrorTarget = {
     database: shared.value,
     dialect,
     tableFor: (source) => (isMirror(config) ? mirrorTableName(source, dialect) : parseTableName(config.table, "table")),
-    storesPositions: false,
+    storesPositions: positions?.skipsReplays ?? false,
     staleTables: async () => new Map(),
     beginCopy: async () => false,
     commitCopy: async () => {},
     addColumns: async () => {},
   };
   if (writesColumns(config) && !isTemplated(config)) mirrorTargets(context).add(mirrorTarget);
-  const release = (): Promise<void> => {
+  const release = async (): Promise<void> => {
     mirrorTargets(context).delete(mirrorTarget);
+    await positions?.close();
     return shared.release();
   };
   const open = (table: TableName) =>
     openTable(
-      { config, context, database: shared.value, dialect, table, target: `${target} ${table.written}`.trim(), release },
+      { config, context, database, dialect, table, target: `${target} ${table.written}`.trim(), release },
       states,
     );
   try {
@@ -66,11 +73,11 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
         : byTemplate(config.table!, context, target, validate);
       const isRepeatable = mode === "apply" || config.key != null;
       const router = new RoutingPublisher({ target, open, release, stopsAtFailure, isRepeatable, ...routing });
-      return sequentialIfStopping(router, context, target);
+      return positions?.wrap(router) ?? sequentialIfStopping(router, context, target);
     }
     const publisher = open(config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table"));
     await publisher.validate(context.signal, writesColumns(config) && config.auto_create_table === true);
-    return sequentialIfStopping(publisher, context, target);
+    return positions?.wrap(publisher) ?? sequentialIfStopping(publisher, context, target);
   } catch (error) {
     await release();
     throw error;

@@ -42,6 +42,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
       replies: config.group_id != null,
       stableIds: true,
       positions: "replayable",
+      tracksPositions: config.group_id != null,
       originKeys: Object.values(SOURCE),
       metadataKeys: ["*"],
       system: { name: "kafka" },

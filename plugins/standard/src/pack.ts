@@ -38,6 +38,7 @@ export const pack = defineMiddleware({
   schema: packSchema,
   readOnly: true,
   effects: () => ({
+    losesPositions: true,
     writes: { "metadata:mqb.pack.count": ["generated"] },
     hazard: { reason: "may combine other messages on a replay", remedy: "remove it" },
   }),

@@ -53,6 +53,7 @@ export const request = defineEndpoint({
   description: "Sends each message as a request to one endpoint and forwards the reply to another",
   schema: requestSchema,
   effects: () => ({
+    losesPositions: true,
     writes: { metadata: ["generated"] },
     hazard: {
       reason: "forwards a reply, which may differ on a replay",

@@ -3,6 +3,7 @@ import {
   ACCEPTED,
   Backoff,
   batchOf,
+  inheritPositions,
   type Clock,
   decimal,
   defineMiddleware,
@@ -167,6 +168,7 @@ class Attempts {
     this.setup.retried(indices.length);
     const metadata = { [ATTEMPT]: String(attempt) };
     const resent = batchOf(indices.map((index) => this.batch.at(index).with({ metadata })));
+    inheritPositions(resent, this.batch, indices);
     let results: readonly Outcome[] | undefined;
     try {
       results = await this.setup.inner.send(resent, signal);

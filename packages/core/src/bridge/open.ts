@@ -72,6 +72,11 @@ function preservePayload(middlewares: readonly ResolvedMiddleware[]): boolean {
   return middlewares.every(({ definition }) => definition.preservesPayload);
 }
 
+/** Whether a middleware or a structural endpoint passes on every message with its payload. */
+export function forwardsAll({ definition, effects }: ResolvedEndpoint | ResolvedMiddleware): boolean {
+  return definition.preservesPayload === true && !!effects && !effects.selectsBy && !effects.removesDuplicates;
+}
+
 /** Calls `EndpointDefinition.reserve` of a source, if it has one. */
 export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void {
   if (!scope.bridge.readOnly) resolved.definition.reserve?.(resolved.config, contextFor(resolved, "input", scope));
@@ -84,6 +89,7 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const scope = {
     ...outer,
     describeInput: preservePayload(middlewares) ? outer.describeInput : undefined,
+    receivesAll: outer.receivesAll && middlewares.every(forwardsAll),
     failsToRoute: outer.failsToRoute && !middlewares.some((one) => one.definition.deadLetters),
   };
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
@@ -174,6 +180,8 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
     resolveToOpen(endpoint, childSide, [...configPath, ...splitPath(relative)], scope);
   const nestedAccounting = (): Accounting =>
     side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
+  // The endpoints of middlewares, and those on the other side, do not carry the route's messages.
+  const linkFor = (childSide: Side) => ("type" in of && childSide === side ? scope.positionLink : undefined);
   return {
     ...own,
     stopsAtFailure: scope.failsToRoute && scope.accounting.policy.action() === "stop",
@@ -190,7 +198,12 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
     share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
     async openConsumer(endpoint, relative, { draining = false } = {}) {
       const one = child(endpoint, "input", relative);
-      const nestedScope = { ...scope, accounting: nestedAccounting(), draining: draining || scope.draining };
+      const nestedScope = {
+        ...scope,
+        accounting: nestedAccounting(),
+        draining: draining || scope.draining,
+        positionLink: linkFor("input"),
+      };
       return await openConsumer(one, nestedScope);
     },
     async pin(endpoint, relative) {
@@ -202,8 +215,16 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
       const forwards = side === "output" && of.definition.preservesPayload;
       const describeInput = forwards ? scope.describeInput : undefined;
       const failsToRoute = forwards && "type" in of && scope.failsToRoute;
+      const receivesAll = "type" in of && scope.receivesAll && forwardsAll(of);
       const storesDeadLetters = scope.storesDeadLetters || (!("type" in of) && of.definition.deadLetters);
-      const nestedScope = { ...scope, describeInput, failsToRoute, storesDeadLetters };
+      const nestedScope = {
+        ...scope,
+        describeInput,
+        failsToRoute,
+        receivesAll,
+        storesDeadLetters,
+        positionLink: linkFor("output"),
+      };
       return await openPublisher(child(endpoint, "output", relative), nestedScope);
     },
     describeInput: scope.describeInput ?? (async () => []),

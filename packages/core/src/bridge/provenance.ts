@@ -53,7 +53,7 @@ export class GuardedKeys {
     while (first < batch.length && this.marksOf(batch.metadata(first), NO_METADATA).length === 0) first += 1;
     if (first === batch.length) return batch;
     const messages = Array.from(batch, (message) => this.mark(message, NO_METADATA));
-    return Object.assign(batchOf(messages, batch.shared), { locate: batch.locate });
+    return Object.assign(batchOf(messages, batch.shared), { locate: batch.locate, positions: batch.positions });
   }
 
   private mark(message: Message, request: Metadata): Message {

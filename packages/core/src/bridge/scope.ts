@@ -27,6 +27,8 @@ export interface OpenScope
     | "draining"
     | "allowFaultInjection"
     | "positions"
+    | "positionLink"
+    | "load"
     | "accounting"
     | "willReconnect"
     | "reachedEnd"
@@ -34,6 +36,7 @@ export interface OpenScope
     | "routeInput"
     | "requiredDelivery"
     | "failsToRoute"
+    | "receivesAll"
     | "storesDeadLetters"
   > {
   readonly bridge: BridgeScope;

@@ -1,14 +1,17 @@
+import type { OutputCapabilities } from "../contract/capabilities.ts";
 import type { OnError } from "../contract/disposition.ts";
 import type { References } from "../contract/definition.ts";
 import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type InferredGuarantee, inferGuarantee, isWeaker, type ReachedSink } from "../route/guarantee.ts";
+import { checkLoad } from "./check-load.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
 import { checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
 import { type Problem, Problems } from "./problem.ts";
 import { type ResolvedEndpoint, type ResolveScope, resolveEndpoint } from "./resolve.ts";
 import { type RouteOptions, readRouteOptions } from "./route-options.ts";
+import { checkStoredPositions } from "./stored-positions.ts";
 import { isMap, typeName } from "./value-type.ts";
 import { endpointWarnings } from "./warnings.ts";
 
@@ -21,6 +24,10 @@ export interface RoutePlan {
   readonly guarantee: InferredGuarantee;
   /** The input must add its `mqb.src.*` metadata. See `OpenContext.positions`. */
   readonly positions: boolean;
+  /** Set if a sink stores source positions. See `PositionLink.isIntact`. */
+  readonly storedPositions: { readonly isIntact: boolean } | undefined;
+  /** Set if a sink writes the drain as one unit. */
+  readonly load: OutputCapabilities["load"];
   /** The failure policy: `options.onError`, or the default for this output. */
   readonly onError: OnError;
 }
@@ -94,15 +101,27 @@ function planOf(
     checkReferences(component, flow, isSink);
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
   });
+  const storedPositions = checkStoredPositions(input, output, sinks, problems);
   const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
     const { code, message, hint } = coreErrors.GUARANTEE({ required: requiredDelivery, ...guarantee });
     problems.add({ level: "error", code, path: ["required_delivery"], message, hint: hint! });
   }
   const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
-  const onError = options.onError ?? (output.output!.appliesChanges ? "fail" : "drop");
+  const load = checkLoad({ input, output }, sinks, draining, problems);
+  const onError = options.onError ?? (output.output!.appliesChanges || load ? "fail" : "drop");
   const positions = output.output!.requiresPositions !== undefined || [input, output].some(referencesSourceMetadata);
-  return { name, options: { ...options, batchSize }, input, output, guarantee, positions, onError };
+  return {
+    name,
+    options: { ...options, batchSize },
+    input,
+    output,
+    guarantee,
+    positions,
+    storedPositions,
+    load,
+    onError,
+  };
 }
 
 /** Reports a sink that requires positions from a source that has none. */

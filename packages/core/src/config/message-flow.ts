@@ -1,6 +1,6 @@
 import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { MessageEffects, MessagePart, ReplayHazard } from "../contract/effects.ts";
-import { CHANGE_PREFIX, IDENTITY_KEY, matchesKey, SOURCE_PREFIX } from "../message/origin.ts";
+import { CHANGE_PREFIX, IDENTITY_KEY, matchesKey, SOURCE_PART, SOURCE_PREFIX } from "../message/origin.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 
 /** What is known about the messages of one source at one point of a route. */
@@ -11,6 +11,8 @@ interface Flow {
   readonly keys: readonly string[];
   /** For each part that has been set: why it differs on a replay, or `undefined` if it does not. */
   readonly parts: ReadonlyMap<MessagePart, ReplayHazard | undefined>;
+  /** Why the messages have no `SourcePosition`. */
+  readonly positionLoss: ReplayHazard | undefined;
 }
 
 /** A component that messages pass through. */
@@ -27,6 +29,8 @@ const METADATA = "metadata:";
 const IDENTITY: MessagePart = `${METADATA}${IDENTITY_KEY}`;
 const USE_BUSINESS_KEY =
   'key the output by a value of the message, such as with id: "${payload:order_id}" on the input';
+const USE_POSITIONED_INPUT =
+  "read from Kafka with a group_id, a durable JetStream consumer, a SQL cursor, postgres_cdc or mysql_cdc, or else give the output a key";
 const UNDECLARED: MessageEffects = {
   writes: { metadata: ["generated"] },
   hazard: {
@@ -60,7 +64,10 @@ export class MessageFlow {
     if (capabilities.positions !== "replayable") differing.push("position");
     for (const part of differing) parts.set(part, differs(subject, part, USE_BUSINESS_KEY));
     const keys = [...(capabilities.metadataKeys ?? ANY_KEY), ...(capabilities.originKeys ?? [])];
-    return new MessageFlow([{ source, capabilities, keys, parts }], undefined);
+    const positionLoss = capabilities.tracksPositions
+      ? undefined
+      : { reason: `${subject} has no ordered, replayable positions`, remedy: USE_POSITIONED_INPUT };
+    return new MessageFlow([{ source, capabilities, keys, parts, positionLoss }], undefined);
   }
 
   static merge(all: readonly MessageFlow[]): MessageFlow {
@@ -81,6 +88,16 @@ export class MessageFlow {
   /** Returns why one of the parts may have another value on a replay. */
   difference(parts: readonly MessagePart[]): ReplayHazard | undefined {
     return this.flows.map((flow) => differenceOf(flow, parts)).find(Boolean);
+  }
+
+  /** Why some messages have no `SourcePosition`. */
+  get positionLoss(): ReplayHazard | undefined {
+    return this.flows.find((flow) => flow.positionLoss)?.positionLoss;
+  }
+
+  /** Why a message may be split into other parts on a replay. */
+  get splitDifference(): ReplayHazard | undefined {
+    return this.flows.map(({ parts }) => parts.get(`${METADATA}${SOURCE_PART}`)).find(Boolean);
   }
 
   /** Whether a middleware of this route sets `mqb.id`. A sender may omit it. */
@@ -125,7 +142,14 @@ function written(flow: Flow, { subject, effects = UNDECLARED, remedy }: Stage): 
     if (key !== undefined) keys.push(key);
     else if (part === "metadata") keys.push(...ANY_KEY);
   }
-  return { ...flow, parts, keys };
+  return { ...flow, parts, keys, positionLoss: flow.positionLoss ?? positionLossAt(subject, effects) };
+}
+
+function positionLossAt(subject: string, effects: MessageEffects): ReplayHazard | undefined {
+  if (effects === UNDECLARED)
+    return { reason: `${subject} does not declare that it keeps positions`, remedy: UNDECLARED.hazard!.remedy };
+  if (!effects.losesPositions) return undefined;
+  return { reason: `${subject} creates messages that have no position`, remedy: "remove it, or give the output a key" };
 }
 
 /** Returns the whole that includes a field or a metadata key. */

@@ -27,6 +27,8 @@ export interface InputCapabilities {
    * - `replayable`: a message has the same position every time it is read. A row's number in a snapshot does not.
    */
   readonly positions: "none" | "transient" | "replayable";
+  /** The source sets `MessageBatch.positions` on request, so that a sink can store them. Default: `false`. */
+  readonly tracksPositions?: boolean;
   /** A message has the same id when it is redelivered or read again. Default: `false`. */
   readonly stableIds: boolean;
   /**
@@ -77,6 +79,12 @@ export interface InputCapabilities {
    * A source that leaves its messages in place and stores no position declares `false`.
    */
   readonly advances: boolean;
+  /** The source is a pipe. Reading consumes it whether or not messages are acked, and each run reads a whole data set. */
+  readonly isPipe?: boolean;
+  /** At some point the source delivers nothing more until earlier messages are acked, as between two phases. */
+  readonly awaitsAcks?: boolean;
+  /** The source copies whole tables to its sink and keeps them equal, as `consume: mirror` does. */
+  readonly mirrors?: boolean;
   /**
    * Messages are rows that can be read again after an update, as with a cursor on `updated_at`. A sink that chooses how it
    * writes upserts them by the `primaryKey` of the input's description. Default: `false`.
@@ -115,6 +123,16 @@ export interface OutputCapabilities {
    * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.
    */
   readonly requiresPositions?: string;
+  /**
+   * Set if the sink writes all messages of a drain as one unit, through `OpenContext.load`. `setting` appears in errors.
+   * With `replaces`, the unit takes the place of everything that the target holds, so the input must be a whole data set.
+   */
+  readonly load?: { readonly setting: string; readonly replaces: boolean } | undefined;
+  /**
+   * The sink stores `MessageBatch.positions` in the transaction of its writes, and skips the messages that it has stored.
+   * With `requiredBy`, which names the responsible setting, a route that cannot provide the positions is invalid.
+   */
+  readonly storesPositions?: { readonly requiredBy?: string } | undefined;
 }
 
 /** Optional tuning and diagnostic information about one side of an endpoint. */

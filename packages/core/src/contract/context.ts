@@ -5,7 +5,9 @@ import type { Clock } from "./clock.ts";
 import type { WrappedEndpoint } from "./dead-letter.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
+import type { LoadLink } from "./load.ts";
 import type { Logger } from "./log.ts";
+import type { PositionLink } from "./position.ts";
 import type { Session } from "./session.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
 import type { TableDescription } from "./table.ts";
@@ -28,6 +30,8 @@ export interface OpenContext {
    * it, and fail the rest of the batch with `errors.NOT_ATTEMPTED`, so that the next run neither repeats nor reorders them.
    */
   readonly stopsAtFailure?: boolean | undefined;
+  /** For a sink: it gets every message of the route's input with its payload, because nothing selects or changes them. */
+  readonly receivesAll?: boolean | undefined;
   /** For a sink: it stores the dead letters of another sink. Create local files with `fileModes` of the SDK. */
   readonly storesDeadLetters?: boolean | undefined;
   /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
@@ -51,6 +55,13 @@ export interface OpenContext {
   readonly requiredDelivery?: Guarantee | undefined;
   /** The output requires source positions, or the route refers to `mqb.src.*`: add that metadata to each message. */
   readonly positions: boolean;
+  /**
+   * Set for the route's input and its sinks if one of those declares `storesPositions`. A source that declares
+   * `tracksPositions` then sets `MessageBatch.positions`.
+   */
+  readonly positionLink?: PositionLink | undefined;
+  /** Set for the route's input and its sinks if one of those declares `load`. */
+  readonly load?: LoadLink | undefined;
   /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */
   readonly accounting: Accounting;
   /** The route's `allow_fault_injection`. */

@@ -37,8 +37,12 @@ export interface MessageEffects {
   readonly writes?: { readonly [Part in MessagePart]?: readonly MessagePart[] };
   /** The parts that decide whether a message is passed on, or to which endpoint. */
   readonly selectsBy?: readonly MessagePart[];
+  /** It removes messages that repeat an earlier one. */
+  readonly removesDuplicates?: boolean;
   /** The parts without which it cannot process a message. Templates marked `required` need not be listed. */
   readonly requires?: readonly MessagePart[];
+  /** It passes on messages that stem from several others or from none, so they have no `SourcePosition`. */
+  readonly losesPositions?: boolean;
   /** Set if a replay has an effect even with an idempotent sink, for example on a stored sum. */
   readonly hazard?: ReplayHazard | undefined;
 }

@@ -1,3 +1,4 @@
+import type { BatchPositions } from "../contract/position.ts";
 import { FreshIds, type MessageId } from "./id.ts";
 import { Message, type MessageSource, type Metadata, NO_METADATA } from "./message.ts";
 
@@ -55,6 +56,11 @@ export interface MessageBatch extends Iterable<Message> {
    * delivers the batch; `select` and `fieldsFrom` keep it.
    */
   locate?: ((index: number) => string) | undefined;
+  /**
+   * Set by a source if `OpenContext.positionLink` is. `select` and `batchStage` keep it; any other code that builds a batch
+   * from another one calls `inheritPositions`.
+   */
+  positions?: BatchPositions | undefined;
   /** Sum of the payload lengths, for limits. */
   readonly byteLength: number;
   /** Returns a batch of the messages at `indices`, in that order, without copying payloads. */
@@ -95,6 +101,16 @@ export function fieldsFrom(batch: MessageBatch, kept?: Uint32Array): SlabFields 
   };
 }
 
+/**
+ * Gives `batch` the source positions of `source`, and returns it.
+ * @param origins For each message, its index in `source`. No index may repeat. Default: the same index.
+ */
+export function inheritPositions(batch: MessageBatch, source: MessageBatch, origins?: ArrayLike<number>): MessageBatch {
+  const { positions } = source;
+  if (positions && batch.length > 0) batch.positions = origins ? (index) => positions(origins[index]!) : positions;
+  return batch;
+}
+
 function selectLocations({ locate }: MessageBatch, indices: Uint32Array | undefined): MessageBatch["locate"] {
   return locate && indices ? (index) => locate(indices[index]!) : locate;
 }
@@ -102,6 +118,7 @@ function selectLocations({ locate }: MessageBatch, indices: Uint32Array | undefi
 class ListBatch implements MessageBatch {
   readonly shared?: Metadata;
   locate: MessageBatch["locate"];
+  positions: MessageBatch["positions"];
   private readonly messages: readonly Message[];
   private bytes = -1;
 
@@ -142,7 +159,7 @@ class ListBatch implements MessageBatch {
     for (let i = 0; i < indices.length; i++) selected[i] = this.at(indices[i]!);
     const selection = new ListBatch(selected, this.shared);
     selection.locate = selectLocations(this, indices);
-    return selection;
+    return inheritPositions(selection, this, indices);
   }
 
   [Symbol.iterator](): Iterator<Message> {
@@ -159,6 +176,7 @@ class SlabBatch implements MessageBatch, MessageSource {
   readonly shared?: Metadata;
   readonly length: number;
   locate: MessageBatch["locate"];
+  positions: MessageBatch["positions"];
   private readonly fields: SelectedFields | undefined;
   private cache: (Message | undefined)[] | undefined;
   private ids: (MessageId | undefined)[] | undefined;
@@ -225,7 +243,7 @@ class SlabBatch implements MessageBatch, MessageSource {
       metadata: (index) => this.fields?.metadata?.(indices[index]!),
       locate: selectLocations(this, indices),
     };
-    return new SlabBatch(slabOf(this.unsafeSlab, indices), fields, this.shared);
+    return inheritPositions(new SlabBatch(slabOf(this.unsafeSlab, indices), fields, this.shared), this, indices);
   }
 
   *[Symbol.iterator](): Iterator<Message> {

@@ -1,5 +1,5 @@
 import { closeEndpoint } from "../bridge/close.ts";
-import { openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
+import { forwardsAll, openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
@@ -11,6 +11,7 @@ import { describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { type Handler, type HandlerErrorPolicy, HandlerRunner } from "./handler.ts";
 import { Injector } from "./injector.ts";
+import { RouteLoad } from "./load.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
 import type { RouteStatus } from "./status.ts";
 
@@ -33,6 +34,7 @@ export class Connection {
   readonly reentries: Map<string, Reentry> | undefined;
   private readonly settings: ConnectionSettings;
   private readonly scope: OpenScope;
+  private readonly load: RouteLoad | undefined;
   /** Aborted when opening is canceled, and after the endpoints are closed. */
   private readonly lifetime = new AbortController();
   private readonly aborting = new AbortController();
@@ -54,7 +56,9 @@ export class Connection {
     const { signal } = this.lifetime;
     this.injector = settings.interactive ? new Injector() : undefined;
     this.reentries = settings.interactive ? new Map() : undefined;
+    this.load = plan.load && new RouteLoad(plan, accounting);
     this.scope = {
+      load: this.load,
       reentries: this.reentries,
       guarded: new GuardedKeys(),
       bridge,
@@ -64,9 +68,11 @@ export class Connection {
       allowFaultInjection,
       requiredDelivery,
       positions: plan.positions,
+      positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
       accounting,
       routeInput: plan.input.input!,
       failsToRoute: true,
+      receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
       sessions,
       willReconnect: () => this.willReconnect(),
       reachedEnd: () => this.reachedEnd,
@@ -123,6 +129,8 @@ export class Connection {
         const endpoint = resolveToOpen(policy.deadLetter, "output", ["onHandlerError", "deadLetter"], this.scope);
         this.deadLetter = await openPublisher(endpoint, {
           ...this.scope,
+          positionLink: undefined,
+          load: undefined,
           failsToRoute: false,
           storesDeadLetters: true,
         });
@@ -135,8 +143,15 @@ export class Connection {
     }
   }
 
-  /** Moves messages until something ends it, then flushes. Never rejects. */
+  /** Moves messages until something ends it, then flushes and commits a load. Never rejects. */
   async run(): Promise<PumpEnd> {
+    const pumped = await this.pumpAndFlush();
+    const end = this.load ? await this.load.finish(pumped, this.aborting.signal) : pumped;
+    this.reachedEnd &&= !isFailure(end);
+    return end;
+  }
+
+  private async pumpAndFlush(): Promise<PumpEnd> {
     const { plan, handler, bridge, onHandlerError } = this.settings;
     const ends = [plan.input, plan.output];
     const retainsBatches = (end: (typeof ends)[number]): boolean =>
@@ -146,7 +161,7 @@ export class Connection {
     const policy = this.deadLetter && { ...onHandlerError, publisher: this.deadLetter };
     const runner = handler && new HandlerRunner(handler, plan.name, bridge.clock, policy, plan.input.input!.originKeys);
     const settings = { ...this.settings, accounting: this.scope.accounting, recycleBuffers, handler: runner };
-    this.pump = new Pump(this.consumer!, this.publisher!, settings);
+    this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();
     const end = await this.pump.run();
     if (isFailure(end) || this.aborting.signal.aborted) return end;

@@ -46,6 +46,7 @@ export function inferGuarantee(
 function hazardAt({ endpoint, flow }: ReachedSink): ReplayHazard | undefined {
   const { idempotent, readOnly } = endpoint.output!;
   if (readOnly) return flow.hazard;
+  if (isIdempotentByPosition(endpoint)) return flow.hazard ?? flow.positionLoss ?? flow.splitDifference;
   // A plugin in JavaScript may declare `true`.
   if (!idempotent || !Array.isArray(idempotent.key)) return notIdempotent(endpoint);
   const parts = [...idempotent.key, ...(idempotent.values ?? [])];
@@ -63,6 +64,11 @@ function hazardAt({ endpoint, flow }: ReachedSink): ReplayHazard | undefined {
   }
   const difference = flow.difference(parts);
   return flow.hazard ?? (difference && { ...difference, reason: `${difference.reason}, and ${subject} depends on it` });
+}
+
+function isIdempotentByPosition({ output }: ResolvedEndpoint): boolean {
+  const { storesPositions, idempotent } = output!;
+  return storesPositions !== undefined && idempotent && idempotent.key.includes("position");
 }
 
 function notIdempotent({ type, output }: ResolvedEndpoint): ReplayHazard {

@@ -6,7 +6,7 @@ import type { Publisher } from "../contract/endpoint.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { asError, describeError, kindOf } from "../errors/mqb-error.ts";
-import { batchOf, type MessageBatch } from "../message/batch.ts";
+import { batchOf, inheritPositions, type MessageBatch } from "../message/batch.ts";
 import { Message } from "../message/message.ts";
 import { inheritOrigin } from "../message/origin.ts";
 import { createBackoff } from "./backoff.ts";
@@ -102,7 +102,7 @@ export class HandlerRunner {
       for (let i = 0; i < sent.length; i++) outcomes[positions[i]!] = sent[i]!;
       return outcomes;
     };
-    return { publish: batchOf(publish), outcomes: merge };
+    return { publish: inheritPositions(batchOf(publish), batch, positions), outcomes: merge };
   }
 
   private async callWithRetries(

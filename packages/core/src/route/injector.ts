@@ -1,6 +1,7 @@
 import { AbortScope } from "../contract/abort.ts";
 import { ACK, type Disposition } from "../contract/disposition.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
+import { NO_POSITIONS } from "../contract/position.ts";
 import { batchOf } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 
@@ -53,7 +54,8 @@ export class Injector {
       }
     }
     const { message, settle } = this.queue.shift()!;
-    return { batch: batchOf([message]), commit: async (dispositions) => settle(dispositions?.[0] ?? ACK) };
+    const batch = Object.assign(batchOf([message]), { positions: NO_POSITIONS });
+    return { batch, commit: async (dispositions) => settle(dispositions?.[0] ?? ACK) };
   }
 
   private interruptible(outer: AbortSignal): AbortSignal {

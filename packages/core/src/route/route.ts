@@ -266,6 +266,8 @@ export class Route {
       const delayMs = starting ? Math.max(0, Math.min(startPause, deadline - clock.monotonic())) : this.backoff.next();
       await this.waitToReconnect(error, delayMs);
     }
+    if (this.plan.load && end.reason === "stopped")
+      end = { reason: "failed", error: coreErrors.LOAD_DISCARDED({ reason: "the route was stopped" }) };
     await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
     this.finish(end, reportStart);
     // A startup failure is reported to the caller of `start` instead.

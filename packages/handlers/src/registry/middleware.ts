@@ -8,6 +8,7 @@ import {
   FILTERED,
   handlerEffects,
   inheritOrigin,
+  inheritPositions,
   type MaybePromise,
   type Message,
   type MiddlewareDefinition,
@@ -154,7 +155,7 @@ function mappedConsumer(
       if (length === 0 || !mapMessages) return delivery;
       const { messages, positions } = await mapMessages([...delivery.batch]);
       if (messages.length < length) dropped(length - messages.length);
-      const batch = batchOf(messages);
+      const batch = inheritPositions(batchOf(messages), delivery.batch, positions);
       if (messages.length === 0) return { batch, commit: () => delivery.commit() };
       if (messages.length === length) return { batch, commit: (dispositions) => delivery.commit(dispositions) };
       return {
@@ -178,7 +179,7 @@ function mappedPublisher(
       if (length === 0 || !mapMessages) return inner.send(batch, signal);
       const { messages, positions } = await mapMessages([...batch]);
       if (messages.length === 0) return new Array(length).fill(FILTERED);
-      const sent = await inner.send(batchOf(messages), signal);
+      const sent = await inner.send(inheritPositions(batchOf(messages), batch, positions), signal);
       return messages.length === length ? sent : scatter(length, positions, sent, ACCEPTED, FILTERED);
     },
     close,

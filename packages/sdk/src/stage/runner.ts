@@ -10,6 +10,7 @@ import {
   type OpenContext,
   SOURCE_PART,
 } from "@mqb/core/plugin";
+import { withPositions } from "./positions.ts";
 import type { MessageResult, Rejection, Stage, StageCall, StageResult } from "./types.ts";
 
 /** A consumer or a publisher. */
@@ -36,8 +37,10 @@ export class StageRunner {
   /** Returns a promise only if the stage does. */
   process(batch: MessageBatch, max: number, signal?: AbortSignal): MaybePromise<StageResult> {
     const result = this.call(max, signal, (call) => this.stage.process(batch, call));
-    if (result instanceof Promise) return result.then((value) => toStageResult(batch, value, this.context));
-    return toStageResult(batch, result, this.context);
+    const { context } = this;
+    const finish = (value: Awaited<typeof result>): StageResult =>
+      withPositions(toStageResult(batch, value, context), batch, context.path);
+    return result instanceof Promise ? result.then(finish) : finish(result);
   }
 
   /** Calls `work` with a signal that aborts with `signal` and on close. */

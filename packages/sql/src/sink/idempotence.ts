@@ -14,6 +14,7 @@ import { parseStatement, type Statement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
 
 const NO_KEY: ReplayHazard = { reason: "may write a repeated message twice", remedy: "set columns: auto and key" };
+const NO_POSITION_OR_KEY: ReplayHazard = { ...NO_KEY, remedy: "set exactly_once: true, or columns: auto and key" };
 const UNVERIFIED: ReplayHazard = {
   reason: "has an insert_query that is idempotent only if it fills a unique key of the table",
   remedy: "set required_delivery: effectively_once, which verifies that at startup",
@@ -22,12 +23,16 @@ const UNVERIFIED: ReplayHazard = {
 /** What a replay does to the target of a valid output configuration. */
 export function replayCapabilities(
   config: SqlxConfig,
-  { requiredDelivery }: CheckContext,
+  { requiredDelivery, routeInput }: CheckContext,
 ): Pick<OutputCapabilities, "idempotent" | "hazard" | "readOnly"> {
   if (config.lookup_query != null)
     return { idempotent: false, readOnly: isReadOnly(parseStatement(config.lookup_query, "lookup_query")) };
+  // The rows of a snapshot have no position.
+  if (config.exactly_once && routeInput?.positions !== "transient") return { idempotent: { key: ["position"] } };
   if (config.insert_query == null) {
-    if (config.columns == null || keyNames(config.key).length === 0) return { idempotent: false, hazard: NO_KEY };
+    const couldStorePositions = routeInput?.tracksPositions && routeInput.positions !== "transient";
+    if (config.columns == null || keyNames(config.key).length === 0)
+      return { idempotent: false, hazard: couldStorePositions ? NO_POSITION_OR_KEY : NO_KEY };
     const key = keyNames(config.key).map((name): MessagePart => `payload:${name}`);
     return { idempotent: { key: [...key, ...templateParts(config.table)], values: ["payload"] } };
   }

@@ -1,4 +1,4 @@
-import { type ChangeMode, changeMode, hasTokens } from "@mqb/sdk";
+import { type ChangeMode, changeMode, hasTokens, type OutputCapabilities } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 
 /** Whether the sink writes each change event to the table that the event names. */
@@ -19,4 +19,13 @@ export function writesColumns(config: SqlxConfig): boolean {
 /** What the sink does with a change event. Only a sink that writes columns can apply one, by `key` or the primary key. */
 export function changeModeOf(config: SqlxConfig, context: Parameters<typeof changeMode>[1]): ChangeMode {
   return writesColumns(config) ? changeMode(config.apply_changes, context) : "append";
+}
+
+/** The sink stores positions on request, and always if it applies the events of a change source. */
+export function storedPositionsOf(
+  config: SqlxConfig,
+  context: Parameters<typeof changeMode>[1],
+): OutputCapabilities["storesPositions"] {
+  if (config.exactly_once) return { requiredBy: "exactly_once" };
+  return context.routeInput?.changes && changeModeOf(config, context) === "apply" ? {} : undefined;
 }

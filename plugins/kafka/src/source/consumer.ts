@@ -25,6 +25,7 @@ import { Membership } from "./membership.ts";
 import type { Partition, Segment } from "./partition.ts";
 import { TransactionInput, TransactionPositions } from "./positions.ts";
 import { Settler } from "./settler.ts";
+import { SourcePositions } from "./source-positions.ts";
 import { resetOffset } from "./start-offsets.ts";
 import { Subscription } from "./subscription.ts";
 import { TransactionCommits } from "./transaction-commits.ts";
@@ -55,6 +56,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
   private readonly membership: Membership;
   private readonly commits: Commits;
   private readonly positions: TransactionPositions;
+  private readonly sourcePositions: SourcePositions | undefined;
   private readonly settler: Settler;
   private readonly generations: Generations;
   private readonly link: TransactionLink | undefined;
@@ -82,6 +84,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       exposesPositions: settings.exposesPositions,
       onInexactHeaders: (record) => this.warnAboutHeaders(record),
     };
+    this.sourcePositions = context.positionLink && new SourcePositions(client, groupId, stopping.signal);
     this.subscription = new Subscription(client, topics, context);
     this.membership = new Membership(client, {
       subscription: this.subscription,
@@ -102,6 +105,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       this.commits = new MemberCommits({
         member,
         clock: client.clock,
+        load: context.load,
         failed,
         onGenerationEnd: (reason) => this.membership.end(reason),
       });
@@ -135,6 +139,9 @@ export class KafkaConsumer implements Consumer, FetchHost {
       isStopped: () => this.isStopped,
       onAssigned: () => this.begin(),
       onRebalance: () => {
+        // The partitions would be read again from their committed offsets, which a load has not advanced.
+        if (context.load && context.accounting.get("received") > 0)
+          failed(errors.UNAVAILABLE({ target: client.target, reason: "the group was rebalanced during the load" }));
         this.paused = true;
         this.fetcher?.stop();
       },
@@ -229,6 +236,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     const segments = spans.map(({ item }) => item);
     const batch = toBatch(segments, this.fieldOptions);
     if (this.settings.addsSourceMetadata) this.positions.register(batch, segments);
+    if (this.sourcePositions) batch.positions = this.sourcePositions.of(segments);
     this.warnAboutTombstones(segments);
     return { batch, commit: (dispositions) => this.settler.settle(batch, spans, dispositions) };
   }

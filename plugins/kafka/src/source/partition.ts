@@ -37,6 +37,8 @@ export class Partition {
   readonly topic: string;
   readonly number: number;
   readonly key: string;
+  /** The offset at which this assignment began. */
+  readonly start: number;
   /** The next offset to fetch. */
   position: number;
   /** The offset to commit. All earlier records are settled. */
@@ -64,6 +66,7 @@ export class Partition {
     this.topic = topic;
     this.number = number;
     this.key = partitionKey(topic, number);
+    this.start = position;
     this.position = position;
     this.settled = position;
     this.committed = position;

@@ -97,6 +97,7 @@ export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Ch
         const problem = await withSession(pool, (session) => checkPosition(session, parsed.base, parsed.position));
         if (problem)
           throw checkpointErrors.INVALID({ id, reason: `${pool.target} has no such position: ${problem.reason}` });
+        await (await checkpoint()).endIncarnation();
         await (await checkpoint()).writePosition(value, server.identity);
       } finally {
         await pool.close();

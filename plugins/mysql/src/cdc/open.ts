@@ -1,12 +1,12 @@
-import { ACKED, cdcErrors, consumeOf } from "@mqb/cdc";
+import { ACKED, cdcErrors, consumeOf, rejectSwitchedOver } from "@mqb/cdc";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { sourceTableName, type TablePatterns } from "@mqb/sql";
 import { parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";
-import type { CdcConfig } from "./config.ts";
-import { openMirror } from "./mirror.ts";
+import { type CdcConfig, sourceName } from "./config.ts";
+import { openMirror } from "./mirror/open-mirror.ts";
 import { connectCdc, Resources } from "./resources.ts";
-import { checkServer, committedEnd } from "./server.ts";
+import { checkServer, committedEnd, endOfLog } from "./server.ts";
 import { openSnapshot } from "./snapshot.ts";
 import { describeTables, findSelectedTables, type SelectedTable, tablePatterns } from "./tables.ts";
 
@@ -15,6 +15,7 @@ const CHECKED_CASCADES = sessionKey("checked cascades");
 export async function openCdc(config: CdcConfig, context: OpenContext): Promise<Consumer> {
   const resources = new Resources(config, context, await connectCdc(config, context));
   try {
+    if (resources.consume === "mirror") await rejectSwitchedOver(context, sourceName(config));
     await resources.openCheckpoint();
     if (resources.consume !== "snapshot") await resources.acquire();
     const patterns = await resources.withSession((session) => tablePatterns(session, config));
@@ -48,6 +49,11 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
   const { config, context, consume, target } = resources;
   const server =
     consume === "snapshot" ? undefined : await resources.withSession((session) => checkServer(session, target));
+  if (server)
+    await resources.fence(
+      async () => ({ server: `mysql:${server.identity}` }),
+      async () => (await resources.withSession(endOfLog)).position,
+    );
   if (consume === "mirror") return openMirror(resources, server!, patterns);
   const { tables, unmatched } = await resources.withSession((session) => findSelectedTables(session, patterns));
   if (config.tables != null && unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
@@ -79,9 +85,13 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
 async function warnOfCascades(resources: Resources, tables: readonly SelectedTable[]): Promise<void> {
   const { session, log } = resources.context;
   if (session.has(CHECKED_CASCADES)) return;
-  const cascades = await resources.withSession((session) => unloggedCascades(session, tables));
+  const found = await resources.withSession((session) => unloggedCascades(session, tables));
   session.set(CHECKED_CASCADES, true);
-  const children = [...new Set(cascades.map(({ child }) => sourceTableName(child)))].sort();
+  const affected = new Set(found?.cascades.map(({ child }) => sourceTableName(child)));
+  const children = tables
+    .map(sourceTableName)
+    .filter((name) => affected.has(name))
+    .sort();
   if (children.length === 0) return;
   log.warn(
     `${resources.target} does not log changes made by foreign key actions (CASCADE, SET NULL), so they are not captured for ${children.join(", ")}; update or delete child rows explicitly, or use MySQL 9.6 or newer`,

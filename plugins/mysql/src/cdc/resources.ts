@@ -72,6 +72,7 @@ export class Resources extends CaptureSource<CdcConfig> {
   /** Makes the next stream start at `start`. */
   async resetPosition(start: LogEnd, server: Server): Promise<void> {
     this.forgetAcks();
+    await this.beginIncarnation();
     await this.checkpoint!.writePosition(formatPosition(start.base, start.position), server.identity);
   }
 
@@ -100,7 +101,7 @@ export class Resources extends CaptureSource<CdcConfig> {
     const position = context.session.get(ACKED) ?? stored?.value.position ?? end;
     // A run that ends before its first ack must continue from here too.
     if (!stored) {
-      await beforeCheckpoint?.();
+      await beforeCheckpoint?.(position);
       await checkpoint.writePosition(formatPosition(base, position), server.identity);
     }
     const setup = {

@@ -17,7 +17,14 @@ import { type Slab, slabBatch } from "@mqb/sdk/unstable";
 export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   if (parts.length === 1) return parts[0]!;
   const slabs = parts.map((part) => part.unsafeSlab);
-  if (slabs.every((slab) => slab !== undefined)) return joinSlabs(slabs, new PartIndex(parts));
+  const partIndex = new PartIndex(parts);
+  const joined = slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, partIndex) : joinMessages(parts);
+  if (parts.every((part) => part.positions || part.length === 0))
+    joined.positions = (index) => partIndex.read(index, (part, at) => part.positions!(at));
+  return joined;
+}
+
+function joinMessages(parts: readonly MessageBatch[]): MessageBatch {
   const messages: Message[] = [];
   for (const part of parts) for (let index = 0; index < part.length; index++) messages.push(part.at(index));
   return batchOf(messages);

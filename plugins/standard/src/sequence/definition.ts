@@ -102,6 +102,7 @@ function capabilitiesOf(settings: SequenceSettings, children: readonly ResolvedC
     bounded: true,
     changes: all.some((item) => item.changes),
     listener: all.every((item) => item.listener),
+    awaitsAcks: true,
     advances: settings.cursor_id != null || all.some((item) => item.advances),
   };
 }

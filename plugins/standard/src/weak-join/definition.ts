@@ -14,6 +14,7 @@ export const weakJoin = defineMiddleware({
   schema: weakJoinSchema,
   readOnly: true,
   effects: () => ({
+    losesPositions: true,
     writes: { metadata: ["generated"] },
     hazard: {
       reason: "may join other messages on a replay",

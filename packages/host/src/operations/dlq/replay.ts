@@ -10,6 +10,7 @@ import {
   kindOf,
   type Message,
   type MessageBatch,
+  NO_POSITIONS,
   type Outcome,
   outputDigest,
   type Publisher,
@@ -89,6 +90,7 @@ export class Replay {
 
   private async replay(letters: readonly Letter[], capture: Capture, journal: Journal): Promise<void> {
     const batch = batchOf(letters.map(({ message }) => restore(message)));
+    batch.positions = NO_POSITIONS;
     const outcomes = await this.send(batch, capture);
     const settled: string[] = [];
     let outputError: unknown;
@@ -118,6 +120,8 @@ export class Replay {
     // Such a sink would skip the letters as duplicates, or overwrite data, because it has passed their positions.
     const setting = below.output!.requiresPositions;
     if (setting !== undefined) throw reject(`${setting} accepts messages only in source order`);
+    const { load } = below.output!;
+    if (load) throw reject(`${load.setting} writes only whole inputs; correct the input, and run the load again`);
     if (!this.opened.has(path)) {
       const shared = route?.reentry(path);
       if (shared) return await (async () => await shared.send(batch, this.signal))().catch(allFailed);

@@ -52,21 +52,25 @@ export class PositionTable {
     return table;
   }
 
+  /** Deletes the rows of a route's partition, which also makes `lock` fail for their holder. */
+  static async remove(database: SqlDatabase, route: string, partition: string): Promise<void> {
+    if (await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }))
+      await database.execute(`DELETE FROM ${POSITIONS_TABLE} WHERE route = ? AND stream = ?`, [route, partition]);
+  }
+
   /**
    * Takes a new epoch in a transaction of its own, so the caller must have none open. If a former holder keeps the row
    * locked for two seconds, its session is terminated.
    * @throws A `connection` error if the lock is not released, as when a suspended process holds that of a SQLite file.
    */
   async acquire(partition: string, signal: AbortSignal): Promise<void> {
-    const { route, sink } = this.writer;
-    const held = { id: hash("sha256", JSON.stringify([route, sink, partition])), owner: randomUUID() };
-    const labels = [route, sink, partition].map((label) => label.replaceAll("\0", " "));
+    const { held, values } = this.newClaim(partition);
     const connection = await this.database.reserve(signal);
     let evictionError: unknown;
     try {
       await connection.atomically(async () => {
         const evict = await this.locks.prepareEviction?.(connection, held.id);
-        const claim = connection.execute(this.locks.claim, [held.id, ...labels, held.owner]);
+        const claim = connection.execute(this.locks.claim, values);
         const settled = claim.catch(() => {});
         while (evict && !(await within(systemClock, EVICT_AFTER_MS, settled)))
           await this.evict(evict, signal).catch((error: unknown) => (evictionError = error));
@@ -93,10 +97,28 @@ export class PositionTable {
     throw errors.FENCED({ target: this.database.target, route: this.writer.route });
   }
 
+  /**
+   * Like `lock`, for a partition that several processes write in turn. It needs no `acquire` and fences no process. The lock of a
+   * suspended process ends with the idle timeout of its transaction.
+   */
+  async lockShared(connection: SqlConnection, partition: string): Promise<string | undefined> {
+    const { held, values } = this.newClaim(partition);
+    await connection.executeOrAbort(this.locks.claim, values);
+    this.held.set(partition, held);
+    return this.lock(connection, partition);
+  }
+
   /** Sets or clears the position, in a transaction that has called `lock`. */
   async store(connection: SqlConnection, partition: string, position: string | undefined): Promise<void> {
     const update = `UPDATE ${POSITIONS_TABLE} SET last_position = ? WHERE id = ?`;
     await connection.executeOrAbort(update, [position ?? null, this.heldRow(partition).id]);
+  }
+
+  private newClaim(partition: string): { readonly held: Held; readonly values: readonly string[] } {
+    const { route, sink } = this.writer;
+    const held = { id: hash("sha256", JSON.stringify([route, sink, partition])), owner: randomUUID() };
+    const labels = [route, sink, partition].map((label) => label.replaceAll("\0", " "));
+    return { held, values: [held.id, ...labels, held.owner] };
   }
 
   private heldRow(partition: string): Held {

@@ -1,4 +1,4 @@
-import { cdcErrors, consumeOf, describeChangedTable, type PartialProgress } from "@mqb/cdc";
+import { cdcErrors, consumeOf, describeChangedTable, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
 import { type Consumer, endOfInput, type OpenContext, onAbort, type TableDescription } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
@@ -9,7 +9,7 @@ import { findPublication, findSlot, type PublishedTable } from "../server/catalo
 import { parseLsn } from "../server/lsn.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
-import { checkServer, currentPosition } from "../server/server.ts";
+import { checkServer, currentPosition, identifyServer } from "../server/server.ts";
 import { existingSlot, waitForSlot } from "../server/slot.ts";
 import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
 import { openMirror, publishSelectedTables } from "./open-mirror.ts";
@@ -66,6 +66,7 @@ async function withResources<T>(
 async function open(resources: Resources, admin: pg.Client, table: string | undefined): Promise<Consumer> {
   const { config, consume, target } = resources;
   if (consume !== "snapshot") await checkServer(admin, target);
+  if (consume === "mirror") await rejectSwitchedOver(resources.context, resources.slot);
   await resources.openCheckpoint();
   if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {
@@ -73,6 +74,11 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
     await terminateOwnSender(resources, admin, (await findSlot(admin, resources.slot))?.activePid);
     await waitForSlot(admin, config, resources.context);
   }
+  if (consume !== "snapshot")
+    await resources.fence(
+      () => identifyTimeline(resources),
+      () => resources.withConnection(currentPosition),
+    );
   if (consume === "mirror") return openMirror(resources, admin);
   const tables = await prepareTables(resources, admin, table);
   await resources.loadTypes(admin, tables);
@@ -82,6 +88,13 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   if (consume === "snapshot") return readSnapshot(resources, admin, tables, from);
   if (isDone) return openStream(resources, admin, { requiresSlot: false });
   return readThenStream(resources, admin, tables, from);
+}
+
+async function identifyTimeline(resources: Resources): Promise<{ server: string; timeline: string }> {
+  const client = await resources.connect(true);
+  const [system, timeline] = (await identifyServer(client, resources.target)).split("/");
+  await resources.disconnect(client);
+  return { server: `postgres:${system}`, timeline: `${timeline}/` };
 }
 
 async function prepareTables(

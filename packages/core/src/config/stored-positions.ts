@@ -1,0 +1,44 @@
+import type { ReplayHazard } from "../contract/effects.ts";
+import type { ReachedSink } from "../route/guarantee.ts";
+import type { Problems } from "./problem.ts";
+import type { ResolvedEndpoint } from "./resolve.ts";
+
+const OFF_ROUTE: ReplayHazard = {
+  reason: "this endpoint receives dead letters or requests, which have none",
+  remedy: "remove that setting here",
+};
+
+/** A sink would skip a message that was acked before it arrived. */
+const EARLY_ACK: ReplayHazard = {
+  reason: "the route acknowledges messages before they are written",
+  remedy: "make the input durable, and let every output confirm its writes",
+};
+
+/**
+ * Reports the sinks that require source positions and cannot get them.
+ * @returns `undefined` if no sink stores positions.
+ */
+export function checkStoredPositions(
+  input: ResolvedEndpoint,
+  output: ResolvedEndpoint,
+  sinks: readonly ReachedSink[],
+  problems: Problems,
+): { readonly isIntact: boolean } | undefined {
+  const acksLate = input.input!.redelivery === "durable" && output.output!.confirms;
+  const losses: (ReplayHazard | undefined)[] = [];
+  for (const endpoint of [input, output].flatMap(withDescendants)) {
+    const stores = endpoint.output?.storesPositions;
+    if (!stores || endpoint.definition.structural) continue;
+    const flow = sinks.find((sink) => sink.endpoint === endpoint)?.flow;
+    const loss = flow ? (flow.positionLoss ?? (acksLate ? undefined : EARLY_ACK)) : OFF_ROUTE;
+    if (flow) losses.push(loss);
+    if (!loss || stores.requiredBy === undefined) continue;
+    const message = `${stores.requiredBy} of "${endpoint.type}" needs the source position of each message, but ${loss.reason}`;
+    problems.at(...endpoint.configPath).error("MQB_CONFIG_NO_POSITION", message, loss.remedy);
+  }
+  return losses.length === 0 ? undefined : { isIntact: !losses.some(Boolean) };
+}
+
+export function withDescendants(endpoint: ResolvedEndpoint): ResolvedEndpoint[] {
+  return [endpoint, ...endpoint.children.flatMap(withDescendants)];
+}
