@@ -17,6 +17,7 @@ import type { TlsConfig } from "@mqb/net";
 import type { CheckpointStorage, PassStart } from "@mqb/sdk";
 import type { LoadPlan } from "./sink/load/contract.ts";
 import type { LoadJob } from "./sink/load/load-job.ts";
+import type { ControlContext, MirrorControl } from "./switchover/contract.ts";
 import type { TableName } from "./table-name.ts";
 
 declare module "@mqb/core/plugin" {
@@ -47,6 +48,8 @@ export interface SqlDriver {
   connect(settings: ConnectSettings, context: ConnectContext): Promise<SqlDatabase>;
   /** Implements inputs with `publication`, if the database supports them. */
   readonly changes?: ChangeCapture;
+  /** Returns `undefined` unless `options` are those of this database's CDC endpoint, for a mirror. Does no I/O. */
+  mirror?(options: unknown, context: ControlContext): MirrorControl | undefined;
 }
 
 export interface ChangeSettings {
@@ -83,6 +86,8 @@ export interface ConnectSettings {
   readonly idleTimeoutMs: number;
   readonly maxLifetimeMs: number;
   readonly testBeforeAcquire: boolean;
+  /** Apply `IDLE_LEASE_SECONDS` to every transaction. */
+  readonly holdsLeases?: boolean;
   /** Create a missing database file, unless the URL sets a mode. */
   readonly create: boolean;
 }
@@ -110,6 +115,8 @@ export interface SqlDatabase {
   readonly target: string;
   /** Returns `undefined` if there is no such table or view. */
   describe(table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined>;
+  /** Returns `undefined` if there is no such table or view. Cheaper than `describe`. */
+  traits(table: TableName): Promise<TableTraits | undefined>;
   /** Creates the queue table of `auto_create_table` unless it exists. */
   createQueueTable(table: TableName): Promise<void>;
   /** Creates a schema unless it exists, and returns whether it did. Absent if the database has no schemas. */
@@ -177,6 +184,8 @@ export interface SchemaDialect {
   readonly quote: (identifier: string) => string;
   /** Appended to CREATE TABLE. */
   readonly tableOptions?: string;
+  /** Puts `OWNER_MARK` into a CREATE TABLE statement: after its last column or constraint, or after its options. */
+  readonly ownerMark: { readonly element?: string; readonly option?: string };
   /** Explains why the database would reject or shorten a table or column name. */
   nameProblem?(name: string): string | undefined;
   /** Returns the form in which column names are compared. Absent if they are case-sensitive. */
@@ -207,6 +216,25 @@ export interface TableInfo {
   readonly uniqueKeys: readonly (readonly string[])[];
   readonly primaryKey?: readonly string[];
   readonly hasForeignKeys?: boolean;
+  /** The name of a MySQL engine, such as MyISAM, whose writes a rollback does not undo. */
+  readonly nonTransactionalEngine?: string | undefined;
+  /** Replaces `sql` in SELECT, UPDATE and DELETE to exclude the rows of the tables that inherit from this one. */
+  readonly ownRows?: string | undefined;
+  /** A rule or a deferrable unique constraint rules out an upsert, so `TableTransaction.upsert` only inserts. */
+  readonly rejectsUpserts?: boolean;
+}
+
+/** What a mirror watches on a target table. */
+export interface TableTraits {
+  /** Changes when the table is dropped and created again. Absent if the database has no such identifier. */
+  readonly id?: string;
+  /** The table was created with `SchemaDialect.ownerMark`. */
+  readonly isMarked: boolean;
+  readonly columns: readonly string[];
+  /** A trigger or rule that an ordinary write fires, as in `the trigger last_updated`. */
+  readonly trigger?: string | undefined;
+  /** A constraint that only a privileged user can suspend with `SqlConnection.actAsReplica`. */
+  readonly constraint?: string | undefined;
 }
 
 export interface ColumnInfo {
@@ -279,6 +307,8 @@ export interface KeyedTable {
 
 export interface TableTransaction {
   readonly query: (sql: Sql) => Promise<readonly (readonly unknown[])[]>;
+  /** Runs a statement that returns no rows, and returns how many it has written. */
+  readonly write: (sql: Sql) => Promise<number>;
   /** Inserts or updates rows with distinct keys, in order. Only inserts if the table has no key. */
   upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<void>;
 }

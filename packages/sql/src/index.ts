@@ -6,13 +6,14 @@ export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
 export { JSON_NULLS, SQL_CONTROL_KEYS } from "./metadata.ts";
-export { afterGrace, endPool, poolTimeout } from "./pool.ts";
+export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout } from "./pool.ts";
 export { TableRegistry } from "./sink/mirror/registry.ts";
 export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
 export { PositionTable } from "./sink/position/position-table.ts";
 export type { ForeignKey, LoadPlan, TableChanges } from "./sink/load/contract.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
 export { copyVerbatim, isInteger } from "./sink/row-text.ts";
+export { OWNER_MARK } from "./sink/schema/ddl.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";
 export { followColumns } from "./source/follow-columns.ts";
@@ -23,7 +24,11 @@ export { positionText, positionVersion } from "./state/checkpoint-store.ts";
 export { entryOf as dedupEntry, expiredNumbers as expiredDedup, numberOf as dedupNumber } from "./state/dedup-store.ts";
 export { type SqlStoreSetup, serverStateStore, sqlStateStore } from "./state/state-store.ts";
 export { TableStore } from "./state/table-store.ts";
+export { type MysqlQuoting, sqlSegments } from "./statement/lexer.ts";
 export { withPlaceholders } from "./statement/parse.ts";
+export type * from "./switchover/contract.ts";
+export { findSwitchover, MARKER_TABLE } from "./switchover/marker.ts";
+export { switchOver } from "./switchover/switchover.ts";
 export {
   mirrorTableName,
   parseTableName,
@@ -40,4 +45,4 @@ export {
   TablePatterns,
 } from "./table-pattern.ts";
 export { cdcScheme, sqlScheme } from "./uri.ts";
-export { verifyTables } from "./verify/verify.ts";
+export { type TableReport, verifyTables } from "./verify/verify.ts";

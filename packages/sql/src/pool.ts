@@ -6,6 +6,12 @@ const ABORT_GRACE_MS = 300;
 /** Grace period for queries in flight when a pool closes. */
 const CLOSE_GRACE_MS = 1000;
 
+/**
+ * The idle timeout of a transaction that may lock a lease. It is shorter than the lease, so a process that is suspended
+ * before its COMMIT does not delay its successor.
+ */
+export const IDLE_LEASE_SECONDS = 12;
+
 /** Calls `onTimeout` 300 ms after `signal` aborts. Returns a function that cancels the call. */
 export function afterGrace(signal: AbortSignal | undefined, onTimeout: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;

@@ -40,7 +40,7 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
       generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),
     };
   });
-  return { sql, hasForeignKeys: await hasForeignKeys(session, name), columns, ...(await keysOf(session, sql)) };
+  return { sql, ...(await propertiesOf(session, name)), columns, ...(await keysOf(session, sql)) };
 }
 
 function coercionOf(base: string, declared: string): Coercion | undefined {
@@ -66,12 +66,15 @@ export function nameOf(name: TableName): string {
   return qualifiedName(name, quoteName);
 }
 
-async function hasForeignKeys(session: Session, { schema, table }: TableName): Promise<boolean> {
+async function propertiesOf(
+  session: Session,
+  { schema, table }: TableName,
+): Promise<Pick<TableInfo, "hasForeignKeys" | "nonTransactionalEngine">> {
   const where = `TABLE_SCHEMA = ${schema === undefined ? "DATABASE()" : textLiteral(schema)} AND TABLE_NAME = ${textLiteral(table)}`;
-  const { rows } = await session.query(
-    `SELECT 1 FROM information_schema.KEY_COLUMN_USAGE WHERE ${where} AND REFERENCED_TABLE_NAME IS NOT NULL LIMIT 1`,
-  );
-  return rows.length > 0;
+  const foreignKey = `SELECT 1 FROM information_schema.KEY_COLUMN_USAGE WHERE ${where} AND REFERENCED_TABLE_NAME IS NOT NULL LIMIT 1`;
+  const engine = `SELECT ENGINE FROM information_schema.TABLES WHERE ${where} AND ENGINE IN (SELECT ENGINE FROM information_schema.ENGINES WHERE TRANSACTIONS = 'NO') LIMIT 1`;
+  const [hasKey, name] = (await session.query(`SELECT (${foreignKey}), (${engine})`)).rows[0]!;
+  return { hasForeignKeys: hasKey !== null, ...(name != null && { nonTransactionalEngine: String(name) }) };
 }
 
 /** MariaDB stores JSON as text with a CHECK constraint. */

@@ -1,5 +1,7 @@
 import {
   followColumns,
+  IDLE_LEASE_SECONDS,
+  OWNER_MARK,
   quoteIdentifier,
   requiringTable,
   type SqlDatabase,
@@ -16,6 +18,7 @@ import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
+import { traitsOf } from "./sink/traits.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { openSelectedQueue } from "./source/selected-queue.ts";
@@ -32,6 +35,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
     dialect: "postgres",
     target: pool.target,
     describe,
+    traits: (table) => pool.use((client) => traitsOf(client, table)),
     async createQueueTable(table) {
       if (await describe(table)) return;
       const name = [table.schema, table.table]
@@ -60,6 +64,8 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       }),
     schemaDialect: async () => ({
       quote: quoteIdentifier,
+      // A comment would need a second statement.
+      ownerMark: { element: `, CONSTRAINT ${OWNER_MARK} CHECK (true)` },
       nameProblem: (name) => (Buffer.byteLength(name) > 63 ? "the name is longer than 63 bytes" : undefined),
       systemColumns: ["tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"],
       maxColumns: 1600,
@@ -67,7 +73,9 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       rejectsColumns: (error) => (error as { cause?: { code?: unknown } }).cause?.code === TOO_MANY_COLUMNS,
       columnType: (type, native) => native ?? postgresType(type),
       async changeType(table, column, type) {
-        await pool.use((client) => client.query(`ALTER TABLE ${table} ALTER ${quoteIdentifier(column)} TYPE ${type}`));
+        const name = quoteIdentifier(column);
+        const using = type === "jsonb" ? ` USING to_jsonb(${name})` : "";
+        await pool.use((client) => client.query(`ALTER TABLE ${table} ALTER ${name} TYPE ${type}${using}`));
       },
     }),
     async prepareInsert(plan, signal) {
@@ -90,7 +98,9 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       return select === undefined ? openQueue(pool, info) : openSelectedQueue(pool, info, select);
     },
     execute(sql, values) {
-      if (!/^CREATE /.test(sql)) return pool.use((client) => execute(client, sql, values));
+      // The statement may write the lease in a checkpoint table.
+      if (!/^CREATE /.test(sql))
+        return pool.use((client) => execute(client, sql, values), undefined, IDLE_LEASE_SECONDS);
       return pool.transaction(async (client) => {
         await lockForDdl(client, CREATED_NAME.exec(sql)?.[1] ?? "");
         return execute(client, sql, values);

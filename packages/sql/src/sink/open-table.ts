@@ -11,7 +11,7 @@ import {
 } from "@mqb/sdk";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
-import { errors } from "../errors.ts";
+import { errors, invalidConfig } from "../errors.ts";
 import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
 import { writingVerb } from "../statement/lookup.ts";
 import { parseStatement } from "../statement/parse.ts";
@@ -22,7 +22,7 @@ import { ColumnRows } from "./column-rows.ts";
 import type { FieldTypes } from "./convert.ts";
 import { lookupWriter } from "./lookup.ts";
 import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
-import { changeModeOf, writesColumns } from "./mode.ts";
+import { changeModeOf, storedPositionsOf, writesColumns } from "./mode.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { payloadRows } from "./rows.ts";
 import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
@@ -156,6 +156,7 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
   if (config.insert_query != null) return loadTemplate(sink, config.insert_query, signal);
   const info = await database.describe(table, signal);
   if (!info) throw errors.NO_TABLE({ target });
+  checkEngine(sink, info);
   if (!writesColumns(config) || sink.schemaState.writes === "payload")
     return { value: await payloadWriter(sink, info, signal), signature: JSON.stringify(info) };
   sink.addedColumns.update(info.columns);
@@ -163,6 +164,16 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
   const signature = JSON.stringify([info, sink.schema.sourceKey, types, [...types.described], [...types.inferred]]);
   const map = new ColumnMap(info.columns, undefined);
   return { value: explainingRejections(columnWriter(sink, info, types), { ...sink, map }), signature };
+}
+
+/** A position can only be committed together with rows that a rollback would remove. */
+function checkEngine({ config, context, target, warnings }: Sink, info: TableInfo | undefined): void {
+  if (info?.nonTransactionalEngine === undefined || !storedPositionsOf(config, context)) return;
+  const problem = `its engine, ${info.nonTransactionalEngine}, has no transactions`;
+  const remedy = `run ALTER TABLE ${info.sql} ENGINE = InnoDB`;
+  if (config.exactly_once)
+    throw invalidConfig(`exactly_once is not possible for ${target}: ${problem}`, { hint: remedy });
+  warnings.warn(`${problem}, so changes can be applied twice after a crash or a takeover; ${remedy}`);
 }
 
 async function loadLookup(
@@ -190,6 +201,7 @@ async function loadTemplate(
   const insert = await database.prepareInsert(copy ? { ...plan, copy } : plan, signal);
   const inserted = insertedColumns(statement);
   const info = inserted && (await database.describe(parseTableName(inserted.table, "insert_query"), signal));
+  checkEngine(sink, info);
   const map = new ColumnMap(info?.columns ?? [], undefined);
   const columns = inserted?.columns.map((name) => map.find(name));
   const key = context.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
@@ -246,6 +258,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     info,
     table,
     sourceTables,
+    usesJournal: !(context.positionLink?.isIntact && storedPositionsOf(config, context)),
     route,
     log,
   });

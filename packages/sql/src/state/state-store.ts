@@ -113,7 +113,7 @@ export function serverStateStore(
     target: (url) => driver.target(url),
     connect: (url, { baseDir }) =>
       driver.connect(
-        { ...settingsOf({ url }, "output"), maxConnections: 4 },
+        { ...settingsOf({ url }, "output"), maxConnections: 4, holdsLeases: true },
         { path: "store", baseDir, log: silentLogger, signal: new AbortController().signal },
       ),
   });

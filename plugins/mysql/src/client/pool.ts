@@ -6,6 +6,7 @@ import {
   type ConnectContext,
   type ConnectSettings,
   endPool,
+  IDLE_LEASE_SECONDS,
   IDLE_TRANSACTION_SECONDS,
   invalidConfig,
   poolTimeout,
@@ -20,6 +21,8 @@ export type Isolation = "READ COMMITTED" | "READ UNCOMMITTED";
 
 /** Reports an unreachable server before the acquire timeout expires. */
 const CONNECT_MS = 10_000;
+/** The server's timeout also applies outside a transaction, so the pool closes an idle connection before it does. */
+const LEASE_IDLE_MS = (IDLE_LEASE_SECONDS - 2) * 1000;
 
 type Limits = Pick<
   ConnectSettings,
@@ -62,7 +65,12 @@ export class MysqlPool {
     const transports = await transportsTo(address, settings, context);
     for (const [n, transport] of transports.entries()) {
       const options = optionsOf(address, settings, transport);
-      const pool = new MysqlPool(() => Session.open(options), target, settings);
+      const pool = settings.holdsLeases
+        ? new MysqlPool(() => Session.open(options, IDLE_LEASE_SECONDS), target, {
+            ...settings,
+            idleTimeoutMs: LEASE_IDLE_MS,
+          })
+        : new MysqlPool(() => Session.open(options), target, settings);
       try {
         await pool.openInitial(context.signal);
         return pool;

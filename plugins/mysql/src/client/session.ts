@@ -61,7 +61,8 @@ export class Session {
     });
   }
 
-  static async open(options: ConnectionOptions): Promise<Session> {
+  /** @param idleSeconds Makes the server close the connection, and so release its locks, if it is idle for this long. */
+  static async open(options: ConnectionOptions, idleSeconds?: number): Promise<Session> {
     const { createConnection } = await import("mysql2");
     const connection = createConnection(options);
     await new Promise<void>((resolve, reject) => {
@@ -71,7 +72,7 @@ export class Session {
     const bare = new Session(connection, 0, "");
     const timer = setTimeout(() => bare.destroy(), options.connectTimeout);
     try {
-      await bare.query(SESSION);
+      await bare.query(idleSeconds === undefined ? SESSION : `${SESSION}, @@SESSION.wait_timeout = ${idleSeconds}`);
       const { rows } = await bare.query("SELECT @@max_allowed_packet, VERSION()");
       const [maxPacket, version] = rows[0]!;
       return new Session(connection, Number(maxPacket), String(version));

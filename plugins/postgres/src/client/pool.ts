@@ -1,6 +1,13 @@
 import { tlsFailure } from "@mqb/net";
 import { AbortScope, errors as commonErrors, type MqbError, orAborted } from "@mqb/sdk";
-import { afterGrace, type ConnectContext, type ConnectSettings, endPool, poolTimeout } from "@mqb/sql";
+import {
+  afterGrace,
+  type ConnectContext,
+  type ConnectSettings,
+  endPool,
+  IDLE_LEASE_SECONDS,
+  poolTimeout,
+} from "@mqb/sql";
 import type pg from "pg";
 import { classify } from "./classify.ts";
 import {
@@ -18,8 +25,12 @@ import { target as targetOf } from "./url.ts";
 /** A pooler may run each transaction on another server connection, so each one carries its settings. */
 const BEGIN_BEHIND_POOLER = `BEGIN; ${setStatements("LOCAL")}`;
 
-export function beginStatement(client: pg.ClientBase): string {
-  return isBehindPooler(client) ? BEGIN_BEHIND_POOLER : "BEGIN";
+/** @param idleSeconds Makes the server end the session, and so release its locks, if the transaction is idle for this long. */
+export function beginStatement(client: pg.ClientBase, idleSeconds?: number): string {
+  const begin = isBehindPooler(client) ? BEGIN_BEHIND_POOLER : "BEGIN";
+  return idleSeconds === undefined
+    ? begin
+    : `${begin}; SET LOCAL idle_in_transaction_session_timeout = '${idleSeconds}s'`;
 }
 
 /** A pool, or a reserved connection whose operations join its open transaction. */
@@ -79,14 +90,18 @@ export class PostgresPool {
     }
   }
 
-  /** Runs `work` on one server connection, which is discarded after a `connection` error. */
-  use<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.run(work, (client) => isBehindPooler(client) && BEGIN_BEHIND_POOLER, signal);
+  /**
+   * Runs `work` on one server connection, which is discarded after a `connection` error.
+   * @param idleSeconds See `beginStatement`. Behind a pooler, even one statement needs a transaction.
+   */
+  use<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal, idleSeconds?: number): Promise<T> {
+    return this.run(work, (client) => isBehindPooler(client) && beginStatement(client, idleSeconds), signal);
   }
 
   /** Commits if `work` resolves, and rolls back otherwise. */
   transaction<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.run(work, beginStatement, signal);
+    const idleSeconds = this.settings.holdsLeases ? IDLE_LEASE_SECONDS : undefined;
+    return this.run(work, (client) => beginStatement(client, idleSeconds), signal);
   }
 
   /** Like `use`, for `work` that starts and ends a transaction itself. */

@@ -7,7 +7,6 @@ import { execute } from "./query.ts";
 
 const INSUFFICIENT_PRIVILEGE = "42501";
 const AS_REPLICA = "SET LOCAL session_replication_role = replica";
-const IDLE_TIMEOUT = `SET LOCAL idle_in_transaction_session_timeout = '${IDLE_TRANSACTION_SECONDS}s'`;
 
 /**
  * Implements `SqlDatabase.reserve`. All settings are local to a transaction, so it works behind a pooler.
@@ -20,10 +19,10 @@ export function reserve(pool: PostgresPool, databaseOn: (connections: Connection
     target,
     hasTransactionalDdl: true,
     hold: (work, signal) => pool.hold(work, signal),
-    begin: (client, isShort) =>
-      client.query(
-        [beginStatement(client), isShort && IDLE_TIMEOUT, isReplica && AS_REPLICA].filter(Boolean).join("; "),
-      ),
+    begin(client, isShort) {
+      const begin = beginStatement(client, isShort ? IDLE_TRANSACTION_SECONDS : undefined);
+      return client.query(isReplica ? `${begin}; ${AS_REPLICA}` : begin);
+    },
     command: (client, sql) => client.query(sql),
     async commit(client) {
       // The server reports no error if the transaction has already failed.

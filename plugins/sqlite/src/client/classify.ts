@@ -11,6 +11,7 @@ const UNUSABLE = [2, 3, 4, 8, 9, 11, 14, 15, 17, 22, 23, 26];
 const SCHEMA_MISMATCH =
   /^(?:no such |table .* has (?:no column|\d+ (?:columns|values))|ON CONFLICT clause does not match|cannot (?:modify|INSERT|UPDATE|UPSERT|start a transaction|commit|rollback)|unsafe use of|foreign key mismatch|ambiguous column|malformed database schema|database schema has changed|unknown (?:function|database))/;
 const MISUSE = 21;
+const LOCK_HOLDER = "by a long transaction or by a suspended process, which must be resumed or killed";
 /** Recognizes errors by message if the provider omits the code, as `@photostructure/sqlite` does in `all`. */
 const BY_TEXT: readonly (readonly [RegExp, number])[] = [
   [/^database is locked/, BUSY],
@@ -29,7 +30,7 @@ export function classify(error: unknown, target: string): MqbError {
   if (isMqbError(error)) return error;
   const reason = (error as Error).message;
   const code = primaryCode(error);
-  if (isBusy(error)) return commonErrors.THROTTLED({ target, reason }, { cause: error });
+  if (isBusy(error)) return commonErrors.THROTTLED({ target, reason: `${reason}, ${LOCK_HOLDER}` }, { cause: error });
   if (isTransient(error) || UNUSABLE.includes(code ?? 0) || SCHEMA_MISMATCH.test(reason))
     return sqlErrors.ENVIRONMENT({ target, reason }, { cause: error });
   if (code === MISUSE || /database is not open|statement has been finalized/i.test(reason)) {

@@ -7,6 +7,7 @@ import type { TableName } from "../../table-name.ts";
 import { UNNAMED_COLUMN } from "../column-map.ts";
 import type { TableSetup } from "../open-table.ts";
 import { TableDdl } from "../schema/ddl.ts";
+import { allowingNulls } from "../unstorable.ts";
 import type { ForeignKey, LoadOptions, TableChanges } from "./contract.ts";
 import { splitScript } from "./script.ts";
 
@@ -127,7 +128,8 @@ export class LoadJob {
   async create(table: TableName, { withKey }: { readonly withKey: boolean }): Promise<void> {
     const { dialect, target } = this.setup;
     const ddl = new TableDdl(this.connection, this.ddl.dialect, dialect, table, target);
-    await ddl.create(withKey ? this.definition : { ...this.definition, primaryKey: [] });
+    const definition = allowingNulls(this.definition, this.setup.config);
+    await ddl.create(withKey ? definition : { ...definition, primaryKey: [] });
     this.hasContent = true;
   }
 

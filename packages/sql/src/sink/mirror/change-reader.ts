@@ -41,6 +41,8 @@ export interface ChangeSetup extends RecordSetup {
   readonly table: KeyedTable;
   /** The first two source tables seen by this sink. */
   readonly sourceTables: Set<string>;
+  /** No stored position recognizes a replay. */
+  readonly usesJournal: boolean;
 }
 
 /** Translates change events to operations on one table. */
@@ -75,7 +77,7 @@ export class ChangeReader {
     else if (event && this.keyColumns.length === 0) change = await this.readKeyless(batch, index, event, verifySchema);
     else if (event?.operation === "delete") change = { type: "delete", key: this.deletedKey(batch, index, event) };
     else change = await this.readWrite(batch, index, event, verifySchema);
-    if (event?.position === undefined) return change;
+    if (event?.position === undefined || !this.setup.usesJournal) return change;
     // An event counts as new if it is replayed through another transform or into a table with more columns.
     const identity = `${event.table}\0${event.position}\0${change.type === "write" ? change.row.size : 0}\0`;
     const digest = hash("sha256", Buffer.concat([Buffer.from(identity), batch.payload(index)]), "buffer");

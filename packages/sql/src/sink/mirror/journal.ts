@@ -23,7 +23,8 @@ export interface JournalSetup {
 }
 
 /**
- * Records the most recent change events in the transaction that applies them, so that a replay can skip them.
+ * Records the most recent change events in the transaction that applies them, so that a replay can skip them. It is
+ * used only where the sink stores no positions, as for events that a broker forwards.
  *
  * Upserts and deletes alone converge when replayed, but an event that omits unchanged columns depends on the stored
  * row: replaying a swap of two keys would swap those values back. The journal stores digests instead of the highest

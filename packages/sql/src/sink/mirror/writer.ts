@@ -23,7 +23,7 @@ export class ChangeWriter {
   async write(batch: MessageBatch, attempt: Attempt): Promise<void> {
     const { signal } = attempt;
     const { table, warnings } = this.setup;
-    const journal = (this.journal ??= await Journal.open(this.setup, signal));
+    const journal = this.setup.usesJournal ? (this.journal ??= await Journal.open(this.setup, signal)) : undefined;
     const valid = new Map<number, Change>();
     for (let i = 0; i < batch.length; i++) {
       try {
@@ -34,7 +34,7 @@ export class ChangeWriter {
     }
     await attempt.write([...valid.keys()], [...valid.values()], async (changes, positions) => {
       try {
-        const remaining = journal.skipApplied(changes);
+        const remaining = journal?.skipApplied(changes) ?? changes;
         await this.commit(journal, remaining, signal);
         attempt.skipDuplicates(positions, changes.length - remaining.length);
       } catch (error) {
@@ -55,7 +55,7 @@ export class ChangeWriter {
   }
 
   private async commit(
-    journal: Journal,
+    journal: Journal | undefined,
     changes: readonly Change[],
     signal: AbortSignal,
     conflicting?: Write,
@@ -66,8 +66,8 @@ export class ChangeWriter {
       const statements = new ChangeStatements(transaction, info, table);
       if (conflicting) await statements.deleteConflicts(conflicting);
       await statements.apply(changes);
-      await journal.record(transaction, changes);
+      await journal?.record(transaction, changes);
     }, signal);
-    journal.endReplay();
+    journal?.endReplay();
   }
 }
