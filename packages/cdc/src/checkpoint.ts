@@ -50,7 +50,7 @@ export interface StoredPosition {
  * `backfill` is the progress of `capture_all`, `tables` the state of a mirror, `history` what a mirror remembers of
  * earlier events, and `reader` the leader's server process.
  */
-const DOCUMENTS = ["incarnation", "backfill", "tables", "reader"] as const;
+const DOCUMENTS = ["incarnation", "backfill", "tables", "history", "reader"] as const;
 type Document = (typeof DOCUMENTS)[number];
 type Context = Pick<CheckpointContext, "baseDir" | "clock" | "openStore">;
 

@@ -12,11 +12,12 @@ export {
 export { OptionReport, type ProbeReport, probeCapture } from "./diagnostics.ts";
 export { cdcErrors, DecodeError } from "./errors.ts";
 export { ChangeFields, type ChangeNames, changeNames } from "./fields.ts";
+export { HeldCheckpoint } from "./held-checkpoint.ts";
 export { ChangeLog } from "./log.ts";
 export type { ChangeFilter } from "./log-consumer.ts";
 export { MirrorConsumer, type MirrorSource } from "./mirror-consumer.ts";
 export { isRewritten, MirrorState, type MirrorTable, type TablePart } from "./mirror-state.ts";
-export { rejectSelfMirror, type SessionLock } from "./mirror-target.ts";
+export { rejectSelfMirror, rejectSwitchedOver, type SessionLock } from "./mirror-target.ts";
 export type { PartialProgress } from "./phased-consumer.ts";
 export {
   labelOf,

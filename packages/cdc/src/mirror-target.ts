@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
-import type { OpenContext } from "@mqb/sdk";
-import { type Dialect, mirrorTargets, type SourceTable, sourceTableName } from "@mqb/sql";
+import { endOfInput, type OpenContext, sessionKey } from "@mqb/sdk";
+import { type Dialect, findSwitchover, MARKER_TABLE, mirrorTargets, type SourceTable, sourceTableName } from "@mqb/sql";
 import { cdcErrors } from "./errors.ts";
 
 type Context = Pick<OpenContext, "local" | "route">;
@@ -35,4 +35,33 @@ export async function rejectSelfMirror(
     for (const { schema = String(row[0]), table } of names.map(target.tableFor))
       if (folded.has(`${schema}.${table}`.toLowerCase())) throw cdcErrors.SELF_MIRROR({ table: `${schema}.${table}` });
   }
+}
+
+/** Set once the route has found its target without a switchover. */
+const HAS_STARTED = sessionKey("started before a switchover");
+
+/**
+ * Keeps a mirror away from a target that the application owns since `mqb switchover`. A route that was running at the
+ * time ends, and any other fails. Call it before anything is created, and again with the tables once the lease is held.
+ * @param owner The slot or cursor of the mirror.
+ */
+export async function rejectSwitchedOver(
+  context: Context & Pick<OpenContext, "session" | "log">,
+  owner: string,
+  tables: readonly SourceTable[] = [],
+): Promise<void> {
+  for (const { database, tableFor } of mirrorTargets(context)) {
+    const marker = await findSwitchover(database, owner, tables.map(sourceTableName).map(tableFor));
+    if (!marker) continue;
+    const error = cdcErrors.SWITCHED_OVER(
+      { target: database.target, time: marker.time },
+      {
+        hint: `to mirror into these tables again, run in the target: DELETE FROM ${MARKER_TABLE} WHERE mirror = '${marker.mirror}'`,
+      },
+    );
+    if (marker.mirror !== owner || !context.session.has(HAS_STARTED)) throw error;
+    context.log.warn(error.message);
+    throw endOfInput();
+  }
+  context.session.set(HAS_STARTED, true);
 }

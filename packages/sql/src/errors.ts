@@ -136,6 +136,10 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "config",
     message: (p) => `cannot compare the tables: ${p.reason}`,
   }),
+  SWITCHOVER: errorRow<{ reason: string }>({
+    kind: "config",
+    message: (p) => `cannot switch over: ${p.reason}`,
+  }),
   SCHEMA_CHANGED: errorRow<{ target: string }>({
     kind: "retryable",
     message: (p) => `the definition of ${p.target} changed during a write`,

@@ -1,6 +1,7 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { cdcScheme, serverStateStore, SQL_CONTROL_KEYS, type SqlDriver, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
+import { mirrorControl } from "./cdc/control.ts";
 import { mysqlCdc } from "./cdc/endpoint.ts";
 import { MysqlPool } from "./client/pool.ts";
 import { parseAddress, target } from "./client/url.ts";
@@ -27,6 +28,7 @@ const mysqlDriver: SqlDriver = {
     return typeof address === "string" ? address : undefined;
   },
   target,
+  mirror: mirrorControl,
   connect: async (settings, context) => mysqlDatabase(await MysqlPool.connect(settings, context)),
 };
 

@@ -1,6 +1,7 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { cdcScheme, serverStateStore, SQL_CONTROL_KEYS, type SqlDriver, sqlScheme, sqlx } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
+import { mirrorControl } from "./cdc/control.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";
 import { changeCapture } from "./cdc/sqlx-capture.ts";
 import { PostgresPool } from "./client/pool.ts";
@@ -29,6 +30,7 @@ const postgresDriver: SqlDriver = {
   },
   target,
   changes: changeCapture,
+  mirror: mirrorControl,
   connect: async (settings, context) => postgresDatabase(await PostgresPool.connect(settings, context)),
 };
 

@@ -11,6 +11,7 @@ import { tap, top } from "./monitor.ts";
 import { run } from "./run.ts";
 import { checkpointReset, checkpointSet, checkpointShow, stateCheck, stateRepair } from "./state.ts";
 import { status } from "./status.ts";
+import { switchover } from "./switchover.ts";
 import { test } from "./test.ts";
 import { verify } from "./verify.ts";
 
@@ -19,6 +20,7 @@ export const COMMANDS: readonly CommandDefinition[] = [
   run,
   copy,
   verify,
+  switchover,
   init,
   check,
   test,

@@ -27,5 +27,6 @@ export {
   routeTap,
 } from "./routes.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
+export { switchover } from "./switchover.ts";
 export { routeTest } from "./test/test.ts";
-export { verify } from "./verify.ts";
+export { verify, verifyRepair } from "./verify.ts";

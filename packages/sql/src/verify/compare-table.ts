@@ -20,7 +20,7 @@ export interface TableComparison {
   readonly missing: number;
   readonly extra: number;
   readonly changed: number;
-  /** The target lacks these columns. They are compared as NULL. */
+  /** The target lacks these columns. Rows are compared as if they were NULL there. */
   readonly missingColumns: string[];
   readonly examples: RowDifference[];
 }
@@ -28,6 +28,8 @@ export interface TableComparison {
 export interface OpenTable {
   readonly database: SqlDatabase;
   readonly info: TableInfo;
+  /** Selects the rows to compare. Default: all. */
+  readonly query?: string | undefined;
   /** Those of a target apply to the values of the source before they are compared. */
   readonly conversions?: Conversions | undefined;
 }
@@ -47,15 +49,15 @@ export async function compareTable(
   target: OpenTable | undefined,
   { maxExamples, signal }: CompareOptions,
 ): Promise<TableComparison> {
-  const counterpart = ({ name }: ColumnInfo): ColumnInfo | undefined =>
-    target?.info.columns.find((column) => column.name === name) ??
-    target?.info.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+  const counterparts = matchColumns(source.info.columns, target?.info.columns ?? []);
+  const counterpart = (column: ColumnInfo): ColumnInfo | undefined => counterparts.get(column);
   // PostgreSQL does not publish generated columns.
   const columns = source.info.columns.filter((column) => !column.generated || counterpart(column));
-  const isKey = source.info.primaryKey?.length
-    ? (column: ColumnInfo) => source.info.primaryKey!.includes(column.name)
-    : (column: ColumnInfo) =>
-        !target?.info.primaryKey?.length || target.info.primaryKey.includes(counterpart(column)?.name ?? "");
+  const key = [
+    source.info.primaryKey?.map((name) => columns.find((column) => column.name === name)),
+    target?.info.primaryKey?.map((name) => columns.find((column) => counterpart(column)?.name === name)),
+  ].find((candidate) => candidate?.length && !candidate.includes(undefined));
+  const isKey = (column: ColumnInfo): boolean => key?.includes(column) ?? true;
   const [keys, values] = [columns.filter(isKey), columns.filter((column) => !isKey(column))];
 
   const diff = new RowDiff(MAX_MEMORY_BYTES);
@@ -75,7 +77,7 @@ export async function compareTable(
     const [encodeKey, encodeValues] = [encoder(keys, MAX_KEY_LENGTH), encoder(values, MAX_VALUE_LENGTH)];
     let rows = 0;
     try {
-      const prepared = await table.database.prepareScan({ from: table.info, rfc3339: false });
+      const prepared = await table.database.prepareScan({ from: table.query ?? table.info, rfc3339: false });
       await prepared.run(async ({ bytes, starts, ends, jsonNulls }) => {
         signal.throwIfAborted();
         failed.signal.throwIfAborted();
@@ -112,6 +114,18 @@ export async function compareTable(
   } finally {
     diff.dispose();
   }
+}
+
+/** A name may differ in case, unless that target column belongs to another source column. */
+function matchColumns(source: readonly ColumnInfo[], target: readonly ColumnInfo[]): Map<ColumnInfo, ColumnInfo> {
+  const matches = new Map<ColumnInfo, ColumnInfo>();
+  const free = new Set(target);
+  for (const fold of [String, (name: string) => name.toLowerCase()])
+    for (const column of source.filter((item) => !matches.has(item))) {
+      const match = [...free].find(({ name }) => fold(name) === fold(column.name));
+      if (match && free.delete(match)) matches.set(column, match);
+    }
+  return matches;
 }
 
 /** Encodes some columns of a row as a JSON array on one line. */

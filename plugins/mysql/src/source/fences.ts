@@ -1,8 +1,15 @@
-import type { Fences } from "@mqb/sql";
+import type { ColumnInfo, Fences } from "@mqb/sql";
 import type { Isolation, Connections } from "../client/pool.ts";
+import { quoteName } from "../literal.ts";
 
 /** Small enough that a busy table rarely changes within it between two queries. */
 const CHUNK_ROWS = 50_000;
+
+/** A select list whose result changes with the values of these columns in any row. */
+export function checksumOf(columns: readonly ColumnInfo[]): string {
+  const row = columns.map(({ name }) => `IFNULL(CRC32(CAST(${quoteName(name)} AS BINARY)), '')`).join(", ");
+  return `COUNT(*), SUM(CRC32(CONCAT_WS(',', ${row})))`;
+}
 
 /** Queries on a range of cursor values. */
 export interface CursorRanges {

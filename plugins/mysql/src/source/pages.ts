@@ -13,7 +13,7 @@ import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import { kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
-import { prepareFences } from "./fences.ts";
+import { checksumOf, prepareFences } from "./fences.ts";
 import { RowBytes, type ValueForm } from "./row-bytes.ts";
 
 const FIRST_BYTES = 64 * 1024;
@@ -64,9 +64,8 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
         checksumQuery(first, last) {
           // An update can leave a value that is not unique unchanged, as a second one within the same second does.
           const compared = isUnique(table, keyNames) ? key : table.columns;
-          const row = compared.map(({ name }) => `IFNULL(CRC32(CAST(${quoteName(name)} AS BINARY)), '')`).join(", ");
           const range = bound(cursors, ">=", first) + bound(cursors, "<=", last);
-          return `SELECT ${mode}COUNT(*), SUM(CRC32(CONCAT_WS(',', ${row}))) FROM ${table.sql} WHERE ${hasKey}${range}`;
+          return `SELECT ${mode}${checksumOf(compared)} FROM ${table.sql} WHERE ${hasKey}${range}`;
         },
       }),
   };

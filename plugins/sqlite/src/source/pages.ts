@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { BufferPool, type Slab } from "@mqb/sdk/unstable";
 import {
   type ColumnInfo,
@@ -81,33 +82,58 @@ export async function prepareScan(session: Access, { from }: ScanSource): Promis
     throw sqlErrors.STATEMENT({ field: "table", reason: "its columns hide the rowid; rename one in a query" });
   const run = (sql: string, ...values: unknown[]) =>
     session.use(() => session.prepare(sql).all(...values) as unknown[][]);
+  const scan = async (sql: string, onPage: (page: RowPage) => Promise<void>): Promise<void> => {
+    const readRows = rowReader(session, table.columns, new BufferPool());
+    // Rows that are added later are not read, or a copy of a table into itself would never end.
+    const [[lowest, highest]] = (await run(
+      `SELECT (SELECT min(${rowid}) FROM ${sql}), (SELECT max(${rowid}) FROM ${sql})`,
+    )) as [[bigint | null, bigint]];
+    const range = `FROM ${sql} AS mqb_row WHERE ${rowid} BETWEEN ? AND ? ORDER BY ${rowid}`;
+    for (let start = lowest, limit = 16; start !== null; ) {
+      const [next] = (await run(`SELECT ${rowid} ${range} LIMIT 1 OFFSET ?`, start, highest, BigInt(limit))) as [
+        bigint,
+      ][];
+      const page = await readRows(`${range} LIMIT -1`, [start, next ? next[0] - 1n : highest]);
+      limit = Math.min(Math.ceil((limit * SCAN_PAGE_BYTES) / (page.bytes.length + 1)), 8 * limit, MAX_SCAN_ROWS);
+      start = next?.[0] ?? null;
+      await onPage(page);
+    }
+  };
   return {
     table,
     async run(onPage) {
-      let { sql } = table;
-      const first = await run(`SELECT ${rowid} FROM ${sql} LIMIT 1`).catch(() => undefined);
-      if (typeof from === "string" || typeof first?.[0]?.[0] !== "bigint") {
-        await run(`CREATE TEMP TABLE mqb_scan (${table.columns.map(({ name }) => quoteIdentifier(name)).join(", ")})`);
-        await run(`INSERT INTO temp.mqb_scan SELECT * FROM ${sql}`);
-        sql = "temp.mqb_scan";
-      }
-      const readRows = rowReader(session, table.columns, new BufferPool());
-      // Rows that are added later are not read, or a copy of a table into itself would never end.
-      const [[lowest, highest]] = (await run(
-        `SELECT (SELECT min(${rowid}) FROM ${sql}), (SELECT max(${rowid}) FROM ${sql})`,
-      )) as [[bigint | null, bigint]];
-      const range = `FROM ${sql} AS mqb_row WHERE ${rowid} BETWEEN ? AND ? ORDER BY ${rowid}`;
-      for (let start = lowest, limit = 16; start !== null; ) {
-        const [next] = (await run(`SELECT ${rowid} ${range} LIMIT 1 OFFSET ?`, start, highest, BigInt(limit))) as [
-          bigint,
-        ][];
-        const page = await readRows(`${range} LIMIT -1`, [start, next ? next[0] - 1n : highest]);
-        limit = Math.min(Math.ceil((limit * SCAN_PAGE_BYTES) / (page.bytes.length + 1)), 8 * limit, MAX_SCAN_ROWS);
-        start = next?.[0] ?? null;
-        await onPage(page);
+      const first =
+        typeof from === "string"
+          ? undefined
+          : await run(`SELECT ${rowid} FROM ${table.sql} LIMIT 1`).catch(() => undefined);
+      if (first?.length === 0) return;
+      if (typeof first?.[0]?.[0] === "bigint") return scan(table.sql, onPage);
+      const copy = `temp.mqb_scan_${randomBytes(8).toString("hex")}`;
+      const columns = table.columns.map(({ name }) => quoteIdentifier(name)).join(", ");
+      await writeTemporary(session, `CREATE TABLE ${copy} (${columns})`);
+      try {
+        await writeTemporary(session, `INSERT INTO ${copy} SELECT * FROM ${table.sql}`);
+        await scan(copy, onPage);
+      } finally {
+        // It is dropped with the connection otherwise.
+        await writeTemporary(session, `DROP TABLE ${copy}`).catch(() => {});
       }
     },
   };
+}
+
+/** `query_only`, which a read-only connection has, also forbids changes to temporary tables. */
+function writeTemporary(session: Access, sql: string): Promise<void> {
+  return session.use(() => {
+    const setReadOnly = (value: bigint) => session.prepare(`PRAGMA query_only = ${value}`).run();
+    const [isReadOnly] = session.prepare("SELECT * FROM pragma_query_only").get() as [bigint];
+    setReadOnly(0n);
+    try {
+      session.prepare(sql).run();
+    } finally {
+      setReadOnly(isReadOnly);
+    }
+  });
 }
 
 async function describeQuery(session: Access, query: string): Promise<TableInfo> {

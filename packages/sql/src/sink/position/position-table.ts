@@ -52,10 +52,13 @@ export class PositionTable {
     return table;
   }
 
-  /** Deletes the rows of a route's partition, which also makes `lock` fail for their holder. */
-  static async remove(database: SqlDatabase, route: string, partition: string): Promise<void> {
-    if (await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }))
-      await database.execute(`DELETE FROM ${POSITIONS_TABLE} WHERE route = ? AND stream = ?`, [route, partition]);
+  /** Deletes the rows of some of a route's partitions, which also makes `lock` fail for their holder. */
+  static async remove(database: SqlDatabase, route: string, matches: (partition: string) => boolean): Promise<void> {
+    if (!(await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }))) return;
+    for (const [id, stream] of await database.execute(`SELECT id, stream FROM ${POSITIONS_TABLE} WHERE route = ?`, [
+      route,
+    ]))
+      if (matches(String(stream))) await database.execute(`DELETE FROM ${POSITIONS_TABLE} WHERE id = ?`, [id!]);
   }
 
   /**

@@ -1,4 +1,11 @@
-import { cdcErrors, MirrorConsumer, MirrorState, rejectSelfMirror, type SessionLock } from "@mqb/cdc";
+import {
+  cdcErrors,
+  MirrorConsumer,
+  MirrorState,
+  rejectSelfMirror,
+  rejectSwitchedOver,
+  type SessionLock,
+} from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
 import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
@@ -30,6 +37,7 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
   const found = await existingSlot(admin, config, target);
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   if (state.isNew && unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
+  await rejectSwitchedOver(context, slot, tables);
   await rejectSelfMirror(context, DATABASE_LOCK, tables, (sql) => admin.query(sql));
   await publishSelectedTables(resources, admin, tables);
   if (!found) {

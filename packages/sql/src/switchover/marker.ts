@@ -1,0 +1,51 @@
+import type { SqlDatabase } from "../contract.ts";
+import type { TableName } from "../table-name.ts";
+
+export const MARKER_TABLE = "mqb_switchovers";
+
+/** The record of a switchover in its target. It keeps every mirror away from the tables, which the application now owns. */
+export interface SwitchoverMarker {
+  /** The slot or cursor of the mirror. */
+  readonly mirror: string;
+  /** An RFC 3339 timestamp. */
+  readonly time: string;
+  /** The target tables. */
+  readonly tables: readonly TableName[];
+}
+
+/** Returns the switchover of this mirror, or of any of these target tables. Creates nothing. */
+export async function findSwitchover(
+  database: SqlDatabase,
+  mirror: string,
+  tables: readonly TableName[],
+): Promise<SwitchoverMarker | undefined> {
+  if (!(await hasMarkerTable(database))) return undefined;
+  const rows = await database.execute(`SELECT mirror, switched_at, table_names FROM ${MARKER_TABLE}`, []);
+  const markers = rows.map(([owner, time, names]) => ({
+    mirror: String(owner),
+    time: String(time),
+    tables: JSON.parse(String(names)) as TableName[],
+  }));
+  return (
+    markers.find((marker) => marker.mirror === mirror) ??
+    markers.find((marker) => marker.tables.some((own) => tables.some(({ written }) => written === own.written)))
+  );
+}
+
+/** An empty table has no effect. */
+export async function createMarkerTable(database: SqlDatabase): Promise<void> {
+  if (await hasMarkerTable(database)) return;
+  const text = database.dialect === "mysql" ? "LONGTEXT" : "TEXT";
+  const columns = `mirror VARCHAR(255) PRIMARY KEY, switched_at VARCHAR(32) NOT NULL, table_names ${text} NOT NULL`;
+  const { tableOptions = "" } = await database.schemaDialect();
+  await database.execute(`CREATE TABLE IF NOT EXISTS ${MARKER_TABLE} (${columns})${tableOptions}`, []);
+}
+
+export async function writeMarker(database: SqlDatabase, { mirror, time, tables }: SwitchoverMarker): Promise<void> {
+  const insert = `INSERT INTO ${MARKER_TABLE} (mirror, switched_at, table_names) VALUES (?, ?, ?)`;
+  await database.execute(insert, [mirror, time, JSON.stringify(tables)]);
+}
+
+async function hasMarkerTable(database: SqlDatabase): Promise<boolean> {
+  return (await database.describe({ table: MARKER_TABLE, written: MARKER_TABLE })) !== undefined;
+}
