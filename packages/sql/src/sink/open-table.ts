@@ -21,6 +21,7 @@ import { ColumnMap } from "./column-map.ts";
 import { ColumnRows } from "./column-rows.ts";
 import type { FieldTypes } from "./convert.ts";
 import { lookupWriter } from "./lookup.ts";
+import { hasUniqueKey } from "./mirror/definition.ts";
 import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
 import { changeModeOf, storedPositionsOf, writesColumns } from "./mode.ts";
 import { SqlPublisher } from "./publisher.ts";
@@ -98,7 +99,8 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
       rejectionWithoutTable: (batch, index) => schema.rejectionWithoutTable(batch, index),
       describeInput: async () =>
         writesColumns(config) && config.auto_create_table && !state.schemaState.writes ? context.describeInput() : [],
-      hasForeignKeys: async () => (foreignKeys ??= (await database.describe(table))?.hasForeignKeys === true),
+      hasForeignKeys: async () =>
+        !setup.mirrored && (foreignKeys ??= (await database.describe(table))?.hasForeignKeys === true),
     },
   });
 }
@@ -189,11 +191,8 @@ async function loadLookup(
   return { value: writer, signature: lookup.signature ?? "" };
 }
 
-async function loadTemplate(
-  { config, context, database, dialect, target, warnings }: Sink,
-  query: string,
-  signal: AbortSignal,
-): Promise<Loaded<BatchWriter>> {
+async function loadTemplate(sink: Sink, query: string, signal: AbortSignal): Promise<Loaded<BatchWriter>> {
+  const { config, context, database, dialect, target, warnings } = sink;
   const statement = parseStatement(query, "insert_query");
   const plan = planInsert(statement);
   const plain = config.bulk_copy ? plainColumns(statement) : undefined;
@@ -225,7 +224,7 @@ async function payloadWriter({ database }: Sink, { sql }: TableInfo, signal: Abo
 
 function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWriter {
   const { config, context, database, target, warnings, sourceTables } = sink;
-  const { sql, columns, uniqueKeys } = info;
+  const { sql, columns } = info;
   const map = new ColumnMap(columns, undefined);
   const resolve = (field: string, name: string): string => {
     const column = map.find(name);
@@ -233,8 +232,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     return column.name;
   };
   const key = config.key == null ? inheritedKey(sink, info) : keyNames(config.key).map((name) => resolve("key", name));
-  if (key.length > 0 && !uniqueKeys.some((unique) => sameNames(unique, key)))
-    throw errors.NO_UNIQUE_KEY({ key, target });
+  if (key.length > 0 && !hasUniqueKey(info, key)) throw errors.NO_UNIQUE_KEY({ key, target });
   const extra = config.extra_column == null ? undefined : resolve("extra_column", config.extra_column);
   // A table that this route created has no rules or row security, which COPY would bypass.
   const copy =
@@ -248,14 +246,18 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));
   if (sink.mode !== "apply") return writeRows;
   const { route, log } = context;
-  const rowKey = key.length > 0 ? key : (info.primaryKey ?? []);
+  const { mirrored } = sink;
+  const sourceKey = mirrored?.record.isDescribed ? mirrored.record.key : undefined;
+  const rowKey = key.length > 0 ? key : (sourceKey ?? info.primaryKey ?? []);
   const table = database.keyedTable(info, rowKey);
   const changes = new ChangeWriter({
     ...setup,
     key: rowKey,
     database,
     name: sink.table,
-    info,
+    // A mirror writes as a replica, which no foreign key observes.
+    info: mirrored ? { ...info, hasForeignKeys: false } : info,
+    mirrored,
     table,
     sourceTables,
     usesJournal: !(context.positionLink?.isIntact && storedPositionsOf(config, context)),
@@ -266,20 +268,17 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
 }
 
 /** The key by which `columns: detect` upserts the rows of a cursor: the source's primary key, if the table has it. */
-function inheritedKey({ config, context, schema, warnings }: Sink, { columns, uniqueKeys }: TableInfo): string[] {
+function inheritedKey({ config, context, schema, warnings }: Sink, info: TableInfo): string[] {
+  const { columns, uniqueKeys } = info;
   if (config.columns !== "detect" || config.bulk_copy || !context.routeInput?.rereadsRows) return [];
   const map = new ColumnMap(columns, undefined);
   const key = schema.sourceKey.map((name) => map.find(name)?.name ?? name);
-  if (key.length > 0 && uniqueKeys.some((unique) => sameNames(unique, key))) return key;
+  if (key.length > 0 && hasUniqueKey(info, key)) return key;
   if (uniqueKeys.length === 0)
     warnings.warn(
       "a source row that is updated is added a second time; to update it, create a unique index and set key=COLUMN",
     );
   return [];
-}
-
-function sameNames(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && a.every((name) => b.includes(name));
 }
 
 /** Tracks the columns that migrations have added since the route first opened the table. */
