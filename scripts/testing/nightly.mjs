@@ -22,6 +22,12 @@ const JOBS = {
     run("scripts/services", ["install", "all"], env);
     run("pnpm", ["run", "test:chaos", "--rounds=20"], env);
   },
+  "mirror-fuzz"(env) {
+    withServices(["postgres", "mariadb", "mysql8"], env, (serviceEnv, unavailable) => {
+      if (unavailable.length > 0) throw new Error(`could not install or start ${unavailable.join(", ")}`);
+      run("pnpm", ["run", "test:mirror", `--minutes=${env["MQB_FUZZ_MINUTES"] ?? 30}`, "--jobs=3"], serviceEnv);
+    });
+  },
   soak(env) {
     run("scripts/services", ["install", "all"], env);
     run("pnpm", ["run", "test:soak"], env);

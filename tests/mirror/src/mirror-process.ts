@@ -1,10 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
 /** The launcher of a checkout. `MQB_FUZZ_CLI` selects another one. */
-const CLI = process.env["MQB_FUZZ_CLI"] || fileURLToPath(new URL("../../../mqb", import.meta.url));
+const CLI = resolve(process.env["MQB_FUZZ_CLI"] || fileURLToPath(new URL("../../../mqb", import.meta.url)));
 
 /** One `mqb copy` process. It is running, suspended for a limited time, or has ended. */
 export class MirrorProcess implements AsyncDisposable {

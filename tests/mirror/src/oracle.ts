@@ -1,4 +1,4 @@
-import type { Contents, Database, SourceDatabase, Table, Value } from "./databases/database.ts";
+import type { Column, Contents, Database, SourceDatabase, Table, Value } from "./databases/database.ts";
 import { type Kind, typeOf } from "./workload/column-types.ts";
 
 const MAX_EXAMPLES = 3;
@@ -45,14 +45,19 @@ function canonical(kind: Kind, value: Value): string | null {
 }
 
 /** Compares the sets of columns and the multisets of rows. Returns a line for each difference. */
-export function compareContents(table: Table, source: Contents, target: Contents, ignoreCase: boolean): string[] {
+export function compareContents(
+  columns: readonly Column[],
+  source: Contents,
+  target: Contents,
+  ignoreCase: boolean,
+): string[] {
   const fold = (name: string): string => (ignoreCase ? name.toLowerCase() : name);
   const indexIn = ({ columns }: Contents, name: string): number => columns.map(fold).indexOf(fold(name));
   const differences = [
     ...source.columns.filter((name) => indexIn(target, name) < 0).map((name) => `missing column ${name}`),
     ...target.columns.filter((name) => indexIn(source, name) < 0).map((name) => `extra column ${name}`),
   ];
-  const shared = table.columns.filter(({ name }) => indexIn(target, name) >= 0);
+  const shared = columns.filter(({ name }) => indexIn(target, name) >= 0);
   const surplus = new Map<string, number>();
   const count = (contents: Contents, weight: number): void => {
     const fields = shared.map((column) => ({ kind: typeOf(column).kind, index: indexIn(contents, column.name) }));
@@ -81,7 +86,9 @@ export async function compare(source: SourceDatabase, target: Database, tables: 
   const differences: string[] = [];
   for (const table of tables) {
     const [expected, actual] = await Promise.all([source, target].map((side) => side.read(source.schema, table.name)));
-    const lines = actual ? compareContents(table, expected!, actual, target.server !== "postgres") : ["missing table"];
+    const lines = actual
+      ? compareContents(table.columns, expected!, actual, target.server !== "postgres")
+      : ["missing table"];
     differences.push(...lines.map((line) => `${table.name}: ${line}`));
   }
   return differences;

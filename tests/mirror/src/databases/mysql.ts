@@ -24,25 +24,22 @@ async function connect(server: MysqlServer): Promise<Connection> {
   return client;
 }
 
-async function query(client: Connection, sql: string): Promise<{ columns: string[]; rows: Value[][] }> {
+async function query(client: Connection, sql: string): Promise<Value[][]> {
   const [rows, fields] = await client.query(sql).catch((error: QueryError) => {
     throw error.sqlState && !error.fatal ? new StatementError(error, error.code === "ER_PARSE_ERROR") : error;
   });
-  if (!Array.isArray(rows)) return { columns: [], rows: [] };
+  if (!Array.isArray(rows)) return [];
   const isBinary = fields.map(
     ({ characterSet, columnType = 0 }) =>
       characterSet === BINARY_CHARSET && columnType >= FIRST_STRING_TYPE && columnType <= LAST_STRING_TYPE,
   );
-  return {
-    columns: fields.map(({ name }) => name),
-    rows: (rows as unknown as (Buffer | null)[][]).map((row) =>
-      row.map((value, i) => (value === null || isBinary[i] ? value : value.toString())),
-    ),
-  };
+  return (rows as unknown as (Buffer | null)[][]).map((row) =>
+    row.map((value, i) => (value === null || isBinary[i] ? value : value.toString())),
+  );
 }
 
 async function strings(client: Connection, sql: string): Promise<string[][]> {
-  return (await query(client, sql)).rows.map((row) => row.map(String));
+  return (await query(client, sql)).map((row) => row.map(String));
 }
 
 async function listTables(client: Connection): Promise<Table[]> {
@@ -97,14 +94,20 @@ export async function createMysql(server: MysqlServer): Promise<SourceDatabase> 
     name,
     schema: name,
     url: serverUrl(server, name),
-    execute: async (sql) => (await query(client, sql)).rows,
+    execute: (sql) => query(client, sql),
     tables: () => listTables(client),
     rollback: () => rollback(client, name),
-    read: (_schema, table) =>
-      query(client, `SELECT * FROM ${quote(server, table)}`).catch((error: Error) => {
-        if ((error.cause as QueryError | undefined)?.code === "ER_NO_SUCH_TABLE") return undefined;
+    async read(_schema, table) {
+      try {
+        const columns = (await strings(client, `SHOW COLUMNS FROM ${quote(server, table)}`)).map(([column]) => column!);
+        // The client rejects some field names, such as `__proto__`.
+        const list = columns.map((column, i) => `${quote(server, column)} AS c${i}`);
+        return { columns, rows: await query(client, `SELECT ${list.join()} FROM ${quote(server, table)}`) };
+      } catch (error) {
+        if (((error as Error).cause as QueryError | undefined)?.code === "ER_NO_SUCH_TABLE") return undefined;
         throw error;
-      }),
+      }
+    },
     drop: async (_schema, table) => void (await query(client, `DROP TABLE IF EXISTS ${quote(server, table)}`)),
     [Symbol.asyncDispose]: () => dropDatabase(client, name).finally(() => client.end()),
   };

@@ -136,7 +136,7 @@ const restoreDump: Step = async (s, table) => {
     `LOCK TABLES ${name} WRITE`,
     `/*!40000 ALTER TABLE ${name} DISABLE KEYS */`,
   );
-  await insertRows(s, table, 8);
+  await insertRows(s, { ...table, parents: [] }, 8);
   await run(`/*!40000 ALTER TABLE ${name} ENABLE KEYS */`, "UNLOCK TABLES", "/*!40014 SET FOREIGN_KEY_CHECKS=1 */");
 };
 
