@@ -51,6 +51,8 @@ const SESSION_KEY = sessionKey<Document>("mirror tables");
 export class MirrorState {
   /** No state was stored, as on the first start. */
   readonly isNew: boolean;
+  /** Stores data of the source that the state and the position depend on. Runs first in every `save`. */
+  beforeSave: (() => Promise<void>) | undefined;
   private readonly entries = new Map<string, Entry>();
   /** Tables that are stored as incomplete until the stream confirms this position. */
   private readonly unreplayable = new Map<string, bigint>();
@@ -171,6 +173,7 @@ export class MirrorState {
   /** Resolves when all changes so far are stored. */
   save(): Promise<void> {
     const write = async (): Promise<void> => {
+      await this.beforeSave?.();
       if (!this.isDirty) return;
       this.isDirty = false;
       const tables = Array.from(this.entries, ([name, { position, ...entry }]) => ({

@@ -109,7 +109,8 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
   fieldOptions(names: ChangeNames): Omit<FieldOptions, "isSnapshot"> {
     const { config, context } = this;
     const sourceMetadata = context.positions || config.source_metadata === true;
-    return { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names, source: this.owner, sourceMetadata };
+    const oldRows = config.old_values === true;
+    return { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names, source: this.owner, sourceMetadata, oldRows };
   }
 
   /** Logs each distinct message once per route. */

@@ -1,46 +1,54 @@
-import type { SourceTable } from "@mqb/sql";
+import { type SourceTable, sourceTableName } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 import { quoteName } from "../literal.ts";
+import { type Cascade, cascadesIn } from "./decode/foreign-keys.ts";
+import { Tokens } from "./decode/tokens.ts";
+import { isMissingTable } from "./server.ts";
 
-/** A foreign key action that changes rows of `child` without an entry in the binary log. */
-export interface Cascade {
-  readonly child: SourceTable;
-  readonly parent: SourceTable;
-  readonly parentColumns: readonly string[];
-  readonly onDelete: boolean;
-  readonly onUpdate: boolean;
+/** The foreign key actions that can change some tables without an entry in the binary log. */
+export interface UnloggedCascades {
+  /** Those of the tables, and of all their ancestors. */
+  readonly cascades: readonly Cascade[];
+  /** The tables whose foreign keys were read. */
+  readonly inspected: readonly SourceTable[];
+  /** The tables whose definition the user may not read. */
+  readonly hidden: readonly SourceTable[];
 }
 
 const TABLE_ACCESS_DENIED = 1142;
-const NAME = /([`"])((?:(?!\1).|\1\1)+)\1/g;
-const FOREIGN_KEY = /^\s*CONSTRAINT .* FOREIGN KEY .* REFERENCES (.*) \((.*)\)( ON .*)$/gm;
 
-export async function unloggedCascades(session: Session, tables: readonly SourceTable[]): Promise<Cascade[]> {
+/** Returns `undefined` if the server logs the rows that foreign key actions change. */
+export async function unloggedCascades(
+  session: Session,
+  tables: readonly SourceTable[],
+): Promise<UnloggedCascades | undefined> {
   // From MySQL 9.6, the SQL layer performs and logs these actions unless this variable is on.
   const { rows: native } = await session.query("SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'");
-  if (native[0]?.[1] === "OFF") return [];
-  const found: Cascade[] = [];
-  for (const child of tables)
-    for (const [, referenced, columns, actions] of (await definitionOf(session, child)).matchAll(FOREIGN_KEY)) {
-      const [table = "", schema = child.schema] = namesIn(referenced!).reverse();
-      const onDelete = /ON DELETE (?:CASCADE|SET NULL)/.test(actions!);
-      const onUpdate = /ON UPDATE (?:CASCADE|SET NULL)/.test(actions!);
-      if (onDelete || onUpdate)
-        found.push({ child, parent: { schema, table }, parentColumns: namesIn(columns!), onDelete, onUpdate });
+  if (native[0]?.[1] === "OFF") return undefined;
+  const cascades: Cascade[] = [];
+  const hidden: SourceTable[] = [];
+  const inspected = new Map(tables.map(({ schema, table }) => [sourceTableName({ schema, table }), { schema, table }]));
+  for (const child of inspected.values()) {
+    const sql = await definitionOf(session, child);
+    if (sql === undefined) hidden.push(child);
+    if (!sql?.includes("REFERENCES")) continue;
+    const tokens = Tokens.of(sql);
+    tokens.takeUntil("()");
+    for (const cascade of cascadesIn(tokens.group()?.clauses() ?? [], child)) {
+      cascades.push(cascade);
+      inspected.set(sourceTableName(cascade.parent), cascade.parent);
     }
-  return found;
+  }
+  return { cascades, inspected: [...inspected.values()], hidden };
 }
 
 /** MariaDB hides information_schema.REFERENTIAL_CONSTRAINTS from a user who has only SELECT. */
-async function definitionOf(session: Session, { schema, table }: SourceTable): Promise<string> {
+async function definitionOf(session: Session, { schema, table }: SourceTable): Promise<string | undefined> {
   try {
     return String((await session.query(`SHOW CREATE TABLE ${quoteName(schema)}.${quoteName(table)}`)).rows[0]![1]);
   } catch (error) {
+    if (isMissingTable(error)) return "";
     if ((error as { readonly errno?: unknown }).errno !== TABLE_ACCESS_DENIED) throw error;
-    return "";
+    return undefined;
   }
-}
-
-function namesIn(sql: string): string[] {
-  return Array.from(sql.matchAll(NAME), ([, quote, name]) => name!.replaceAll(quote! + quote!, quote!));
 }

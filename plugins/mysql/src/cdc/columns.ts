@@ -25,6 +25,8 @@ const TEXT_TYPES = new Set([STRING, VAR_STRING, VARCHAR, BLOB, ENUM, SET]);
 /** The columns of a MariaDB SEQUENCE. */
 const SEQUENCE =
   "next_not_cached_value,minimum_value,maximum_value,start_value,increment,cache_size,cycle_option,cycle_count";
+/** MariaDB appends a hidden column for each unique index of long values. */
+const HASH_COLUMN = /^DB_ROW_HASH_\d+$/;
 /** The bytes 0 to 255. */
 const BYTES = Buffer.from(Array.from({ length: 256 }, (_, i) => i)).toString("hex");
 
@@ -39,9 +41,19 @@ export class Columns {
   private readonly charsets = new Map<string, Charset | undefined>();
   private collations: ReadonlyMap<number, string> | undefined;
 
+  async loadCollations(session: Session): Promise<void> {
+    this.collations ??= await collationsOf(session);
+  }
+
+  /** Returns the name of a collation's character set, after `loadCollations`. */
+  charsetOf(collation: number): string | undefined {
+    return this.collations?.get(collation);
+  }
+
   /** Throws for an unsupported column. `position` is used in error messages. */
   async resolve(session: Session, map: TableMap, position: string): Promise<Table> {
     const { schema, table } = map;
+    await this.loadCollations(session);
     const described = await describe(session, map);
     const columns: Column[] = [];
     for (const column of map.columns) {
@@ -49,6 +61,7 @@ export class Columns {
         const reason = `table ${schema}.${table} was logged without column names, because binlog_row_metadata was not FULL`;
         throw errors.INCOMPLETE_CHANGE({ position, reason });
       }
+      if (HASH_COLUMN.test(column.name) && !described.has(column.name)) break;
       columns.push(await this.column(session, map, column, described.get(column.name)));
     }
     return {
@@ -57,6 +70,7 @@ export class Columns {
         columns.filter(({ isKey }) => isKey).map(({ name }) => name),
       ),
       columns,
+      layout: map.columns,
       isSequence: columns.map(({ name }) => name).join() === SEQUENCE,
       hasKey: columns.some(({ isKey }) => isKey),
       overhead: 16 + columns.reduce((sum, column) => sum + overheadOf(column), 0),
@@ -99,16 +113,11 @@ export class Columns {
     described: Described | undefined,
   ): Promise<Charset | { readonly unknown: string }> {
     // MariaDB does not log the character set of ENUM and SET labels.
-    let name = collation === undefined ? described?.charset : await this.charsetOf(session, collation);
+    let name = collation === undefined ? described?.charset : this.charsetOf(collation);
     if (name === undefined && collation === undefined && labels?.every(isAscii)) name = "ascii";
     if (name === undefined) return { unknown: collation === undefined ? "unknown" : `of collation ${collation}` };
     if (!this.charsets.has(name)) this.charsets.set(name, charsetNamed(name) ?? (await queryCharset(session, name)));
     return this.charsets.get(name) ?? { unknown: name };
-  }
-
-  private async charsetOf(session: Session, collation: number): Promise<string | undefined> {
-    this.collations ??= await collationsOf(session);
-    return this.collations.get(collation);
   }
 }
 

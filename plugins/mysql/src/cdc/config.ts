@@ -48,6 +48,10 @@ export const cdcSchema = z
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
     id_hash: captureOptions.id_hash,
+    old_values: flag.meta({
+      default: false,
+      description: "Add the row before an update or delete as the metadata `mqb.change.old_row`.",
+    }),
     split_key_change: flag.meta({
       default: false,
       description: "Deliver an update that changes the primary key as a delete and an insert.",

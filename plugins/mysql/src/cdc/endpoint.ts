@@ -55,7 +55,7 @@ function checkCdc(config: CdcConfig): Diagnostic[] {
   report.invalid("url", urlProblem(config));
   report.diagnostics.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
   report.invalid("tables", TablePatterns.validate(config.tables ?? ["*"]));
-  report.unused(["server_id", "heartbeat_ms", "split_key_change"]);
+  report.unused(["server_id", "heartbeat_ms", "split_key_change", "old_values"]);
   if (consumeOf(config) !== "snapshot") {
     for (const field of ["cursor_id", "checkpoint_store"] as const)
       if (config[field] == null) report.reject(field, errors.STORE_REQUIRED({ field }));

@@ -7,7 +7,7 @@ import { type CdcConfig, sourceName } from "./config.ts";
 import { openMirror } from "./mirror/open-mirror.ts";
 import { connectCdc, Resources } from "./resources.ts";
 import { checkServer, committedEnd, endOfLog } from "./server.ts";
-import { openSnapshot } from "./snapshot.ts";
+import { beginSnapshot, openSnapshot } from "./snapshot.ts";
 import { describeTables, findSelectedTables, type SelectedTable, tablePatterns } from "./tables.ts";
 
 const CHECKED_CASCADES = sessionKey("checked cascades");
@@ -72,7 +72,10 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
   }
   // A resumed snapshot keeps its first position, because a sink may keep the newest position of each row.
   const resumed = from && parsePosition(from.position);
-  const { reader, start } = await openSnapshot(resources, tables, resumed);
+  const { reader, start } = await openSnapshot(resources, async (session) => {
+    const began = await beginSnapshot(session, context.signal);
+    return resumed ?? began;
+  });
   try {
     if (server && !resumed) await resources.resetPosition(start, server);
   } catch (error) {

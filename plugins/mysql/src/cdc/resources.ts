@@ -98,7 +98,10 @@ export class Resources extends CaptureSource<CdcConfig> {
     if (invalid) throw invalid;
     const { base, position: end } = await this.withSession(endOfLog);
     const stored = await checkpoint.readPosition(parsePosition);
-    const position = context.session.get(ACKED) ?? stored?.value.position ?? end;
+    const acked = context.session.get(ACKED);
+    // Changes of other tables advance only the stored position.
+    const isStoredLater = stored !== undefined && stored.value.position > (acked ?? 0n);
+    const position = isStoredLater ? stored.value.position : (acked ?? end);
     // A run that ends before its first ack must continue from here too.
     if (!stored) {
       await beforeCheckpoint?.(position);

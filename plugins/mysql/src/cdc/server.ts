@@ -12,6 +12,8 @@ export interface Server {
   readonly identity: string;
   readonly isMariaDb: boolean;
   readonly hasChecksums: boolean;
+  /** `lower_case_table_names`: 1 stores names in lower case, and 2 only compares them so. */
+  readonly lowerCaseNames: number;
 }
 
 export interface LogEnd {
@@ -38,7 +40,9 @@ export async function checkServer(session: Session, target: string): Promise<Ser
   if (!isMariaDb) await checkVersion(session, target);
   const needed = isMariaDb ? REQUIRED_SETTINGS : [...REQUIRED_SETTINGS, ...REQUIRED_MYSQL_SETTINGS];
   const columns = needed.map(([setting]) => `@@GLOBAL.${setting}`).join(", ");
-  const { rows } = await session.query(`SELECT @@GLOBAL.binlog_checksum, @@GLOBAL.server_id, ${columns}`);
+  const { rows } = await session.query(
+    `SELECT @@GLOBAL.binlog_checksum, @@GLOBAL.server_id, ${columns}, @@GLOBAL.lower_case_table_names`,
+  );
   const [checksum, serverId, ...values] = rows[0]!.map((cell) => (cell === null ? "" : String(cell)));
   for (const [i, [setting, wanted, name]] of needed.entries()) {
     const value = values[i] ?? "";
@@ -48,6 +52,7 @@ export async function checkServer(session: Session, target: string): Promise<Ser
     identity: await identityOf(session, serverId!),
     isMariaDb,
     hasChecksums: checksum !== "NONE",
+    lowerCaseNames: Number(values[needed.length]),
   };
 }
 
@@ -159,6 +164,13 @@ export async function checkPosition(
 export interface PositionProblem {
   readonly isPurged: boolean;
   readonly reason: string;
+}
+
+const NO_SUCH_TABLE = new Set([1049, 1146]);
+
+/** Whether a statement failed because its table or database does not exist. */
+export function isMissingTable(error: unknown): boolean {
+  return NO_SUCH_TABLE.has((error as { readonly errno: number }).errno);
 }
 
 const ACCESS_DENIED = new Set([1044, 1142, 1143, 1227, 1370]);

@@ -1,27 +1,18 @@
-import {
-  changedTable,
-  INSERT,
-  type MirrorTable,
-  RowIndexer,
-  type SnapshotOutput,
-  type SnapshotReader,
-  type TableScan,
-} from "@mqb/cdc";
+import { changedTable, INSERT, RowIndexer, type SnapshotOutput, type SnapshotReader, type TableScan } from "@mqb/cdc";
 import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { sourceTableName } from "@mqb/sql";
-import { describe, type MysqlTable, nameOf } from "../catalog.ts";
+import { describe, type MysqlTable } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { formOf, selectInOrder, selectList } from "../source/pages.ts";
 import { RowBytes } from "../source/row-bytes.ts";
 import { formatPosition, metadataNames } from "./binlog-position.ts";
 import { sourceName } from "./config.ts";
 import type { Resources } from "./resources.ts";
-import { classifyCdcError, committedEnd, endAt, endOfLog, type LogEnd } from "./server.ts";
+import { classifyCdcError, committedEnd, endAt, type LogEnd } from "./server.ts";
 import { findSelectedTables, tablePatterns } from "./tables.ts";
 
 const ONE_YEAR_SECS = 31_536_000;
-const LOCK_TIMEOUT_SECS = 2;
 const PAGE_BYTES = 128 * 1024;
 
 /**
@@ -44,49 +35,25 @@ export async function beginSnapshot(session: Session, signal: AbortSignal): Prom
   return file && offset ? endAt(file, offset) : before;
 }
 
-/** Replaying an insert would duplicate a row that has no key, so these tables need an exact position on MySQL too. */
-async function beginExactSnapshot(
-  resources: Resources,
-  session: Session,
-  keyless: readonly MirrorTable[],
-): Promise<LogEnd> {
-  const { signal } = resources.context;
-  const start = await beginSnapshot(session, signal);
-  // A dry run must not block writers.
-  if (resources.context.readOnly) return start;
-  if (session.isMariaDb || keyless.length === 0 || (await endOfLog(session)).position === start.position) return start;
-  await session.query("ROLLBACK");
-  return resources.withSession(async (locker) => {
-    const names = keyless.map(({ schema, table }) => `${nameOf({ schema, table, written: table })} READ`);
-    await locker.query(`SET lock_wait_timeout = ${LOCK_TIMEOUT_SECS}`);
-    await locker.query(`LOCK TABLES ${names.join(", ")}`);
-    try {
-      return await beginSnapshot(session, signal);
-    } finally {
-      await locker.query("UNLOCK TABLES");
-    }
-  });
-}
-
-/** @param resumed The position of the interrupted snapshot that this one continues. */
+/**
+ * Holds a session with a snapshot until the reader is closed.
+ * @param begin Begins the transaction, and returns the position of its rows.
+ */
 export function openSnapshot(
   resources: Resources,
-  tables: readonly MirrorTable[],
-  resumed: LogEnd | undefined,
+  begin: (session: Session) => Promise<LogEnd>,
 ): Promise<{ readonly reader: SnapshotReader; readonly start: LogEnd }> {
   const { config, target } = resources;
   const isMirror = resources.consume === "mirror";
   const source = sourceName(config);
   return new Promise((resolve, reject) => {
-    // Holds the session until the reader is closed.
     const held: Promise<void> = resources
       .withSession(async (session) => {
-        const began = await beginExactSnapshot(
-          resources,
-          session,
-          isMirror ? tables.filter(({ hasKey }) => !hasKey) : [],
-        );
-        const start = resumed ?? began;
+        const start = await begin(session).catch((error: unknown) => {
+          // The transaction may be open.
+          discard(session);
+          throw error;
+        });
         const scanner = new TableScanner(resources, session, isMirror);
         await new Promise<void>((release) => {
           const reader: SnapshotReader = {

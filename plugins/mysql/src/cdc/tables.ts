@@ -1,4 +1,4 @@
-import { describeChangedTable, type MirrorTable } from "@mqb/cdc";
+import { describeChangedTable, type MirrorTable, type TablePart } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk";
 import { type SourceTable, sourceTableName, TablePatterns } from "@mqb/sql";
 import { describe } from "../catalog.ts";
@@ -6,12 +6,23 @@ import type { Session } from "../client/session.ts";
 import { parseAddress } from "../client/url.ts";
 import { textLiteral } from "../literal.ts";
 import type { CdcConfig } from "./config.ts";
+import type { ColumnFacts } from "./decode/alter-table.ts";
 
 export interface SelectedTable extends MirrorTable {
   /** The key that the binary log uses, in column order: the primary key, or else a unique index without nulls. */
   readonly key: readonly string[];
   /** MariaDB logs a delete of such a row as an update of a hidden column. */
   readonly isVersioned: boolean;
+  /** A snapshot sees the table as of its start, rather than as of the moment when it is read. */
+  readonly isTransactional: boolean;
+  /** By name in lower case. */
+  readonly columns: ReadonlyMap<string, ColumnFacts>;
+}
+
+interface ListedTable extends SourceTable {
+  readonly type: string;
+  readonly engine: string;
+  readonly collation: string;
 }
 
 const SYSTEM_SCHEMAS = "'mysql', 'sys', 'information_schema', 'performance_schema'";
@@ -32,30 +43,55 @@ export async function findSelectedTables(
   const schemas = await session.query(
     `SELECT SCHEMA_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME NOT IN (${SYSTEM_SCHEMAS})`,
   );
-  const all: (SourceTable & { readonly isVersioned: boolean })[] = [];
+  const all: ListedTable[] = [];
   for (const schema of schemas.rows.map(([name]) => String(name)).filter((name) => patterns.matchesSchema(name))) {
     const { rows } = await session.query(
-      `SELECT TABLE_NAME, TABLE_TYPE FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
+      `SELECT TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_COLLATION FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
     );
-    for (const [name, type] of rows)
-      all.push({ schema, table: String(name), isVersioned: String(type) !== "BASE TABLE" });
+    for (const [table = "", type = "", engine = "", collation = ""] of rows.map((row) => row.map(String)))
+      all.push({ schema, table, type, engine, collation });
   }
   const tables: SelectedTable[] = [];
-  for (const table of all.filter((item) => patterns.matches(item) && filter(item))) {
-    const { rows } = await session.query(
-      `SELECT COLUMN_NAME, COLUMN_KEY, COLUMN_TYPE, IS_NULLABLE = 'NO' OR COALESCE(COLUMN_DEFAULT, 'NULL') <> 'NULL' OR EXTRA <> '', COALESCE(GENERATION_EXPRESSION, '')
-       FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${textLiteral(table.schema)} AND TABLE_NAME = ${textLiteral(table.table)} ORDER BY ORDINAL_POSITION`,
-    );
-    const columns = rows.map((row) => row.map(String));
-    const key = columns.filter(([, index]) => index === "PRI").map(([name]) => name!);
-    const parts = columns.map(([name, , type, hasData, expression]) => ({
-      definition: `${type} ${name} ${expression}`,
-      hasData: hasData === "1",
-    }));
-    parts.push({ definition: JSON.stringify(key), hasData: true });
-    tables.push({ ...table, key, hasKey: key.length > 0, parts });
+  for (const listed of all.filter((item) => patterns.matches(item) && filter(item))) {
+    const table = await withColumns(session, listed);
+    // It has no columns if it was dropped meanwhile.
+    if (table.columns.size > 0) tables.push(table);
   }
   return { tables, unmatched: patterns.unmatched(all) };
+}
+
+async function withColumns(session: Session, { schema, table, ...listed }: ListedTable): Promise<SelectedTable> {
+  const { rows } = await session.query(
+    `SELECT COLUMN_NAME, COLUMN_KEY, COLUMN_TYPE, IS_NULLABLE, COALESCE(COLUMN_DEFAULT, 'NULL') <> 'NULL', EXTRA, GENERATION_EXPRESSION, COLLATION_NAME
+     FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_NAME = ${textLiteral(table)} ORDER BY ORDINAL_POSITION`,
+  );
+  const key: string[] = [];
+  const parts: TablePart[] = [];
+  const columns = new Map<string, ColumnFacts>();
+  for (const row of rows) {
+    const [name = "", index, type = "", nullable, hasDefault, extra = "", expression, collation] = row.map((cell) =>
+      String(cell ?? ""),
+    );
+    const isNullable = nullable === "YES";
+    const isAutoIncrement = /auto_increment/i.test(extra);
+    if (index === "PRI") key.push(name);
+    parts.push({
+      definition: [type, name, expression, isNullable, isAutoIncrement, collation?.split("_")[0]].join(" "),
+      hasData: !isNullable || hasDefault === "1" || expression !== "",
+    });
+    columns.set(name.toLowerCase(), {
+      type,
+      isNullable,
+      isAutoIncrement,
+      isGenerated: expression !== "",
+      collation: collation || undefined,
+      hasTableCollation: collation === listed.collation,
+    });
+  }
+  parts.push({ definition: JSON.stringify(key), hasData: true });
+  const isVersioned = listed.type !== "BASE TABLE";
+  const isTransactional = /^(?:InnoDB|RocksDB)$/i.test(listed.engine);
+  return { schema, table, key, hasKey: key.length > 0, parts, columns, isVersioned, isTransactional };
 }
 
 /** Implements `Consumer.describe`. */

@@ -66,7 +66,7 @@ describe("a recorded log", () => {
     expect(ordinals).toEqual(["0", "1", "0", "0", "0", "0", "0", "1"]);
     expect(feed.log.confirmed).toBe(feed.log.position);
     // The statement that was logged instead of its rows.
-    expect(feed.unsupported).toEqual(["statement"]);
+    expect(feed.unsupported).toEqual([expect.stringContaining("a statement was written instead of rows")]);
   });
 
   it("splits a key change on request", async () => {

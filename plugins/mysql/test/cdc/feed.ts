@@ -65,6 +65,8 @@ export class Feed {
       wants: () => true,
       tableOf: (map: TableMap) => this.tables.get(map),
       invalidateColumns: () => this.tables.clear(),
+      charsetOf: () => undefined,
+      waitFor: () => {},
       unsupported: (reason: string) => void this.unsupported.push(reason),
       warn: (message: string) => void this.warned.push(message),
     };

@@ -31,6 +31,9 @@ import {
   YEAR,
 } from "./types.ts";
 
+/** Determines the size of a value. */
+export type ColumnLayout = Pick<Column, "type" | "meta">;
+
 /** Describes how to convert a column's bytes to JSON. */
 export interface Column extends RowColumn {
   readonly type: number;
@@ -52,7 +55,7 @@ const HEX = Buffer.from("0123456789abcdef");
 const MAX_SAFE_LONG = 999_999_999_999_999n;
 
 /** The size of a value's length prefix, or 0. */
-export function lengthBytes({ type, meta }: Column): number {
+export function lengthBytes({ type, meta }: ColumnLayout): number {
   switch (type) {
     case VARCHAR:
     case VAR_STRING:
@@ -68,7 +71,7 @@ export function lengthBytes({ type, meta }: Column): number {
 }
 
 /** The size of a value without a length prefix. */
-export function fixedBytes({ type, meta }: Column): number {
+export function fixedBytes({ type, meta }: ColumnLayout): number {
   switch (type) {
     case TINY:
     case YEAR:

@@ -1,10 +1,14 @@
 import { crc32, inflateSync } from "node:zlib";
-import { type ChangedTable, type ChangeLog, changedTable, DecodeError } from "@mqb/cdc";
+import { type ChangeLog, changedTable, DecodeError } from "@mqb/cdc";
+import type { SourceTable } from "@mqb/sql";
 import { parseFile, toPosition } from "../binlog-position.ts";
+import { readQueryHeader, statementText } from "./query-event.ts";
 import { Reader } from "./reader.ts";
-import { RowDecoder, type Table } from "./rows.ts";
-import { statementKind } from "./statement.ts";
+import { RowDecoder, type Table, unchangedColumns } from "./rows.ts";
+import { classifyStatement, type Statement } from "./statement.ts";
 import { readTableMap, readTableName, type TableMap } from "./table-map.ts";
+import { Tokens } from "./tokens.ts";
+import { UNSUPPORTED_TYPES } from "./types.ts";
 
 /** Event types. */
 const QUERY = 2;
@@ -32,12 +36,18 @@ const WRITE_ROWS_COMPRESSED_V1 = 166;
 const DELETE_ROWS_COMPRESSED_V1 = 168;
 const WRITE_ROWS_COMPRESSED = 169;
 const DELETE_ROWS_COMPRESSED = 171;
-/** Events without row data: server stops, statement variables, annotations and GTID lists. */
-const IGNORED_EVENTS = new Set([1, 3, 5, 13, 14, 17, 28, 29, 35, 36, 37, 160, 161, 163, 164]);
+/** Events without row data: server stops, statement variables, loaded files, annotations and GTID lists. */
+const IGNORED_EVENTS = new Set([1, 3, 5, 9, 11, 13, 14, 17, 28, 29, 35, 36, 37, 160, 161, 163, 164]);
 
 const HEADER_BYTES = 19;
 const CHECKSUM = 4;
+/** The fixed fields that `EXECUTE_LOAD_QUERY` adds to a query event. */
+const LOAD_HEADER_BYTES = 13;
+/** Flags of an event's header. */
+const USES_TEMPORARY_TABLE = 0x4;
 const IGNORABLE = 0x80;
+/** A flag of rows events. No foreign key action runs in such a session. */
+const NO_FOREIGN_KEY_CHECKS = 0x2;
 const MAX_OFFSET = 0xffff_ffff;
 const [INSERT, UPDATE, DELETE] = [0, 1, 2] as const;
 /** Rows of a larger transaction are delivered before its commit event arrives. */
@@ -46,23 +56,57 @@ export const MAX_OPEN_BYTES = 2 * 1024 * 1024;
 /** Selects tables and resolves their columns. */
 export interface DecoderHost {
   wants(schema: string, table: string): boolean;
-  /** Returns the table if its columns are resolved. */
-  tableOf(map: TableMap): Table | undefined;
+  /** Returns the table if its columns are resolved, or for a mirror the reason why they cannot be decoded. */
+  tableOf(map: TableMap): Table | string | undefined;
   /** Columns may have changed. */
   invalidateColumns(): void;
-  /** Reports a change without row data. Throws if that must end the stream. */
-  unsupported(
-    reason: "statement" | "load" | "incident" | "partial" | "compressed",
-    text: string,
-    defaultSchema?: string,
-  ): void;
+  charsetOf(collation: number): string | undefined;
+  /** Reports a change without row data, which must end a stream that is not a mirror. */
+  unsupported(reason: string): void;
+  /** Pauses the stream after the current event. */
+  waitFor(work: Promise<void>): void;
   warn(message: string): void;
 }
 
+/** A delete, or an update with a test for the columns that it may have changed, by name in lower case. */
+export type ParentChange = "delete" | ((column: string) => boolean);
+
 /** Receives the events after which a mirror may have to copy a table again. */
 export interface MirrorHooks {
-  schemaChanged(defaultSchema: string, sql: string, position: bigint): void;
-  rowsChanged(table: ChangedTable, change: "delete" | "update" | "key update", position: bigint): void;
+  /** A transaction or a standalone statement begins. */
+  begin(): void;
+  /**
+   * A statement may write rows of this table, whether or not it is selected.
+   * @param key The names of its key columns, separated by commas, if the event was read that far.
+   */
+  opened(table: SourceTable, key: string | undefined, position: bigint): void;
+  /** Whether a change of the table can run a foreign key action that the log omits. */
+  isParent(table: SourceTable): boolean;
+  parentChanged(table: SourceTable, change: ParentChange, position: bigint): void;
+  /** Rows of this table, or else of any table, have changed without usable events. */
+  undescribed(table: SourceTable | undefined, reason: string, position: bigint): void;
+  /** The open transaction ends without a commit. */
+  rolledBack(position: bigint): void;
+  /** The open transaction is an XA transaction whose outcome follows later. */
+  prepared(position: bigint): void;
+  /** No further event may be decoded until the returned promise resolves. */
+  statement(statement: Statement, position: bigint): Promise<void> | undefined;
+  /** Returns a name as the catalog spells it. */
+  nameOf(table: SourceTable): SourceTable;
+}
+
+/** A table map event of a table that is selected, or that a mirror watches for cascades. */
+interface Mapped {
+  readonly map: TableMap;
+  readonly key: string;
+  readonly isSelected: boolean;
+}
+
+interface RowsFormat {
+  readonly version: 1 | 2;
+  readonly isCompressed?: boolean;
+  /** JSON values are logged as differences. */
+  readonly isPartial?: boolean;
 }
 
 /** Decodes binary log events into a change log. */
@@ -76,13 +120,14 @@ export class Decoder {
   private readonly host: DecoderHost;
   private readonly mirror: MirrorHooks | undefined;
   private readonly isMariaDb: boolean;
+  private readonly storesLowerCase: boolean;
   private hasChecksums: boolean;
   private file: number;
   private byte: number;
-  /** By table id; `undefined` for a table that is not selected. */
-  private readonly tables = new Map<number, TableMap | undefined>();
+  /** By table id; `undefined` for a table whose rows are ignored. */
+  private readonly tables = new Map<number, Mapped | undefined>();
   /** By the bytes of the table map event, which every statement repeats. */
-  private readonly maps = new Map<string, TableMap>();
+  private readonly maps = new Map<string, Mapped>();
   private gtidChunk: unknown;
   private begin = 0n;
   private gtid: string | undefined;
@@ -97,6 +142,7 @@ export class Decoder {
     setup: {
       readonly isMariaDb: boolean;
       readonly hasChecksums: boolean;
+      readonly lowerCaseNames?: number;
       readonly splitsKeyChange: boolean;
       readonly mirror?: MirrorHooks | undefined;
       readonly file: number;
@@ -108,6 +154,7 @@ export class Decoder {
     this.mirror = setup.mirror;
     this.host = host;
     this.isMariaDb = setup.isMariaDb;
+    this.storesLowerCase = setup.lowerCaseNames === 1;
     this.hasChecksums = setup.hasChecksums;
     this.file = setup.file;
     this.byte = setup.byte;
@@ -169,32 +216,31 @@ export class Decoder {
       case GTID_TAGGED:
         return void this.start(undefined, false);
       case QUERY:
-        return void this.query(body);
       case QUERY_COMPRESSED:
-        return void this.query(body, true);
+      case EXECUTE_LOAD_QUERY:
+        return void this.query(type, flags, body);
       case XID:
         return void this.commit();
       case XA_PREPARE:
-        this.host.warn("rows of an XA transaction are delivered when it is prepared, even if it is later rolled back");
-        return void this.commit();
+        return void this.prepare(body.byte() !== 0);
       case TABLE_MAP:
         return void this.map(body);
-      case EXECUTE_LOAD_QUERY:
-        return void this.host.unsupported("load", "LOAD DATA");
       case INCIDENT:
-        return void this.host.unsupported("incident", "an incident: the server has lost events");
+        return void this.undescribed(undefined, "an incident: the server has lost events");
       case PARTIAL_UPDATE_ROWS:
-        return void this.host.unsupported("partial", "a partial JSON update");
+        return void this.change(UPDATE, body, { version: 2, isPartial: true });
       case TRANSACTION_PAYLOAD:
-        return void this.host.unsupported("compressed", "a compressed transaction");
+        this.undescribed(undefined, "a compressed transaction");
+        return void this.commit();
       default:
     }
-    if (type >= WRITE_ROWS_V1 && type <= DELETE_ROWS_V1) return void this.change(type - WRITE_ROWS_V1, body, 1, false);
-    if (type >= WRITE_ROWS && type <= DELETE_ROWS) return void this.change(type - WRITE_ROWS, body, 2, false);
+    if (type >= WRITE_ROWS_V1 && type <= DELETE_ROWS_V1)
+      return void this.change(type - WRITE_ROWS_V1, body, { version: 1 });
+    if (type >= WRITE_ROWS && type <= DELETE_ROWS) return void this.change(type - WRITE_ROWS, body, { version: 2 });
     if (type >= WRITE_ROWS_COMPRESSED_V1 && type <= DELETE_ROWS_COMPRESSED_V1)
-      return void this.change(type - WRITE_ROWS_COMPRESSED_V1, body, 1, true);
+      return void this.change(type - WRITE_ROWS_COMPRESSED_V1, body, { version: 1, isCompressed: true });
     if (type >= WRITE_ROWS_COMPRESSED && type <= DELETE_ROWS_COMPRESSED)
-      return void this.change(type - WRITE_ROWS_COMPRESSED, body, 2, true);
+      return void this.change(type - WRITE_ROWS_COMPRESSED, body, { version: 2, isCompressed: true });
     if (IGNORED_EVENTS.has(type) || (flags & IGNORABLE) !== 0) return;
     throw new DecodeError(`an event of unknown type ${type}`);
   }
@@ -224,12 +270,22 @@ export class Decoder {
     this.ordinal = 0;
     this.openBytes = 0;
     this.log.begin();
+    this.mirror?.begin();
   }
 
-  /** Discards a transaction that a server crash left incomplete. */
+  /** Discards a transaction that was rolled back, or that a server crash left incomplete. */
   private rollback(): void {
-    if (this.log.isOpen && this.log.discard())
-      this.host.warn("the server rolled back a large transaction after part of it was delivered");
+    if (!this.log.isOpen) return;
+    const wasDelivered = this.log.discard();
+    if (this.mirror) this.mirror.rolledBack(this.begin);
+    else if (wasDelivered) this.host.warn("the server rolled back a large transaction after part of it was delivered");
+  }
+
+  private prepare(isOnePhase: boolean): void {
+    if (!isOnePhase) this.mirror?.prepared(this.begin);
+    if (!isOnePhase && !this.mirror && this.ordinal > 0)
+      this.host.warn("rows of an XA transaction are delivered when it is prepared, even if it is later rolled back");
+    this.commit();
   }
 
   private commit(): void {
@@ -239,16 +295,14 @@ export class Decoder {
     this.isInTransaction = false;
   }
 
-  private query(body: Reader, isCompressed = false): void {
-    body.take(8);
-    const schemaSize = body.byte();
-    body.take(2);
-    body.take(body.int(2));
-    const schema = body.slice(schemaSize).toString();
-    body.take(1);
+  private query(type: number, flags: number, body: Reader): void {
+    const header = readQueryHeader(body, type === EXECUTE_LOAD_QUERY ? LOAD_HEADER_BYTES : 0);
     const rest = body.slice(body.left);
-    const sql = (isCompressed ? inflated(rest) : rest).toString();
-    const statement = statementKind(sql);
+    const charset = header.collation === undefined ? undefined : this.host.charsetOf(header.collation);
+    const sql = statementText(type === QUERY_COMPRESSED ? inflated(rest) : rest, charset);
+    // MySQL starts every transaction with this statement.
+    const statement: Statement =
+      sql === "BEGIN" ? { kind: "begin" } : classifyStatement(Tokens.of(sql, header), header.defaultSchema);
     switch (statement.kind) {
       case "begin":
         if (!this.log.isOpen) this.start(undefined, true);
@@ -260,30 +314,35 @@ export class Decoder {
         this.rollback();
         this.isInTransaction = false;
         return;
-      case "savepoint":
-        this.host.warn("a transaction was rolled back to a savepoint, but all of its logged changes were delivered");
-        return;
-      case "rows":
-        this.host.unsupported("statement", sql, schema);
+      case "truncate":
+        this.truncate(statement.table, (flags & USES_TEMPORARY_TABLE) !== 0);
         break;
-      case "truncate": {
-        const name = { schema: statement.schema ?? schema, table: statement.table };
-        if (this.host.wants(name.schema, name.table)) this.truncate(name);
-        this.invalidateColumns();
-        break;
+      default: {
+        const lookup = this.mirror?.statement(statement, this.position);
+        if (lookup) this.host.waitFor(lookup);
+        if (!this.mirror) this.report(statement);
+        if (statement.kind === "schema" || statement.kind === "unreadable") this.invalidateColumns();
       }
-      case "partition":
-        if (this.mirror) this.mirror.schemaChanged(schema, sql, this.position);
-        else this.host.warn("a statement changed the rows of a partition, which produces no change events");
-        this.invalidateColumns();
-        break;
-      case "other":
-        this.mirror?.schemaChanged(schema, sql, this.position);
-        this.invalidateColumns();
-        break;
-      default:
     }
     if (!this.isInTransaction) this.commit();
+  }
+
+  /** Reports a statement whose changes a stream cannot deliver. */
+  private report(statement: Statement): void {
+    const { host } = this;
+    const isSelected = "tables" in statement && statement.tables.some(({ schema, table }) => host.wants(schema, table));
+    if (statement.kind === "write" && isSelected)
+      host.unsupported("a statement was written instead of rows; binlog_format was not ROW in its session");
+    if (statement.kind === "unreadable") host.unsupported("a statement whose tables cannot be determined");
+    if (statement.kind === "schema" && statement.movesRows && isSelected)
+      host.warn("a statement changed the rows of a partition, which produces no change events");
+    if (statement.kind === "rollback to" && this.ordinal > 0)
+      host.warn("a transaction was rolled back to a savepoint, but all of its logged changes were delivered");
+  }
+
+  private undescribed(table: SourceTable | undefined, what: string): void {
+    if (this.mirror) this.mirror.undescribed(table, `the log has ${what}`, this.position);
+    else this.host.unsupported(what);
   }
 
   private invalidateColumns(): void {
@@ -291,30 +350,44 @@ export class Decoder {
     this.host.invalidateColumns();
   }
 
-  private truncate({ schema, table }: { readonly schema: string; readonly table: string }): void {
+  /** A session without row logging also logs the truncation of a temporary table, which can hide a real one. */
+  private truncate(written: SourceTable, isTemporary: boolean): void {
+    const { schema, table } = this.mirror?.nameOf(written) ?? written;
+    const name = this.storesLowerCase
+      ? { schema: schema.toLowerCase(), table: table.toLowerCase() }
+      : { schema, table };
+    if (!this.host.wants(name.schema, name.table)) return;
+    if (isTemporary) return void this.mirror?.undescribed(name, "a table of its name was truncated", this.position);
     if (!this.log.isOpen) this.start(undefined, false);
-    this.rows.truncate(changedTable({ schema, table }, []), this.ordinal++);
+    this.rows.truncate(changedTable(name, []), this.ordinal++);
     this.recordGtid();
   }
 
   private map(body: Reader): void {
     const number = body.int(6);
     body.take(2);
-    const key = body.bytes.toString("latin1", body.at, body.end);
-    let map = this.maps.get(key);
-    if (!map) {
+    const bytes = body.bytes.toString("latin1", body.at, body.end);
+    let mapped = this.maps.get(bytes);
+    if (!mapped) {
       const name = readTableName(body);
-      if (!this.host.wants(name.schema, name.table)) return void this.tables.set(number, undefined);
-      map = readTableMap(name, body, this.isMariaDb);
-      this.maps.set(key, map);
+      const isSelected = this.host.wants(name.schema, name.table);
+      if (!isSelected && !this.mirror?.isParent(name)) {
+        this.mirror?.opened(name, undefined, this.begin);
+        return void this.tables.set(number, undefined);
+      }
+      const map = readTableMap(name, body, this.isMariaDb);
+      const key = map.columns.filter(({ isKey }) => isKey).map((column) => column.name);
+      mapped = { map, key: key.join(), isSelected };
+      this.maps.set(bytes, mapped);
     }
-    this.tables.set(number, map);
-    if (!this.host.tableOf(map)) this.unknown = map;
+    this.tables.set(number, mapped);
+    this.mirror?.opened(mapped.map, mapped.key, this.begin);
+    if (mapped.isSelected && !this.host.tableOf(mapped.map)) this.unknown = mapped.map;
   }
 
-  private change(operation: number, body: Reader, version: 1 | 2, isCompressed: boolean): void {
+  private change(operation: number, body: Reader, { version, isCompressed, isPartial }: RowsFormat): void {
     const number = body.int(6);
-    body.take(2);
+    const flags = body.int(2);
     if (version === 2) {
       const extra = body.int(2);
       body.take(extra - 2);
@@ -324,30 +397,43 @@ export class Decoder {
       if (number === 0xff_ffff) return;
       throw new DecodeError("rows without a table map event");
     }
-    const map = this.tables.get(number);
-    if (!map) return;
-    const table = this.host.tableOf(map);
-    if (!table) throw new DecodeError("rows of a table whose columns are not known");
-    if (table.isSequence) return;
+    const mapped = this.tables.get(number);
+    if (!mapped) return;
+    const { map } = mapped;
     const count = body.length();
-    if (count !== table.columns.length) throw new DecodeError("wrong number of columns");
-    const bitmap = (count + 7) >> 3;
+    if (count !== map.columns.length) throw new DecodeError("wrong number of columns");
+    let isComplete = !isPartial;
     for (let left = operation === UPDATE ? 2 : 1; left > 0; left--)
-      if (!isFull(body.slice(bitmap), count)) this.host.unsupported("partial", "rows without all of their columns");
-    const rows = isCompressed ? inflated(body.slice(body.left)) : body.bytes;
-    const [from, to] = isCompressed ? [0, rows.length] : [body.at, body.end];
-    this.write(operation, table, rows, from, to);
+      if (!isFull(body.slice((count + 7) >> 3), count)) isComplete = false;
+    const rest = body.slice(body.left);
+    const rows = isCompressed ? inflated(rest) : rest;
+    if (operation !== INSERT && (flags & NO_FOREIGN_KEY_CHECKS) === 0 && this.mirror?.isParent(map))
+      this.mirror.parentChanged(map, operation === DELETE ? "delete" : updateOf(map, rows, isComplete), this.begin);
+    if (mapped.isSelected) this.deliver(operation, map, isComplete ? rows : undefined);
   }
 
-  private write(operation: number, table: Table, bytes: Buffer, from: number, end: number): void {
+  /** @param rows Absent if they lack values. */
+  private deliver(operation: number, map: TableMap, rows: Buffer | undefined): void {
+    const table = this.host.tableOf(map);
+    if (!table) throw new DecodeError("rows of a table whose columns are not known");
+    if (typeof table === "string") return void this.mirror?.undescribed(map, table, this.begin);
+    if (table.isSequence) return;
+    if (rows) this.write(operation, table, rows);
+    else
+      this.undescribed(
+        map,
+        "rows without all of their values; a session changed binlog_row_image or binlog_row_value_options",
+      );
+  }
+
+  private write(operation: number, table: Table, bytes: Buffer): void {
     const { rows, log } = this;
+    const end = bytes.length;
     if (!log.isOpen) this.start(undefined, true);
-    if (operation === DELETE) this.mirror?.rowsChanged(table, "delete", this.begin);
     const before = log.unread;
-    for (let at = from; at < end; ) {
+    for (let at = 0; at < end; ) {
       if (operation === UPDATE) {
-        const { next, changes, movesKey } = rows.update(table, bytes, at, end, this.ordinal);
-        this.mirror?.rowsChanged(table, movesKey ? "key update" : "update", this.begin);
+        const { next, changes } = rows.update(table, bytes, at, end, this.ordinal);
         this.ordinal += changes;
         at = next;
       } else {
@@ -372,6 +458,12 @@ export class Decoder {
     this.gtidChunk = last;
     (last.transactionIds ??= new Map()).set(this.begin, gtid);
   }
+}
+
+function updateOf(map: TableMap, rows: Buffer, isComplete: boolean): ParentChange {
+  if (!isComplete || map.columns.some(({ type }) => UNSUPPORTED_TYPES.has(type))) return () => true;
+  const unchanged = unchangedColumns(map, rows);
+  return (column) => !unchanged.has(column);
 }
 
 function isFull(bitmap: Buffer, count: number): boolean {

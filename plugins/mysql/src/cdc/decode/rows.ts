@@ -11,10 +11,13 @@ import {
   UPDATE,
   type ValueFormat,
 } from "@mqb/cdc";
-import { type Column, fixedBytes, lengthBytes, overheadOf, writeValue } from "./column.ts";
+import { type Column, type ColumnLayout, fixedBytes, lengthBytes, overheadOf, writeValue } from "./column.ts";
+import type { TableMap } from "./table-map.ts";
 
 export interface Table extends RowTable<Column> {
   readonly hasKey: boolean;
+  /** All logged columns: `columns`, and then the hidden ones. */
+  readonly layout: readonly ColumnLayout[];
   /** The table stores the state of a MariaDB SEQUENCE. */
   readonly isSequence: boolean;
 }
@@ -41,36 +44,33 @@ export class RowDecoder {
 
   /** Writes the row at `at`, and returns its end offset. */
   insert(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): number {
-    const next = readRow(this.row, table, bytes, at, end);
+    const next = readRow(this.row, table.layout, bytes, at, end);
     this.writer.write(table, INSERT, bytes, this.row, undefined, at, next, ordinal);
     return next;
   }
 
   remove(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): number {
-    const next = readRow(this.row, table, bytes, at, end);
+    const next = readRow(this.row, table.layout, bytes, at, end);
     this.writer.write(table, DELETE, bytes, this.row, undefined, at, next, ordinal);
+    this.writer.setOldRow(table, bytes, this.row);
     return next;
   }
 
   /** Reads the old and the new row. An update may be split into two changes. */
-  update(
-    table: Table,
-    bytes: Buffer,
-    at: number,
-    end: number,
-    ordinal: number,
-  ): { next: number; changes: number; movesKey: boolean } {
-    const middle = readRow(this.old, table, bytes, at, end);
-    const next = readRow(this.row, table, bytes, middle, end);
+  update(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): { next: number; changes: number } {
+    const middle = readRow(this.old, table.layout, bytes, at, end);
+    const next = readRow(this.row, table.layout, bytes, middle, end);
     const movesKey = table.hasKey && this.keyDiffers(table, bytes);
     if (table.hasKey ? movesKey && this.splitsKeyChange : this.splitsKeyless) {
       this.writer.write(table, DELETE, bytes, this.old, undefined, at, middle, ordinal);
+      this.writer.setOldRow(table, bytes, this.old);
       this.writer.write(table, INSERT, bytes, this.row, undefined, middle, next, ordinal + 1);
-      return { next, changes: 2, movesKey };
+      return { next, changes: 2 };
     }
     this.writer.write(table, UPDATE, bytes, this.row, undefined, middle, next, ordinal);
+    this.writer.setOldRow(table, bytes, this.old);
     if (movesKey) this.writer.setPreviousKey(table, bytes, this.old, true);
-    return { next, changes: 1, movesKey };
+    return { next, changes: 1 };
   }
 
   truncate(table: ChangedTable, ordinal: number): void {
@@ -86,8 +86,24 @@ export class RowDecoder {
   }
 }
 
+/** Returns the lower-case names of the columns that no row of an update event changes. */
+export function unchangedColumns(map: TableMap, bytes: Buffer): Set<string | undefined> {
+  const end = bytes.length;
+  const old: number[] = [];
+  const row: number[] = [];
+  const isSame = (k: number): boolean =>
+    row[k] === old[k] &&
+    (row[k] === NULL_VALUE || bytes.compare(bytes, row[k + 1], row[k + 2], old[k + 1], old[k + 2]) === 0);
+  let unchanged = [...map.columns.keys()];
+  for (let at = 0; at < end; ) {
+    at = readRow(row, map.columns, bytes, readRow(old, map.columns, bytes, at, end), end);
+    unchanged = unchanged.filter((i) => isSame(3 * i));
+  }
+  return new Set(unchanged.map((i) => map.columns[i]!.name?.toLowerCase()));
+}
+
 /** Locates the values of a row, and returns its end offset. */
-function readRow(into: number[], { columns }: Table, bytes: Buffer, at: number, end: number): number {
+function readRow(into: number[], columns: readonly ColumnLayout[], bytes: Buffer, at: number, end: number): number {
   let next = at + ((columns.length + 7) >> 3);
   for (let i = 0, k = 0; i < columns.length; i++, k += 3) {
     if ((bytes[at + (i >> 3)]! & (1 << (i & 7))) !== 0) {

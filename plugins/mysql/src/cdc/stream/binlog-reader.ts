@@ -7,7 +7,6 @@ import { byteOf, fileName, fileOf, formatPosition } from "../binlog-position.ts"
 import { Columns } from "../columns.ts";
 import { Decoder, type DecoderHost, type MirrorHooks } from "../decode/decoder.ts";
 import type { Table } from "../decode/rows.ts";
-import { tablesIn } from "../decode/statement.ts";
 import type { TableMap } from "../decode/table-map.ts";
 import { classifyCdcError, logFiles, type Server, withSession } from "../server.ts";
 import { Binlog } from "./binlog.ts";
@@ -30,8 +29,9 @@ export interface BinlogReaderSetup {
 
 /** The number of missed heartbeats that is a timeout. */
 const MAX_MISSED_HEARTBEATS = 3;
+const UNDECODABLE = new Set<string>(["MQB_MYSQL_COLUMN", "MQB_MYSQL_INCOMPLETE_CHANGE"]);
 
-/** Decodes the binary log. Reading pauses while the change log is full or the columns of a table are queried. */
+/** Decodes the binary log. Reading pauses while the change log is full or the catalog is queried. */
 export class BinlogReader implements LogReader, DecoderHost {
   isResolving = false;
   private readonly setup: BinlogReaderSetup;
@@ -39,7 +39,7 @@ export class BinlogReader implements LogReader, DecoderHost {
   private readonly decoder: Decoder;
   private readonly binlog: Binlog;
   private readonly columns = new Columns();
-  private tables = new Map<TableMap, Table>();
+  private tables = new Map<TableMap, Table | string>();
   private files: ReadonlyMap<number, number> = new Map();
   private cancelTick: () => void = () => {};
 
@@ -50,6 +50,7 @@ export class BinlogReader implements LogReader, DecoderHost {
     this.decoder = new Decoder(host.log, this, {
       isMariaDb: server.isMariaDb,
       hasChecksums: server.hasChecksums,
+      lowerCaseNames: server.lowerCaseNames,
       splitsKeyChange,
       mirror,
       file: fileOf(position),
@@ -65,6 +66,7 @@ export class BinlogReader implements LogReader, DecoderHost {
     const { pool, serverId, heartbeatMs, base, position } = this.setup;
     const { signal } = this.setup.context;
     this.files = await withSession(pool, logFiles, signal);
+    await withSession(pool, (session) => this.columns.loadCollations(session), signal);
     try {
       const file = fileName(base, fileOf(position));
       await this.binlog.start({ pool, file, byte: byteOf(position), serverId, heartbeatMs, signal });
@@ -119,7 +121,7 @@ export class BinlogReader implements LogReader, DecoderHost {
     return this.setup.patterns.matches({ schema, table });
   }
 
-  tableOf(map: TableMap): Table | undefined {
+  tableOf(map: TableMap): Table | string | undefined {
     return this.tables.get(map);
   }
 
@@ -127,15 +129,23 @@ export class BinlogReader implements LogReader, DecoderHost {
     this.tables = new Map();
   }
 
-  unsupported(reason: Parameters<DecoderHost["unsupported"]>[0], text: string, defaultSchema = ""): void {
-    // The statement names no selected table.
-    if (reason === "statement" && !tablesIn(text, defaultSchema).some((table) => this.setup.patterns.matches(table)))
-      return;
-    const what =
-      reason === "statement"
-        ? "a statement was written instead of rows; binlog_format was not ROW in its session"
-        : text;
-    throw errors.INCOMPLETE_CHANGE({ position: this.currentPosition(), reason: what });
+  charsetOf(collation: number): string | undefined {
+    return this.columns.charsetOf(collation);
+  }
+
+  unsupported(reason: string): void {
+    throw errors.INCOMPLETE_CHANGE({ position: this.currentPosition(), reason });
+  }
+
+  waitFor(work: Promise<void>): void {
+    this.isResolving = true;
+    void work
+      .catch((error: unknown) => this.host.fail(error))
+      .then(() => {
+        this.isResolving = false;
+        this.host.decoded();
+        this.resume();
+      });
   }
 
   warn(message: string): void {
@@ -150,7 +160,7 @@ export class BinlogReader implements LogReader, DecoderHost {
     } catch (error) {
       return void host.fail(error);
     }
-    if (decoder.unknown) void this.resolve(decoder.unknown);
+    if (decoder.unknown) this.waitFor(this.resolve(decoder.unknown));
     if (this.isBlocked) this.binlog.pause();
     host.decoded();
   }
@@ -161,20 +171,18 @@ export class BinlogReader implements LogReader, DecoderHost {
 
   /** Resolves a table's columns before its rows are decoded. */
   private async resolve(map: TableMap): Promise<void> {
-    this.isResolving = true;
     this.decoder.unknown = undefined;
+    const position = this.currentPosition();
     try {
-      const position = this.currentPosition();
       this.tables.set(
         map,
         await withSession(this.setup.pool, (session) => this.columns.resolve(session, map, position)),
       );
     } catch (error) {
-      this.host.fail(error);
-    } finally {
-      this.isResolving = false;
+      // A snapshot can read what the log cannot describe.
+      if (!this.setup.mirror || !isMqbError(error) || !UNDECODABLE.has(error.code)) throw error;
+      this.tables.set(map, error.message);
     }
-    this.resume();
   }
 
   private get isBlocked(): boolean {

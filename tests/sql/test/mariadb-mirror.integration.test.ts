@@ -1,0 +1,3 @@
+import { testMysqlMirror } from "./mysql-mirror-suite.ts";
+
+testMysqlMirror("mariadb", false);
