@@ -22,6 +22,7 @@ export interface CaptureConfig {
   readonly tables?: string | readonly string[] | null | undefined;
   readonly refresh_interval_ms?: number | null | undefined;
   readonly source_metadata?: boolean | null | undefined;
+  readonly old_values?: boolean | null | undefined;
   readonly id_hash?: IdHash | null | undefined;
 }
 
@@ -59,5 +60,11 @@ export function describeChangedTable(name: SourceTable, info: TableInfo, dialect
 /** The input capabilities of a CDC endpoint. */
 export function captureCapabilities(config: CaptureConfig): Partial<InputCapabilities> {
   const consume = consumeOf(config);
-  return { ...changeCapabilities({ hasSnapshot: consume !== "capture_new" }), advances: consume !== "snapshot" };
+  return {
+    ...changeCapabilities({ hasSnapshot: consume !== "capture_new" }),
+    advances: consume !== "snapshot",
+    oldRows: config.old_values === true,
+    awaitsAcks: consume !== "capture_new",
+    mirrors: consume === "mirror",
+  };
 }

@@ -16,6 +16,7 @@ export * from "./contract/effects.ts";
 export * from "./contract/end-of-input.ts";
 export * from "./contract/endpoint.ts";
 export * from "./contract/expression.ts";
+export * from "./contract/load.ts";
 export * from "./contract/log.ts";
 export type * from "./contract/maybe-promise.ts";
 export * from "./contract/plugin.ts";
@@ -32,7 +33,14 @@ export * from "./errors/table.ts";
 export { batchOf, EMPTY_BATCH, inheritPositions, type MessageBatch } from "./message/batch.ts";
 export * from "./message/id.ts";
 export * from "./message/message.ts";
-export { inheritOrigin, matchesKey, SOURCE_PART, SOURCE_PREFIX, SOURCE_SNAPSHOT } from "./message/origin.ts";
+export {
+  CHANGE_PREFIX,
+  inheritOrigin,
+  matchesKey,
+  SOURCE_PART,
+  SOURCE_PREFIX,
+  SOURCE_SNAPSHOT,
+} from "./message/origin.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
 export { Accounting, type AccountingSnapshot, type RejectOptions, type Settlement } from "./route/accounting.ts";
 export { type FailureAction, FailurePolicy } from "./route/failure-policy.ts";

@@ -3,6 +3,7 @@
 export * from "@mqb/core/plugin";
 export { type BatchFields, compileBatchFields, dottedPath, FieldKind } from "@mqb/json";
 export { bestEffort, Mutex, Notifier, once, openAll, settleAll, withTimeout } from "./async.ts";
+export * from "./avro-schema.ts";
 export * from "./change-event.ts";
 export * from "./checkpoint.ts";
 export { acquireClient, type ClientDefinition } from "./connector/connection.ts";
@@ -42,3 +43,4 @@ export { Template, type TemplateOptions } from "./template/template.ts";
 export { parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";
 export * from "./trust.ts";
 export { wrapConsumer, wrapPublisher } from "./wrap.ts";
+export { withLoadMode } from "./sink/load-mode.ts";

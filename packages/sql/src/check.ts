@@ -6,7 +6,9 @@ import { keyNames, type SqlxConfig } from "./config.ts";
 import type { SqlDriver } from "./contract.ts";
 import { driverFor } from "./database.ts";
 import { errors, invalidConfig } from "./errors.ts";
-import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
+import { loadedTable } from "./sink/load/load-publisher.ts";
+import { splitScript } from "./sink/load/script.ts";
+import { changeModeOf, isLoad, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { CONVERSION_OPTIONS } from "./sink/unstorable.ts";
 import { insertedColumns, plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
@@ -35,6 +37,10 @@ const POOL_AND_POLL_OPTIONS = [
   "max_lifetime_ms",
   "test_before_acquire",
 ] as const;
+
+const ENDS_TRANSACTION = /^(?:begin|start|commit|end|abort|rollback(?!\s+to\b)|prepare\s+transaction)\b/i;
+const ENDS_MYSQL_TRANSACTION =
+  /^(?:begin|start|commit|rollback(?!\s+to\b)|alter|rename|truncate|(?:create|drop)(?!\s+temporary\b))\b/i;
 
 /** Validates the rules that the schema cannot express, without connecting. */
 export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
@@ -117,9 +123,17 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
     if (!isApplied && key == null) report.needs("exactly_once", needs);
   }
   checkInsert(config, driver, report);
+  checkLoad(config, driver, report, context);
   checkConversions(config, report);
   if (lookup == null) return;
-  for (const option of report.enabled(["insert_query", "columns", "auto_create_table", "bulk_copy", "exactly_once"]))
+  for (const option of report.enabled([
+    "insert_query",
+    "columns",
+    "auto_create_table",
+    "bulk_copy",
+    "exactly_once",
+    "load_mode",
+  ]))
     report.conflict(option, "lookup_query", "an output either writes or replies");
   const query = report.attempt("lookup_query", () => parseStatement(lookup, "lookup_query"));
   if (query) report.diagnostics.push(...checkLookup(query));
@@ -134,6 +148,27 @@ function checkConversions(config: SqlxConfig, report: Report): void {
     return;
   for (const option of options)
     report.needs(option, "columns: auto, or an insert_query with one token for each column that it lists");
+}
+
+function checkLoad(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, context: CheckContext): void {
+  const scripts = report.enabled(["before_load", "after_load"]);
+  if (!isLoad(config, context)) {
+    for (const option of scripts)
+      report.needs(option, config.load_mode ? "an input that is not a mirror" : "load_mode");
+    return;
+  }
+  if (config.exactly_once) report.conflict("load_mode", "exactly_once", "a load stores no positions in its table");
+  if (isTemplated(config)) report.conflict("load_mode", "a templated table", "a load writes one table");
+  else if (config.lookup_query == null && report.attempt("load_mode", () => loadedTable(config) === undefined))
+    report.needs("load_mode", "table");
+  const ending = driver?.dialect === "mysql" ? ENDS_MYSQL_TRANSACTION : ENDS_TRANSACTION;
+  for (const option of scripts) {
+    const verb = splitScript(config[option] as string)
+      .find(({ outline }) => ending.test(outline))
+      ?.outline.split(/\s/)[0];
+    if (verb !== undefined)
+      report.unsupported(option, "it would end the load's transaction", `${verb.toUpperCase()} in ${option}`);
+  }
 }
 
 function checkOutputTable(

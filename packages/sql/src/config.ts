@@ -110,7 +110,7 @@ export const sqlxSchema = z
     before_load: text.meta({
       ...output,
       description:
-        "With `load_mode`: statements, separated by semicolons, that run in the load's transaction before it changes the table.",
+        "With `load_mode`: statements, separated by semicolons, that run in the load's transaction before its first row, and after `replace` has deleted the old ones.",
       examples: ["DELETE FROM sales WHERE day = CURRENT_DATE"],
     }),
     after_load: text.meta({

@@ -1,4 +1,5 @@
 import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
+import { withLoadMode } from "@mqb/sdk";
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
@@ -8,7 +9,7 @@ import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
-import { changeModeOf, isMirror, storedPositionsOf } from "./sink/mode.ts";
+import { changeModeOf, isLoad, isMirror, storedPositionsOf } from "./sink/mode.ts";
 import { isQueue } from "./statement/select.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
@@ -55,6 +56,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   },
   stateStore: ({ url }) =>
     typeof url === "string" ? `${url}${url.includes("?") ? "&" : "?"}table=mqb_state` : undefined,
+  withLoadMode,
   resume(options, id) {
     if (id === undefined) {
       const { cursor_id: _, checkpoint_store: __, ...rest } = options;
@@ -77,6 +79,7 @@ function inputCapabilities(config: SqlxConfig, { draining }: CheckContext): Part
     replies: false,
     stableIds: false,
     positions: isCursor ? "replayable" : "none",
+    tracksPositions: isCursor && config.cursor_id != null,
     originKeys: isCursor ? [TABLE_KEY, CURSOR_KEY] : [],
     metadataKeys: [JSON_NULLS],
     bounded: true,
@@ -92,7 +95,11 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
   const replies = config.lookup_query != null;
   const appliesChanges = changeModeOf(config, context) === "apply";
   const storesPositions = storedPositionsOf(config, context);
-  const keepsOrder = storesPositions !== undefined || appliesChanges || config.columns === "detect" || isMirror(config);
+  const load = isLoad(config, context)
+    ? { setting: `load_mode: ${config.load_mode}`, replaces: config.load_mode === "replace" }
+    : undefined;
+  const keepsOrder =
+    (storesPositions ?? load) !== undefined || appliesChanges || config.columns === "detect" || isMirror(config);
   return {
     appliesChanges,
     confirms: true,
@@ -101,6 +108,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
     ordered: !replies && (isUpsert(config) || keepsOrder || OVERWRITES.test(config.insert_query ?? "")),
     ...replayCapabilities(config, context),
     storesPositions,
+    load,
     unsafeBufferReuse: true,
   };
 }

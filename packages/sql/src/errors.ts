@@ -52,7 +52,7 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   LOAD: errorRow<DatabaseFailure>({
     kind: "config",
-    message: (p) => `cannot load ${p.target}, which is unchanged: ${p.reason}`,
+    message: (p) => `cannot load ${p.target}: ${p.reason}`,
   }),
   NO_DESTINATION: errorRow<{ target: string }>({
     kind: "config",
@@ -130,6 +130,11 @@ export const errors = defineErrors("MQB_SQL", {
   CHANGE: errorRow<{ operation: string; reason: string; hint: string }>({
     kind: "permanent",
     message: (p) => `cannot apply the ${p.operation} event: ${p.reason}`,
+    hint: (p) => p.hint,
+  }),
+  MIRROR: errorRow<{ source: string; target: string; reason: string; hint: string }>({
+    kind: "config",
+    message: (p) => `cannot mirror ${p.source} into ${p.target}: ${p.reason}`,
     hint: (p) => p.hint,
   }),
   VERIFY: errorRow<{ reason: string }>({

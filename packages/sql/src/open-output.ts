@@ -16,7 +16,9 @@ import type { SqlxConfig } from "./config.ts";
 import type { SchemaDialect } from "./contract.ts";
 import { driverFor, openDatabase } from "./database.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
-import { changeModeOf, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
+import { openLoad } from "./sink/load/load-publisher.ts";
+import { MirrorSink, passiveTarget } from "./sink/mirror/mirror-sink.ts";
+import { changeModeOf, isLoad, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState } from "./sink/open-table.ts";
 import { PositionStore } from "./sink/position/position-store.ts";
 import { RoutingPublisher, type RoutingSetup } from "./sink/routing-publisher.ts";
@@ -25,13 +27,14 @@ import { mirrorTableName, parseTableName, type TableName, tryParseTableName } fr
 
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 /** A message must not be able to address system catalogs or mqb's own tables. */
-const RESERVED = /^(?:pg_|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|rebuilt))/i;
+const RESERVED = /^(?:pg_|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|rebuilt|switchovers))/i;
 
-type Routing = Pick<RoutingSetup, "resolve" | "expected">;
+type Routing = Pick<RoutingSetup, "resolve" | "expected"> & { readonly tableOf?: (source: string) => TableName };
 /** Returns why a message must not address a table. */
 type TableValidator = (name: TableName) => string | undefined;
 
 export async function openOutput(config: SqlxConfig, context: OpenContext): Promise<Publisher> {
+  if (isLoad(config, context)) return openLoad(config, context);
   const driver = driverFor(config.url, context.service);
   const { dialect } = driver;
   const target = driver.target(config.url);
@@ -42,42 +45,54 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
     throw error;
   });
   const database = positions?.connection ?? shared.value;
-  const mirrorTarget: MirrorTarget = {
-    database: shared.value,
-    dialect,
-    tableFor: (source) => (isMirror(config) ? mirrorTableName(source, dialect) : parseTableName(config.table, "table")),
-    storesPositions: positions?.skipsReplays ?? false,
-    staleTables: async () => new Map(),
-    beginCopy: async () => false,
-    commitCopy: async () => {},
-    addColumns: async () => {},
-  };
-  if (writesColumns(config) && !isTemplated(config)) mirrorTargets(context).add(mirrorTarget);
+  let mirror: MirrorSink | undefined;
+  let registered: MirrorTarget | undefined;
   const release = async (): Promise<void> => {
-    mirrorTargets(context).delete(mirrorTarget);
+    if (registered) mirrorTargets(context).delete(registered);
     await positions?.close();
     return shared.release();
   };
-  const open = (table: TableName) =>
-    openTable(
-      { config, context, database, dialect, table, target: `${target} ${table.written}`.trim(), release },
+  const open = (table: TableName) => {
+    const setup = { config, context, database, pool: shared.value, dialect, table, release };
+    return openTable(
+      { ...setup, target: `${target} ${table.written}`.trim(), mirrored: mirror?.mirrored(table) },
       states,
     );
+  };
   try {
+    const mode = changeModeOf(config, context);
+    let tableFor = (_source: string): TableName =>
+      config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table");
+    let openTables: () => Publisher;
+    let tables: Publisher;
     if (isMirror(config) || isTemplated(config)) {
-      const mode = changeModeOf(config, context);
       const stopsAtFailure = context.stopsAtFailure === true;
       const validate = tableValidator(await shared.value.schemaDialect());
       const routing = isMirror(config)
         ? bySourceTable(context, mode, dialect, target, validate)
         : byTemplate(config.table!, context, target, validate);
       const isRepeatable = mode === "apply" || config.key != null;
-      const router = new RoutingPublisher({ target, open, release, stopsAtFailure, isRepeatable, ...routing });
-      return positions?.wrap(router) ?? sequentialIfStopping(router, context, target);
+      // Only a copy creates the table of a mirror.
+      const expected = async () => (mirror?.onStale ? [] : await routing.expected());
+      tableFor = routing.tableOf ?? tableFor;
+      openTables = () =>
+        new RoutingPublisher({ ...routing, target, open, release, stopsAtFailure, isRepeatable, expected });
+      tables = openTables();
+    } else {
+      const table = tableFor("");
+      const publisher = open(table);
+      await publisher.validate(context.signal, writesColumns(config) && config.auto_create_table === true);
+      openTables = () => open(table);
+      tables = publisher;
     }
-    const publisher = open(config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table"));
-    await publisher.validate(context.signal, writesColumns(config) && config.auto_create_table === true);
-    return positions?.wrap(publisher) ?? sequentialIfStopping(publisher, context, target);
+    const isTarget = writesColumns(config) && !isTemplated(config);
+    if (isTarget && positions && mode === "apply") {
+      const forget = ({ written }: TableName): void => void states.delete(written);
+      mirror = new MirrorSink({ config, context, database: shared.value, positions, tableFor, forget });
+    }
+    if (isTarget) mirrorTargets(context).add((registered = mirror ?? passiveTarget(shared.value, tableFor)));
+    if (!positions) return sequentialIfStopping(tables, context, target);
+    return mirror ? mirror.wrap(tables, openTables) : positions.wrap(tables);
   } catch (error) {
     await release();
     throw error;
@@ -101,7 +116,7 @@ function bySourceTable(
   const tables = new Map<string, TableName>();
   const sources = new Map<string, string>();
   // The tables of a CDC input are part of the configuration. With any other input, a sender chooses them.
-  const isForwarded = !context.routeInput?.changes;
+  const isForwarded = !context.routeInput?.changes || context.routeInput.forwardsChanges === true;
   const tableOf = (source: string | undefined): TableName => {
     if (source === undefined) throw errors.NO_DESTINATION({ target });
     let table = tables.get(source);
@@ -122,6 +137,7 @@ function bySourceTable(
     return table;
   };
   return {
+    tableOf,
     resolve(batch, index) {
       const metadata = batch.metadata(index);
       if (mode === "reject") changeToApply(metadata, mode);
@@ -130,7 +146,7 @@ function bySourceTable(
       throw invalidDestination(target, `it has no metadata ${CHANGE_METADATA.table}, and table is not set`);
     },
     expected: async () =>
-      (await context.describeInput()).map((description) => [tableOf(description.name), description]),
+      (isForwarded ? [] : await context.describeInput()).map((description) => [tableOf(description.name), description]),
   };
 }
 

@@ -8,6 +8,8 @@ import { Publisher } from "./publisher.ts";
 import { binaryStrings } from "./raw-headers.ts";
 import { declareInput } from "./topology.ts";
 
+const MAX_PREFETCH = 65_535;
+
 /** Has no `nack` handler: each requeue counts toward a quorum queue's delivery limit, which then drops the message. */
 export const source = pushSource<Config, Client, ConsumeMessage>({
   readOnly: "a received message is requeued as redelivered, which counts toward a delivery limit",
@@ -39,7 +41,8 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
       ackTimeout = error;
       log.warn(`${target} requeued ${unacked.size} messages after its consumer_timeout; they may be delivered twice`);
     });
-    await channel.prefetch(config.prefetch_count);
+    // A load acknowledges nothing before its end.
+    await channel.prefetch(context.load ? MAX_PREFETCH : config.prefetch_count);
     const onDelivery = (delivery: ConsumeMessage | null): void => {
       if (delivery) {
         unacked.add(delivery.fields.deliveryTag);

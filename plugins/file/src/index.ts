@@ -44,6 +44,7 @@ export const file = defineEndpoint<FileConfig>({
       volatile: ["id"],
       bounded: true,
       advances: modeOf(config) === "group_subscribe" || deletes(config) || isStdin(config.path),
+      isPipe: isStdin(config.path),
     }),
     readOnly: ({ path }) => !isStdin(path) || "reading standard input consumes it",
     open: openSource,

@@ -68,6 +68,11 @@ export const schema = z.strictObject({
     ...INPUT,
     description: "Add the position as `mqb.src.mongodb_*` metadata. Not available for a work queue.",
   }),
+  old_values: field(z.boolean(), false, {
+    ...INPUT,
+    description:
+      "Add the document before an update or delete as the metadata `mqb.change.old_row`. The collection needs `changeStreamPreAndPostImages` (MongoDB 6), and the route stalls at a change whose images are missing or have expired.",
+  }),
   polling_interval_ms: field(milliseconds(1), 100, { ...INPUT, description: "The delay after an empty queue poll." }),
   lock_timeout_ms: field(milliseconds(1000), 60_000, {
     ...INPUT,
@@ -89,6 +94,14 @@ export const schema = z.strictObject({
       ...OUTPUT,
       description:
         "`true` applies change events from any input as upserts and deletes; `false` inserts them. Default, if `id_field` depends only on the payload or with `format: raw` and no `id_field`: the events of a CDC input are applied, and any other event fails. Otherwise, and with `report_outcome`, they are inserted.",
+    }),
+  load_mode: z
+    .enum(["replace"])
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "`replace`: the documents of a drain replace those of the collection in one step. Its indexes and options stay. A failed or interrupted load leaves it unchanged.",
     }),
   report_outcome: field(z.boolean(), false, {
     ...OUTPUT,
@@ -192,6 +205,8 @@ function checkInput(config: Config, report: Diagnostics): void {
     report.warning("checkpoint_store", "checkpoint_store has no effect without cursor_id", "set cursor_id");
   if (capturesChanges(config) && unwrapOf(config) === "any")
     report.warning("format", `consume: ${mode} delivers whole documents`, "remove format, or use consume: subscriber");
+  if (config.old_values && !capturesChanges(config))
+    report.error("old_values", `consume: ${mode} delivers no updates or deletes`, "remove it, or use capture_all");
   if (config.source_metadata && mode === "delete")
     report.warning("source_metadata", "a work queue has no positions", "remove source_metadata");
   attempt(report, "receive_query", () => {
@@ -207,6 +222,9 @@ function checkOutput(config: Config, report: Diagnostics): void {
     (option) => config[option],
   );
   if (roles.length > 1) report.error(roles[1]!, `${roles.join(" and ")} cannot be combined`, "keep one of them");
+  const reply = roles.find((role) => role !== "apply_changes");
+  if (config.load_mode && (reply || hasTokens(config.collection ?? "")))
+    report.error("load_mode", `load_mode cannot be combined with ${reply ?? "a templated collection"}`);
   if (isLookup(config)) attempt(report, config.find ? "find" : "aggregate_query", () => analyzeLookup(config));
   for (const token of config.id_field?.match(TOKEN) ?? []) {
     const [segment] = parseTemplate(token, process.env);

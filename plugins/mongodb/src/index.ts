@@ -10,6 +10,7 @@ import {
   type Plugin,
   type ProbeContext,
   type ProbeResult,
+  withLoadMode,
 } from "@mqb/sdk";
 import type { MongoClient } from "mongodb";
 import { connect } from "./client.ts";
@@ -75,6 +76,7 @@ const plugin: Plugin = definePlugin({
     source,
     sink,
     probe,
+    withLoadMode,
     async pin(config, context) {
       // Opening a change stream stores its starting position.
       if (!usesChangeStream(config)) return;

@@ -13,6 +13,7 @@ export const sink = batchSink<Config, MongoClient, unknown>({
       reason: "may write a repeated message twice",
       remedy: "set id_field to a business key, without request_reply",
     },
+    load: config.load_mode ? { setting: "load_mode: replace", replaces: true } : undefined,
     readOnly: isLookup(config),
     replies: isLookup(config) || config.request_reply || config.report_outcome,
   }),
@@ -20,6 +21,7 @@ export const sink = batchSink<Config, MongoClient, unknown>({
   // The modules that import the driver are loaded when an endpoint opens.
   async open(context): Promise<Writer<unknown>> {
     if (isLookup(context.config)) return (await import("./lookup.ts")).openLookup(context);
+    if (context.config.load_mode) return (await import("./load.ts")).openLoad(context);
     return (await import("./writer.ts")).CollectionWriter.open(context);
   },
 });

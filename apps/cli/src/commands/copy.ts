@@ -15,6 +15,7 @@ interface CopyOptions {
   readonly follow?: true;
   readonly overwrite?: true;
   readonly append?: true;
+  readonly loadMode?: "atomic_append" | "replace";
   readonly wait?: number;
   readonly concurrency?: number;
   readonly batchSize?: number;
@@ -46,8 +47,14 @@ Set a nested field with a dot (\`csv.separator=auto\`) or as JSON. \`$VAR\` and 
     new Option("--drain", "stop when the source is empty; the default for a path, while URIs run until a signal"),
     new Option("--follow", "keep reading a path as it grows, like tail -f").conflicts(["drain", "wait"]),
     integerOption("--wait <secs>", "like --drain, but wait this long for the first message", 0, 31_536_000),
-    new Option("--overwrite", "replace the target file").conflicts("append"),
+    new Option("--overwrite", "replace the target file, or atomically the rows of a table or collection").conflicts(
+      "append",
+    ),
     new Option("--append", "add to the target file; the default for a file: URI"),
+    new Option("--load-mode <mode>", "write to a table or collection as one unit; implies --drain").choices([
+      "atomic_append",
+      "replace",
+    ]),
     integerOption("--concurrency <n>", "batches in flight (default: 4)", 1, 1_000_000),
     integerOption("--batch-size <n>", "messages per batch (default: the target's preference, or 1024)", 1, 100_000_000),
     new Option("--resume", "continue the previous copy with the same source, target and filter; not for files"),
@@ -81,6 +88,7 @@ Set a nested field with a dot (\`csv.separator=auto\`) or as JSON. \`$VAR\` and 
       resume,
       drain: options.follow ? false : options.drain,
       if_exists: (["overwrite", "append"] as const).find((mode) => options[mode]),
+      load_mode: options.loadMode,
       batch_size: options.batchSize,
       on_error: options.onError,
       startup_timeout: options.startupTimeout,

@@ -41,18 +41,22 @@ export async function openConsumer(
   const markReceived = (inner: Consumer): Consumer => scope.guarded?.markReceived(inner) ?? inner;
   const source = carriesSenderMetadata(resolved) ? markReceived(injected) : injected;
   const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
+  let describing: Consumer | undefined = opened;
   const wrap: Wrap<Consumer, InputCapabilities> = async (one, inner, context) => {
     const outer = await one.definition.input!(inner, one.config, context);
+    // A middleware that changes payloads invalidates the description, unless it has its own.
+    if (!one.definition.preservesPayload) describing = outer.describe === inner.describe ? undefined : outer;
     return one.definition.restoresMetadata ? markReceived(outer) : outer;
   };
   const consumer = await wrapped(transport, resolved, middlewares.toReversed(), scope, wrap);
-  if (consumer === opened || !opened.describe) return consumer;
+  const describe = describing?.describe?.bind(describing);
+  if (consumer === opened || !(describe || opened.describe)) return consumer;
   return {
     finite: opened.finite,
     receive: (max, signal) => consumer.receive(max, signal),
     close: () => consumer.close(),
     ...(consumer.status && { status: () => consumer.status!() }),
-    ...(preservePayload(middlewares) && { describe: (table) => opened.describe!(table) }),
+    ...(describe && { describe }),
   };
 }
 
@@ -101,7 +105,10 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
     const { reentries } = scope;
     const isShared = reentries && one.definition.deadLetters;
     const below = isShared ? shareForReplay(inner, context.below.ordered, context.path, reentries) : inner;
-    return one.definition.output!(below, one.config, context);
+    // The later entries handle a message first.
+    const isDescribed = preservePayload(middlewares.slice(middlewares.indexOf(one) + 1));
+    const describeInput = (isDescribed && outer.describeInput) || context.describeInput;
+    return one.definition.output!(below, one.config, { ...context, describeInput });
   };
   return await wrapped(transport, resolved, middlewares, scope, wrap);
 }
@@ -181,7 +188,10 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
   const nestedAccounting = (): Accounting =>
     side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
   // The endpoints of middlewares, and those on the other side, do not carry the route's messages.
-  const linkFor = (childSide: Side) => ("type" in of && childSide === side ? scope.positionLink : undefined);
+  const linksFor = (childSide: Side): Pick<OpenScope, "positionLink" | "load"> => {
+    const { positionLink, load } = "type" in of && childSide === side ? scope : ({} as Partial<OpenScope>);
+    return { positionLink, load };
+  };
   return {
     ...own,
     stopsAtFailure: scope.failsToRoute && scope.accounting.policy.action() === "stop",
@@ -202,7 +212,7 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
         ...scope,
         accounting: nestedAccounting(),
         draining: draining || scope.draining,
-        positionLink: linkFor("input"),
+        ...linksFor("input"),
       };
       return await openConsumer(one, nestedScope);
     },
@@ -223,7 +233,7 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
         failsToRoute,
         receivesAll,
         storesDeadLetters,
-        positionLink: linkFor("output"),
+        ...linksFor("output"),
       };
       return await openPublisher(child(endpoint, "output", relative), nestedScope);
     },

@@ -2,6 +2,7 @@
 export const problemCodes = {
   MQB_CONFIG_TYPE: "a value has the wrong type, such as a string instead of a map",
   MQB_CONFIG_VALUE: "a field has an invalid value",
+  MQB_CONFIG_LOAD: "the output writes a drain as one unit, which this route cannot provide",
   MQB_CONFIG_MISSING: "a required field is missing",
   MQB_CONFIG_UNKNOWN_FIELD: "a route, an endpoint or a middleware has no field of this name",
   MQB_CONFIG_UNKNOWN_ENDPOINT: "no installed plugin provides this endpoint; the hint names the package if it is known",

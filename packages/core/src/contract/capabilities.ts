@@ -59,6 +59,10 @@ export interface InputCapabilities {
    * that only forwards the metadata of other senders must not declare it. Default: `false`.
    */
   readonly changes: boolean;
+  /** A middleware decodes the `changes` from what senders wrote, so they choose the names of the tables. */
+  readonly forwardsChanges?: boolean;
+  /** The route asked for the metadata `mqb.change.old_row`. */
+  readonly oldRows?: boolean;
   /**
    * Senders are clients that connect to mqb and wait for the result. Under the policy `fail`, a failed message is nacked
    * with its `permanent` error, which the source returns to that client, and the route continues. Default: `false`.

@@ -82,7 +82,7 @@ export interface OpenContext {
    */
   reachedEnd(): boolean;
   /**
-   * For a sink: calls `Consumer.describe` of the route's input. Use it in `send` or `flush`, because the input opens
+   * On an output: calls `Consumer.describe` of the route's input. Use it in `send` or `flush`, because the input opens
    * after the output. Returns an empty array if the input has no description, or if a handler, middleware or endpoint
    * in between does not declare `preservesPayload`.
    */

@@ -134,6 +134,14 @@ export interface EndpointDefinition<C = unknown> {
     id: string | undefined,
     store?: string,
   ): Readonly<Record<string, unknown>>;
+  /**
+   * For an output, implements `mqb copy --load-mode` and `--overwrite`: returns the raw configuration with that mode, or
+   * without any if it is `undefined`. Return the same object if nothing changes.
+   */
+  withLoadMode?(
+    rawConfig: Readonly<Record<string, unknown>>,
+    mode: "atomic_append" | "replace" | undefined,
+  ): Readonly<Record<string, unknown>>;
   /** Whether `mqb copy` calls `resume` for this raw configuration even without `--resume`. */
   resumesByDefault?(rawConfig: Readonly<Record<string, unknown>>): boolean;
   /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */

@@ -65,6 +65,13 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `${p.record} failed and stays at the source`,
     (p) => (p.remedy === undefined ? "" : `${p.remedy}. Otherwise `) + WAYS_FORWARD[p.side],
   ),
+  LOAD_DISCARDED: permanent<{ reason: string }>(
+    (p) => `the load was discarded, and its target is unchanged: ${p.reason}`,
+  ),
+  LOAD_NOT_CONFIRMED: permanent<object>(() => "the load failed at its commit, and the source was not acknowledged"),
+  LOAD_NOT_ACKED: permanent<object>(
+    () => "the load was committed, but the source was not acknowledged, so the next run repeats its messages",
+  ),
   ROUTE_EXISTS: config<{ route: string }>(
     (p) => `there is a route named "${p.route}" already`,
     "stop it first, or choose another name",

@@ -254,6 +254,9 @@ export class RouteSet {
     if (outcome === "failed") entry.failure = describeError(error);
     else if (lost) entry.failure = lost;
     if (lost && entry.route?.plan.onError === "fail") this.losses.push(`route ${entry.configured.name}: ${lost}`);
+    // A signal does not excuse a load that was not committed.
+    if (outcome === "failed" && entry.route?.plan.load)
+      this.losses.push(`route ${entry.configured.name}: ${entry.failure}`);
     // The route has already logged why it failed.
     if (outcome === "failed" || !lost) this.log.info(message, counts);
     else this.log.error(`${message}: ${lost}`, counts);

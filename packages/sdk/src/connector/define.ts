@@ -17,7 +17,15 @@ import { acquireClient, type ClientDefinition, connectClient } from "./connectio
 import type { ClientContext, Role, Sink, Source } from "./types.ts";
 import { defineSchemes, type UriOptions } from "./uri.ts";
 
-type Passthrough = "description" | "schema" | "aliases" | "nameField" | "retainedLog" | "check" | "pin";
+type Passthrough =
+  | "description"
+  | "schema"
+  | "aliases"
+  | "nameField"
+  | "retainedLog"
+  | "check"
+  | "pin"
+  | "withLoadMode";
 
 /** The argument of {@link defineConnector}. */
 export interface ConnectorOptions<Config, Client>

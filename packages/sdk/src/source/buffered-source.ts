@@ -11,6 +11,7 @@ import {
   type Message,
   type MqbError,
   type OpenContext,
+  type SourcePosition,
   sessionKey,
 } from "@mqb/core/plugin";
 import { bestEffort, Notifier, once } from "../async.ts";
@@ -42,6 +43,8 @@ export interface AckHandlers<Item> extends StatusHandlers {
   release?(item: Item, error: unknown): boolean;
   /** Names an item in errors, such as `entry 17-0 of stream orders`. Default: the message id. */
   locate?(item: Item): string;
+  /** For a source that declares `tracksPositions`, if `OpenContext.positionLink` is set. Called for each delivery. */
+  readonly positionOf?: ((item: Item) => SourcePosition) | undefined;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
   /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */
@@ -57,6 +60,8 @@ export interface AckHandlers<Item> extends StatusHandlers {
 
 /** In a drain, the wait for new messages after which unsettled ones are assumed to block the prefetch window. */
 const WINDOW_IDLE_MS = 1000;
+/** The same wait in a load, which then fails. */
+const LOAD_IDLE_MS = 5000;
 const SESSION_KEY = sessionKey<AsyncDisposable>("retained source");
 
 /**
@@ -201,7 +206,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   }
 
   private async receive(max: number, signal: AbortSignal, isClosed: () => boolean): Promise<Delivery> {
-    const { clock, draining } = this.context;
+    const { clock, draining, load } = this.context;
     const startedAt = clock.monotonic();
     const interrupted = (): boolean => signal.aborted || isClosed() || this.failure !== undefined;
     const isWaiting = (): boolean => this.buffer.length === 0 && !interrupted();
@@ -211,7 +216,9 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         const drained = await this.checkDrained(signal);
         if (!isWaiting()) break;
         this.endIsTentative = this.unsettled.size > 0;
-        if (drained || (this.endIsTentative && clock.monotonic() - startedAt >= WINDOW_IDLE_MS)) throw endOfInput();
+        if (drained) throw endOfInput();
+        const idleMs = this.endIsTentative ? clock.monotonic() - startedAt : 0;
+        if (idleMs >= (load?.holdsAcks ? LOAD_IDLE_MS : WINDOW_IDLE_MS)) throw this.windowIsFull();
       }
       await this.idle(signal);
     }
@@ -219,6 +226,15 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     // Ack handles are invalid after a failure, and the server redelivers those messages.
     if (this.failure && (this.handlers.ack || this.buffer.length === 0)) throw this.failure;
     return this.buffer.length === 0 ? EMPTY_DELIVERY : this.deliver(max);
+  }
+
+  /** The end of input makes the route settle its messages, which a load must not do before it has read everything. */
+  private windowIsFull(): MqbError {
+    if (!this.context.load?.holdsAcks) return endOfInput();
+    const count = [...this.unsettled].reduce((sum, entries) => sum + entries.length, 0);
+    const reason = `it delivers no more messages while ${count} are unacknowledged, and a load acknowledges them only at its end`;
+    const hint = "raise its limit of unacknowledged messages, such as prefetch_count, above the size of the backlog";
+    return errors.INVALID_CONFIG({ target: this.connection.target, reason }, { hint });
   }
 
   private async checkDrained(signal: AbortSignal): Promise<boolean> {
@@ -241,6 +257,10 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     const { handlers } = this;
     const batch = batchOf(entries.map(({ message }) => message));
     if (handlers.locate) batch.locate = (index) => handlers.locate!(entries[index]!.item);
+    if (handlers.positionOf) {
+      const positions = entries.map(({ item }) => handlers.positionOf!(item));
+      batch.positions = (index) => positions[index];
+    }
     return { batch, commit: (dispositions) => this.commit(entries, dispositions) };
   }
 

@@ -14,7 +14,7 @@ const WRITE_TIMEOUT_MS = 10_000;
 const RETRY_INTERVAL_MS = 250;
 const SESSION_KEY = sessionKey<Checkpointer>("checkpointer");
 
-type Context = Pick<OpenContext, "session" | "log"> & Omit<LeaseContext, "onLost">;
+type Context = Pick<OpenContext, "session" | "log" | "load"> & Omit<LeaseContext, "onLost">;
 
 /** Stored values can contain any text, but never end in this way. */
 const DETAIL = /\0detail=([\da-z,:]*)$/;
@@ -44,6 +44,9 @@ export class Checkpointer {
   constructor(checkpoint: Checkpoint | undefined, context: Context) {
     this.checkpoint = checkpoint;
     this.context = context;
+    context.load?.deferPosition(async () => {
+      if (this.acked !== undefined && this.acked !== this.saved) await this.write(this.acked);
+    });
   }
 
   /**
@@ -65,12 +68,16 @@ export class Checkpointer {
 
   /**
    * Records a position. Calls must not overlap. A transient write failure is retried for ten seconds and then logged:
-   * a stale checkpoint causes duplicates after a restart, but no loss.
+   * a stale checkpoint causes duplicates after a restart, but no loss. In a load, only the last position is written.
    * @throws `MQB_CHECKPOINT_LEASE_LOST`.
    */
   async save(position: string): Promise<void> {
-    const { checkpoint, context } = this;
     this.acked = position;
+    if (!this.context.load) await this.write(position);
+  }
+
+  private async write(position: string): Promise<void> {
+    const { checkpoint, context } = this;
     const { value, detail } = splitPosition(position);
     while (checkpoint) {
       try {
@@ -87,6 +94,11 @@ export class Checkpointer {
         return;
       }
     }
+  }
+
+  /** @throws `MQB_CHECKPOINT_LEASE_LOST`. */
+  async renewLease(): Promise<void> {
+    await this.checkpoint?.renew?.();
   }
 
   async close(): Promise<void> {

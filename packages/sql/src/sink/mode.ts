@@ -21,11 +21,18 @@ export function changeModeOf(config: SqlxConfig, context: Parameters<typeof chan
   return writesColumns(config) ? changeMode(config.apply_changes, context) : "append";
 }
 
+/** Whether the sink writes a drain as one unit. In a mirror, `replace` only concerns the first copy of each table. */
+export function isLoad(config: SqlxConfig, context: Parameters<typeof changeMode>[1]): boolean {
+  const isMirrored = context.routeInput?.mirrors === true && changeModeOf(config, context) === "apply";
+  return config.load_mode != null && !(isMirrored && config.load_mode === "replace");
+}
+
 /** The sink stores positions on request, and always if it applies the events of a change source. */
 export function storedPositionsOf(
   config: SqlxConfig,
   context: Parameters<typeof changeMode>[1],
 ): OutputCapabilities["storesPositions"] {
+  if (isLoad(config, context)) return undefined;
   if (config.exactly_once) return { requiredBy: "exactly_once" };
   return context.routeInput?.changes && changeModeOf(config, context) === "apply" ? {} : undefined;
 }

@@ -36,13 +36,13 @@ async function inPlace(job: LoadJob, info: TableInfo | undefined): Promise<LoadP
     throw job.error(`its engine ${engine[0]} has no transactions`, `run ALTER TABLE ${nameOf(table)} ENGINE = InnoDB`);
   const keys = options.mode === "replace" && !options.asReplica ? await referencingKeys(job) : [];
   await job.begin();
-  await job.runScript("before_load");
   if (info && options.mode === "replace") {
     // The referenced rows return before the commit, so no referential action must run.
     if (keys.length > 0) await job.run("SET foreign_key_checks = 0");
     await job.run(`DELETE FROM ${info.sql}`);
     if (keys.length > 0) await job.run("SET foreign_key_checks = 1");
   }
+  await job.runScript("before_load");
   return { into: table, commit: () => job.commit(() => job.rejectOrphans(keys)) };
 }
 

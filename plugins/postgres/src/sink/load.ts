@@ -23,10 +23,14 @@ export async function startLoad(job: LoadJob): Promise<LoadPlan> {
   await job.lock(
     `SELECT pg_try_advisory_xact_lock(hashtext('mqb loads a table'), hashtext(lower(${schema} || '.' || ${quoteString(table.table)})))`,
   );
-  await job.runScript("before_load");
   const info = await job.describe();
-  if (!info) return intoNewTable(job);
+  const plan = info ? await intoExistingTable(job, info) : await intoNewTable(job);
+  await job.runScript("before_load");
+  return plan;
+}
 
+async function intoExistingTable(job: LoadJob, info: TableInfo): Promise<LoadPlan> {
+  const { table, options } = job;
   const staging = { ...job.staging, schema: "pg_temp" };
   if (options.definition) {
     await job.create(staging, { withKey: false });

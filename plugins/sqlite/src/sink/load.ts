@@ -30,8 +30,8 @@ export async function startLoad(job: LoadJob): Promise<LoadPlan> {
   const prefersStaging = job.hasState && job.canStage && !job.hasScripts && !job.updatesRows;
   if (!options.definition && !prefersStaging) {
     await job.begin();
-    await job.runScript("before_load");
     await deleteRows(job, await job.describe());
+    await job.runScript("before_load");
     return { into: job.table, commit };
   }
 

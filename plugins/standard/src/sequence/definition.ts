@@ -101,6 +101,8 @@ function capabilitiesOf(settings: SequenceSettings, children: readonly ResolvedC
     // The sequence reports its own end; an idle phase does not end it.
     bounded: true,
     changes: all.some((item) => item.changes),
+    forwardsChanges: all.some((item) => item.forwardsChanges),
+    oldRows: all.some((item) => item.oldRows),
     listener: all.every((item) => item.listener),
     awaitsAcks: true,
     advances: settings.cursor_id != null || all.some((item) => item.advances),

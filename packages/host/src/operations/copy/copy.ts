@@ -39,6 +39,8 @@ export const copy = defineOperation({
     const counts = countsOf(result.accounting);
     const summary = { ...counts, elapsed_ms: context.clock.monotonic() - started, uses_stdout: prepared.usesStdout };
     if (prepared.usesStdout && isBrokenPipe(result.error)) return { ...summary, outcome: "output_closed" as const };
+    if (result.outcome === "failed" && prepared.plan.load)
+      throw new Error(`copy failed: ${describeError(result.error)}`, { cause: result.error });
     const rows = describeCounts(counts);
     if (codeOf(result.error) === coreErrors.MESSAGE_FAILED.code)
       throw hostErrors.COPY_STOPPED({ rows, remedies: remediesFor(result, prepared) }, { cause: result.error });
@@ -99,7 +101,7 @@ async function runCopy(
   }
 }
 
-async function runToEnd(
+export async function runToEnd(
   route: Route,
   overwrites: string | undefined,
   { signal, clock, bridgeOptions }: OperationContext,

@@ -45,8 +45,11 @@ export function checkFiles(
   const to = pathOf(plan.output);
   if (flag === "overwrite" && to !== undefined && /\$\{\w+:/.test(to))
     throw hostErrors.INVALID_INPUT({ message: "--overwrite requires a target that is a single file, not a template" });
+  if (flag === "overwrite" && plan.output.definition.withLoadMode) return undefined;
   if (flag !== undefined && (to === undefined || plan.output.output?.requiresPositions !== undefined))
-    throw hostErrors.INVALID_INPUT({ message: `--${flag} requires a target that is a single file` });
+    throw hostErrors.INVALID_INPUT({
+      message: `--${flag} requires a target that is a single file${flag === "overwrite" ? ", a SQL table or a collection" : ""}`,
+    });
   if (to === undefined || !hasContent(resolve(cwd, to))) return undefined;
   if (flag === "overwrite") return resolve(cwd, to);
   if (target.bare && flag === undefined && !resume) throw hostErrors.TARGET_EXISTS({ path: to });

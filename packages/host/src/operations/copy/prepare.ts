@@ -17,6 +17,7 @@ import { discoverPlugins } from "../../plugins/discover.ts";
 import { loadRegistry } from "../../plugins/load.ts";
 import { checkFiles, endsAtEof, needsAppend } from "./files.ts";
 import type { CopyInput } from "./input.ts";
+import { withLoadMode } from "./load.ts";
 import {
   copyIdentity,
   type ResumeKind,
@@ -68,10 +69,11 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
   const registry = await loadRegistry(discoverPlugins(context), ...names);
   const unfiltered = endpointFromUri(options.source, "input", registry, environment);
   const input = filter === undefined ? unfiltered : withFilter(unfiltered, filter, options.on_error, registry);
-  const output = endpointFromUri(options.target, "output", registry, environment);
+  const written = endpointFromUri(options.target, "output", registry, environment);
+  const { output, plain } = withLoadMode(written, options, registry);
   redactor.learn([unfiltered, output]);
 
-  const draining = options.wait !== undefined || (options.drain ?? endsAtEof(source));
+  let draining = options.wait !== undefined || (options.drain ?? (endsAtEof(source) || output !== plain));
   const { concurrency, batch_size, startup_timeout = STARTUP_TIMEOUT_SECS } = options;
   const check = (from: Endpoint, to = output, onError = options.on_error): ReturnType<typeof checkRoute> =>
     checkRoute(registry, {
@@ -86,13 +88,18 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
   let from = options.resume === false ? withoutPosition(input, registry) : input;
   let resume: ResumeKind = "off";
   if (options.resume ?? resumesByDefault(input, registry)) {
-    const destination = withoutDeadLetters(output, registry);
+    const destination = withoutDeadLetters(plain, registry);
     // The id excludes secrets, and only a checked route identifies them.
     const draft = check(resumeInput(input, COPY_ROUTE, output, registry).input, destination);
     const id = copyIdentity({ source: unfiltered, destination, filter }, draft.plan);
     ({ input: from, kind: resume } = resumeInput(input, id, output, registry));
   }
   let route = check(from);
+  if (route.plan.input.input!.mirrors && output !== plain && (options.drain ?? options.wait) === undefined) {
+    draining = false;
+    route = check(from);
+  }
+  checkLoadOptions(route.plan, options);
   if (options.on_error === undefined && stopsByDefault(route.plan)) route = check(from, output, "fail");
   const { plan } = route;
   redactor.addLater(() => secretsOfPlan(plan));
@@ -109,6 +116,13 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
     overwrites: checkFiles({ source, target }, plan, options, context.cwd),
     needsAppend: needsAppend(target, plan, options),
   };
+}
+
+function checkLoadOptions({ load }: RoutePlan, { limit, wait }: CopyInput): void {
+  if (load && limit !== undefined)
+    throw hostErrors.INVALID_INPUT({ message: "--limit cannot be used with a load, which needs the whole source" });
+  if (load?.replaces && wait !== undefined)
+    throw hostErrors.INVALID_INPUT({ message: "--wait cannot be used to replace a table: an empty source empties it" });
 }
 
 /**

@@ -69,7 +69,7 @@ export function withoutPosition(input: Endpoint, registry: Registry): Endpoint {
   return input;
 }
 
-function partsOf(input: Endpoint, registry: Registry) {
+export function partsOf(input: Endpoint, registry: Registry) {
   const [type = "", value] = Object.entries(input).find(([key]) => key !== "middlewares") ?? [];
   const config = typeof value === "object" && value !== null ? (value as Endpoint) : {};
   return { type, config, definition: registry.endpoint(type)?.definition };

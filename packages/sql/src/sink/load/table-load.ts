@@ -5,6 +5,7 @@ import { writesColumns } from "../mode.ts";
 import { openTable, type TableSetup, type TableState } from "../open-table.ts";
 import type { SqlPublisher } from "../publisher.ts";
 import { TableDdl } from "../schema/ddl.ts";
+import { allowingNulls } from "../unstorable.ts";
 import type { LoadOptions, LoadPlan, TableLoad } from "./contract.ts";
 import { LoadJob } from "./load-job.ts";
 
@@ -13,7 +14,8 @@ export async function beginLoad(setup: TableSetup, options: LoadOptions): Promis
   const { database, dialect, table, target } = setup;
   const ddl = new TableDdl(database, await database.schemaDialect(), dialect, table, target);
   ddl.checkNames();
-  return new Load(setup, options, ddl);
+  const definition = options.definition && allowingNulls(options.definition, setup.config);
+  return new Load(setup, { ...options, definition }, ddl);
 }
 
 interface Started {

@@ -1,0 +1,8 @@
+import type { EndpointDefinition } from "@mqb/core/plugin";
+
+/** Implements `EndpointDefinition.withLoadMode` for an output with the option `load_mode`. */
+export const withLoadMode: NonNullable<EndpointDefinition["withLoadMode"]> = (rawConfig, mode) => {
+  const { load_mode: current, ...rest } = rawConfig;
+  if (current === mode) return rawConfig;
+  return mode === undefined ? rest : { ...rest, load_mode: mode };
+};

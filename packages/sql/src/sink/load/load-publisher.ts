@@ -1,0 +1,80 @@
+import {
+  codeOf,
+  describeError,
+  errors as commonErrors,
+  kindOf,
+  type LoadLink,
+  type OpenContext,
+  type Publisher,
+} from "@mqb/sdk";
+import type { SqlxConfig } from "../../config.ts";
+import { driverFor, openDatabase } from "../../database.ts";
+import { errors, invalidConfig } from "../../errors.ts";
+import { insertedColumns } from "../../statement/insert.ts";
+import { parseStatement } from "../../statement/parse.ts";
+import { parseTableName } from "../../table-name.ts";
+import type { TableSetup } from "../open-table.ts";
+import { beginLoad } from "./table-load.ts";
+
+/** The name of the table that `load_mode` writes, if the configuration has one. */
+export function loadedTable({ table, insert_query: insert }: SqlxConfig): string | undefined {
+  return (
+    (insert == null ? undefined : insertedColumns(parseStatement(insert, "insert_query"))?.table) ?? table ?? undefined
+  );
+}
+
+/** Opens the sink of `load_mode`. */
+export async function openLoad(config: SqlxConfig, context: OpenContext): Promise<Publisher> {
+  const driver = driverFor(config.url, context.service);
+  const table = parseTableName(loadedTable(config), "table");
+  const target = `${driver.target(config.url)} ${table.written}`;
+  if (!context.load) throw invalidConfig(`load_mode needs the output of a drain, so it cannot write to ${target} here`);
+  const shared = await openDatabase(driver, config, context);
+  const release = (): Promise<void> => shared.release();
+  try {
+    const mayCreate = config.auto_create_table || config.before_load != null;
+    if (!mayCreate && !(await shared.value.describe(table, context.signal))) throw errors.NO_TABLE({ target });
+    const setup = { config, context, database: shared.value, dialect: driver.dialect, table, target, release };
+    return await loadPublisher(setup, context.load);
+  } catch (error) {
+    await release();
+    throw error;
+  }
+}
+
+/** One load, which the route commits. A failure that no row caused ends it, because its rows may have been written. */
+async function loadPublisher(setup: TableSetup, link: LoadLink): Promise<Publisher> {
+  const { config, context, target } = setup;
+  const mode = config.load_mode === "replace" ? "replace" : "append";
+  const load = await beginLoad(setup, { mode });
+  let isEmpty = true;
+  let failure: unknown;
+  const fail = (cause: unknown): unknown =>
+    (failure ??=
+      kindOf(cause, "retryable") === "retryable"
+        ? errors.LOAD({ target, reason: describeError(cause) }, { cause })
+        : cause);
+  link.onCommit(async (signal) => {
+    if (failure) throw failure;
+    if (isEmpty && mode === "append" && (config.before_load ?? config.after_load) != null) return;
+    if (isEmpty && mode === "replace") context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
+    await load.commit(signal);
+  });
+  return {
+    async send(batch, signal) {
+      if (failure) throw failure;
+      isEmpty = false;
+      const outcomes = await load.send(batch, signal).catch((error: unknown) => Promise.reject(fail(error)));
+      const first = outcomes?.find((outcome) => outcome.type === "failed" && endsLoad(outcome.error));
+      if (first?.type === "failed") throw fail(first.error);
+      return outcomes;
+    },
+    close: () => load.close().then(setup.release),
+    status: () => ({ healthy: failure === undefined, target, details: { load_mode: config.load_mode } }),
+  };
+}
+
+/** A message is not attempted only after a rejected one, whose error the route reports. */
+function endsLoad(error: unknown): boolean {
+  return kindOf(error, "retryable") !== "permanent" && codeOf(error) !== commonErrors.NOT_ATTEMPTED.code;
+}

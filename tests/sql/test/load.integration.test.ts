@@ -1,0 +1,128 @@
+import { writeFile } from "node:fs/promises";
+import { describe, expect, it } from "vitest";
+import { runCli, startCli } from "./cli.ts";
+import { createDatabase, uri } from "./databases.ts";
+import { createLoads, loadSuite, newRows, OLD, OLD_ROWS, rowsOf, stagingTables, TABLE, WAIT } from "./load-suite.ts";
+
+describe.each(["postgres", "mariadb", "sqlite"] as const)("a load into %s", loadSuite);
+
+describe("a load into PostgreSQL", () => {
+  it("replaces partitions, spares inheriting tables, and leaves an older snapshot intact", async () => {
+    const { db, load } = await createLoads(
+      "postgres",
+      "CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY, v text, n serial) PARTITION BY RANGE (id)",
+      "CREATE TABLE rest PARTITION OF t DEFAULT",
+      "INSERT INTO t (v) VALUES ('old'), ('old')",
+      "CREATE TABLE parent (id int, v text)",
+      "CREATE TABLE kid () INHERITS (parent)",
+      "INSERT INTO parent VALUES (1, 'old')",
+      "INSERT INTO kid VALUES (2, 'kid')",
+      "BEGIN ISOLATION LEVEL REPEATABLE READ",
+      "SELECT 1",
+    );
+    expect(await load([...newRows(7), { v: "new" }])).toBe("completed");
+    expect(await rowsOf(db)).toEqual(OLD);
+    await db.query("COMMIT");
+    expect(await db.query("SELECT * FROM t ORDER BY id")).toEqual(["3|new|4", "7|new|3"]);
+    expect(await load(newRows(7), { table: "parent" })).toBe("completed");
+    expect(await rowsOf(db, "parent")).toEqual(["2|kid", "7|new"]);
+  });
+
+  it("accepts the rows of a self-referencing table in any order", async () => {
+    const { db, load } = await createLoads(
+      "postgres",
+      "CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, v int REFERENCES t, name text UNIQUE)",
+      "INSERT INTO t (v, name) VALUES (NULL, 'a'), (1, 'b')",
+    );
+    expect(
+      await load([
+        { id: 2, v: 9, name: "a" },
+        { id: 9, name: "b" },
+      ]),
+    ).toBe("completed");
+    expect(await rowsOf(db)).toEqual(["2|9", "9|NULL"]);
+  });
+
+  it("fails instead of reconnecting", async () => {
+    const { db, begin } = await createLoads("postgres", TABLE, OLD_ROWS);
+    const running = await begin(newRows(3, 4, 5));
+    await db.query(
+      "SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE datname = current_database() AND state = 'idle in transaction'",
+    );
+    expect(await running.finish()).toContain("its target is unchanged");
+    expect(await rowsOf(db)).toEqual(OLD);
+  });
+
+  it("deletes the rows of a queue only after the commit", async () => {
+    const { db, load, begin } = await createLoads(
+      "postgres",
+      TABLE,
+      "CREATE TABLE q (id serial PRIMARY KEY, payload bytea NOT NULL, locked_until timestamptz)",
+      `INSERT INTO q (payload) VALUES ('{"id":1}'), ('{"id":2}'), ('{"id":3}')`,
+    );
+    const queue = { sqlx: { url: db.url, table: "q", delete_after_read: true } };
+    const append = { load_mode: "atomic_append" };
+    expect(await load(queue, { ...append, after_load: "SELECT 1 / 0" })).toContain("after_load failed");
+    const running = await begin(queue, append, { commit_concurrency_limit: 1, max_in_flight_bytes: 1 });
+    expect(await db.query("SELECT count(*) FROM q")).toEqual(["3"]);
+    expect(await running.finish()).toBe("completed");
+    expect(await db.query("SELECT (SELECT count(*) FROM q), count(*) FROM t")).toEqual(["0|3"]);
+  });
+});
+
+it("rejects a MySQL table without transactions", async () => {
+  const { db, load } = await createLoads("mariadb", `${TABLE} ENGINE = MyISAM`, OLD_ROWS);
+  expect(await load(newRows(3))).toContain("MyISAM has no transactions");
+  expect(await rowsOf(db)).toEqual(OLD);
+});
+
+it("rejects settings with which a load would not be atomic or complete", async () => {
+  const { dir, load } = await createLoads("sqlite");
+  const tail = { file: { path: dir.file("tail"), mode: "subscribe" } };
+  await expect(load([], {}, { exit_on_empty: false })).rejects.toThrow("needs a drain");
+  await expect(load(tail)).rejects.toThrow("not the whole data set");
+  await expect(load([], { table: "${payload:t}" })).rejects.toThrow("a load writes one table");
+  await expect(load([], { after_load: "SELECT ';'; /**/ commit" })).rejects.toThrow("COMMIT in after_load");
+  await expect(load([], { url: "mysql://h/d", before_load: "truncate u" })).rejects.toThrow("TRUNCATE in before_load");
+  await expect(load([], { load_mode: null, before_load: "SELECT 1" })).rejects.toThrow("before_load needs load_mode");
+  const dlq = { dlq: { endpoint: { sqlx: { url: "sqlite://x", table: "d", load_mode: "replace" } } } };
+  await expect(load([], { load_mode: null, middlewares: [dlq] })).rejects.toThrow("dead letters");
+  expect(await load([])).toContain("there is no table");
+});
+
+describe("mqb copy --overwrite", () => {
+  it("replaces the rows of a table, and implies a drain", async () => {
+    const { db, dir } = await createLoads("postgres", TABLE, OLD_ROWS);
+    await writeFile(dir.file("s.csv"), "id,v\n2,new\n3,new\n");
+    expect(await runCli(dir.path, "copy", "s.csv", uri(db, "t"), "--overwrite")).toMatchObject({ code: 0 });
+    expect(await rowsOf(db)).toEqual(["2|new", "3|new"]);
+    const other = await createDatabase("sqlite", TABLE, OLD_ROWS);
+    const cursor = `${uri(db, "t")}&cursor_column=id&cursor_safety=none`;
+    expect(await runCli(dir.path, "copy", cursor, uri(other, "t"), "--overwrite")).toMatchObject({ code: 0 });
+    expect(await rowsOf(other)).toEqual(["2|new", "3|new"]);
+  });
+
+  it("exits with 1 after SIGTERM, and removes the staging table of a killed load", async () => {
+    const { db, dir } = await createLoads("mariadb");
+    await writeFile(dir.file("long.jsonl"), '{"id":1}\n'.repeat(1000));
+    let staged: string[] = [];
+    for (const signal of ["SIGKILL", "SIGTERM"] as const) {
+      const before = staged[0];
+      await using copy = startCli(
+        dir.path,
+        "copy",
+        "long.jsonl|delay?delay_ms=100",
+        uri(db, "t"),
+        "--overwrite",
+        "--batch-size=1",
+      );
+      await expect
+        .poll(async () => (staged = await stagingTables(db)).some((name) => name !== before), WAIT)
+        .toBe(true);
+      expect(staged).toHaveLength(1);
+      copy.kill(signal);
+      expect((await copy.ended).code).toBe(signal === "SIGKILL" ? null : 1);
+    }
+    expect(await db.query("SHOW TABLES")).toEqual([]);
+  });
+});
