@@ -1174,6 +1174,9 @@ importers:
       '@mqb/postgres':
         specifier: workspace:*
         version: link:../postgres
+      '@mqb/schema-registry':
+        specifier: workspace:*
+        version: link:../schema-registry
       '@mqb/standard':
         specifier: workspace:*
         version: link:../standard
@@ -2665,6 +2668,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
@@ -2677,6 +2683,9 @@ importers:
       '@mqb/mysql':
         specifier: workspace:*
         version: link:../../plugins/mysql
+      '@mqb/nats':
+        specifier: workspace:*
+        version: link:../../plugins/nats
       '@mqb/postgres':
         specifier: workspace:*
         version: link:../../plugins/postgres
@@ -2695,15 +2704,24 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
       '@photostructure/sqlite':
         specifier: 'catalog:'
         version: 1.2.1
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
       mysql2:
         specifier: 'catalog:'
         version: 3.24.6(@types/node@20.19.43)
+      nats:
+        specifier: 'catalog:'
+        version: 2.29.3
       pg:
         specifier: 'catalog:'
         version: 8.23.1

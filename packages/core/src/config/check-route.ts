@@ -11,7 +11,7 @@ import { checkMetadataReferences, referencesSourceMetadata } from "./metadata-re
 import { type Problem, Problems } from "./problem.ts";
 import { type ResolvedEndpoint, type ResolveScope, resolveEndpoint } from "./resolve.ts";
 import { type RouteOptions, readRouteOptions } from "./route-options.ts";
-import { checkStoredPositions } from "./stored-positions.ts";
+import { checkStoredPositions, type StoredPositions } from "./stored-positions.ts";
 import { isMap, typeName } from "./value-type.ts";
 import { endpointWarnings } from "./warnings.ts";
 
@@ -24,8 +24,8 @@ export interface RoutePlan {
   readonly guarantee: InferredGuarantee;
   /** The input must add its `mqb.src.*` metadata. See `OpenContext.positions`. */
   readonly positions: boolean;
-  /** Set if a sink stores source positions. See `PositionLink.isIntact`. */
-  readonly storedPositions: { readonly isIntact: boolean } | undefined;
+  /** Set if a sink stores source positions. */
+  readonly storedPositions: StoredPositions | undefined;
   /** Set if a sink writes the drain as one unit. */
   readonly load: OutputCapabilities["load"];
   /** The failure policy: `options.onError`, or the default for this output. */

@@ -1,7 +1,10 @@
 import type { ReplayHazard } from "../contract/effects.ts";
+import type { PositionLink } from "../contract/position.ts";
 import type { ReachedSink } from "../route/guarantee.ts";
 import type { Problems } from "./problem.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
+
+export type StoredPositions = Pick<PositionLink, "isIntact" | "isRequired">;
 
 const OFF_ROUTE: ReplayHazard = {
   reason: "this endpoint receives dead letters or requests, which have none",
@@ -23,7 +26,7 @@ export function checkStoredPositions(
   output: ResolvedEndpoint,
   sinks: readonly ReachedSink[],
   problems: Problems,
-): { readonly isIntact: boolean } | undefined {
+): StoredPositions | undefined {
   const acksLate = input.input!.redelivery === "durable" && output.output!.confirms;
   const losses: (ReplayHazard | undefined)[] = [];
   for (const endpoint of [input, output].flatMap(withDescendants)) {
@@ -36,7 +39,8 @@ export function checkStoredPositions(
     const message = `${stores.requiredBy} of "${endpoint.type}" needs the source position of each message, but ${loss.reason}`;
     problems.at(...endpoint.configPath).error("MQB_CONFIG_NO_POSITION", message, loss.remedy);
   }
-  return losses.length === 0 ? undefined : { isIntact: !losses.some(Boolean) };
+  const isRequired = sinks.some(({ endpoint }) => endpoint.output!.storesPositions?.requiredBy !== undefined);
+  return losses.length === 0 ? undefined : { isIntact: !losses.some(Boolean), isRequired };
 }
 
 export function withDescendants(endpoint: ResolvedEndpoint): ResolvedEndpoint[] {

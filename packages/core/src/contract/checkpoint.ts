@@ -35,6 +35,8 @@ export interface Checkpoint {
    * `write` rejects and changes nothing.
    */
   acquire?(context: LeaseContext): Promise<void>;
+  /** Extends the lease. Rejects if another process has taken it. */
+  renew?(): Promise<void>;
   close?(): Promise<void>;
 }
 

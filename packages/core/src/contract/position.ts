@@ -60,6 +60,8 @@ export const NO_POSITIONS: BatchPositions = () => undefined;
 export interface PositionLink {
   /** Every middleware on the way to those sinks keeps the positions. Otherwise the sinks must not skip any message. */
   readonly isIntact: boolean;
+  /** A sink has `requiredBy`. Otherwise a source that cannot identify its messages sets `NO_POSITIONS` instead of failing. */
+  readonly isRequired: boolean;
   /** The partition of an input that allows one reader. Its epoch also guards the messages that have no position. */
   leader: SourcePartition | undefined;
   /** Each open sink adds a function that takes a new epoch. */

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { closeEndpoint } from "../bridge/close.ts";
 import { forwardsAll, openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
@@ -54,6 +55,8 @@ export class Connection {
     const { plan, bridge, sessions } = settings;
     const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = plan.options;
     const { signal } = this.lifetime;
+    // Nested endpoints open concurrently, and Node warns above ten listeners.
+    setMaxListeners(0, signal);
     this.injector = settings.interactive ? new Injector() : undefined;
     this.reentries = settings.interactive ? new Map() : undefined;
     this.load = plan.load && new RouteLoad(plan, accounting);
@@ -71,6 +74,7 @@ export class Connection {
       positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
       accounting,
       routeInput: plan.input.input!,
+      outputAppliesChanges: plan.output.output!.appliesChanges,
       failsToRoute: true,
       receivesAll: !settings.handler && !plan.input.definition.structural && plan.input.middlewares.every(forwardsAll),
       sessions,

@@ -44,7 +44,7 @@ export interface AckHandlers<Item> extends StatusHandlers {
   /** Names an item in errors, such as `entry 17-0 of stream orders`. Default: the message id. */
   locate?(item: Item): string;
   /** For a source that declares `tracksPositions`, if `OpenContext.positionLink` is set. Called for each delivery. */
-  readonly positionOf?: ((item: Item) => SourcePosition) | undefined;
+  readonly positionOf?: ((item: Item) => SourcePosition | undefined) | undefined;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
   /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */

@@ -5,10 +5,12 @@ import {
   EMPTY_DELIVERY,
   type EndpointStatus,
   endOfInput,
+  fencePredecessor,
   type InputCapabilities,
   type MessageBatch,
   type MqbError,
   type OpenContext,
+  type SourcePartition,
   type TableDescription,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
@@ -19,6 +21,7 @@ import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers 
 import { errors } from "../errors.ts";
 import { AckTracker, firstNack, type Span } from "./ack-tracker.ts";
 import { Checkpointer, splitPosition } from "./checkpointer.ts";
+import { CursorPartition } from "./cursor-partition.ts";
 import { type PollInterval, pollBackoff } from "./poll.ts";
 
 /** Consecutive messages of a cursor source. */
@@ -49,6 +52,11 @@ export interface CursorReader extends StatusHandlers, PollInterval, Pick<Consume
    * @returns `undefined` if there are no messages now.
    */
   read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined>;
+  /**
+   * For a source that declares `tracksPositions`: returns the offset from which a read after this position can deliver
+   * messages. Offsets are not negative.
+   */
+  readonly offsetAfter?: ((position: string) => bigint) | undefined;
   /** Called when a nack rewinds the position, so that a blocked `read` can end. Its result or error is ignored. */
   onRewind?(): void;
   /** Called after an empty read in a drain. Return `false` to keep polling. Default: `true`. */
@@ -62,8 +70,15 @@ export interface CursorReader extends StatusHandlers, PollInterval, Pick<Consume
 export interface CursorSourceOptions<Config, Client>
   extends RoleOptions<Config, InputCapabilities>,
     Pick<Source<Config, Client>, "checkpoint" | "resume"> {
-  /** @param position The restored position, if any. */
-  open(context: ConnectorContext<Config, Client>, position: string | undefined): Promise<CursorReader>;
+  /**
+   * @param position The restored position, if any.
+   * @param partition For `MessageBatch.positions`. Set if there is a checkpoint, and a sink stores positions.
+   */
+  open(
+    context: ConnectorContext<Config, Client>,
+    position: string | undefined,
+    partition?: SourcePartition,
+  ): Promise<CursorReader>;
 }
 
 /**
@@ -98,13 +113,27 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
       const open = async (opened: ConnectorContext<Config, Client>, connection: Connection<Config, Client>) => {
         const checkpoint = options.checkpoint?.(config, context, async () => opened.client);
         const checkpointer = new Checkpointer(checkpoint, context);
+        const link = context.readOnly ? undefined : context.positionLink;
+        const { cursor_id: name = "" } = config as { readonly cursor_id?: string };
+        const partition =
+          link &&
+          checkpoint &&
+          new CursorPartition(`${checkpoint.source}/${name} of ${connection.target}`, checkpointer);
+        let consumer: CursorConsumer | undefined;
+        let reader: CursorReader | undefined;
         try {
-          let consumer: CursorConsumer | undefined;
           // If the lease is lost before the consumer exists, its first commit fails.
           const position = await checkpointer.load((error) => consumer?.fail(error));
-          consumer = new CursorConsumer(await options.open(opened, position), checkpointer, connection, context);
+          reader = await options.open(opened, position, partition);
+          if (partition) {
+            partition.offsetAfter = reader.offsetAfter;
+            await fencePredecessor(link, partition);
+            await checkpointer.renewLease();
+          }
+          consumer = new CursorConsumer(reader, checkpointer, connection, context);
           return consumer;
         } catch (error) {
+          await bestEffort(context.clock, CLOSE_STEP_MS, () => reader?.close?.());
           await bestEffort(context.clock, CLOSE_STEP_MS, () => checkpointer.close());
           throw error;
         }

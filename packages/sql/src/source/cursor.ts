@@ -6,6 +6,7 @@ import {
   cursorSource,
   type OpenPass,
   parseTypedPosition,
+  type SourcePartition,
   sessionKey,
   splitPosition,
   TiedCursor,
@@ -17,6 +18,7 @@ import { driverFor, toDescription } from "../database.ts";
 import { errors, invalidConfig } from "../errors.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
+import { CursorOffsets } from "./cursor-offsets.ts";
 import { hasNulls, warnAboutCursor } from "./cursor-warnings.ts";
 import { Horizon, lagFences } from "./horizon.ts";
 import { isUnique, splitCursor } from "./keyset.ts";
@@ -34,7 +36,11 @@ export const tableCursorSource = cursorSource<SqlxConfig, SqlDatabase>({
   open: openCursor,
 });
 
-async function openCursor(context: Context, restored: string | undefined): Promise<CursorReader> {
+async function openCursor(
+  context: Context,
+  restored: string | undefined,
+  partition?: SourcePartition,
+): Promise<CursorReader> {
   const { config, client, target, clock, draining, log } = context;
   const column = config.cursor_column!;
   const table = parseTableName(config.table, "table");
@@ -53,7 +59,11 @@ async function openCursor(context: Context, restored: string | undefined): Promi
   const start = position && untyped(position);
   const horizon = new Horizon({ pages, fences, start, draining, waitMs, clock, log, target });
   const warnings = context.session.ensure(WARNINGS, () => new Warnings(log, target));
-  const options = { pages, column, table: table.written, target, addPositions, warnings };
+  const info = partition && context.positionLink?.isRequired && (await client.describe(table));
+  const cursor = { cursor: pages.columns ?? [column], hasTies: tieBreakers !== undefined };
+  const offsets = info ? new CursorOffsets(partition, { ...cursor, info }, target) : undefined;
+  const isProvisional = (): boolean => horizon.isProvisional;
+  const options = { pages, column, table: table.written, target, addPositions, warnings, offsets, isProvisional };
   let reader = new PageReader({ ...options, horizon: fences && horizon });
   const openPass: OpenPass = async (from, signal) => {
     await reader.close();
@@ -77,6 +87,7 @@ async function openCursor(context: Context, restored: string | undefined): Promi
       const info = await client.describe(table);
       return info ? [toDescription(info, driver)] : [];
     },
+    offsetAfter: offsets?.offsetAfter,
     isDrained: () => !horizon.isWaiting,
     close: () => reader.close(),
     details: () => ({

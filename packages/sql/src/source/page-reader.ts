@@ -1,12 +1,13 @@
 import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
-import type { MessageBatch, Metadata, Page, PassRows, PassStart } from "@mqb/sdk";
+import { type MessageBatch, type Metadata, NO_POSITIONS, type Page, type PassRows, type PassStart } from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { CURSOR_KEY, JSON_NULLS, TABLE_KEY } from "../metadata.ts";
 import type { Warnings } from "../sink/warnings.ts";
+import type { CursorOffsets } from "./cursor-offsets.ts";
 import type { Horizon } from "./horizon.ts";
-import { positionOf } from "./keyset.ts";
+import { positionOf, positionValues } from "./keyset.ts";
 
 export interface PageReaderOptions {
   readonly pages: PreparedPages;
@@ -22,6 +23,9 @@ export interface PageReaderOptions {
   /** Adds `mqb.src.*` metadata. */
   readonly addPositions: boolean;
   readonly warnings?: Warnings;
+  /** Set if a sink stores positions. */
+  readonly offsets?: CursorOffsets | undefined;
+  readonly isProvisional?: () => boolean;
 }
 
 /** The result of one query, which is delivered in one or more batches. */
@@ -93,11 +97,26 @@ export class PageReader {
     if (end === start) return undefined;
     rows.next = end;
     this.after = this.valueAt(slab, end - 1);
-    return this.page(rows, start, end);
+    const page = this.page(rows, start, end);
+    page.batch.positions =
+      this.options.offsets?.positionsOf({
+        batch: page.batch,
+        valuesAt: (index) => this.cursorValues.read(slab, start + index) as string[],
+        before: this.valuesBefore(after),
+        isProvisional: this.options.isProvisional?.() ?? false,
+      }) ?? NO_POSITIONS;
+    return page;
   }
 
   async close(): Promise<void> {
     await this.prefetched?.catch(() => {});
+  }
+
+  /** The values of the row that precedes a page, if it is known. */
+  private valuesBefore(after: string | undefined): readonly string[] | undefined {
+    if (after !== undefined) return positionValues(after, this.values.columns.length);
+    const start = this.options.range?.start;
+    return start && positionValues(start.position, this.cursorValues.columns.length);
   }
 
   private rewind(after: string | undefined): void {
@@ -215,7 +234,7 @@ export function reportAmbiguous(
 /** Reads the position of a row from its cursor columns. */
 class CursorValues {
   private readonly finder: FieldFinder;
-  private readonly columns: readonly string[];
+  readonly columns: readonly string[];
   private readonly kind: PreparedPages["kind"];
 
   constructor(columns: readonly string[], kind: PreparedPages["kind"]) {
@@ -239,7 +258,7 @@ class CursorValues {
       .join(", ");
   }
 
-  private read({ bytes, starts, ends }: Slab, row: number): (string | undefined)[] {
+  read({ bytes, starts, ends }: Slab, row: number): (string | undefined)[] {
     const { finder } = this;
     if (!finder.find(bytes, starts[row]!, ends[row]!)) return [undefined];
     return this.columns.map((_, i) => {

@@ -16,6 +16,7 @@ import { type DeliveryInfo, deliveryInfo, HeaderCodec, type ReadOptions, toMessa
 import { natsErrors } from "../errors.ts";
 import { Streams } from "../streams.ts";
 import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
+import { ConsumerPartition } from "./partition.ts";
 import { Puller } from "./pull.ts";
 import { Replier } from "./replier.ts";
 
@@ -48,6 +49,7 @@ export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
   capabilities: (config) => ({
     redelivery: "durable",
     orderedCommit: false,
+    tracksPositions: !config.subscriber_mode,
     originKeys: ["mqb.src.nats_subject", "mqb.src.nats_stream_sequence"],
     metadataKeys: ["*"],
     system: { name: "nats", stream: config.stream ?? undefined },
@@ -64,7 +66,8 @@ export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
     const consumer = await (config.subscriber_mode
       ? state.position.open(streams, context)
       : openDurable(streams, context));
-    return new StreamPoller(context, streams, consumer, state);
+    const partition = config.subscriber_mode ? undefined : await ConsumerPartition.open(streams, consumer, context);
+    return new StreamPoller(context, streams, consumer, state, partition);
   },
 });
 
@@ -77,6 +80,8 @@ class StreamPoller implements Poller<Received> {
   readonly intervalMs = 0;
   readonly capacity: number;
   readonly lease: Poller<Received>["lease"];
+  readonly positionOf: Poller<Received>["positionOf"];
+  private readonly partition: ConsumerPartition | undefined;
   private readonly context: Context;
   private readonly streams: Streams;
   private readonly consumer: ConsumerInfo;
@@ -91,7 +96,13 @@ class StreamPoller implements Poller<Received> {
   /** The consumer's backlog according to the latest message. */
   private pending = 0;
 
-  constructor(context: Context, streams: Streams, consumer: ConsumerInfo, state: SourceState) {
+  constructor(
+    context: Context,
+    streams: Streams,
+    consumer: ConsumerInfo,
+    state: SourceState,
+    partition: ConsumerPartition | undefined,
+  ) {
     const { client, clock, config, target } = context;
     const { ack_wait: ackWaitNanos = 30e9, max_ack_pending: maxAckPending = 0 } = consumer.config;
     const codec = new HeaderCodec(context);
@@ -99,6 +110,8 @@ class StreamPoller implements Poller<Received> {
     this.streams = streams;
     this.consumer = consumer;
     this.state = state;
+    this.partition = partition;
+    this.positionOf = context.positionLink && ((item) => partition?.positionOf(item));
     this.position = config.subscriber_mode ? state.position : undefined;
     this.capacity = maxAckPending > 0 ? maxAckPending : DEFAULTS.prefetchCount;
     this.readOptions = {
@@ -152,6 +165,7 @@ class StreamPoller implements Poller<Received> {
       throw error;
     }
     for (const item of items) this.untrack(item);
+    this.partition?.onAck();
   }
 
   /** Returns a failed message to the server, so that it does not block the others. After an outage it stays in memory. */

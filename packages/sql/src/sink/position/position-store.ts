@@ -22,6 +22,8 @@ import { writeUncovered, type WriteSetup } from "./positioned-write.ts";
 import { POSITIONS_TABLE } from "./row-locks.ts";
 
 const FINAL_STORE_TIMEOUT_MS = 1000;
+/** About 400,000 messages that are not adjacent. It fits the column of every database. */
+const MAX_STORED_LENGTH = 8 * 1024 * 1024;
 
 /**
  * Makes each batch of a SQL sink one transaction that also stores the source positions of its messages.
@@ -41,6 +43,8 @@ export class PositionStore {
   /** The latest assignment of each partition that has taken its epoch. */
   private readonly acquired = new Map<string, SourcePartition>();
   private readonly appliesChanges: boolean;
+  /** The input reads a database's log, as opposed to events that a broker forwards. */
+  private readonly hasChangeSource: boolean;
   private readonly warned = new Set<"skipped" | "no positions">();
 
   private constructor(connection: SqlConnection, table: PositionTable, config: SqlxConfig, context: OpenContext) {
@@ -50,6 +54,7 @@ export class PositionStore {
     this.context = context;
     this.link = context.positionLink!;
     this.appliesChanges = changeModeOf(config, context) === "apply";
+    this.hasChangeSource = context.routeInput?.changes === true && !context.routeInput.forwardsChanges;
     this.link.sinks.add(this.onLeader);
   }
 
@@ -64,7 +69,10 @@ export class PositionStore {
       throw invalidConfig("exactly_once is not supported: dead letters have no source position");
     if (!positionLink || !storedPositionsOf(config, context)) return undefined;
     const sink = `${path} ${config.table ?? config.insert_query ?? ""}`.trim();
-    const table = await PositionTable.open(database, { route, sink }, signal);
+    // A mirror that has been switched over stops when its source opens, and must leave nothing behind.
+    const table = routeInput?.changes
+      ? new PositionTable(database, { route, sink })
+      : await PositionTable.open(database, { route, sink }, signal);
     return new PositionStore(await database.reserve(signal), table, config, context);
   }
 
@@ -137,7 +145,7 @@ export class PositionStore {
     const problem = "a middleware has passed on messages without their source positions";
     const hint = "build it with batchStage, or call inheritPositions for each batch that it creates";
     if (this.config.exactly_once) throw invalidConfig(`exactly_once is not possible: ${problem}`, { hint });
-    if (this.isFirst("no positions") && this.link.leader)
+    if (this.isFirst("no positions"))
       this.context.log.warn(`${problem}, so they are applied again after a crash; ${hint}`);
     return new Array(length).fill(undefined);
   }
@@ -145,7 +153,7 @@ export class PositionStore {
   /** A change source names the table itself. Any other message can only overwrite a row by a key. */
   private readonly sequenceOf = ({ table }: SourcePosition): string | undefined => {
     if (this.appliesChanges && table !== undefined) return table;
-    const overwrites = this.config.key != null || (this.appliesChanges && !this.context.routeInput?.changes);
+    const overwrites = this.config.key != null || (this.appliesChanges && !this.hasChangeSource);
     return overwrites ? "" : undefined;
   };
 
@@ -172,6 +180,7 @@ export class PositionStore {
       const result = await work(coverages);
       for (const [id, { text, coverage }] of rows) {
         const updated = coverage.serialize();
+        if (updated.length > MAX_STORED_LENGTH) throw tooManyUnsettled(id);
         if (updated !== text) await table.store(connection, id, updated);
       }
       return result;
@@ -182,6 +191,7 @@ export class PositionStore {
     const { connection, table, context } = this;
     const { id } = partition;
     if (this.acquired.get(id) === partition) return;
+    await table.create(signal);
     if (!partition.isShared) await table.acquire(id, signal);
     if (partition.compare && !partition.isShared) {
       const text = await connection.atomically(() => table.lock(connection, id), signal);
@@ -203,7 +213,7 @@ export class PositionStore {
     if (!this.isFirst("skipped")) return;
     const { partition } = position;
     const skipping = `skipping redelivered messages from ${locate(batch, index, position)} on, because ${POSITIONS_TABLE} lists them as settled`;
-    if (!this.config.exactly_once) this.context.log.info(skipping);
+    if (this.hasChangeSource) this.context.log.info(skipping);
     else
       this.context.log.warn(`${skipping}. This is expected after a crash; to write them again, ${forget(partition)}`);
   }
@@ -232,6 +242,11 @@ export class PositionStore {
 
 function locate(batch: MessageBatch, index: number, { offset }: SourcePosition): string {
   return batch.locate?.(index) ?? `offset ${offset}`;
+}
+
+function tooManyUnsettled(id: string): Error {
+  const hint = "resolve the message that keeps failing, or use a cursor_column that fewer rows share";
+  return invalidConfig(`too many messages of ${id} were written while its position did not advance`, { hint });
 }
 
 function forget({ id }: SourcePartition): string {

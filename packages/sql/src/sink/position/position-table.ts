@@ -29,26 +29,18 @@ export class PositionTable {
   private readonly writer: PositionOwner;
   private readonly locks: RowLocks;
   private readonly held = new Map<string, Held>();
+  private exists = false;
 
-  private constructor(database: SqlDatabase, writer: PositionOwner) {
+  /** Call `create` before any other method. */
+  constructor(database: SqlDatabase, writer: PositionOwner) {
     this.database = database;
     this.writer = writer;
     this.locks = ROW_LOCKS[database.dialect];
   }
 
-  /**
-   * Creates the table unless it exists.
-   * @throws An environment fault that contains the statement to run, if the user may not create the table.
-   */
   static async open(database: SqlDatabase, writer: PositionOwner, signal: AbortSignal): Promise<PositionTable> {
     const table = new PositionTable(database, writer);
-    try {
-      // IF NOT EXISTS would require the CREATE privilege even for a table that exists.
-      if (!(await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }, signal)))
-        await orAborted(database.execute(table.locks.createTable, []), signal);
-    } catch (error) {
-      throw table.explain(error);
-    }
+    await table.create(signal);
     return table;
   }
 
@@ -59,6 +51,22 @@ export class PositionTable {
       route,
     ]))
       if (matches(String(stream))) await database.execute(`DELETE FROM ${POSITIONS_TABLE} WHERE id = ?`, [id!]);
+  }
+
+  /**
+   * Creates the table unless it exists.
+   * @throws An environment fault that contains the statement to run, if the user may not create the table.
+   */
+  async create(signal: AbortSignal): Promise<void> {
+    if (this.exists) return;
+    try {
+      // IF NOT EXISTS would require the CREATE privilege even for a table that exists.
+      if (!(await this.database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }, signal)))
+        await orAborted(this.database.execute(this.locks.createTable, []), signal);
+    } catch (error) {
+      throw this.explain(error);
+    }
+    this.exists = true;
   }
 
   /**
