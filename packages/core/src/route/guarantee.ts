@@ -68,7 +68,8 @@ function hazardAt({ endpoint, flow }: ReachedSink): ReplayHazard | undefined {
 
 function isIdempotentByPosition({ output }: ResolvedEndpoint): boolean {
   const { storesPositions, idempotent } = output!;
-  return storesPositions !== undefined && idempotent && idempotent.key.includes("position");
+  if (!storesPositions || !idempotent) return false;
+  return idempotent.key.includes("position");
 }
 
 function notIdempotent({ type, output }: ResolvedEndpoint): ReplayHazard {

@@ -11,6 +11,7 @@ import { outputConcurrency } from "./scenarios/output-concurrency.ts";
 import { outputErrors } from "./scenarios/output-errors.ts";
 import { outputClose, outputSignals } from "./scenarios/output-lifecycle.ts";
 import { outputOutcomes } from "./scenarios/output-outcomes.ts";
+import { inputPositions, outputPositions } from "./scenarios/positions.ts";
 import { inputWork, outputWork } from "./scenarios/work-per-batch.ts";
 import { wrongSide } from "./scenarios/wrong-side.ts";
 import type { InputScenario, MiddlewareSubject, MiddlewareUnderTest, OutputScenario } from "./types.ts";
@@ -23,6 +24,7 @@ export const inputScenarios: readonly InputScenario[] = [
   ...inputSignals,
   ...inputClose,
   ...inputWork,
+  inputPositions,
   accountingBalances,
 ];
 
@@ -34,6 +36,7 @@ export const outputScenarios: readonly OutputScenario[] = [
   ...outputConcurrency,
   ...outputClose,
   ...outputWork,
+  outputPositions,
 ];
 
 export const routeScenarios: readonly RouteScenario[] = inRoute;

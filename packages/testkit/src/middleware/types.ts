@@ -23,6 +23,8 @@ export interface MiddlewareUnderTest {
   readonly inspectsMessages?: boolean;
   /** The middleware merges or splits batches, so batch boundaries are not compared. Default: false. */
   readonly rebatches?: boolean;
+  /** The middleware declares `losesPositions` in its effects. Default: false. */
+  readonly losesPositions?: boolean;
   /** Overrides for the middleware's context, such as plugins for nested endpoints and stores. */
   readonly context?: () => FakeContextOverrides<FakeClock, RecordingLogger>;
   /** Real-time timeout for a call that is not waiting on the fake clock, in milliseconds. Default: 60,000. */

@@ -240,6 +240,16 @@ export const inputFaults: MiddlewareFaults = {
       };
     },
   },
+  "loses positions on an input": {
+    scenario: "on an input > keeps the source position",
+    input: (inner) => ({
+      ...passConsumer(inner, none),
+      async receive(max, signal) {
+        const delivery = await inner.receive(max, signal);
+        return { batch: batchOf([...delivery.batch]), commit: (dispositions) => delivery.commit(dispositions) };
+      },
+    }),
+  },
   "arms a timer per message on an input": {
     scenario: "on an input > arms no timer per message",
     input: (inner, { clock }) => ({

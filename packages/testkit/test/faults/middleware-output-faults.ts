@@ -187,6 +187,13 @@ export const outputFaults: MiddlewareFaults = {
       },
     }),
   },
+  "loses positions on an output": {
+    scenario: "on an output > keeps the source position",
+    output: (inner) => ({
+      ...passPublisher(inner, none),
+      send: (batch, signal) => inner.send(batchOf([...batch]), signal),
+    }),
+  },
   "arms a timer per message on an output": {
     scenario: "on an output > arms no timer per message",
     output: (inner, { clock }) => ({

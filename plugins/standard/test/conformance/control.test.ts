@@ -26,6 +26,7 @@ testMiddleware(runner, {
 testMiddleware(runner, {
   plugin: standard,
   middleware: "weak_join",
+  losesPositions: true,
   config: { group_by: "n", expected_count: 1, timeout_ms: 1_000 },
   transforms: true,
   inspectsMessages: true,

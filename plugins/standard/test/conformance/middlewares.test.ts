@@ -26,6 +26,7 @@ testMiddleware(runner, {
 testMiddleware(runner, {
   plugin: standard,
   middleware: "pack",
+  losesPositions: true,
   config: { max_messages: 1 },
   transforms: true,
   rebatches: true,
