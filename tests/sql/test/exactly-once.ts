@@ -29,7 +29,8 @@ export async function createTopic(numPartitions = 1) {
       await admin.deleteTopics({ topics: [topic] });
       await eventually(create, "the new topic", DEADLINE_MS);
     },
-    rewind: () => admin.setOffsets({ groupId: topic, topic, partitions: [{ partition: 0, offset: "0" }] }),
+    /** Makes the group start at the oldest record again. */
+    rewind: () => admin.deleteGroups([topic]),
   };
 }
 
@@ -48,15 +49,16 @@ function recordOf(n: number) {
 }
 
 /** Two CLI processes copy a topic to a PostgreSQL table without a key, while they are killed and suspended. */
-export async function copyThroughFaults({ middlewares, faults, sessionTimeoutMs }: FaultRun): Promise<string> {
+export async function copyThroughFaults({ middlewares, faults, sessionTimeoutMs }: FaultRun) {
   await using dir = await TempDir.create();
   const topic = await createTopic(PARTITIONS);
   const database = await createDatabase(
     "postgres",
     "CREATE TABLE t (n int NOT NULL, part int NOT NULL DEFAULT 0, valid boolean CHECK (valid), writer text DEFAULT current_setting('application_name'))",
-    // Most faults then hit an open transaction.
-    "CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.02); RETURN NULL; END'",
+    // Many faults then hit an open transaction, or a commit whose response is lost.
+    "CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.01); RETURN NULL; END'",
     "CREATE TRIGGER slow AFTER INSERT ON t EXECUTE FUNCTION slow()",
+    "CREATE CONSTRAINT TRIGGER slow_commit AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow()",
   );
   const consumer_options = [
     ["session.timeout.ms", `${sessionTimeoutMs}`],
@@ -96,7 +98,7 @@ export async function copyThroughFaults({ middlewares, faults, sessionTimeoutMs 
       const records = Array.from({ length: PARTITIONS }, (_, i) => recordOf(produced + i));
       await topic.send(records.map((record, partition) => ({ value: JSON.stringify(record), partition })));
       produced += records.length;
-      await delay(50);
+      await delay(80);
     }
   })();
   const stopProducing = (): Promise<void> => {
@@ -151,7 +153,8 @@ export async function copyThroughFaults({ middlewares, faults, sessionTimeoutMs 
     expect(await deadLetters()).toEqual(new Set(invalid));
     const replays = logs().split("skipping redelivered messages").length - 1;
     const [epochs] = await database.query("SELECT sum(epoch), max(length(last_position)) FROM mqb_positions");
-    return `${faults} faults, ${produced} records, ${valid.length} rows, each once; ${invalid.length} dead letters; ${replays} connections skipped a replay; epochs|longest position: ${epochs}`;
+    const summary = `${faults} faults, ${produced} records, ${valid.length} rows, each once; ${invalid.length} dead letters; ${replays} connections skipped a replay; epochs|longest position: ${epochs}`;
+    return { replays, summary };
   } catch (error) {
     process.stderr.write(`${logs()}\n`);
     throw error;
