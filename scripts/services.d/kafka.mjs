@@ -1,7 +1,6 @@
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { homedir } from "node:os";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { mavenLibrary } from "../services-lib/maven.mjs";
 import { probe } from "../services-lib/probe.mjs";
 
 const KAFKA = "4.4.0";
@@ -11,23 +10,15 @@ const PASSWORD = "test-password";
 /** Any 16 bytes in base64url. */
 const CLUSTER = "MkU3OEVBNTcwNTJENDM2Qg";
 
-const POM = `<project xmlns="http://maven.apache.org/POM/4.0.0">
-  <modelVersion>4.0.0</modelVersion>
-  <groupId>mqb.test</groupId><artifactId>kafka</artifactId><version>1</version><packaging>pom</packaging>
-  <dependencies>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${KAFKA}</version></dependency>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId><version>${KAFKA}</version></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${SLF4J}</version></dependency>
-  </dependencies>
-</project>
-`;
-
-/** Outside the clone and the scratch directory, so that a fresh checkout reuses the jars. */
-const LIBRARY = join(
-  process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
-  "mqb-services",
-  `kafka-${createHash("sha256").update(POM).digest("hex").slice(0, 12)}`,
-);
+const {
+  folder: LIBRARY,
+  isInstalled,
+  install,
+} = mavenLibrary("kafka", [
+  `org.apache.kafka:kafka_2.13:${KAFKA}`,
+  `org.apache.kafka:kafka-tools:${KAFKA}`,
+  `org.slf4j:slf4j-simple:${SLF4J}`,
+]);
 
 /** @type {import("../services-lib/server.mjs").Server} */
 const kafka = {
@@ -81,30 +72,6 @@ function common() {
   const packages = ["default-jre-headless", "maven", "openssl"];
   // Startup takes three seconds on an idle machine.
   return { packages, waitSeconds: 120, isInstalled, install, start, ready };
-}
-
-function isInstalled() {
-  return existsSync(LIBRARY);
-}
-
-/**
- * Downloads the jars from the configured Maven repository.
- * @param {import("../services-lib/server.mjs").Runtime} runtime
- */
-async function install(runtime) {
-  if (isInstalled()) return;
-  const staging = `${LIBRARY}.${process.pid}`;
-  rmSync(staging, { recursive: true, force: true });
-  mkdirSync(staging, { recursive: true });
-  writeFileSync(join(staging, "pom.xml"), POM);
-  const copy = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
-  const env = /** @type {Record<string, string>} */ (process.env);
-  await runtime.run(["mvn", "-B", "-q", "-f", join(staging, "pom.xml"), copy, `-DoutputDirectory=${staging}`], {
-    env,
-    asRoot: true,
-  });
-  if (!isInstalled()) renameSync(staging, LIBRARY);
-  else rmSync(staging, { recursive: true, force: true });
 }
 
 /** @param {import("../services-lib/server.mjs").Runtime} runtime */

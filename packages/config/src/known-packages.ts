@@ -102,6 +102,7 @@ const PACKAGES: Readonly<Record<string, ProvidedNames>> = {
   "@mqb/aggregate": { middlewares: ["aggregate"] },
   "@mqb/encryption": { middlewares: ["encryption"] },
   "@mqb/compression": { middlewares: ["compression"] },
+  "@mqb/debezium": { middlewares: ["debezium"] },
   "@mqb/schema-registry": { middlewares: ["schema_registry"] },
   "@mqb/otel": { middlewares: ["otel"] },
 };

@@ -8,6 +8,7 @@ export const CHANGE_METADATA = {
   key: "mqb.change.key",
   previousKey: "mqb.change.previous_key",
   unchanged: "mqb.change.unchanged",
+  oldRow: "mqb.change.old_row",
   position: "mqb.change.position",
 } as const;
 
@@ -79,6 +80,11 @@ export interface ChangeEvent {
   readonly previousKey?: string | undefined;
   /** Fields that the payload omits because they did not change. A sink must keep their stored values. */
   readonly unchanged?: readonly string[] | undefined;
+  /**
+   * With the source's option `old_values`: the row before an `update` or `delete`, as a JSON object with the value forms
+   * of the payload. A middleware that hides fields of the payload must call {@link mapOldRow}.
+   */
+  readonly oldRow?: string | undefined;
   /** Opaque log position: unique per change and the same on redelivery. Absent for snapshot rows. */
   readonly position?: string | undefined;
 }
@@ -97,13 +103,25 @@ export function formatChangeKey(fields: Iterable<readonly [name: string, json: s
 
 /** Adds a change event to the metadata of a new message. Omits `previousKey` if it equals `key`. */
 export function writeChangeEvent(metadata: Map<string, string>, event: ChangeEvent): void {
-  const { operation, table, key, previousKey, unchanged, position } = event;
+  const { operation, table, key, previousKey, unchanged, oldRow, position } = event;
   metadata.set(CHANGE_METADATA.operation, operation);
   if (table !== undefined) metadata.set(CHANGE_METADATA.table, table);
   if (key !== undefined) metadata.set(CHANGE_METADATA.key, key);
   if (previousKey !== undefined && previousKey !== key) metadata.set(CHANGE_METADATA.previousKey, previousKey);
   if (position !== undefined) metadata.set(CHANGE_METADATA.position, position);
   if (unchanged?.length) metadata.set(CHANGE_METADATA.unchanged, JSON.stringify(unchanged));
+  if (oldRow !== undefined) metadata.set(CHANGE_METADATA.oldRow, oldRow);
+}
+
+/** Returns the metadata with its old row replaced, or removed if `map` returns `undefined`. Without one it is unchanged. */
+export function mapOldRow(metadata: Metadata, map: (oldRow: string) => string | undefined): Metadata {
+  const oldRow = metadata.get(CHANGE_METADATA.oldRow);
+  if (oldRow === undefined) return metadata;
+  const mapped = map(oldRow);
+  const copy = new Map(metadata);
+  if (mapped === undefined) copy.delete(CHANGE_METADATA.oldRow);
+  else copy.set(CHANGE_METADATA.oldRow, mapped);
+  return copy;
 }
 
 /**
@@ -123,6 +141,7 @@ export function readChangeEvent(metadata: Metadata): ChangeEvent | undefined {
     key: readKey(metadata, CHANGE_METADATA.key),
     previousKey: readKey(metadata, CHANGE_METADATA.previousKey),
     unchanged: readUnchanged(metadata),
+    oldRow: metadata.get(CHANGE_METADATA.oldRow),
     position: metadata.get(CHANGE_METADATA.position),
   };
 }

@@ -26,6 +26,10 @@ export const schema = z.strictObject({
     description:
       "Decoding: what happens if the registry does not know a schema id. `retry` keeps the message at the source, because the registry may be the wrong one.",
   }),
+  decode_key: field(z.boolean(), false, {
+    description:
+      "Decoding: also convert the key of a Kafka record to JSON, if it starts with a zero byte and a schema id.",
+  }),
   subject: name.meta({
     description: "Encoding: the subject of the schema, usually `TOPIC-value`. Accepts a template.",
     "x-mqb-template": "required",
@@ -83,6 +87,8 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
     for (const option of ["subject", "version", "schema_id", "message_name"] as const) {
       if (config[option]) report(option, `${option} applies only to encoding`, "remove it, or set mode: encode");
     }
+  } else if (config.decode_key) {
+    report("decode_key", "decode_key applies only to decoding", "remove it, or set mode: decode");
   } else if (Boolean(config.subject) === Boolean(config.schema_id)) {
     report("subject", "encoding requires either subject or schema_id", "set subject, usually to TOPIC-value");
   } else if (config.version && !config.subject) report("version", "version requires subject", "remove it");

@@ -1,13 +1,15 @@
 import {
   asBuffer,
+  batchOf,
   Destination,
   describeError,
   errors,
   isMqbError,
-  type Message,
+  Message,
   type MessageBatch,
   type MqbError,
   type OpenContext,
+  withAvroSchema,
 } from "@mqb/sdk";
 import type { Config } from "./config.ts";
 import { conversionErrors } from "./errors.ts";
@@ -18,6 +20,10 @@ import type { CompiledSchema, Schemas } from "./schemas.ts";
 const HEADER_BYTES = 5;
 /** A message that does not fit the cached latest version is retried with a newer one, at most this often. */
 const RELOAD_INTERVAL_MS = 1000;
+
+/** The key of a Kafka record. One that starts with a zero byte is never text. */
+export const TEXT_KEY = "mqb.kafka.key";
+const BINARY_KEY = "mqb.kafka.key_base64";
 
 /** A converted message, or the permanent error of the original. */
 export type Converted = Message | MqbError;
@@ -51,6 +57,20 @@ export function decoder(schemas: Schemas, config: Config, target: string): Conve
       }
     }
     return results;
+  };
+}
+
+/** Also decodes the Kafka keys that are in the wire format. */
+export function withDecodedKeys(decode: Convert): Convert {
+  return async (batch) => {
+    const keys = Array.from(batch, ({ metadata }) => Buffer.from(metadata.get(BINARY_KEY) ?? "", "base64"));
+    const framed = keys.map((key) => new Message(key[0] === 0 ? key : ""));
+    const decodedKeys = await decode(batchOf(framed));
+    return (await decode(batch)).map((result, index) => {
+      const key = decodedKeys[index]!;
+      if (isMqbError(result) || key === framed[index]) return result;
+      return isMqbError(key) ? key : result.with({ metadata: { [TEXT_KEY]: key.text(), [BINARY_KEY]: undefined } });
+    });
   };
 }
 
@@ -93,6 +113,7 @@ export function encoder(schemas: Schemas, config: Config, context: OpenContext, 
 function decodeMessage(message: Message, id: number, codec: CompiledSchema): Message {
   const body = message.payload.subarray(HEADER_BYTES);
   const { json, type } = codec.decode(body);
+  if (codec.avro !== undefined) withAvroSchema(json, codec.avro);
   return rewrite(message, withOrigin(json, { id, fingerprint: codec.fingerprint, type, body }), type);
 }
 

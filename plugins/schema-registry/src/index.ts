@@ -1,5 +1,6 @@
 import { API_VERSION, defineMiddleware, definePlugin, type Plugin } from "@mqb/sdk";
 import { check, modeOf, type SchemaRegistryConfig, schema } from "./config.ts";
+import { TEXT_KEY } from "./convert.ts";
 import { input, output } from "./middleware.ts";
 import { TYPE_KEY } from "./origin.ts";
 
@@ -33,6 +34,7 @@ const plugin: Plugin = definePlugin({
         writes: {
           payload: [modeOf(config, side) === "decode" ? "payload" : "generated"],
           [`metadata:${TYPE_KEY}`]: ["payload"],
+          ...(config.decode_key && { [`metadata:${TEXT_KEY}`]: ["payload"] }),
         },
       }),
       check,

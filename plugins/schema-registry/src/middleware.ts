@@ -12,7 +12,7 @@ import {
 } from "@mqb/sdk";
 import { openClient } from "./client.ts";
 import { type Config, modeOf } from "./config.ts";
-import { type Convert, decoder, encoder } from "./convert.ts";
+import { type Convert, decoder, encoder, withDecodedKeys } from "./convert.ts";
 import { Schemas } from "./schemas.ts";
 
 export const input = inputStage(async (config: Config, context: MiddlewareContext<InputCapabilities>) => {
@@ -33,8 +33,9 @@ async function openConverter(config: Config, context: OpenContext) {
   const closing = new AbortController();
   const encodes = modeOf(config, context.side) === "encode";
   const schemas = new Schemas(client, config, { clock: context.clock, signal: closing.signal }, encodes);
+  const convert = encodes ? encoder(schemas, config, context, client.target) : decoder(schemas, config, client.target);
   return {
-    convert: encodes ? encoder(schemas, config, context, client.target) : decoder(schemas, config, client.target),
+    convert: config.decode_key ? withDecodedKeys(convert) : convert,
     async close(): Promise<void> {
       closing.abort();
       await client.close();

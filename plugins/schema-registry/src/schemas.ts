@@ -10,6 +10,8 @@ const MAX_CACHED = 1000;
 export interface CompiledSchema extends Codec {
   /** Equal for schemas with equal text and references. */
   readonly fingerprint: string;
+  /** The text of an Avro schema. */
+  readonly avro: string | undefined;
 }
 
 /** Caches the results of the registry. Concurrent callers share a request, and a failure is not cached. */
@@ -34,7 +36,8 @@ export class Schemas {
     const codec = await this.cached(this.codecs, id, Infinity, async () => {
       const schema = await this.client.schema(id, this.context.signal);
       try {
-        return schema && { ...(await this.compile(schema)), fingerprint: fingerprintOf(schema) };
+        const avro = schema?.type === "AVRO" ? schema.text : undefined;
+        return schema && { ...(await this.compile(schema)), fingerprint: fingerprintOf(schema), avro };
       } catch (error) {
         const reason = `schema ${id} cannot be used: ${describeError(error)}`;
         throw errors.UNAVAILABLE({ target: this.client.target, reason });

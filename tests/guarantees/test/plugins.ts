@@ -4,6 +4,7 @@ import amqp from "@mqb/amqp";
 import aws from "@mqb/aws";
 import clickhouse from "@mqb/clickhouse";
 import compression from "@mqb/compression";
+import debezium from "@mqb/debezium";
 import dedup from "@mqb/dedup";
 import dirSpool from "@mqb/dir-spool";
 import encryption from "@mqb/encryption";
@@ -39,6 +40,7 @@ export const plugins: readonly Plugin[] = [
   aws,
   clickhouse,
   compression,
+  debezium,
   dedup,
   dirSpool,
   encryption,

@@ -90,6 +90,10 @@ const REPLAY_SAFE: Readonly<Record<string, Case>> = {
   buffer: { config: { max_messages: 2, max_delay_ms: 1 } },
   compression: { config: {}, upserts: ["input"] },
   cookie_jar: { config: {} },
+  debezium: {
+    config: (side: Side) => (side === "input" ? { key: "order_id" } : { table: "shop.orders" }),
+    upserts: ["input"],
+  },
   deduplication: { config: { store: "memory://orders", ttl_seconds: 60, key: "${payload:order_id}" } },
   delay: { config: { delay_ms: 0 } },
   dlq: { config: { endpoint: { memory: { topic: "letters" } } } },
@@ -116,6 +120,7 @@ const NEVER_SAFE = ["pack", "weak_join"];
 /** For each middleware that decodes, the one that encodes. */
 const ENCODERS: Readonly<Record<string, string>> = {
   compression: "compression",
+  debezium: "debezium",
   encryption: "encryption",
   schema_registry: "schema_registry",
   unpack: "pack",

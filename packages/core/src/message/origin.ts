@@ -10,6 +10,7 @@ export const SOURCE_SNAPSHOT = `${SOURCE_PREFIX}snapshot`;
 export const IDENTITY_KEY = "mqb.id";
 export const CHANGE_PREFIX = "mqb.change.";
 const CHANGE_OPERATION = `${CHANGE_PREFIX}operation`;
+const CHANGE_OLD_ROW = `${CHANGE_PREFIX}old_row`;
 
 /** Whether a key is in a list of keys and prefixes that end with `*`. Only prefixes in `mqb.src.` match such keys. */
 export function matchesKey(patterns: readonly string[], key: string): boolean {
@@ -22,7 +23,8 @@ export function matchesKey(patterns: readonly string[], key: string): boolean {
 /**
  * Adds to a message that replaces `original` the metadata that it lacks and that later steps depend on: the source
  * position, `mqb.id` and the change event, without which a delete would be written as a row. A result that was derived
- * with `Message.with` inherits only the position, because it lacks the other keys deliberately.
+ * with `Message.with` inherits only the position, because it lacks the other keys deliberately. A new payload never gets or keeps
+ * the original's old row, which could reveal the values that were removed from it.
  *
  * @param originKeys `InputCapabilities.originKeys` of the route's input.
  */
@@ -30,9 +32,13 @@ export function inheritOrigin(result: Message, original: Message, originKeys: re
   const from = original.metadata;
   if (from.size === 0) return result;
   const own = result.metadata;
-  if (from === own) return result;
-  const inherited: [string, string][] = [];
+  if (from === own && !own.has(CHANGE_OLD_ROW)) return result;
+  const inherited: [string, string | undefined][] = [];
   for (const [key, value] of from) {
+    if (key === CHANGE_OLD_ROW && result.payload !== original.payload) {
+      if (own.get(key) === value) inherited.push([key, undefined]);
+      continue;
+    }
     if (own.has(key) || key.startsWith(RECEIVED_PREFIX)) continue;
     if (key === SOURCE_PART || matchesKey(originKeys, key)) inherited.push([key, value]);
     else if (key === IDENTITY_KEY || (key.startsWith(CHANGE_PREFIX) && !own.has(CHANGE_OPERATION))) {

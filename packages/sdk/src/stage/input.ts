@@ -81,6 +81,7 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
       return runner.close(staged && (() => staged.abandon()));
     }),
     ...runner.statusMember(),
+    ...(stage.describe && { describe: async (table) => await stage.describe!(table) }),
   };
 }
 

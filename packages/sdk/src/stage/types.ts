@@ -6,6 +6,7 @@ import type {
   MessageBatch,
   OnError,
   Outcome,
+  TableDescription,
 } from "@mqb/core/plugin";
 
 /** The logic of a middleware: a function of one batch. Only `process` is required. See `batchStage`. */
@@ -22,6 +23,8 @@ export interface Stage {
   beforeClose?(): MaybePromise<void>;
   /** Adds to the status of the wrapped endpoint. */
   status?(inner: EndpointStatus): EndpointStatus;
+  /** On an input: describes the payloads that the stage produces, in place of the source. See `Consumer.describe`. */
+  describe?(table?: string): MaybePromise<readonly TableDescription[]>;
   /** On an output: writes what the stage has buffered, while the sink is flushed. */
   flush?(): Promise<void>;
   /**

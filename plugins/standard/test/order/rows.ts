@@ -49,8 +49,8 @@ export const ROWS: Readonly<Record<string, Row>> = {
   weak_join: { config: { group_by: "n", expected_count: 1, timeout_ms: 60_000 } },
 };
 
-/** Middlewares without a row, because no message passes them without a server. */
-export const NEEDS_SERVER = ["schema_registry"];
+/** Middlewares without a row, because the test message passes them only with a server or in another format. */
+export const NEEDS_SERVER = ["debezium", "schema_registry"];
 
 const NEEDS_ORIGINAL_JSON = ["edit", "split"];
 const REPLACES_PAYLOAD = ["compression", "encryption", "lookup", "pack", "transform", "unpack", "weak_join"];
