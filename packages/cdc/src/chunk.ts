@@ -31,6 +31,8 @@ export interface RowExtras {
   unchanged?: readonly string[];
   /** Columns that hold the JSON value `null` rather than SQL NULL. */
   jsonNulls?: readonly string[];
+  /** The row before an update or delete, as JSON. */
+  oldRow?: string;
 }
 
 /** The assumed row size, for sizing the index arrays. */
@@ -89,12 +91,19 @@ export class ChangeChunk {
 
   /** Removes the undelivered rows from this index on, and returns the size of their payloads. */
   discard(from: number): number {
-    const size = this.front;
+    const size = this.front + this.oldRowsSize(from, this.rows);
     this.front = from > 0 ? this.ends[from - 1]! + 1 : 0;
     this.back = from > 0 ? this.keyStarts[from - 1]! : this.bytes.length;
     for (let row = from; row < this.rows; row++) this.extras?.delete(row);
     this.rows = from;
     return size - this.front;
+  }
+
+  /** The total length of the old rows of the changes `[from, to)`. */
+  oldRowsSize(from: number, to: number): number {
+    let size = 0;
+    if (this.extras) for (let row = from; row < to; row++) size += this.extras.get(row)?.oldRow?.length ?? 0;
+    return size;
   }
 
   relationIndex(relation: ChangedTable): number {

@@ -62,6 +62,8 @@ export interface FieldOptions {
   readonly source: string;
   /** Add the `mqb.src.*` metadata. */
   readonly sourceMetadata: boolean;
+  /** Add the metadata `mqb.change.old_row`. */
+  readonly oldRows?: boolean;
   readonly isSnapshot: boolean;
   /** Identifies the pass over a snapshot within which rows are numbered. */
   readonly pass?: number;
@@ -123,6 +125,8 @@ export class ChangeFields implements SlabFields {
     if (transaction !== undefined) metadata.set(names.transaction, transaction);
     if (options.isSnapshot) metadata.set(names.snapshot, "true");
     const extras = chunk.extras?.get(row);
+    // With REPLICA IDENTITY FULL, which old rows require, that key would reveal the columns that a route hides.
+    if (options.oldRows && extras?.key) metadata.set(names.key, `[${extras.key.join()}]`);
     if (extras?.oldKey !== undefined) metadata.set(names.oldKey, extras.oldKey);
     if (extras?.unchanged !== undefined) metadata.set(names.unchanged, extras.unchanged.join(","));
     if (extras?.jsonNulls !== undefined) metadata.set(JSON_NULLS, JSON.stringify(extras.jsonNulls));
@@ -132,6 +136,7 @@ export class ChangeFields implements SlabFields {
       key: to > from ? formatKey(relation.keyColumns, extras?.key ?? arrayItems(chunk.bytes, from, to)) : undefined,
       previousKey: extras?.previousKey && formatKey(relation.keyColumns, extras.previousKey),
       unchanged: extras?.unchanged,
+      oldRow: extras?.oldRow,
       position: options.isSnapshot ? undefined : `${names.formatPosition(lsn)}#${chunk.ordinals[row]}`,
     });
     if (options.sourceMetadata) {

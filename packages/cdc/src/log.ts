@@ -42,6 +42,8 @@ export class ChangeLog {
   private received: bigint;
   /** The size of the undelivered rows, including those of the open transaction. */
   unread = 0;
+  /** Updates and deletes have the old row, if the source has logged it. */
+  keepsOldRows = false;
   private readonly chunks: ChangeChunk[] = [new ChangeChunk(0, FIRST_CHUNK_BYTES)];
   private readonly free: ChangeChunk[] = [];
   /** Row indexes in the whole log. */
@@ -246,7 +248,7 @@ export class ChangeLog {
   }
 }
 
-function sizeOf({ starts, ends }: ChangeChunk, from: number, to: number): number {
+function sizeOf(chunk: ChangeChunk, from: number, to: number): number {
   // Includes the last line break.
-  return ends[to - 1]! + 1 - starts[from]!;
+  return chunk.ends[to - 1]! + 1 - chunk.starts[from]! + chunk.oldRowsSize(from, to);
 }

@@ -193,6 +193,17 @@ export class RowWriter<Column extends RowColumn> extends RowIndexer {
     if (hasMoved) extras.oldKey = `[${extras.previousKey.join(",")}]`;
   }
 
+  /** Records the complete row that the last change replaced or deleted, if the log keeps old rows. */
+  setOldRow({ columns }: RowTable<Column>, bytes: Buffer, old: Tuple): void {
+    if (!this.log.keepsOldRows) return;
+    const members = columns.map((column, i) =>
+      old[3 * i] === UNCHANGED ? "" : `${column.label}${this.valueText(column, bytes, old, i)}`,
+    );
+    const oldRow = `{${members.join("").slice(1)}}`;
+    extrasOf(this.log.last).oldRow = oldRow;
+    this.log.unread += oldRow.length;
+  }
+
   /** Returns a chunk with capacity for the payload and its key. */
   private reserve({ overhead }: RowTable<Column>, bytes: Buffer, begin: number, end: number): ChangeChunk {
     const { expansion, maxKeyBytes } = this.format;
@@ -202,21 +213,20 @@ export class RowWriter<Column extends RowColumn> extends RowIndexer {
   }
 
   private keyValues({ columns, keyColumns }: RowTable<Column>, bytes: Buffer, row: Tuple, old?: Tuple): string[] {
-    const { format } = this;
     const values: string[] = [];
-    for (const [i, column] of columns.entries()) {
-      if (!keyColumns.includes(column.name)) continue;
-      const tuple = old && row[3 * i] === UNCHANGED ? old : row;
-      if (tuple[3 * i] !== PRESENT) {
-        values.push("null");
-        continue;
-      }
-      const from = tuple[3 * i + 1]!;
-      const to = tuple[3 * i + 2]!;
-      const out = Buffer.allocUnsafe(format.expansion * (to - from) + format.overheadOf(column));
-      values.push(out.toString("utf8", 0, format.writeValue(column, bytes, from, to, out, 0)));
-    }
+    for (const [i, column] of columns.entries())
+      if (keyColumns.includes(column.name))
+        values.push(this.valueText(column, bytes, old && row[3 * i] === UNCHANGED ? old : row, i));
     return values;
+  }
+
+  private valueText(column: Column, bytes: Buffer, tuple: Tuple, index: number): string {
+    const { format } = this;
+    if (tuple[3 * index] !== PRESENT) return "null";
+    const from = tuple[3 * index + 1]!;
+    const to = tuple[3 * index + 2]!;
+    const out = Buffer.allocUnsafe(format.expansion * (to - from) + format.overheadOf(column));
+    return out.toString("utf8", 0, format.writeValue(column, bytes, from, to, out, 0));
   }
 }
 

@@ -89,6 +89,7 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
   private constructor(setup: StreamSetup, createReader: (host: StreamHost) => LogReader) {
     const { position, fields, skips, context } = setup;
     const log = new ChangeLog(position, context.session.get(PARTIAL_TRANSACTION));
+    log.keepsOldRows = fields.oldRows === true;
     super(log, { ...fields, isSnapshot: false }, context.clock, skips);
     this.setup = setup;
     this.saved = position;

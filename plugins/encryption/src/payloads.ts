@@ -1,5 +1,5 @@
-import type { MessageBatch } from "@mqb/sdk";
-import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
+import { asBuffer, batchOf, Message, type MessageBatch, type Metadata, mapOldRow } from "@mqb/sdk";
+import { fieldsFrom, type SlabFields, slabBatch } from "@mqb/sdk/unstable";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
 import { BoundMetadata, encodeHeader, type Header, Nonces, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";
@@ -62,8 +62,12 @@ export class Opener {
     const kept = failures.length > 0 ? indices.subarray(0, count) : undefined;
     const slab = { bytes: bytes.subarray(0, at), starts: starts.subarray(0, count), ends: ends.subarray(0, count) };
     const mismatch = failures.find((failure) => !failure.isInvalidMessage());
+    const fields = withOldRows(fieldsFrom(batch, kept), (oldRow, metadata) => {
+      const opened = this.open(batchOf([new Message(Buffer.from(oldRow, "base64"), metadata)])).batch;
+      return opened.length === 0 ? undefined : opened.at(0).text();
+    });
     return {
-      batch: slabBatch(slab, fieldsFrom(batch, kept), batch.shared),
+      batch: slabBatch(slab, fields, batch.shared),
       kept,
       failures: failures.map(({ index, error }) => ({ index, error })),
       mismatch,
@@ -94,6 +98,20 @@ export class Opener {
     verified.add(key.id);
     return payload.length;
   }
+}
+
+/** The old row of a change event is as confidential as its payload. It is converted when the metadata is read. */
+function withOldRows(
+  fields: SlabFields,
+  convert: (oldRow: string, metadata: Metadata) => string | undefined,
+): SlabFields {
+  return {
+    ...fields,
+    metadata(index) {
+      const metadata = fields.metadata?.(index);
+      return metadata && mapOldRow(metadata, (oldRow) => convert(oldRow, metadata));
+    },
+  };
 }
 
 function failure(index: number, error: Error, isInvalidMessage = (): boolean => false): Failure {
@@ -145,6 +163,9 @@ export class Sealer {
       this.cipher.seal(nonces.bytes, additional, payload, bytes.subarray(body, at));
       nonces.advance();
     }
-    return slabBatch({ bytes, starts, ends }, fieldsFrom(batch), batch.shared);
+    const fields = withOldRows(fieldsFrom(batch), (oldRow, metadata) =>
+      asBuffer(this.seal(batchOf([new Message(oldRow, metadata)])).payload(0)).toString("base64"),
+    );
+    return slabBatch({ bytes, starts, ends }, fields, batch.shared);
   }
 }

@@ -1,6 +1,7 @@
 import { parseJson } from "@mqb/json";
 import {
   batchOf,
+  CHANGE_METADATA,
   type ChangeOperation,
   type Checkpoint,
   type ConnectorContext,
@@ -10,17 +11,18 @@ import {
   Message,
   type Page,
   sessionKey,
+  sleep,
   SOURCE_PREFIX,
   SOURCE_SNAPSHOT,
   writeChangeEvent,
 } from "@mqb/sdk";
 import { BSONType, type ChangeStream, type Collection, type Document, type MongoClient, type Timestamp } from "mongodb";
 import { collectionType } from "./collection.ts";
-import { type Config, collectionOf, modeOf, unwrapOf } from "./config.ts";
+import { type Config, capturesChanges, collectionOf, modeOf, unwrapOf } from "./config.ts";
 import { contentId, type Members, toMessage, withoutCounter } from "./convert.ts";
 import { type Position, parsePosition } from "./position.ts";
 import { parseFilter, streamFilter } from "./query.ts";
-import { toBson, toFields } from "./to-bson.ts";
+import { copyValue, toBson, toFields } from "./to-bson.ts";
 import { BsonValue, type JsonMode, objectJson } from "./to-json.ts";
 
 type Context = ConnectorContext<Config, MongoClient>;
@@ -33,8 +35,8 @@ interface Change {
   readonly _id: Token;
   readonly operationType: string;
   readonly clusterTime: Timestamp;
-  /** The document key, and the document if the event has one. */
-  readonly raw: readonly [key: Uint8Array | null, document: Uint8Array | null];
+  /** The document key, and the document after and before the change if the event has them. */
+  readonly raw: readonly [key: Uint8Array | null, document: Uint8Array | null, before: Uint8Array | null];
 }
 
 /** The position at which the route first opened the collection. */
@@ -48,6 +50,8 @@ const OPERATIONS = new Map<string, ChangeOperation>([
 const COLLECTION_EVENTS = ["drop", "rename", "dropDatabase", "invalidate"];
 /** How often the position of an idle stream is stored, so that it does not age out of the oplog. */
 const IDLE_SAVE_MS = 10_000;
+/** How long one read waits for a change, or for a dropped collection, outside a drain. */
+const AWAIT_MS = 500;
 const MAX_PAGE_BYTES = 16 << 20;
 const SOURCE = `${SOURCE_PREFIX}mongodb_`;
 
@@ -67,6 +71,7 @@ export async function openCapture(
   const type = needsCollection ? await collectionType(context, collection.collectionName) : undefined;
   if (needsCollection && type === undefined)
     throw errors.NOT_FOUND({ target: context.target }, { hint: "check the names of the database and the collection" });
+  if (config.old_values) await requirePreImages(context, collection.collectionName);
   let start = restored ?? session.get(START);
   if (start === undefined) {
     const token = mode === "snapshot" ? {} : await currentToken(collection);
@@ -78,14 +83,31 @@ export async function openCapture(
     if (!checkpoint && mode.startsWith("capture") && !context.draining)
       context.log.warn(`the position in ${context.target} is not stored; set cursor_id to resume after a restart`);
   }
-  // The second read waits until the first is majority-committed, so the snapshot is at least as recent as the token.
-  const operationTime = await client.withSession({ causalConsistency: true }, async (session) => {
+  const operationTime = await awaitMajority(client, collection);
+  // A time series collection is also a view.
+  return new CaptureReader(context, collection, start, operationTime, mode === "snapshot" && type !== "collection");
+}
+
+/** A collection that does not exist yet is checked by the server, at its first update or delete. */
+async function requirePreImages({ client, config, target }: Context, name: string): Promise<void> {
+  const [info] = await client.db(config.database).listCollections({ name }, { nameOnly: false }).toArray();
+  if (!info || info.options?.["changeStreamPreAndPostImages"]?.enabled) return;
+  throw errors.INVALID_CONFIG(
+    { target, reason: "old_values is set, but the collection does not record pre-images" },
+    { hint: `run db.runCommand({ collMod: "${name}", changeStreamPreAndPostImages: { enabled: true } })` },
+  );
+}
+
+/**
+ * Returns the current cluster time. The second read waits until the first is majority-committed, so a later snapshot is
+ * at least as recent as an earlier token.
+ */
+function awaitMajority(client: MongoClient, collection: Collection): Promise<bigint> {
+  return client.withSession({ causalConsistency: true }, async (session) => {
     for (const level of ["local", "majority"] as const)
       await collection.findOne({}, { session, readConcern: { level }, projection: { _id: 1 }, raw: true });
     return session.operationTime?.toBigInt() ?? 0n;
   });
-  // A time series collection is also a view.
-  return new CaptureReader(context, collection, start, operationTime, mode === "snapshot" && type !== "collection");
 }
 
 /** Returns a token that precedes every change made after this call. */
@@ -111,6 +133,10 @@ class CaptureReader implements CursorReader {
   /** The cluster time that a drain must reach. */
   private readonly openedAt: bigint;
   private readonly isView: boolean;
+  /** See the option `mirror`. */
+  private readonly isMirror: boolean;
+  /** A mirror with a filter receives all updates and deletes, and tests the updated documents itself. */
+  private readonly testsUpdates: boolean;
   private stream: ChangeStream<Document, Change> | undefined;
   /** The position of the last page from `stream`. A read from any other position needs a new stream. */
   private streamPosition: string | undefined;
@@ -128,11 +154,15 @@ class CaptureReader implements CursorReader {
     this.start = start;
     this.openedAt = openedAt;
     this.isView = isView;
+    const { config, outputAppliesChanges } = context;
+    this.isMirror = capturesChanges(config) && (config.mirror ?? outputAppliesChanges) === true;
+    this.testsUpdates = this.isMirror && parseFilter(config.receive_query).size > 0;
   }
 
   read(after: string | undefined, max: number): Promise<Page | undefined> {
     const text = after ?? this.start;
     const position = parsePosition(text);
+    if (position.invalidated && this.isMirror) return this.startOver();
     return position.snapshot ? this.readSnapshot(position, max) : this.readChanges(text, position, max);
   }
 
@@ -154,9 +184,31 @@ class CaptureReader implements CursorReader {
     await stream?.close();
   }
 
+  /** The copy of a dropped collection is kept until another one has its name. A rename logs none of its documents. */
+  private async startOver(): Promise<Page | undefined> {
+    const { context, collection } = this;
+    this.caughtUp = (await collectionType(context, collection.collectionName)) === undefined;
+    if (this.caughtUp) {
+      if (!context.draining) await sleep(context.clock, AWAIT_MS, context.signal);
+      return undefined;
+    }
+    const { _data } = await currentToken(collection);
+    await awaitMajority(context.client, collection);
+    context.log.warn(`copying ${collection.namespace} again: the collection was replaced`);
+    const metadata = new Map([["mongodb.operation", "truncate"]]);
+    // The token may also be that of the previous change.
+    const position = `${_data}:truncate`;
+    writeChangeEvent(metadata, { operation: "truncate", table: collection.namespace, position });
+    const truncate = new Message("{}", metadata, contentId(position, "{}"));
+    return {
+      batch: batchOf([this.stamp(truncate, { cluster_time: String(timeOf(_data)), ordinal: 0 })]),
+      position: JSON.stringify({ _data, snapshot: { index: 0, again: true } }),
+    };
+  }
+
   private async readSnapshot({ _data, snapshot }: Position, max: number): Promise<Page | undefined> {
     const { collection } = this;
-    const { after, index } = snapshot!;
+    const { after, index, again } = snapshot!;
     const filter = [
       toFields(parseFilter(this.context.config.receive_query)),
       withoutCounter(collection.collectionName),
@@ -177,12 +229,12 @@ class CaptureReader implements CursorReader {
       const message =
         this.mode === "snapshot"
           ? this.unwrap(members)
-          : this.toEvent("insert", members.get("_id")!, members, undefined);
+          : this.toEvent("insert", members.get("_id")!, members, undefined, again ? _data : undefined);
       const stamped = this.stamp(message, { snapshot_index: index + i });
       return this.stampsPositions ? stamped.with({ metadata: { [SOURCE_SNAPSHOT]: String(this.pass.id) } }) : stamped;
     });
     const positionBefore = (count: number): string => {
-      const next = { after: documents[count - 1]!.get("_id")!.json("canonical"), index: index + count };
+      const next = { after: documents[count - 1]!.get("_id")!.json("canonical"), index: index + count, again };
       return JSON.stringify({ _data, snapshot: next });
     };
     return { batch: batchOf(messages), position: positionBefore(found.length), positionBefore };
@@ -211,76 +263,127 @@ class CaptureReader implements CursorReader {
     if (text !== this.streamPosition) await this.close();
     const stream = (this.stream ??= this.watch(from._data!, max));
     const { clock } = this.context;
+    const changes: Change[] = [];
+    this.streamPosition = text;
+    this.caughtUp = false;
+    for (let change = await stream.tryNext(); change; change = await stream.tryNext()) {
+      changes.push(change);
+      if (change.operationType === "invalidate") await this.close();
+      if (!this.stream || changes.length >= max || stream.bufferedCount() === 0) break;
+    }
+    // A failed query must not leave the stream ahead of its position.
+    this.streamPosition = undefined;
+    const selected = this.testsUpdates ? await this.testUpdates(changes) : changes;
+    this.streamPosition = text;
     const messages: Message[] = [];
     /** The position after each message. */
     const positions: Position[] = [];
     let { _data, time, ordinal = 0 } = from;
-    let events = 0;
-    this.streamPosition = text;
-    this.caughtUp = false;
-    for (let change = await stream.tryNext(); change; change = await stream.tryNext()) {
+    for (const change of selected) {
       const clusterTime = change.clusterTime.toString();
       ordinal = clusterTime === time ? ordinal + 1 : 0;
       time = clusterTime;
       _data = change._id._data;
-      events += 1;
       const message = this.convert(change);
-      if (message) {
-        messages.push(this.stamp(message, { cluster_time: time, ordinal }));
-        positions.push({ _data, ...(this.stampsPositions && { time, ordinal }) });
-      }
-      if (change.operationType === "invalidate") await this.close();
-      if (!this.stream || events >= max || stream.bufferedCount() === 0) break;
+      if (!message) continue;
+      messages.push(this.stamp(message, { cluster_time: time, ordinal }));
+      positions.push({ _data, ...(this.stampsPositions && { time, ordinal }) });
     }
-    if (events === 0) {
+    if (changes.length === 0) {
       _data = (stream.resumeToken as Token | undefined)?._data ?? _data;
       // An empty response can also mean that the server is still scanning the oplog.
       this.caughtUp = timeOf(_data!) >= this.openedAt;
       if (_data === from._data || clock.monotonic() < this.nextIdleSave) return undefined;
       this.nextIdleSave = clock.monotonic() + IDLE_SAVE_MS;
     }
-    this.streamPosition = JSON.stringify({ _data, ...(this.stampsPositions && { time, ordinal }) });
+    const invalidated = (this.isMirror && changes.at(-1)?.operationType === "invalidate") || undefined;
+    this.streamPosition = JSON.stringify({ _data, invalidated, ...(this.stampsPositions && { time, ordinal }) });
     const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
     return { batch: batchOf(messages), position: this.streamPosition, positionBefore };
+  }
+
+  /**
+   * Gives each update its current document if that matches the filter, and otherwise turns it into a delete. A change
+   * stream can drop an event that does not match, but cannot mark it.
+   */
+  private async testUpdates(changes: readonly Change[]): Promise<readonly Change[]> {
+    const isUpdate = ({ operationType }: Change): boolean => OPERATIONS.get(operationType) === "update";
+    const idOf = (raw: unknown): BsonValue => BsonValue.document(raw).members().get("_id")!;
+    const ids = changes.filter(isUpdate).map(({ raw: [key] }) => copyValue(idOf(key)));
+    if (ids.length === 0) return changes;
+    const filter: Document = {
+      $and: [{ _id: { $in: ids } }, toFields(parseFilter(this.context.config.receive_query))],
+    };
+    const found = await this.collection
+      .find<Uint8Array>(filter, { raw: true, readConcern: { level: "majority" } })
+      .toArray();
+    const matching = new Map(found.map((raw) => [idOf(raw).json("canonical"), raw]));
+    return changes.map((change) => {
+      if (!isUpdate(change)) return change;
+      const [key, , before] = change.raw;
+      const document = matching.get(idOf(key).json("canonical")) ?? null;
+      return { ...change, operationType: document ? change.operationType : "delete", raw: [key, document, before] };
+    });
   }
 
   private watch(_data: string, max: number): ChangeStream<Document, Change> {
     const operations = this.mode === "subscriber" ? ["insert"] : [...OPERATIONS.keys()];
     const filter = toFields(streamFilter(parseFilter(this.context.config.receive_query)));
     const selected = { $and: [{ operationType: { $in: operations } }, filter] };
+    const unfiltered = [...COLLECTION_EVENTS, ...(this.testsUpdates ? ["update", "replace", "delete"] : [])];
     const pipeline = [
-      { $match: { $or: [selected, { operationType: { $in: COLLECTION_EVENTS } }] } },
+      { $match: { $or: [selected, { operationType: { $in: unfiltered } }] } },
       // The driver can return undecoded documents only as the items of an array.
-      { $project: { operationType: 1, clusterTime: 1, raw: ["$documentKey", "$fullDocument"] } },
+      {
+        $project: {
+          operationType: 1,
+          clusterTime: 1,
+          raw: ["$documentKey", "$fullDocument", "$fullDocumentBeforeChange"],
+        },
+      },
     ];
     return this.collection.watch<Document, Change>(pipeline, {
       startAfter: { _data },
       fullDocument: "updateLookup",
+      // A lookup could return a later version, which would not match the old one.
+      ...(this.context.config.old_values && { fullDocument: "required", fullDocumentBeforeChange: "required" }),
       fieldsAsRaw: { raw: true },
       batchSize: max,
-      maxAwaitTimeMS: this.context.draining ? 50 : 500,
+      maxAwaitTimeMS: this.context.draining ? 50 : AWAIT_MS,
     });
   }
 
-  private convert({ _id, operationType, raw: [key, document] }: Change): Message | undefined {
+  private convert({ _id, operationType, raw: [key, document, before] }: Change): Message | undefined {
     const { log, target } = this.context;
     if (!key) {
-      if (operationType !== "invalidate")
-        log.warn(`${operationType} event on ${target}: the affected documents are not reported as deleted or inserted`);
+      const effect = this.isMirror
+        ? "its copy is kept until a collection of that name exists, and is then replaced"
+        : "the affected documents are not reported as deleted or inserted";
+      if (operationType !== "invalidate") log.warn(`${operationType} event on ${target}: ${effect}`);
       return undefined;
     }
     // The document was deleted before the update was read. Its delete event follows.
     if (!document && operationType !== "delete") return undefined;
     const members = BsonValue.document(document ?? key).members();
     if (this.mode === "subscriber") return this.unwrap(members);
-    return this.toEvent(operationType, members.get("_id")!, members, _id._data);
+    const event = this.toEvent(operationType, members.get("_id")!, members, _id._data);
+    if (!before) return event;
+    const oldRow = objectJson(BsonValue.document(before).members(), this.jsonMode);
+    return event.with({ metadata: { [CHANGE_METADATA.oldRow]: oldRow } });
   }
 
   private unwrap(members: Members): Message {
     return toMessage(members, this.collection.namespace, this.jsonMode, unwrapOf(this.context.config));
   }
 
-  private toEvent(type: string, id: BsonValue, members: Members, position: string | undefined): Message {
+  /** @param origin Distinguishes the message id from that of an equal document. */
+  private toEvent(
+    type: string,
+    id: BsonValue,
+    members: Members,
+    position: string | undefined,
+    origin = position,
+  ): Message {
     const table = this.collection.namespace;
     const metadata = new Map([["mongodb.operation", type]]);
     if (position === undefined) metadata.set("mongodb.snapshot", "true");
@@ -288,7 +391,7 @@ class CaptureReader implements CursorReader {
     const key = formatChangeKey([["_id", id.json(this.jsonMode)]]);
     writeChangeEvent(metadata, { operation: OPERATIONS.get(type)!, table, key, position });
     const json = objectJson(members, this.jsonMode);
-    return new Message(json, metadata, contentId(position ?? table, json));
+    return new Message(json, metadata, contentId(origin ?? table, json));
   }
 
   private stamp(message: Message, position: Record<string, string | number>): Message {

@@ -73,6 +73,14 @@ export const schema = z.strictObject({
     description:
       "Add the document before an update or delete as the metadata `mqb.change.old_row`. The collection needs `changeStreamPreAndPostImages` (MongoDB 6), and the route stalls at a change whose images are missing or have expired.",
   }),
+  mirror: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...INPUT,
+      description:
+        "Also deliver the events that keep a copy equal: a delete for each deleted or updated document that `receive_query` does not match, and a truncate and a new snapshot when the collection is replaced. Default: on if the output applies change events.",
+    }),
   polling_interval_ms: field(milliseconds(1), 100, { ...INPUT, description: "The delay after an empty queue poll." }),
   lock_timeout_ms: field(milliseconds(1000), 60_000, {
     ...INPUT,
@@ -207,13 +215,18 @@ function checkInput(config: Config, report: Diagnostics): void {
     report.warning("format", `consume: ${mode} delivers whole documents`, "remove format, or use consume: subscriber");
   if (config.old_values && !capturesChanges(config))
     report.error("old_values", `consume: ${mode} delivers no updates or deletes`, "remove it, or use capture_all");
+  if (config.mirror && !capturesChanges(config))
+    report.error("mirror", `consume: ${mode} delivers no updates or deletes`, "remove it, or use capture_all");
   if (config.source_metadata && mode === "delete")
     report.warning("source_metadata", "a work queue has no positions", "remove source_metadata");
   attempt(report, "receive_query", () => {
     const filter = parseFilter(config.receive_query);
     if (usesChangeStream(config)) streamFilter(filter);
-    if (filter.size > 0 && capturesChanges(config))
-      report.note("receive_query", "deletes, and updates after which a document does not match, are not delivered");
+    if (filter.size > 0 && capturesChanges(config) && config.mirror == null)
+      report.note(
+        "receive_query",
+        "documents that are deleted or stop matching produce a delete only if the output applies changes, or with mirror: true",
+      );
   });
 }
 

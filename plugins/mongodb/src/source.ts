@@ -36,6 +36,7 @@ function capture(): Source<Config, MongoClient> {
       const restartsAtEnd = (mode === "capture_new" || mode === "subscriber") && !config.cursor_id;
       return {
         changes: capturesChanges(config),
+        oldRows: config.old_values,
         advances: usesChangeStream(config) && Boolean(config.cursor_id),
         redelivery: restartsAtEnd ? "in-process" : "durable",
         // Each pass over a collection numbers its documents anew.

@@ -47,7 +47,7 @@ async function open(settings: TransformSettings, context: OpenContext): Promise<
     schema: schema && new SchemaStage(schema.node, optionsOf(settings)),
   };
   if (!stages.mapping && !stages.expression && !stages.schema) return undefined;
-  return new Transformer(stages, on_error ?? "reject");
+  return new Transformer(stages, on_error ?? "reject", context.routeInput?.oldRows);
 }
 
 async function loadSchema(settings: TransformSettings, context: OpenContext): Promise<CompiledSchema | undefined> {

@@ -16,7 +16,9 @@ import {
   writeJson,
 } from "@mqb/json";
 import {
+  asBuffer,
   batchOf,
+  CHANGE_METADATA,
   batchStage,
   defineMiddleware,
   eachMessage,
@@ -169,12 +171,25 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
     return edits.length === 0 ? payload : spliceFields(payload, 0, payload.length, edits);
   }
 
+  /** The old row of a change event has the same fields to hide. It is removed if the rules do not apply to it. */
+  function editOldRow(message: Message): [key: string, value: string | undefined][] {
+    const oldRow = message.metadata.get(CHANGE_METADATA.oldRow);
+    if (oldRow === undefined) return [];
+    try {
+      const edited = editPayload(batchOf([message.with({ payload: oldRow })]));
+      return [[CHANGE_METADATA.oldRow, asBuffer(edited).toString()]];
+    } catch {
+      return [[CHANGE_METADATA.oldRow, undefined]];
+    }
+  }
+
   return (message) => {
     const batch = batchOf([message]);
     const matches = removed.flatMap((pattern) => [...message.metadata.keys()].filter((key) => pattern.test(key)));
     return message.with({
       payload: editPayload(batch),
       metadata: [
+        ...editOldRow(message),
         ...matches.map((key) => [key, undefined] as const),
         ...metadata.map(([key, template]) => [key, template?.resolve(batch, 0)] as const),
       ],

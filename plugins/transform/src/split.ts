@@ -97,6 +97,8 @@ function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts }: 
         .set("mqb.split.count", String(payloads.length))
         .set("mqb.split.parent_id", message.id);
       for (const key of IDENTITY_KEYS) if (metadata.has(key)) metadata.set(key, `${metadata.get(key)}#${index}`);
+      // The old row has the fields that a part omits.
+      metadata.delete(CHANGE_METADATA.oldRow);
       id.writeUInt32BE(index, 12);
       return new Message(payload, metadata, idFromBytes(id));
     });

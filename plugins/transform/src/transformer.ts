@@ -1,7 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import { Pieces } from "@mqb/kernel";
 import {
+  batchOf,
   type ByteSink,
+  CHANGE_METADATA,
+  mapOldRow,
   Message,
   type MessageBatch,
   type Metadata,
@@ -31,17 +34,44 @@ export class Transformer implements Stage {
   readonly unsafeRunsEarly = true;
   private readonly stages: Stages;
   private readonly passThrough: boolean;
+  private readonly transformsOldRows: boolean;
   private readonly scratch = new GrowingBuffer();
   private readonly pieces = new Pieces();
   private readonly pool = new BufferPool();
   private failure: Failure | undefined;
 
-  constructor(stages: Stages, onError: "reject" | "pass_through") {
+  /** @param transformsOldRows Otherwise the old row of a change event is removed, which needs no pass over the metadata. */
+  constructor(stages: Stages, onError: "reject" | "pass_through", transformsOldRows = false) {
+    this.transformsOldRows = transformsOldRows;
     this.stages = stages;
     this.passThrough = onError === "pass_through";
   }
 
   process(batch: MessageBatch): StageResult {
+    return this.transformBatch(batch, this.transformsOldRows ? this.transformOldRows(batch) : undefined);
+  }
+
+  /** Returns the results by the index of their message. An old row that fails has none, even with `pass_through`. */
+  private transformOldRows(batch: MessageBatch): Map<number, string> {
+    const indices: number[] = [];
+    const rows: Message[] = [];
+    for (let index = 0; index < batch.length; index++) {
+      const oldRow = batch.metadata(index).get(CHANGE_METADATA.oldRow);
+      if (oldRow === undefined) continue;
+      indices.push(index);
+      rows.push(batch.at(index).with({ payload: oldRow, metadata: { [ERROR_KEY]: undefined } }));
+    }
+    const results = new Map<number, string>();
+    if (rows.length === 0) return results;
+    const { batch: transformed, origins, unsafeRelease } = this.transformBatch(batchOf(rows), undefined);
+    for (let at = 0; at < transformed.length; at++)
+      if (!transformed.metadata(at).has(ERROR_KEY))
+        results.set(indices[origins?.[at] ?? at]!, transformed.at(at).text());
+    unsafeRelease?.();
+    return results;
+  }
+
+  private transformBatch(batch: MessageBatch, oldRows: ReadonlyMap<number, string> | undefined): StageResult {
     const { length, unsafeSlab: slab } = batch;
     const out = this.pieces;
     out.begin(slab ? slab.bytes : EMPTY);
@@ -68,10 +98,13 @@ export class Transformer implements Stage {
       }
       builder.keep(index);
     }
-    const withReason = (index: number): Metadata | undefined =>
-      reasons.has(index) ? new Map(batch.metadata(index)).set(ERROR_KEY, reasons.get(index)!) : undefined;
+    const metadataOf = (index: number): Metadata | undefined => {
+      const metadata = mapOldRow(batch.metadata(index), () => oldRows?.get(index));
+      if (reasons.has(index)) return new Map(metadata).set(ERROR_KEY, reasons.get(index)!);
+      return metadata === batch.shared ? undefined : metadata;
+    };
     const written = out.join(this.pool.take);
-    return { ...builder.finish(written, withReason), rejected, unsafeRelease: () => this.pool.release(written) };
+    return { ...builder.finish(written, metadataOf), rejected, unsafeRelease: () => this.pool.release(written) };
   }
 
   private transformMessage(

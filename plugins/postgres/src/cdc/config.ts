@@ -83,6 +83,11 @@ export const cdcSchema = z
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
     id_hash: captureOptions.id_hash,
+    old_values: flag.meta({
+      default: false,
+      description:
+        "Add the row before an update or delete as the metadata `mqb.change.old_row`. PostgreSQL logs it only for tables with `REPLICA IDENTITY FULL`; the events of other tables lack the entry, and mqb names those tables at startup.",
+    }),
     split_key_change: flag.meta({
       default: false,
       description: "Deliver an update that changes the key as a delete and an insert.",

@@ -45,7 +45,7 @@ export function checkCdc(config: CdcConfig): Diagnostic[] {
   report.diagnostics.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
   checkTables(config, report);
   checkPosition(config, report);
-  report.unused(["slot_name", "create_slot", "temporary_slot", "status_interval_ms"]);
+  report.unused(["slot_name", "create_slot", "temporary_slot", "status_interval_ms", "old_values"]);
   return report.diagnostics;
 }
 

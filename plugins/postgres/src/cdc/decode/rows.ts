@@ -50,6 +50,7 @@ export class RowDecoder {
   remove(relation: Relation, bytes: Buffer, at: number, end: number, ordinal: number): number {
     this.readTuple(this.tuple, relation, bytes, at, end);
     this.writer.write(relation, DELETE, bytes, this.tuple, undefined, at, end, ordinal);
+    if (bytes[at - 1] === OLD_ROW) this.writer.setOldRow(relation, bytes, this.tuple);
     return 1;
   }
 
@@ -66,11 +67,13 @@ export class RowDecoder {
     // An insert cannot refer to unchanged values of the deleted row, so such an update is never split.
     if ((relation.splitsUpdates ? hasOld : isKey && this.splitsKeyChange) && !this.omitsValues()) {
       this.writer.write(relation, DELETE, bytes, this.old, undefined, at, end, ordinal);
+      if (kind === OLD_ROW) this.writer.setOldRow(relation, bytes, this.old);
       this.writer.write(relation, INSERT, bytes, this.tuple, old, at, end, ordinal + 1);
       return 2;
     }
     this.writer.write(relation, UPDATE, bytes, this.tuple, old, at, end, ordinal);
     if (old) this.writer.setPreviousKey(relation, bytes, old, isKey);
+    if (kind === OLD_ROW) this.writer.setOldRow(relation, bytes, this.old);
     return 1;
   }
 

@@ -106,6 +106,7 @@ export async function publishSelectedTables(
         `${name} has no usable replica identity, so only its inserts are published and ${effect}; add a primary key${table.isPartitioned ? "" : " or set REPLICA IDENTITY FULL"}`,
       );
   }
+  resources.warnAboutOldRows(tables);
   const memberships = await syncPublications(client, config, tables, target, context.log);
   // A table that left a publication and was added again has a gap in its changes.
   return tables.map((table) => ({

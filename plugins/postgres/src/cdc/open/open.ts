@@ -106,6 +106,7 @@ async function prepareTables(
   if (config.publication != null) {
     const publication = await preparePublication(admin, config.publication, config, target, resources.context.log);
     for (const warning of publicationWarnings(publication, config.publication, table)) resources.warnOnce(warning);
+    resources.warnAboutOldRows(publication.tables);
     return publication.tables;
   }
   const { tables, unmatched } = await findSelectedTables(admin, config);

@@ -1,11 +1,12 @@
 import { CaptureSource, ChangeCheckpoint } from "@mqb/cdc";
 import type { CheckpointContext, OpenContext } from "@mqb/sdk";
+import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { UserTypes } from "../../user-types.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
-import type { PublishedTable } from "../server/catalog.ts";
+import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { connect, disconnect } from "../server/connection.ts";
 
@@ -38,6 +39,14 @@ export class Resources extends CaptureSource<CdcConfig> {
 
   async openCheckpoint(): Promise<void> {
     this.checkpoint ??= await openCheckpoint(this.config, this.context);
+  }
+
+  warnAboutOldRows(tables: readonly PublishedTable[]): void {
+    for (const table of this.config.old_values ? tables : [])
+      if (!table.isFull)
+        this.warnOnce(
+          `old_values: the events of ${sourceTableName(table)} have no old row, because PostgreSQL does not log it; run ALTER TABLE ${tableSql(table)} REPLICA IDENTITY FULL`,
+        );
   }
 
   /** Runs `work` on a new connection. */

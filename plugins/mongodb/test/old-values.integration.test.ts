@@ -1,0 +1,30 @@
+import { expect, it } from "vitest";
+import { testBridge, testCollection, testDatabase, WAIT_MS } from "./servers.ts";
+
+const db = await testDatabase();
+
+it("adds the pre-image to updates and deletes, and requires that the collection records it", async () => {
+  const { collection, endpoint } = testCollection(db);
+  const input = endpoint({ consume: "capture_new", old_values: true });
+  await collection.insertOne({ _id: 1, n: 1 });
+  await expect(testBridge().start({ input })).rejects.toThrow("does not record pre-images");
+
+  await db.command({ collMod: collection.collectionName, changeStreamPreAndPostImages: { enabled: true } });
+  const { start, sink } = testBridge();
+  await start({ input });
+  await collection.bulkWrite([
+    { updateOne: { filter: { _id: 1 }, update: { $set: { n: 2 } } } },
+    { replaceOne: { filter: { _id: 1 }, replacement: { n: 3 } } },
+    { deleteOne: { filter: { _id: 1 } } },
+    { insertOne: { document: { _id: 2 } } },
+  ]);
+  const events = () => sink.messages.map((one) => `${one.metadata.get("mqb.change.old_row")} ${one.text()}`);
+  await expect
+    .poll(events, { timeout: WAIT_MS })
+    .toEqual([
+      '{"_id":1,"n":1} {"_id":1,"n":2}',
+      '{"_id":1,"n":2} {"_id":1,"n":3}',
+      '{"_id":1,"n":3} {"_id":1}',
+      'undefined {"_id":2}',
+    ]);
+});
