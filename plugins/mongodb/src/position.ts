@@ -19,8 +19,10 @@ const position = z.object({
     .string()
     .regex(/^(?:[0-9A-Fa-f]{2}){9,}$/)
     .optional(),
-  /** The last `_id` as canonical Extended JSON, and the number of documents read. */
-  snapshot: z.object({ after: z.string().optional(), index: z.int() }).optional(),
+  /** The last `_id` as canonical Extended JSON, the number of documents read, and whether a truncate preceded them. */
+  snapshot: z.object({ after: z.string().optional(), index: z.int(), again: z.boolean().optional() }).optional(),
+  /** The collection was dropped or renamed, and a mirror must copy the next one of its name. */
+  invalidated: z.boolean().optional(),
   /** The cluster time of the last event, and its index among the events of that time. */
   time: z.string().optional(),
   ordinal: z.int().optional(),

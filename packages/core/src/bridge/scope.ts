@@ -34,6 +34,7 @@ export interface OpenScope
     | "reachedEnd"
     | "standby"
     | "routeInput"
+    | "outputAppliesChanges"
     | "requiredDelivery"
     | "failsToRoute"
     | "receivesAll"

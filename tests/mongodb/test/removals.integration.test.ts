@@ -1,0 +1,101 @@
+import { randomUUID } from "node:crypto";
+import { createBridge, createRegistry } from "@mqb/core";
+import mongodb from "@mqb/mongodb";
+import postgres from "@mqb/postgres";
+import { recordingLogger } from "@mqb/testkit";
+import { MongoClient } from "mongodb";
+import pg from "pg";
+import { expect, it, onTestFinished } from "vitest";
+
+const MONGODB_URL = process.env["MQB_TEST_MONGODB_URL"]!;
+const POSTGRES_URL = process.env["MQB_TEST_POSTGRES_URL"]!;
+
+interface Doc {
+  _id: number;
+  active: boolean;
+  note?: string;
+}
+
+/** A mirror of the active documents of the collection `source`. */
+async function setUp(to: "mongodb" | "postgres", options: object = {}) {
+  const name = `mqb_test_${randomUUID().slice(-12)}`;
+  const client = await MongoClient.connect(MONGODB_URL, { w: "majority" });
+  const sql = new pg.Client(POSTGRES_URL);
+  await sql.connect();
+  const db = client.db(name);
+  const log = recordingLogger();
+  const bridge = createBridge({ registry: createRegistry([mongodb, postgres]), log });
+  onTestFinished(async () => {
+    await bridge.stop();
+    await sql.query(`DROP TABLE IF EXISTS ${name}`);
+    await db.dropDatabase();
+    await Promise.all([sql.end(), client.close()]);
+  });
+  const mongo = { url: MONGODB_URL, database: name };
+  const input = { ...mongo, collection: "source", cursor_id: "c", receive_query: '{"active":true}', ...options };
+  const output =
+    to === "mongodb"
+      ? { mongodb: { ...mongo, collection: "target", format: "raw" } }
+      : { sqlx: { url: POSTGRES_URL, table: name, columns: "auto", key: "_id", auto_create_table: true } };
+  return {
+    db,
+    source: db.collection<Doc>("source"),
+    /** Drains the mirror, and returns the target's rows. */
+    async drain(): Promise<string[]> {
+      const config = { input: { mongodb: input }, output, exit_on_empty: true, startup_timeout_ms: 60_000 };
+      const route = bridge.route(randomUUID(), config);
+      await route.start();
+      expect(await route.done, JSON.stringify(log.entries)).toMatchObject({ outcome: "completed" });
+      const rows: Doc[] =
+        to === "mongodb"
+          ? await db.collection<Doc>("target").find().toArray()
+          : (await sql.query(`SELECT * FROM ${name}`)).rows;
+      return rows.map(({ _id, note }) => `${_id}${note}`).sort();
+    },
+  };
+}
+
+const doc = (_id: number, active: boolean, note = "a"): Doc => ({ _id, active, note });
+
+it.each(["mongodb", "postgres"] as const)("keeps exactly the matching documents in %s", async (to) => {
+  const { db, source, drain } = await setUp(to);
+  await source.insertMany([1, 2, 3, 4, 5, 6, 7].map((id) => doc(id, id <= 4)));
+  expect(await drain()).toEqual(["1a", "2a", "3a", "4a"]);
+
+  await source.updateOne({ _id: 1 }, { $set: { active: false } });
+  await source.deleteMany({ _id: { $in: [2, 7] } });
+  await source.replaceOne({ _id: 3 }, doc(3, false));
+  await source.updateOne({ _id: 4 }, { $set: { note: "b" } });
+  await source.updateOne({ _id: 5 }, { $set: { active: true } });
+  await source.updateOne({ _id: 6 }, { $set: { note: "b" } });
+  await source.insertMany([doc(8, true), doc(9, false)]);
+  expect(await drain()).toEqual(["4b", "5a", "8a"]);
+
+  await db.collection<Doc>("next").insertMany([doc(4, true, "c"), doc(10, true), doc(11, false)]);
+  await db.renameCollection("next", "source", { dropTarget: true });
+  expect(await drain()).toEqual(["10a", "4c"]);
+
+  await source.drop();
+  expect(await drain()).toEqual(["10a", "4c"]);
+  await source.insertOne(doc(12, true));
+  expect(await drain()).toEqual(["12a"]);
+});
+
+it("replaces the copy when a collection is renamed to the name of a missing source", async () => {
+  const { db, source, drain } = await setUp("mongodb", { receive_query: undefined });
+  await source.insertOne(doc(1, true));
+  await drain();
+  await db.renameCollection("source", "old");
+  await db.collection<Doc>("next").insertOne(doc(2, false));
+  await db.renameCollection("next", "source");
+  await source.insertOne(doc(3, true));
+  expect(await drain()).toEqual(["2a", "3a"]);
+});
+
+it("removes nothing with mirror: false", async () => {
+  const { source, drain } = await setUp("mongodb", { mirror: false });
+  await source.insertOne(doc(1, true));
+  await drain();
+  await source.updateOne({ _id: 1 }, { $set: { active: false } });
+  expect(await drain()).toEqual(["1a"]);
+});
