@@ -47,8 +47,8 @@ export class MirrorCopy {
     if (isFirst) context.log.info(`copying ${name}`);
     else context.log.warn(`copying ${name} again: ${state.reason(table)}`);
     // Rows from two snapshots could not be reconciled with one stream.
-    let truncate = !isFirst;
-    for (const target of mirrorTargets(context)) if (await target.beginCopy(name, isFirst)) truncate = true;
+    const truncate = !isFirst;
+    for (const target of mirrorTargets(context)) await target.beginCopy(name, isFirst);
     state.invalidate(table, "its copy was interrupted");
     await state.save();
     return new SnapshotConsumer({

@@ -81,12 +81,11 @@ export interface MirrorTarget {
   mayBeReplayed?: ((source: string, position: string) => boolean) | undefined;
   /**
    * Announces that all messages until `commitCopy` belong to a copy of this table: a truncate event if one is needed, and
-   * then its rows. The description of the input is stable meanwhile. A sink that receives none of them changes nothing.
-   * Another `beginCopy`, or closing the sink, discards an uncommitted copy.
+   * then its rows. The description of the input is stable meanwhile. If a `switch` or filter sends the sink none of them,
+   * it changes its table only if that holds an earlier copy. Another `beginCopy`, or closing the sink, discards the copy.
    * @param isFirst This mirror has never started a copy of the table.
-   * @returns Whether the sink needs the truncate event even in a first copy.
    */
-  beginCopy(source: string, isFirst: boolean): Promise<boolean>;
+  beginCopy(source: string, isFirst: boolean): Promise<void>;
   /** Replaces the table's rows with the copy, atomically. */
   commitCopy(): Promise<void>;
   /** The source table has gained columns that are NULL in all rows. Adds them, or marks the table as stale. */

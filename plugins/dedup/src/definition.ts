@@ -38,7 +38,7 @@ export const deduplication = defineMiddleware({
   description: "Drops messages whose key was seen before, within a time",
   schema: deduplicationSchema,
   readOnly: true,
-  effects: () => ({}),
+  effects: () => ({ removesDuplicates: true }),
   preservesPayload: true,
   unsafeBufferReuse: true,
   input: inputStage(open),

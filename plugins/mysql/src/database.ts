@@ -1,5 +1,6 @@
 import {
   followColumns,
+  OWNER_MARK,
   requiringTable,
   type SchemaDialect,
   type SqlDatabase,
@@ -16,6 +17,7 @@ import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { execute } from "./sink/statement.ts";
+import { traitsOf } from "./sink/traits.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { prepareScan } from "./source/scan.ts";
@@ -31,6 +33,7 @@ export function mysqlDatabase(pool: Connections): SqlDatabase {
     dialect: "mysql",
     target: pool.target,
     describe,
+    traits: (table) => pool.use((session) => traitsOf(session, table)),
     async createQueueTable(table) {
       const index = quoteName(`idx_${table.table}_locked_until`.slice(0, 64));
       const columns = `id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY, payload LONGBLOB NOT NULL, locked_until DATETIME(6), created_at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6), KEY ${index} (locked_until)`;
@@ -90,6 +93,7 @@ function schemaDialect(pool: Connections, isMariaDb: boolean): SchemaDialect {
   return {
     quote: quoteName,
     tableOptions: " DEFAULT CHARSET = utf8mb4",
+    ownerMark: { option: ` COMMENT = '${OWNER_MARK}'` },
     nameProblem: (name) =>
       name.length > 64 || / $|[\u{10000}-\u{10ffff}]/u.test(name)
         ? "the name is longer than 64 characters, ends with a space or has a supplementary character"
@@ -104,7 +108,9 @@ function schemaDialect(pool: Connections, isMariaDb: boolean): SchemaDialect {
       return keyColumns > 0 && /^(?:var)?char\(/.test(declared) ? `${declared} COLLATE ${exact}` : declared;
     },
     async changeType(table, column, type) {
-      await pool.define((session) => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${type}`));
+      // MySQL converts only text to JSON.
+      for (const step of type === "json" ? ["longtext", type] : [type])
+        await pool.define((session) => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${step}`));
     },
   };
 }

@@ -45,7 +45,12 @@ LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.attnum
 WHERE i.indrelid = $1::text::regclass AND i.indisunique AND i.indpred IS NULL AND i.indisvalid
 ORDER BY i.indisprimary DESC, i.indexrelid, k.n`;
 
-const FOREIGN_KEYS = "SELECT 1 FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'f' LIMIT 1";
+/** The server rejects ON CONFLICT even if the rule is disabled. */
+const FEATURES = `
+SELECT EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
+  relkind <> 'v' AND EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2')
+    OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate)
+FROM pg_class c WHERE oid = $1::text::regclass`;
 
 /**
  * Describes a table or view. Tries the exact name first, and then its lowercase form. A name without a schema is
@@ -61,8 +66,10 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
     if (isPrimary === "t") primaryKey.push(column!);
     keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
   }
-  const hasForeignKeys = (await rawRows(client, FOREIGN_KEYS, [sql])).length > 0;
-  return { sql, hasForeignKeys, columns, uniqueKeys: [...keys.values()], primaryKey };
+  const [hasForeignKeys = false, isInherited, rejectsUpserts = false] =
+    (await rawRows(client, FEATURES, [sql]))[0]?.map((value) => value === "t") ?? [];
+  const ownRows = isInherited ? `ONLY ${sql}` : undefined;
+  return { sql, hasForeignKeys, ownRows, rejectsUpserts, columns, uniqueKeys: [...keys.values()], primaryKey };
 }
 
 /** Returns the OID of each column's type. */
@@ -138,7 +145,8 @@ function coercionOf(declared: string, moneyScale: number): Coercion | undefined 
   return declared === "date" ? { type: "date" } : undefined;
 }
 
-async function resolve(client: pg.ClientBase, { schema, table, exact }: TableName): Promise<string | undefined> {
+/** Returns the quoted name of an existing table. */
+export async function resolve(client: pg.ClientBase, { schema, table, exact }: TableName): Promise<string | undefined> {
   const quoted = (fold: boolean): string =>
     [schema, table]
       .filter((part) => part !== undefined)

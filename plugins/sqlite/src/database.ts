@@ -22,6 +22,7 @@ import { prepareInsert } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
+import { MARK_COMMENT, traitsOf } from "./sink/traits.ts";
 import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 
@@ -34,6 +35,7 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
     dialect: "sqlite",
     target: session.target,
     describe,
+    traits: (table) => session.use(() => traitsOf(session, table)),
     async createQueueTable(table) {
       const name = qualifiedName(table);
       const index = quoteIdentifier(`idx_${table.table}_locked_until`);
@@ -51,6 +53,7 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
     },
     schemaDialect: async () => ({
       quote: quoteIdentifier,
+      ownerMark: { element: MARK_COMMENT },
       foldName: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
       maxColumns: 2000,
       columnType: (type, native) => native ?? sqliteType(type),
@@ -108,7 +111,7 @@ function changeType(session: Access, table: string, column: string, type: string
     .prepare("SELECT sql FROM sqlite_schema WHERE tbl_name = ? AND type <> 'table' AND sql IS NOT NULL")
     .all(name.table) as [string][];
   for (const sql of [
-    `CREATE TABLE mqb_rebuilt (${definitions.join(", ")})`,
+    `CREATE TABLE mqb_rebuilt (${definitions.join(", ")}${traitsOf(session, name)!.isMarked ? MARK_COMMENT : ""})`,
     `INSERT INTO mqb_rebuilt SELECT * FROM ${table}`,
     `DROP TABLE ${table}`,
     `ALTER TABLE mqb_rebuilt RENAME TO ${quoteIdentifier(name.table)}`,

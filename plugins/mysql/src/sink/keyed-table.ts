@@ -1,5 +1,6 @@
 import { type Bound, type ColumnInfo, type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { Connections } from "../client/pool.ts";
+import type { Session } from "../client/session.ts";
 import { columnEncoder, kindOf } from "../convert.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import { checkAutoIncrement } from "./auto-increment.ts";
@@ -11,6 +12,7 @@ export function keyedTable(
   { sql: table, uniqueKeys }: TableInfo,
   key: readonly string[],
 ): KeyedTable {
+  const run = (session: Session, sql: Sql) => session.query(checkSize(sql.map(render).join(""), session, pool.target));
   return {
     quote: quoteName,
     encoder: columnEncoder,
@@ -21,7 +23,8 @@ export function keyedTable(
       pool.transaction(
         (session) =>
           work({
-            query: async (sql) => (await session.query(checkSize(sql.map(render).join(""), session, pool.target))).rows,
+            query: async (sql) => (await run(session, sql)).rows,
+            write: async (sql) => (await run(session, sql)).affectedRows,
             async upsert(columns, rows) {
               const statement = columnStatement({ table, columns, key }, uniqueKeys);
               const tuples = rows.map((row) => interpolate(statement.row, row));

@@ -1,13 +1,15 @@
 import { type Bound, type KeyedTable, quoteIdentifier, type Sql, type TableInfo } from "@mqb/sql";
 import type pg from "pg";
 import type { Connections } from "../client/pool.ts";
-import { rawRows } from "../client/query.ts";
+import { raw } from "../client/query.ts";
 import { columnEncoder } from "../convert.ts";
 import { prepareColumns, typeOf } from "./insert.ts";
 
 const UNIQUE_VIOLATION = "23505";
 
-export function keyedTable(pool: Connections, { sql: table }: TableInfo, key: readonly string[]): KeyedTable {
+export function keyedTable(pool: Connections, info: TableInfo, rowKey: readonly string[]): KeyedTable {
+  const { sql: table, ownRows = table } = info;
+  const key = info.rejectsUpserts ? [] : rowKey;
   return {
     quote: quoteIdentifier,
     encoder: (column) => columnEncoder(typeOf(column), column.name),
@@ -18,7 +20,7 @@ export function keyedTable(pool: Connections, { sql: table }: TableInfo, key: re
       `::${column.portableType ?? column.type}::text`,
     ],
     firstRow: (condition) => [
-      `(tableoid, ctid) = (SELECT tableoid, ctid FROM ${table} WHERE `,
+      `(tableoid, ctid) = (SELECT tableoid, ctid FROM ${ownRows} WHERE `,
       ...condition,
       " LIMIT 1)",
     ],
@@ -27,7 +29,8 @@ export function keyedTable(pool: Connections, { sql: table }: TableInfo, key: re
       pool.transaction(
         (client) =>
           work({
-            query: (sql) => query(client, sql),
+            query: async (sql) => (await query(client, sql)).rows,
+            write: async (sql) => (await query(client, sql)).rowCount,
             async upsert(columns, rows) {
               const plan = { kind: "columns", table, columns, key, copy: false } as const;
               await prepareColumns({ use: (run) => run(client) }, plan).execute(rows, signal);
@@ -38,11 +41,11 @@ export function keyedTable(pool: Connections, { sql: table }: TableInfo, key: re
   };
 }
 
-function query(client: pg.ClientBase, sql: Sql): ReturnType<typeof rawRows> {
+function query(client: pg.ClientBase, sql: Sql): ReturnType<typeof raw> {
   const values: Bound[] = [];
   const parts = sql.map((part) => {
     if (typeof part === "string") return part;
     return "text" in part ? `$${values.push(part.text)}` : `$${values.push(part.value)}::${part.column.type}`;
   });
-  return rawRows(client, parts.join(""), values);
+  return raw(client, parts.join(""), values);
 }

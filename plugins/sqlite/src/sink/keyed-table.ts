@@ -23,6 +23,10 @@ export function keyedTable(session: Access, { sql: table }: TableInfo, key: read
       );
       return run(pieces, values);
     },
+    async write(sql) {
+      await transaction.query(sql);
+      return Number(run(["SELECT changes()"], [])[0]![0]);
+    },
     async upsert(columns, rows) {
       const { whole } = columnStatement({ kind: "columns", table, columns, key, copy: false });
       for (const row of rows) run(whole, row);

@@ -5,6 +5,7 @@ import { errors } from "../../errors.ts";
 import type { Mapping } from "../column-map.ts";
 import { RecordReader, type RecordSetup } from "../record-reader.ts";
 import { EncodedRow } from "../rows.ts";
+import type { MirroredTable } from "./mirrored-table.ts";
 
 /** Encoded values by column. */
 export type Row = ReadonlyMap<ColumnInfo, Bound>;
@@ -21,6 +22,8 @@ export interface Write {
   readonly isPartial: boolean;
   /** False for an ordinary message in a batch of change events. */
   readonly isEvent: boolean;
+  /** The source had no such row before. */
+  readonly isInsert: boolean;
 }
 
 /** A message translated to an operation on the target table. */
@@ -31,6 +34,8 @@ export type Change = (
   | { readonly type: "remove"; readonly row: Row }
   | { readonly type: "truncate" }
 ) & {
+  /** See `MirroredTable.isInStep`. */
+  isInStep?: boolean;
   /** Identifies the event in the journal; absent if it has no log position. */
   readonly digest?: string;
 };
@@ -41,6 +46,7 @@ export interface ChangeSetup extends RecordSetup {
   readonly table: KeyedTable;
   /** The first two source tables seen by this sink. */
   readonly sourceTables: Set<string>;
+  readonly mirrored?: MirroredTable | undefined;
   /** No stored position recognizes a replay. */
   readonly usesJournal: boolean;
 }
@@ -77,6 +83,7 @@ export class ChangeReader {
     else if (event && this.keyColumns.length === 0) change = await this.readKeyless(batch, index, event, verifySchema);
     else if (event?.operation === "delete") change = { type: "delete", key: this.deletedKey(batch, index, event) };
     else change = await this.readWrite(batch, index, event, verifySchema);
+    change.isInStep = this.setup.mirrored?.isInStep(event?.table, event?.position) === true;
     if (event?.position === undefined || !this.setup.usesJournal) return change;
     // An event counts as new if it is replayed through another transform or into a table with more columns.
     const identity = `${event.table}\0${event.position}\0${change.type === "write" ? change.row.size : 0}\0`;
@@ -129,7 +136,16 @@ export class ChangeReader {
     const key = this.keyOf(row);
     const keyText = this.setup.key.map((name) => payloads.jsonOf(mapping, name)).join();
     const previous = event && this.previousKey(batch, index, event, mapping, key);
-    return { type: "write", row, key, keyText, previous, isPartial, isEvent: event !== undefined };
+    return {
+      type: "write",
+      row,
+      key,
+      keyText,
+      previous,
+      isPartial,
+      isEvent: event !== undefined,
+      isInsert: event?.operation !== "update",
+    };
   }
 
   /** Returns whether the stored row has values that the event lacks. */

@@ -1,33 +1,48 @@
 import { hash } from "node:crypto";
 import type { ColumnType } from "@mqb/sdk";
-import type { SqlDatabase } from "../../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import type { TableName } from "../../table-name.ts";
 
 const TABLE = "mqb_tables";
 /** MySQL's TEXT holds only 64 KiB, which the record of a wide table can exceed. */
 const LONG_TEXT: ColumnType = { kind: "string" };
 
+/** A table of a mirror's source. */
+export interface SourceId {
+  /** See `MirrorTarget.origin`. */
+  readonly origin: string;
+  readonly table: string;
+}
+
 /** What mqb knows about one target table. */
 export interface TableRecord {
-  /** mqb has begun to create the table. It is mqb's own only if it also has the comment `CREATED_BY_MQB`. */
+  /** mqb has begun to create the table. It is mqb's own only if it also has `OWNER_MARK`. */
   readonly isCreated?: boolean | undefined;
   /** `TableTraits.id` at the last copy. */
   readonly id?: string | undefined;
-  /** The source tables whose copies the table holds, each with its server. */
-  readonly sources?: readonly string[] | undefined;
-  /** The source tables that must not replace its rows, because it holds those of another. */
-  readonly excluded?: readonly string[] | undefined;
-  /** The names of the columns that a mirror writes, with their types as mqb declared them. */
+  /** The source tables whose copies the table holds. */
+  readonly sources?: readonly SourceId[] | undefined;
+  /** The source tables whose first copy has begun. A `switch` or filter may have sent none of their rows here. */
+  readonly known?: readonly SourceId[] | undefined;
+  /** The source tables whose rows another source has replaced. */
+  readonly displaced?: readonly SourceId[] | undefined;
+  /** The table has the columns and the key of its source, because the route does not reshape the rows. */
+  readonly isDescribed?: boolean | undefined;
+  /** The columns that a mirror writes, each with the type that mqb declared or else an empty string. */
   readonly columns?: readonly (readonly [name: string, type: string])[] | undefined;
-  /** The key of the source table at the last copy. */
+  /** The source may have columns that are not in `columns` yet. */
+  readonly needsColumns?: boolean | undefined;
+  /** The source's key at the last copy. With `isDescribed`, the names are those of the target's columns. */
   readonly key?: readonly string[] | undefined;
+  /** The table has rows that did not come from its copy. */
+  readonly hasOtherRows?: boolean | undefined;
   /** A row was dropped or dead-lettered since the last copy, so a missing row proves nothing. */
   readonly hasGaps?: boolean | undefined;
   /** The columns whose types mqb inferred from values. */
-  readonly inferred?: readonly (readonly [name: string, type: ColumnType, integerDigits: number])[] | undefined;
+  readonly inferred?: readonly string[] | undefined;
 }
 
-export interface RegistryEntry {
+interface RegistryEntry {
   readonly record: TableRecord;
   /** Why the table needs a new copy. */
   readonly stale?: string | undefined;
@@ -43,18 +58,35 @@ export class TableRegistry {
   }
 
   /**
+   * Returns the registry for writes that must not be lost if the open transaction of `database` has an effect. DDL on
+   * MySQL survives a rollback, so there they go through `pool` and are committed at once.
+   */
+  static forWrites(database: SqlDatabase, pool: SqlDatabase): TableRegistry {
+    return new TableRegistry((database as Partial<SqlConnection>).hasTransactionalDdl ? database : pool);
+  }
+
+  /**
    * Makes the mirror that writes this table copy it again, at its next check or start.
    * @returns `false` if no mirror has copied the table. Nothing is changed then.
    */
   static async requestCopy(database: SqlDatabase, table: TableName, reason: string): Promise<boolean> {
-    const registry = new TableRegistry(database);
-    if (!(await registry.read(table))?.record.sources?.length) return false;
-    await registry.setStale(table, reason);
+    if (!(await TableRegistry.isMirrored(database, table))) return false;
+    await new TableRegistry(database).setStale(table, reason);
     return true;
   }
 
-  /** Creates `mqb_tables` unless it exists. */
-  async create(): Promise<void> {
+  /** Whether a mirror has copied the table. Creates nothing. */
+  static async isMirrored(database: SqlDatabase, table: TableName): Promise<boolean> {
+    return Boolean((await new TableRegistry(database).read(table))?.record.sources?.length);
+  }
+
+  /** Deletes the table's record, so that it counts as the user's from now on. */
+  static async remove(database: SqlDatabase, table: TableName): Promise<void> {
+    if (await new TableRegistry(database).exists())
+      await database.execute(`DELETE FROM ${TABLE} WHERE id = ?`, [idOf(table)]);
+  }
+
+  private async create(): Promise<void> {
     if (await this.exists()) return;
     const { columnType, tableOptions = "" } = await this.database.schemaDialect();
     const text = columnType(LONG_TEXT, undefined, 0);

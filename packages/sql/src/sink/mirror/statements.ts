@@ -6,13 +6,27 @@ import type { Change, Row, Write } from "./change-reader.ts";
 /** Keeps a DELETE well below SQLite's limit on expression depth. */
 const MAX_DELETES = 200;
 
+/** The rows of a run of upserts that are compared with what their events imply. It takes one query. */
+const SAMPLED_KEYS = 16;
+const NO_ROW_TO_UPDATE = "an update matched no row of the target";
+
 /** Applies changes to a table within one transaction. */
 export class ChangeStatements {
   private readonly transaction: TableTransaction;
   private readonly info: TableInfo;
   private readonly table: KeyedTable;
+  private readonly rows: string;
+  private readonly onDivergence: ((reason: string) => void) | undefined;
 
-  constructor(transaction: TableTransaction, info: TableInfo, table: KeyedTable) {
+  /** @param onDivergence Called if a change with `isInStep` finds the table in another state than it implies. */
+  constructor(
+    transaction: TableTransaction,
+    info: TableInfo,
+    table: KeyedTable,
+    onDivergence?: (reason: string) => void,
+  ) {
+    this.rows = info.ownRows ?? info.sql;
+    this.onDivergence = onDivergence;
     this.transaction = transaction;
     this.info = info;
     this.table = table;
@@ -22,12 +36,12 @@ export class ChangeStatements {
   async apply(changes: readonly Change[]): Promise<void> {
     for (let next = 0; next < changes.length; ) {
       const change = changes[next]!;
-      if (isUpsert(change)) next += await this.upsertRun(changes, next, [...change.row.keys()]);
+      if (this.isUpsert(change)) next += await this.upsertRun(changes, next, [...change.row.keys()]);
       else if (change.type === "delete") next += await this.deleteRun(changes, next);
       else {
         // TRUNCATE would commit the transaction in MySQL, and needs another privilege in PostgreSQL.
         if (change.type === "truncate") await this.delete(["1 = 1"]);
-        else await (change.type === "remove" ? this.remove(change.row) : this.update(change));
+        else await (change.type === "remove" ? this.remove(change.row, change.isInStep) : this.update(change));
         next++;
       }
     }
@@ -50,6 +64,24 @@ export class ChangeStatements {
     await this.delete(where);
   }
 
+  private isUpsert(change: Change): change is Write & { readonly isPartial: false } {
+    if (change.type !== "write" || change.isPartial || change.previous !== undefined) return false;
+    return !this.info.rejectsUpserts || change.key.size === 0;
+  }
+
+  /** An upsert hides whether its row existed. */
+  private async checkExistence(writes: readonly Write[]): Promise<void> {
+    const first = new Map<string, Write>();
+    for (const write of writes) if (!first.has(write.keyText)) first.set(write.keyText, write);
+    const where = join(
+      Array.from(first.values(), ({ key }) => this.matchesExactly(key)),
+      " OR ",
+    );
+    const [row] = await this.transaction.query([`SELECT count(*) FROM ${this.rows} WHERE `, ...where]);
+    const surplus = Number(String(row![0])) - [...first.values()].filter(({ isInsert }) => !isInsert).length;
+    if (surplus !== 0) this.onDivergence?.(surplus > 0 ? "an insert found its row in the target" : NO_ROW_TO_UPDATE);
+  }
+
   private async upsertRun(changes: readonly Change[], start: number, columns: readonly ColumnInfo[]): Promise<number> {
     const rows = new Map<string, Bound[]>();
     // Only a constraint could observe an intermediate version of a row.
@@ -57,7 +89,7 @@ export class ChangeStatements {
     let i = start;
     for (; i < changes.length; i++) {
       const change = changes[i]!;
-      if (!isUpsert(change) || (rows.has(change.keyText) && !keepsLastOnly)) break;
+      if (!this.isUpsert(change) || (rows.has(change.keyText) && !keepsLastOnly)) break;
       const { row } = change;
       if (row.size !== columns.length || !columns.every((column) => row.has(column))) break;
       rows.set(
@@ -66,6 +98,8 @@ export class ChangeStatements {
       );
     }
     const keys = changes.slice(start, i).map((change) => (change as Write).key);
+    const sample = changes.slice(start, Math.min(i, start + SAMPLED_KEYS));
+    if (keys[0]!.size > 0 && sample.every(({ isInStep }) => isInStep)) await this.checkExistence(sample as Write[]);
     await this.rejectMergedKeys(keys);
     await this.transaction.upsert(columns, [...rows.values()]);
     // The rows may also collide with each other.
@@ -75,11 +109,14 @@ export class ChangeStatements {
 
   private async deleteRun(changes: readonly Change[], start: number): Promise<number> {
     const conditions: Sql[] = [];
+    let expected = 0;
     for (const change of changes.slice(start, start + MAX_DELETES)) {
       if (change.type !== "delete") break;
       conditions.push(this.matchesExactly(change.key));
+      if (change.isInStep) expected++;
     }
-    await this.delete(join(conditions, " OR "));
+    if ((await this.delete(join(conditions, " OR "))) < expected)
+      this.onDivergence?.("a delete matched no row of the target");
     return conditions.length;
   }
 
@@ -106,24 +143,27 @@ export class ChangeStatements {
     return ["(", ...join([this.matches(key), ...exact], " AND "), ")"];
   }
 
-  private async remove(row: Row): Promise<void> {
+  private async remove(row: Row, isInStep = false): Promise<void> {
     const { quote, identical, firstRow } = this.table;
     const conditions = Array.from(row, ([column, value]) =>
       value === null ? [`${quote(column.name)} IS NULL`] : identical(column, value),
     );
-    await this.delete(firstRow(join(conditions, " AND ")));
+    const deleted = await this.delete(firstRow(join(conditions, " AND ")));
+    if (deleted === 0 && isInStep) this.onDivergence?.("an update or delete matched no row of the target");
   }
 
   /** Updates in place, which preserves unchanged and target-only columns and lets foreign keys cascade. */
-  private async update({ row, key, previous, isPartial }: Write): Promise<void> {
+  private async update({ row, key, previous, isPartial, isInsert, isInStep }: Write & Change): Promise<void> {
     await this.rejectMergedKeys([key], previous);
     if (previous) await this.rejectMergedKeys([previous], key);
     let where = this.matches(previous ?? key);
     // The new key is already taken if this event is a replay. NOT covers keys that the collation treats as equal.
     if (previous && (await this.exists([...this.matches(key), " AND NOT ", ...where]))) {
+      if (isInStep) return this.onDivergence?.("an update found its new key in the target");
       await this.delete(where);
       where = this.matches(key);
     } else if (!(await this.exists(where))) {
+      if (isInStep && !isInsert) return this.onDivergence?.(NO_ROW_TO_UPDATE);
       if (!isPartial) return this.transaction.upsert([...row.keys()], [[...row.values()]]);
       throw errors.CHANGE({
         operation: "update",
@@ -136,7 +176,7 @@ export class ChangeStatements {
       return this.reinsert(row, where);
     const assignments = this.equalities([...row].filter(([column]) => !column.identity));
     if (assignments.length > 0)
-      await this.transaction.query([`UPDATE ${this.info.sql} SET `, ...join(assignments, ", "), " WHERE ", ...where]);
+      await this.transaction.query([`UPDATE ${this.rows} SET `, ...join(assignments, ", "), " WHERE ", ...where]);
   }
 
   /** PostgreSQL cannot update a GENERATED ALWAYS identity column. */
@@ -146,7 +186,7 @@ export class ChangeStatements {
     const columns = info.columns.filter(({ generated }) => !generated);
     const values = columns.map((column) => [row.has(column) ? { column, value: row.get(column) } : quote(column.name)]);
     await this.transaction.query([
-      `WITH mqb_old AS (DELETE FROM ${info.sql} WHERE `,
+      `WITH mqb_old AS (DELETE FROM ${this.rows} WHERE `,
       ...where,
       ` RETURNING *) INSERT INTO ${info.sql} (${columns.map(({ name }) => quote(name)).join(", ")}) OVERRIDING SYSTEM VALUE SELECT `,
       ...join(values, ", "),
@@ -155,11 +195,11 @@ export class ChangeStatements {
   }
 
   private async exists(where: Sql): Promise<boolean> {
-    return (await this.transaction.query([`SELECT 1 FROM ${this.info.sql} WHERE `, ...where, " LIMIT 1"])).length > 0;
+    return (await this.transaction.query([`SELECT 1 FROM ${this.rows} WHERE `, ...where, " LIMIT 1"])).length > 0;
   }
 
-  private async delete(where: Sql): Promise<void> {
-    await this.transaction.query([`DELETE FROM ${this.info.sql} WHERE `, ...where]);
+  private delete(where: Sql): Promise<number> {
+    return this.transaction.write([`DELETE FROM ${this.rows} WHERE `, ...where]);
   }
 
   private matches(values: Iterable<readonly [ColumnInfo, Bound]>): Sql {
@@ -169,10 +209,6 @@ export class ChangeStatements {
   private equalities(values: Iterable<readonly [ColumnInfo, Bound]>): Sql[] {
     return Array.from(values, ([column, value]) => [`${this.table.quote(column.name)} = `, { column, value }]);
   }
-}
-
-function isUpsert(change: Change): change is Write & { readonly isPartial: false } {
-  return change.type === "write" && !change.isPartial && change.previous === undefined;
 }
 
 function join(parts: readonly Sql[], separator: string): Sql {

@@ -5,6 +5,14 @@ import { qualifiedName, type TableName } from "../../table-name.ts";
 import { UNNAMED_COLUMN } from "../column-map.ts";
 import { nameProblem } from "./names.ts";
 
+/** Part of the definition of a table that mqb may redefine, so that it disappears if the user replaces the table. */
+export const OWNER_MARK = "created_by_mqb";
+
+export interface TableDefinition extends TableDescription {
+  /** Create the table with `OWNER_MARK`. */
+  readonly isMarked?: boolean | undefined;
+}
+
 /** Creates and alters one table. */
 export class TableDdl {
   private readonly database: SqlDatabase;
@@ -25,17 +33,17 @@ export class TableDdl {
    * Creates the table unless it exists, and returns its definition for the log.
    * @throws A `config` error for a table name that the database would reject or shorten.
    */
-  async create({ columns, primaryKey }: TableDescription): Promise<string> {
+  async create({ columns, primaryKey, isMarked }: TableDefinition): Promise<string> {
     const { quote, tableOptions = "" } = this.dialect;
     this.checkNames();
     const parts = columns.map((column) => this.definition(column, primaryKey));
     if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(quote).join(", ")})`);
-    const definition = `(${parts.join(", ")})`;
+    const { element = "", option = "" } = isMarked ? this.dialect.ownerMark : {};
     await this.database.execute(
-      `CREATE TABLE IF NOT EXISTS ${qualifiedName(this.name, quote)} ${definition}${tableOptions}`,
+      `CREATE TABLE IF NOT EXISTS ${qualifiedName(this.name, quote)} (${parts.join(", ")}${element})${tableOptions}${option}`,
       [],
     );
-    return definition;
+    return `(${parts.join(", ")})`;
   }
 
   /** Adds nullable columns, atomically unless the database is SQLite, and returns their definitions for the log. */

@@ -1,6 +1,6 @@
 import { FieldKind } from "@mqb/json";
 import type { ColumnType, MessageBatch } from "@mqb/sdk";
-import type { Kind } from "../../contract.ts";
+import type { ColumnInfo, Kind } from "../../contract.ts";
 import { kindAt, Members, type Shape } from "../members.ts";
 import { payloadAt } from "../rows.ts";
 
@@ -11,6 +11,8 @@ const INTEGER: ColumnType = { kind: "integer", bits: 64 };
 const DATE: ColumnType = { kind: "date" };
 const LOCAL_TIME: ColumnType = { kind: "timestamp", precision: 6, utc: false };
 const INSTANT: ColumnType = { kind: "timestamp", precision: 6, utc: true };
+/** Stands for a decimal column without declared digits. */
+const WIDE_DECIMAL = { kind: "decimal", precision: 38, scale: 16 } as const;
 
 /** What a double holds, what most engines hold, and what MySQL holds. */
 const PRECISIONS = [15, 38, 65];
@@ -51,6 +53,15 @@ export class InferredType {
     else if (value !== this.current) this.current = STRING;
   }
 
+  /** Continues the inference for a column that an earlier run created. Its numbers must be added again. */
+  static of(type: ColumnType): InferredType {
+    const inferred = new InferredType(false);
+    inferred.current = type;
+    if (type.kind === "decimal") inferred.scale = type.scale!;
+    if (type === WIDE_DECIMAL) inferred.integerDigits = WIDE_DECIMAL.precision - WIDE_DECIMAL.scale;
+    return inferred;
+  }
+
   /** Records that the column exists, so that a field that was always null keeps its string type. */
   settle(): void {
     this.current ??= STRING;
@@ -67,6 +78,17 @@ export class InferredType {
     this.current =
       precision === undefined || this.scale > MAX_SCALE ? STRING : { kind: "decimal", precision, scale: this.scale };
   }
+}
+
+/** Returns the inferred type from which a column was created, or `undefined` if there is none. */
+export function inferredTypeOf({ neutral, type }: ColumnInfo): ColumnType | undefined {
+  // SQLite reports the digits only in the declared type.
+  const [, precision, scale] = /^decimal\((\d+),(\d+)\)/i.exec(type) ?? [];
+  if (precision !== undefined) return { kind: "decimal", precision: Number(precision), scale: Number(scale) };
+  if (neutral?.kind === "decimal") return WIDE_DECIMAL;
+  // MySQL stores a boolean as tinyint.
+  if (neutral?.kind === "integer") return neutral.bits === 8 ? BOOLEAN : INTEGER;
+  return [BOOLEAN, STRING, JSON_VALUE].find(({ kind }) => kind === neutral?.kind);
 }
 
 /** The messages of a batch that have the same field names. */

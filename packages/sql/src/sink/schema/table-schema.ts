@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { framingError } from "@mqb/json";
+import { FieldKind, framingError } from "@mqb/json";
 import {
   CHANGE_METADATA,
   type ChangeMode,
@@ -19,13 +19,15 @@ import { creationLog } from "../../database.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 import { allowingNulls } from "../unstorable.ts";
-import { ColumnMap } from "../column-map.ts";
+import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
 import type { FieldTypes } from "../convert.ts";
+import type { MirroredTable } from "../mirror/mirrored-table.ts";
+import { TableRegistry } from "../mirror/registry.ts";
 import { hasChangeEvents } from "../mirror/writer.ts";
 import { isMirror, writesColumns } from "../mode.ts";
 import { MAX_NAME_LENGTH } from "../record-reader.ts";
 import { TableDdl } from "./ddl.ts";
-import { groupByFields, InferredType, type RecordGroup, sampleFields } from "./infer.ts";
+import { groupByFields, InferredType, inferredTypeOf, type RecordGroup, sampleFields } from "./infer.ts";
 import { ColumnNames, type FieldProblem } from "./names.ts";
 
 /** Payloads control the field names, so the number of remembered problems is bounded. */
@@ -41,6 +43,8 @@ export interface SchemaState {
   readonly samples: Map<string, InferredType>;
   /** The current types of the columns that were created from `samples`. */
   readonly inferred: Map<string, ColumnType>;
+  /** The numeric columns whose `samples` lack the values that an earlier run stored. */
+  unmeasured?: string[];
 }
 
 export interface SchemaSetup {
@@ -52,6 +56,10 @@ export interface SchemaSetup {
   readonly target: string;
   readonly mode: ChangeMode;
   readonly schemaState: SchemaState;
+  /** The pool, if `database` is a reserved connection. */
+  readonly pool?: SqlDatabase | undefined;
+  /** Set if the route's input is a mirror. */
+  readonly mirrored?: MirroredTable | undefined;
 }
 
 /** `absent`: no column is known yet, so there is neither a table nor anything to write. */
@@ -84,14 +92,16 @@ export class TableSchema {
 
   get fieldTypes(): FieldTypes {
     const { source, state } = this;
-    const isStrict = this.setup.config.columns === "detect";
+    const { config, mirrored } = this.setup;
+    const isStrict = config.columns === "detect" || (mirrored !== undefined && config.columns !== "auto");
+    const rejectsFields = this.isEvolving || mirrored?.omitsFields === false;
     return {
       described: new Map(source?.columns.map(({ name, type }) => [name, type])),
       inferred: new Map(state.inferred),
       untyped: source?.untyped === true,
-      rejectsRounding: isStrict || state.isCreated === true || isMirror(this.setup.config),
+      rejectsRounding: isStrict || state.isCreated === true || isMirror(config) || mirrored !== undefined,
       isStrict,
-      rejectFields: this.isEvolving ? (fields) => this.rejectionOf(fields) : undefined,
+      rejectFields: rejectsFields ? (fields) => this.rejectionOf(fields) : undefined,
     };
   }
 
@@ -103,14 +113,16 @@ export class TableSchema {
     if (this.isPrepared || !writesColumns(this.setup.config)) return "unchanged";
     return await this.mutex.run(async () => {
       if (this.isPrepared) return "unchanged";
-      const { config, database, table, target } = this.setup;
+      const { database, table, target } = this.setup;
       const batch = "primaryKey" in input ? undefined : input;
       this.source = "primaryKey" in input ? input : await this.describe(input);
       this.hasChanges = this.source?.name !== undefined || (batch !== undefined && hasChangeEvents(batch));
       const info = await database.describe(table);
       if (info) this.state.writes ??= this.writesPayloads(info, batch) ? "payload" : "columns";
-      else if (this.state.writes === undefined && config.auto_create_table) await this.create(batch);
+      else if (this.mayCreate) await this.create(batch);
       else throw errors.NO_TABLE({ target });
+      if (info && this.isRecorded && this.state.inferred.size === 0) await this.restoreInferred(info);
+      if (info && this.hasChanges && this.setup.mode === "apply" && !this.setup.mirrored) await this.warnOfTriggers();
       this.isPrepared = this.state.writes !== undefined;
       return this.isPrepared ? "prepared" : "absent";
     });
@@ -122,6 +134,9 @@ export class TableSchema {
     if (this.state.writes !== "columns") return;
     await this.mutex.run(async () => {
       if (this.source && !this.source.untyped) this.source = (await this.describe(batch)) ?? this.source;
+      const { mirrored, mode } = this.setup;
+      if (mirrored?.record.isDescribed && this.source && mode === "apply")
+        await mirrored.addColumns(database, this.source);
       const info = this.isEvolving && (await database.describe(table));
       if (info) await this.alter(info, batch);
     });
@@ -141,8 +156,78 @@ export class TableSchema {
   }
 
   private get isEvolving(): boolean {
+    const { mirrored } = this.setup;
+    if (this.state.isCreated) return true;
+    return this.isRecorded && (!mirrored || (mirrored.isOwned && !(mirrored.record.isDescribed && this.source)));
+  }
+
+  /** A table that follows a change source outlives the route, so the registry has what a later run must know. */
+  private get isRecorded(): boolean {
     const { config, mode } = this.setup;
-    return this.state.isCreated === true || (this.hasChanges && mode === "apply" && config.auto_create_table === true);
+    return this.hasChanges && mode === "apply" && config.auto_create_table === true;
+  }
+
+  private async warnOfTriggers(): Promise<void> {
+    const { context, database, table, target } = this.setup;
+    const trigger = (await database.traits(table))?.trigger;
+    if (trigger === undefined) return;
+    context.log.warn(
+      `${trigger} of ${target} fires for each change, and may store other values than the source has; a mirror (tables=… on a CDC input) writes without firing it`,
+    );
+  }
+
+  private get mayCreate(): boolean {
+    const { config, mirrored } = this.setup;
+    // The changes alone must not replace a mirror's table that was dropped.
+    return this.state.writes === undefined && config.auto_create_table === true && !mirrored?.record.columns?.length;
+  }
+
+  private get registry(): TableRegistry {
+    const { database, pool = database } = this.setup;
+    return TableRegistry.forWrites(database, pool);
+  }
+
+  /** Takes the types from the table, because the record is written before a column is created or widened. */
+  private async restoreInferred({ columns }: TableInfo): Promise<void> {
+    const { database, table } = this.setup;
+    if (!(await database.traits(table))?.isMarked) return;
+    const { inferred = [] } = (await new TableRegistry(database).read(table))?.record ?? {};
+    for (const column of columns) {
+      const type = inferred.includes(column.name) && !this.isDescribed(column.name) && inferredTypeOf(column);
+      if (!type) continue;
+      this.state.inferred.set(column.name, type);
+      this.state.samples.set(column.name, InferredType.of(type));
+      if (type.kind === "integer" || type.kind === "decimal") (this.state.unmeasured ??= []).push(column.name);
+    }
+  }
+
+  /** A wider type must have room for the numbers that an earlier run stored. */
+  private async measureStored(ddl: TableDdl, info: TableInfo): Promise<void> {
+    const { unmeasured = [], samples } = this.state;
+    const names = unmeasured.filter((name) => info.columns.some((column) => column.name === name));
+    if (names.length === 0) return;
+    const extremes = names.map(ddl.dialect.quote).map((name) => `min(${name}), max(${name})`);
+    const [row] = await this.setup.database.execute(`SELECT ${extremes.join(", ")} FROM ${info.sql}`, []);
+    for (const [i, value] of row!.entries()) {
+      const digits = Buffer.from(String(value ?? 0));
+      samples.get(names[i >> 1]!)?.add(FieldKind.number, digits, 0, digits.length);
+    }
+    this.state.unmeasured = [];
+  }
+
+  /** Call it before the DDL. */
+  private async recordInferred(columns: readonly ColumnDescription[], isNewTable: boolean): Promise<void> {
+    const { database, table } = this.setup;
+    const added = columns.map(({ name }) => name).filter((name) => !this.isDescribed(name));
+    if (!this.isRecorded || (!isNewTable && !(await database.traits(table))?.isMarked)) return;
+    const inferred = isNewTable ? added : [...this.state.inferred.keys(), ...added];
+    const before = isNewTable ? [] : ((await this.registry.read(table))?.record.columns ?? []);
+    const written = [...before, ...columns.map(({ name }) => [name || UNNAMED_COLUMN, ""] as const)];
+    await this.registry.update(table, {
+      inferred,
+      ...(isNewTable && { isCreated: true }),
+      ...(this.setup.mirrored && { columns: written }),
+    });
   }
 
   private rejectionOf(fields: readonly string[]): unknown {
@@ -199,9 +284,9 @@ export class TableSchema {
     const { context, database, table, target } = this.setup;
     if (table.schema !== undefined && (await database.createSchema?.(table.schema)))
       creationLog(context.log).info(`created the schema ${table.schema} for ${target}`);
-    creationLog(context.log).info(
-      `created the table ${target} ${await ddl.create(allowingNulls(description, this.setup.config))}`,
-    );
+    await this.recordInferred(description.columns, true);
+    const definition = { ...allowingNulls(description, this.setup.config), isMarked: this.isRecorded };
+    creationLog(context.log).info(`created the table ${target} ${await ddl.create(definition)}`);
     for (const column of description.columns) this.remember(column);
     this.state.writes = "columns";
     this.state.isCreated = true;
@@ -301,6 +386,7 @@ export class TableSchema {
   private async alter(info: TableInfo, batch: MessageBatch): Promise<void> {
     const ddl = await this.ddl();
     const groups = groupByFields(batch);
+    await this.measureStored(ddl, info);
     if (this.setup.config.extra_column == null) await this.addColumns(ddl, info, batch, groups);
     else this.sample(batch, groups, []);
     const map = new ColumnMap(info.columns, undefined);
@@ -326,6 +412,7 @@ export class TableSchema {
     const add = async (fields: readonly string[]): Promise<void> => {
       if (fields.length === 0) return;
       const columns = fields.map((name) => this.columnOf(name));
+      await this.recordInferred(columns, false);
       for (const definition of await ddl.addColumns(info.sql, columns))
         context.log.info(`added the column ${definition} to ${target}; it is NULL in existing rows`);
       for (const column of columns) this.remember(column);
@@ -366,7 +453,7 @@ export class TableSchema {
     if (inferred ? !canWiden(inferred, column.type, dialect) : !this.isOutgrown(existing, column)) return;
     if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
       // A key of another type would compare differently.
-      if (info.primaryKey?.includes(existing.name) && (column.type.kind === "string" || dialect === "sqlite")) return;
+      if (info.primaryKey?.includes(existing.name) && (isText(column.type) || dialect === "sqlite")) return;
       const type = await ddl.widenColumn(info.sql, { ...column, name: existing.name });
       context.log.warn(`changed the column ${existing.name} of ${target} to ${type}, because a value did not fit`);
     }
@@ -415,7 +502,14 @@ function canWiden(from: ColumnType, to: ColumnType, dialect: Dialect): boolean {
   if (JSON.stringify(from) === JSON.stringify(to)) return false;
   // MySQL has padded the stored fractions and SQLite has trimmed them, so the version 1.10 is no longer the same string.
   if (from.kind === "decimal" && from.scale !== 0 && to.kind === "string" && dialect !== "postgres") return false;
-  return ["integer", "decimal", "date"].includes(from.kind) && (to.kind === "decimal" || to.kind === "string");
+  // The other databases store a boolean as a number.
+  if (from.kind === "boolean") return dialect === "postgres" && isText(to);
+  if (from.kind === "date") return to.kind === "string";
+  return ["integer", "decimal"].includes(from.kind) && (to.kind === "decimal" || isText(to));
+}
+
+function isText({ kind }: ColumnType): boolean {
+  return kind === "string" || kind === "json";
 }
 
 function digestOf(fields: readonly string[]): string {

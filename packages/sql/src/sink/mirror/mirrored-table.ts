@@ -1,0 +1,182 @@
+import { describeError, type OpenContext, type TableDescription } from "@mqb/sdk";
+import type { MirrorTarget } from "../../change-capture.ts";
+import type { SqlxConfig } from "../../config.ts";
+import type { SqlDatabase, TableTraits } from "../../contract.ts";
+import type { TableName } from "../../table-name.ts";
+import { TableDdl } from "../schema/ddl.ts";
+import { ColumnNames } from "../schema/names.ts";
+import { declaredColumns, matchColumns } from "./definition.ts";
+import { type TableRecord, TableRegistry } from "./registry.ts";
+
+const CHECK_INTERVAL_MS = 1000;
+
+/** The sink, as each of its tables sees it. */
+export interface TableOwner extends Pick<MirrorTarget, "origin" | "mayBeReplayed" | "storesPositions" | "database"> {
+  readonly config: SqlxConfig;
+  readonly context: OpenContext;
+  /** Why the sink cannot write as a replica. */
+  readonly replicaError: unknown;
+}
+
+/**
+ * One target table of a mirror. `record` and `traits` are as recent as the last `load`. Methods take the database on
+ * which to run, because some are called within the transaction of a batch.
+ *
+ * Invariant: `stale` is cleared only by a committed copy, and no transaction accepts an event without applying it unless
+ * `saveStale` has run in it or before it.
+ */
+export class MirroredTable {
+  readonly name: TableName;
+  /** The database and the table, for messages. */
+  readonly target: string;
+  record: TableRecord = {};
+  traits: TableTraits | undefined;
+  /** Why the table needs a new copy. */
+  stale: string | undefined;
+  /** This sink has committed a copy. */
+  hasCopied = false;
+  private readonly owner: TableOwner;
+  private checkedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(owner: TableOwner, name: TableName) {
+    this.owner = owner;
+    this.name = name;
+    this.target = `${owner.database.target} ${name.written}`;
+  }
+
+  /** mqb created the table, and may alter it. */
+  get isOwned(): boolean {
+    const isAllowed = this.owner.config.auto_create_table === true;
+    return isAllowed && this.record.isCreated === true && this.traits?.isMarked === true;
+  }
+
+  /** The table that mqb last copied or created was dropped, and another one has its name. */
+  get isReplaced(): boolean {
+    const { record, traits } = this;
+    if (!traits) return false;
+    return record.id === undefined ? record.isCreated === true && !traits.isMarked : record.id !== traits.id;
+  }
+
+  /** The configuration asks to omit the fields that have no column. */
+  get omitsFields(): boolean {
+    const { columns, auto_create_table: createsTables } = this.owner.config;
+    return columns === "auto" && !createsTables;
+  }
+
+  /** The rows equal those of one source table, so a new copy loses nothing. */
+  get isExclusive(): boolean {
+    return !this.record.hasOtherRows && this.record.sources?.length === 1;
+  }
+
+  /** A trigger or constraint that would change or reject the source's rows, with the remedy. */
+  get obstacle(): { readonly reason: string; readonly hint: string } | undefined {
+    const { database, replicaError } = this.owner;
+    const object = this.traits?.trigger ?? this.traits?.constraint;
+    if (object === undefined) return undefined;
+    const hint = `drop ${object}, and create it again when you switch over`;
+    if (database.dialect !== "postgres") return { reason: `it has ${object}, which cannot be suspended`, hint };
+    if (replicaError === undefined) return undefined;
+    return {
+      reason: `it has ${object}, which only a replica can suspend: ${describeError(replicaError)}`,
+      hint: `connect as a superuser, run GRANT SET ON PARAMETER session_replication_role TO the user, or ${hint}`,
+    };
+  }
+
+  async load(database: SqlDatabase): Promise<void> {
+    const entry = await new TableRegistry(database).read(this.name);
+    this.record = entry?.record ?? {};
+    this.stale ??= entry?.stale;
+    this.traits = await database.traits(this.name);
+  }
+
+  async update(database: SqlDatabase, fields: TableRecord): Promise<void> {
+    this.record = await this.registry(database).update(this.name, fields);
+  }
+
+  /** Returns why a source table needs a new copy. */
+  async findStale(database: SqlDatabase, source: string): Promise<string | undefined> {
+    await this.load(database);
+    const { sources = [], known = [], displaced = [] } = this.record;
+    const { origin } = this.owner;
+    if (displaced.some((other) => other.table === source && other.origin === origin))
+      return "another mirror has replaced the rows of the target table";
+    if (sources.some(({ table }) => table === source)) return (this.stale ??= this.damage);
+    return known.some(({ table }) => table === source) ? undefined : "the target has no record of its copy";
+  }
+
+  /** Before changes of `source` are applied: sets `stale` if necessary. Queries at most once a second unless forced. */
+  async check(database: SqlDatabase, source: string, isForced = false): Promise<void> {
+    const { context, origin = "" } = this.owner;
+    const now = context.clock.monotonic();
+    if (this.stale !== undefined || (!isForced && now - this.checkedAt < CHECK_INTERVAL_MS)) return;
+    const reason = await this.findStale(database, source);
+    this.stale ??= reason ?? this.obstacle?.reason;
+    this.checkedAt = now;
+    const { sources = [] } = this.record;
+    // The route sent no row of the copy to this sink.
+    if (this.stale === undefined && !sources.some(({ table }) => table === source))
+      await this.update(database, { sources: [...sources, { origin, table: source }], hasOtherRows: true });
+  }
+
+  /** Reports evidence that the table differs from its source. */
+  markStale(reason: string): void {
+    this.stale ??= reason;
+  }
+
+  async saveStale(database: SqlDatabase): Promise<void> {
+    await this.registry(database).setStale(this.name, this.stale);
+  }
+
+  /** Whether the table must be in exactly the state that this change of the source found. */
+  isInStep(source: string | undefined, position: string | undefined): boolean {
+    const { context, storesPositions, mayBeReplayed } = this.owner;
+    const { isDescribed, hasGaps } = this.record;
+    if (!isDescribed || hasGaps || !this.isExclusive || !context.receivesAll || !storesPositions) return false;
+    return source !== undefined && position !== undefined && mayBeReplayed?.(source, position) === false;
+  }
+
+  /** Adds the columns that the source has gained and that are NULL in all its rows, or sets `stale`. */
+  async addColumns(database: SqlDatabase, description: TableDescription): Promise<void> {
+    await this.load(database);
+    this.stale ??= this.damage;
+    const info = this.stale === undefined && this.record.isDescribed && (await database.describe(this.name));
+    if (!info) return;
+    const ddl = new TableDdl(database, await database.schemaDialect(), database.dialect, this.name, this.target);
+    const { columns: recorded = [] } = this.record;
+    const { matched, missing } = matchColumns(info, description, this.isOwned);
+    const adopted = [...matched].filter(([, { name }]) => !recorded.some(([other]) => other === name));
+    for (const [, { name }] of adopted) {
+      const values = `SELECT 1 FROM ${info.ownRows ?? info.sql} WHERE ${ddl.dialect.quote(name)} IS NOT NULL LIMIT 1`;
+      if ((await database.execute(values, [])).length > 0) this.stale ??= `the target had values in the column ${name}`;
+    }
+    const added = this.omitsFields ? [] : missing;
+    const names = added.map(({ name }) => name);
+    if (names.length > 0 && (!this.isOwned || new ColumnNames(ddl.dialect, this.traits!.columns).problem(names)))
+      this.stale ??= `the target table has no column ${names.join(", ")}`;
+    if (this.stale !== undefined || added.length + adopted.length === 0) return;
+    // The record comes first, so that mqb never takes one of its columns for the user's.
+    const columns = [
+      ...recorded,
+      ...adopted.map(([, { name }]) => [name, ""] as const),
+      ...declaredColumns(ddl, added),
+    ];
+    await this.update(database, { columns });
+    if (added.length === 0) return;
+    for (const definition of await ddl.addColumns(info.sql, added))
+      this.owner.context.log.info(`added the column ${definition} to ${this.target}`);
+  }
+
+  /** What has happened to the table since its copy. */
+  private get damage(): string | undefined {
+    const { traits, record } = this;
+    const { columns = [] } = record;
+    if (!traits) return columns.length > 0 ? "the target table was dropped" : undefined;
+    if (this.isReplaced) return "the target table was replaced";
+    const lost = columns.find(([name]) => !traits.columns.includes(name));
+    return lost ? `the target table has lost the column ${lost[0]}` : this.obstacle?.reason;
+  }
+
+  private registry(database: SqlDatabase): TableRegistry {
+    return TableRegistry.forWrites(database, this.owner.database);
+  }
+}

@@ -1,0 +1,187 @@
+import {
+  ACCEPTED,
+  CHANGE_METADATA,
+  failed,
+  isMqbError,
+  kindOf,
+  type MessageBatch,
+  MqbError,
+  type Outcome,
+  type Publisher,
+} from "@mqb/sdk";
+import type { SqlConnection } from "../../contract.ts";
+import { errors } from "../../errors.ts";
+import type { TableLoad } from "../load/contract.ts";
+import { beginLoad } from "../load/table-load.ts";
+import { isMirror } from "../mode.ts";
+import type { TableSetup } from "../open-table.ts";
+import { TableSchema } from "../schema/table-schema.ts";
+import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";
+import { TableRegistry } from "./registry.ts";
+
+interface CopySetup extends CopyRequest {
+  /** Throws in a transaction of a former leader. */
+  readonly guard: (connection: SqlConnection) => Promise<void>;
+  readonly asReplica: boolean;
+  /** Writes rows like changes, each batch in a transaction. */
+  readonly stream: Pick<Publisher, "send">;
+}
+
+/**
+ * One copy of a source table into its target. It is planned with the first message, because the source's description is
+ * not available earlier, and because a `switch` may send none to this sink.
+ *
+ * States: announced → started (`plan`, and `load` unless the rows create the table) → committed or closed.
+ */
+export class TableCopy {
+  private readonly setup: CopySetup;
+  private plan: CopyPlan | undefined;
+  private load: TableLoad | undefined;
+  private hasGaps = false;
+
+  constructor(setup: CopySetup) {
+    this.setup = setup;
+  }
+
+  async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const { context, stream, table } = this.setup;
+    // The truncate event comes first, and the load replaces the rows even if a filter has removed it.
+    const skipped = batch.metadata(0).get(CHANGE_METADATA.operation) === "truncate" ? 1 : 0;
+    if (skipped === batch.length) return undefined;
+    const rows = skipped ? batch.select(Uint32Array.from({ length: batch.length - 1 }, (_, i) => i + 1)) : batch;
+    let outcomes: readonly Outcome[] | undefined;
+    try {
+      if (!this.plan) await this.start(rows);
+      outcomes = await (this.load ?? stream).send(rows, signal);
+    } catch (error) {
+      this.hasGaps = true;
+      throw error;
+    }
+    if (!outcomes?.some(({ type }) => type === "failed")) return undefined;
+    this.hasGaps = true;
+    if (this.load && context.stopsAtFailure && outcomes.some(isRejection)) await this.widenAndRestart(rows);
+    const named = outcomes.map((outcome) => withTable(outcome, table.target));
+    return skipped ? [ACCEPTED, ...named] : named;
+  }
+
+  async commit(): Promise<void> {
+    const { config, context, database, source, table } = this.setup;
+    const isFed = table.record.sources?.some((other) => isSame(other, source));
+    const isExpected = context.receivesAll || isFed || (isMirror(config) && !table.traits && config.auto_create_table);
+    if (!this.plan && isExpected) await this.start(undefined);
+    if (this.load) await this.load.commit(context.signal);
+    else if (this.plan) await this.finish(database);
+    else await this.markKnown();
+    if (!this.plan) return;
+    table.stale = undefined;
+    table.hasCopied = true;
+    await table.load(database);
+  }
+
+  async close(): Promise<void> {
+    await this.load?.close();
+  }
+
+  /** Records that this mirror writes the table, or would if the route sent it any rows. */
+  async markKnown(): Promise<void> {
+    const { database, source, table } = this.setup;
+    const { known = [] } = table.record;
+    if (!known.some((other) => isSame(other, source))) await table.update(database, { known: [...known, source] });
+  }
+
+  private async start(rows: MessageBatch | undefined): Promise<void> {
+    const { config, guard, asReplica, table } = this.setup;
+    const plan = await planCopy(this.setup, rows && keyFields(rows));
+    const { mode, definition, key, previous } = plan;
+    if (mode === "create") {
+      table.stale = undefined;
+      await table.saveStale(this.setup.database);
+    } else {
+      if (rows && !plan.record.isDescribed) await this.evolve(rows);
+      const upserts = mode === "append" && key.length > 0;
+      this.load = await beginLoad(
+        { ...this.tableSetup, config: upserts ? { ...config, key: key.join() } : config },
+        {
+          mode,
+          definition,
+          asReplica,
+          async guard(connection) {
+            await guard(connection);
+            await previous?.save(connection);
+          },
+          beforeCommit: (connection) => this.finish(connection),
+        },
+      );
+    }
+    this.plan = plan;
+  }
+
+  /** Runs in the transaction that makes the rows visible, if there is one. */
+  private async finish(database: CopySetup["database"]): Promise<void> {
+    const { name } = this.setup.table;
+    const { previous, keepsKeys, record } = this.plan!;
+    const lost = keepsKeys ? await previous!.countLost(database) : 0;
+    if (lost > 0)
+      throw refusal(this.setup, `it already has rows, and the source lacks ${lost} of them`, OVERWRITE_HINT);
+    await previous?.restore(database);
+    const traits = await database.traits(name);
+    const columns = record.isDescribed ? record.columns : traits?.columns.map((column) => [column, ""] as const);
+    const registry = new TableRegistry(database);
+    await registry.update(name, { ...record, columns, id: traits?.id, hasGaps: this.hasGaps });
+    await registry.setStale(name, undefined);
+  }
+
+  /** Adds and widens the columns that mqb inferred. A load cannot, so this runs while none is open. */
+  private async evolve(rows: MessageBatch): Promise<void> {
+    const { table, database } = this.setup;
+    if (!table.isOwned) return;
+    await table.update(database, { isDescribed: false });
+    const schemaState = { samples: new Map(), inferred: new Map() };
+    const schema = new TableSchema({ ...this.tableSetup, mode: "apply", schemaState });
+    await schema.prepare(rows);
+    await schema.evolve(rows);
+  }
+
+  /** Makes the route reconnect, and so copy again, if the table can be altered to take these rows. */
+  private async widenAndRestart(rows: MessageBatch): Promise<void> {
+    const { database, table } = this.setup;
+    if (!table.isOwned || this.plan!.record.isDescribed) return;
+    await this.close();
+    const before = JSON.stringify(await database.describe(table.name));
+    await this.evolve(rows);
+    if (JSON.stringify(await database.describe(table.name)) !== before)
+      throw errors.ENVIRONMENT({ target: table.target, reason: "its columns have changed, so its copy starts again" });
+  }
+
+  private get tableSetup(): TableSetup {
+    const { config, context, database, table } = this.setup;
+    const { name, target } = table;
+    const release = async (): Promise<void> => {};
+    return {
+      config,
+      context,
+      database,
+      dialect: database.dialect,
+      table: name,
+      target,
+      mirrored: table,
+      pool: database,
+      release,
+    };
+  }
+}
+
+export function isRejection(outcome: Outcome): boolean {
+  return outcome.type === "failed" && kindOf(outcome.error, "retryable") === "permanent";
+}
+
+/** Names the table in a rejection. The database's own message may name a staging table, or none. */
+export function withTable(outcome: Outcome, target: string): Outcome {
+  if (outcome.type !== "failed" || !isRejection(outcome) || !isMqbError(outcome.error)) return outcome;
+  const { code, kind, message, cause, hint } = outcome.error;
+  return failed(new MqbError(code, kind, `cannot write to ${target}: ${message}`, { cause, ...(hint && { hint }) }));
+}
+
+function keyFields(rows: MessageBatch): string[] {
+  return Object.keys(JSON.parse(rows.metadata(0).get(CHANGE_METADATA.key) ?? "{}") as object);
+}
