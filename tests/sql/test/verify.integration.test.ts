@@ -2,8 +2,9 @@ import { silentLogger } from "@mqb/sdk";
 import { verifyTables } from "@mqb/sql";
 import { expect, it } from "vitest";
 import { createDatabase, type Database, drain, isPostgres, registry } from "./databases.ts";
+import { createMirror } from "./mirror.ts";
 
-function verify(source: Database, target: Database) {
+function verify(source: Database, target: Database, overrides: object = {}) {
   const options = { service: registry.service, baseDir: ".", log: silentLogger, signal: new AbortController().signal };
   return verifyTables({
     ...options,
@@ -11,6 +12,7 @@ function verify(source: Database, target: Database) {
     target: { url: target.url },
     tables: ["*"],
     maxExamples: 10,
+    ...overrides,
   });
 }
 
@@ -69,3 +71,77 @@ it("counts equal rows of a table without a key", async () => {
   const target = await createDatabase("sqlite", table, "INSERT INTO t VALUES (1), (NULL), (NULL)");
   expect(await verify(source, target)).toMatchObject([{ missing: 2, extra: 1, changed: 0 }]);
 });
+
+it("compares empty tables, and tables without a rowid, in SQLite", async () => {
+  const tables = [
+    "a (id int)",
+    "b (id int)",
+    "c (id int PRIMARY KEY) WITHOUT ROWID",
+    "d (id int PRIMARY KEY) WITHOUT ROWID",
+  ];
+  const statements = [
+    ...tables.map((table) => `CREATE TABLE ${table}`),
+    "INSERT INTO c VALUES (1)",
+    "INSERT INTO d VALUES (1)",
+  ];
+  const source = await createDatabase("sqlite", ...statements);
+  const target = await createDatabase("sqlite", ...statements, "INSERT INTO b VALUES (1)", "UPDATE d SET id = 2");
+  expect((await verify(source, target)).map(({ equal }) => equal)).toEqual([true, false, true, false]);
+});
+
+it("finds missing columns, whatever their case and values, and ignores a key that only the target has", async () => {
+  const source = await createDatabase(
+    "postgres",
+    `CREATE TABLE cased AS SELECT 1 AS "Name", 1 AS name`,
+    "CREATE TABLE nulls AS SELECT 1 AS a, NULL::int AS b",
+    "CREATE TABLE surrogate AS VALUES (1), (2)",
+  );
+  const target = await createDatabase(
+    "sqlite",
+    `CREATE TABLE cased AS SELECT 1 AS "Name"`,
+    "CREATE TABLE nulls AS SELECT 1 AS a",
+    "CREATE TABLE surrogate (id INTEGER PRIMARY KEY, column1 int)",
+    "INSERT INTO surrogate (column1) VALUES (1), (3)",
+  );
+  expect(await verify(source, target)).toMatchObject([
+    { equal: false, missingColumns: ["name"] },
+    { equal: false, missingColumns: ["b"] },
+    { missing: 1, extra: 1, changed: 0 },
+  ]);
+});
+
+it.each(["postgres", "sqlite"] as const)(
+  "agrees with a mirror into %s, and has it repair a table",
+  { timeout: 120_000 },
+  async (to) => {
+    const inherited = ["CREATE TABLE par (id int PRIMARY KEY)", "CREATE TABLE kid (PRIMARY KEY (id)) INHERITS (par)"];
+    const { source, target, route } = await createMirror(
+      "postgres",
+      to,
+      ...inherited,
+      "CREATE TABLE parts (id int PRIMARY KEY, twice int GENERATED ALWAYS AS (2 * id) STORED) PARTITION BY RANGE (id)",
+      "CREATE TABLE part PARTITION OF parts DEFAULT",
+      "CREATE TABLE empty (id int PRIMARY KEY)",
+      ...["par VALUES (1)", "kid VALUES (2)", "parts VALUES (3)"].map((rows) => `INSERT INTO ${rows}`),
+    );
+    if (to === "postgres") for (const sql of inherited) await target.query(sql);
+    const differing = async (options?: object) =>
+      (await verify(source, target, options))
+        .filter(({ equal }) => !equal)
+        .map((table) => `${table.source} ${table.repair}`);
+    await drain(route);
+    expect(await differing()).toEqual([]);
+    expect(await differing({ source: { url: source.url, table: "par" }, tables: undefined })).toEqual([]);
+
+    await target.query("UPDATE kid SET id = 5");
+    await target.query("DROP TABLE empty");
+    await source.query("CREATE TABLE later (id int PRIMARY KEY)");
+    expect(await differing({ repair: true })).toEqual([
+      "public.empty requested",
+      "public.kid requested",
+      "public.later no_mirror",
+    ]);
+    await drain(route);
+    expect(await differing()).toEqual([]);
+  },
+);

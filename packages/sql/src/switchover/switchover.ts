@@ -11,7 +11,7 @@ import { type CounterPlan, counterName, planCounters } from "./counter-plan.ts";
 import { checkForeignKeys } from "./foreign-keys.ts";
 import { createMarkerTable, findSwitchover, type SwitchoverMarker, writeMarker } from "./marker.ts";
 import { findOmissions, someOf } from "./omissions.ts";
-import { removeTargetState, targetStateProblems } from "./target-state.ts";
+import { existingStateTables, removeTargetState, targetStateProblems } from "./target-state.ts";
 
 export interface SwitchoverOptions extends ControlContext, Pick<DatabasePair, "source" | "target"> {
   /** How long the source must be unchanged before the mirror is caught up. */
@@ -94,8 +94,11 @@ class Switchover {
     if (!marker) return report;
     report.outcome = earlier ? "resumed" : "switched";
     if (earlier) report.notes.push(`the tables were switched over at ${earlier.time}, and are not compared again`);
+    // Removing the checkpoint creates its table if that is missing.
+    const existing = await existingStateTables(target.database);
     report.removed.push(...(await control.remove()));
-    report.removed.push(...(await removeTargetState(target.database, this.options.route, marker)));
+    for (const table of await removeTargetState(target.database, this.options.route, marker))
+      if (existing.includes(table)) report.removed.push(`the target's table ${table}`);
     return report;
   }
 
@@ -120,6 +123,7 @@ class Switchover {
 
     const pairs = await this.listPairs();
     const plan = await this.verify(pairs);
+    const omissions = await findOmissions(source, target, pairs);
     if (refuses(await changes()) || !plan) return;
 
     signal.throwIfAborted();
@@ -130,7 +134,7 @@ class Switchover {
     }
     if (plan.unmatched.length > 0)
       report.notes.push(`the target has no sequence or counter in place of ${someOf(plan.unmatched.map(counterName))}`);
-    report.notes.push(...(await findOmissions(source, target, pairs)));
+    report.notes.push(...omissions);
     const time = new Date(clock.now()).toISOString();
     const marker = { mirror: control.owner, time, tables: pairs.map((pair) => pair.target) };
     await writeMarker(target.database, marker);

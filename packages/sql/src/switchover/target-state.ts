@@ -6,7 +6,7 @@ import type { SwitchoverMarker } from "./marker.ts";
 /** Other routes may share these tables. */
 const STATE_TABLES = ["mqb_positions", "mqb_tables", "mqb_applied_changes", "mqb_state"];
 
-async function existingTables(database: SqlDatabase): Promise<string[]> {
+export async function existingStateTables(database: SqlDatabase): Promise<string[]> {
   const tables: string[] = [];
   for (const table of STATE_TABLES) if (await database.describe({ table, written: table })) tables.push(table);
   return tables;
@@ -15,7 +15,7 @@ async function existingTables(database: SqlDatabase): Promise<string[]> {
 /** Describes the privileges that `removeTargetState` would lack. */
 export async function targetStateProblems(database: SqlDatabase): Promise<string[]> {
   const problems: string[] = [];
-  for (const table of await existingTables(database))
+  for (const table of await existingStateTables(database))
     await database.execute(`DELETE FROM ${table} WHERE 1 = 0`, []).catch((error: Error) => {
       problems.push(`cannot remove the mirror's rows from ${table}: ${error.message}; grant DELETE on it`);
     });
@@ -31,11 +31,11 @@ export async function removeTargetState(
   await PositionTable.remove(database, route, (partition) => partition.endsWith(`/${mirror}`));
   for (const table of tables) await TableRegistry.remove(database, table);
   const dropped: string[] = [];
-  for (const table of await existingTables(database)) {
+  for (const table of await existingStateTables(database)) {
     if ((await database.execute(`SELECT 1 FROM ${table} LIMIT 1`, [])).length > 0) continue;
     // An empty table that belongs to another user is harmless.
     await database.execute(`DROP TABLE ${table}`, []).then(
-      () => dropped.push(`the target's table ${table}`),
+      () => dropped.push(table),
       () => {},
     );
   }

@@ -71,15 +71,11 @@ export async function verifyPair(
 async function openTable(side: OpenDatabase, info: TableInfo, isOwnRowsOnly: boolean): Promise<OpenTable> {
   const { database } = side;
   if (database.dialect !== "postgres") return { ...side, info };
-  const [[hidesRows, hasChildren] = []] = await textRows(
-    side,
-    "SELECT row_security_active(oid), relkind = 'r' AND relhassubclass FROM pg_class WHERE oid = CAST(? AS text)::regclass",
-    info.sql,
-  );
+  const [[hidesRows] = []] = await textRows(side, "SELECT row_security_active(CAST(? AS text))", info.sql);
   if (hidesRows === "t")
     throw errors.VERIFY(
       { reason: `row-level security may hide rows of ${info.sql} in ${database.target}` },
       { hint: "connect as the table's owner, or as a user with BYPASSRLS" },
     );
-  return { ...side, info, query: isOwnRowsOnly && hasChildren === "t" ? `SELECT * FROM ONLY ${info.sql}` : undefined };
+  return { ...side, info, query: isOwnRowsOnly && info.ownRows ? `SELECT * FROM ${info.ownRows}` : undefined };
 }
