@@ -1,6 +1,7 @@
-// Lag and memory of `mqb copy "$CDC?tables=public.*" "$PG2"` while pgbench runs on the source.
+// The first copy of `mqb copy "$CDC?tables=public.*" "$PG2"` compared with `pg_dump | psql`, and its lag and memory
+// while pgbench runs on the source.
 // Usage: pnpm build; scripts/services up postgres; node bench/mirror-pgbench.mjs [SECONDS] [SCALE] [CLIENTS]
-// Needs Linux and pgbench. Exits with 1 if `mqb verify` finds a difference afterwards.
+// Needs Linux, pgbench, pg_dump and psql. Exits with 1 if `mqb verify` finds a difference afterwards.
 import { execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -15,8 +16,8 @@ const path = (relative) => fileURLToPath(new URL(`../${relative}`, import.meta.u
 const pg = createRequire(path("plugins/postgres/package.json"))("pg");
 const [seconds = "60", scale = "10", clients = "4"] = process.argv.slice(2);
 const server = process.env.MQB_TEST_POSTGRES_URL ?? "postgres://mqb:test-password@127.0.0.1:25432/postgres";
-const names = ["source", "target"].map((role) => `mqb_bench_${role}_${randomUUID().slice(0, 8)}`);
-const [sourceUrl, targetUrl] = names.map((name) => new URL(`/${name}`, server).href);
+const names = ["source", "target", "dump"].map((role) => `mqb_bench_${role}_${randomUUID().slice(0, 8)}`);
+const [sourceUrl, targetUrl, dumpUrl] = names.map((name) => new URL(`/${name}`, server).href);
 const mqb = (command) => [
   path("apps/cli/dist/mqb.cjs"),
   command,
@@ -33,8 +34,19 @@ let beat = 0;
 try {
   await run("pgbench", ["--initialize", "--quiet", `--scale=${scale}`, sourceUrl]);
   await source.query("CREATE TABLE sync_beat (id int PRIMARY KEY, n int); INSERT INTO sync_beat VALUES (1, 0)");
-  mirror = spawn(process.execPath, mqb("copy"), { stdio: ["ignore", "ignore", "inherit"] });
-  const snapshotMs = await measureLag();
+  await admin.query("CHECKPOINT");
+  const dumpMs = await timed(() =>
+    run("bash", ["-c", 'set -o pipefail; pg_dump "$0" | psql --quiet --set ON_ERROR_STOP=1 "$1"', sourceUrl, dumpUrl]),
+  );
+  await admin.query("CHECKPOINT");
+  const copyMs = await timed(async () => {
+    mirror = spawn(process.execPath, mqb("copy"), { stdio: ["ignore", "ignore", "inherit"] });
+    // A table appears with all of its rows.
+    const count = "SELECT count(*)::int AS n FROM pg_tables WHERE tablename ~ '^pgbench_|^sync_beat$'";
+    await until(async () => (await target.query(count)).rows[0].n === 5, 20);
+  });
+  // A change arrives only after the stream has started.
+  await measureLag();
   let isRunning = true;
   const load = run("pgbench", ["--no-vacuum", `--time=${seconds}`, `--client=${clients}`, sourceUrl]).finally(() => {
     isRunning = false;
@@ -46,9 +58,20 @@ try {
   const peakMiB = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${mirror.pid}/status`, "utf8"))[1]) / 1024;
   lags.sort((a, b) => a - b);
   const percentile = (p) => lags[Math.ceil(p * lags.length) - 1];
-  const row = [scale * 100_000, snapshotMs, tps, percentile(0.5), percentile(0.99), lags.at(-1), catchUpMs, peakMiB];
-  console.log("| rows | snapshot (ms) | pgbench tps | lag p50 (ms) | p99 | max | catch-up (ms) | peak RSS (MiB) |");
-  console.log(`${"| --- ".repeat(row.length)}|\n| ${row.map(Math.round).join(" | ")} |`);
+  const figures = {
+    rows: scale * 100_000,
+    "pg_dump and psql (ms)": Math.round(dumpMs),
+    "first copy (ms)": Math.round(copyMs),
+    "speed ratio": (dumpMs / copyMs).toFixed(2),
+    "pgbench tps": Math.round(tps),
+    "lag p50 (ms)": Math.round(percentile(0.5)),
+    "lag p99 (ms)": Math.round(percentile(0.99)),
+    "lag max (ms)": Math.round(lags.at(-1)),
+    "catch-up (ms)": Math.round(catchUpMs),
+    "peak RSS (MiB)": Math.round(peakMiB),
+  };
+  for (const cells of [Object.keys(figures), Object.keys(figures).fill("---"), Object.values(figures)])
+    console.log(`| ${cells.join(" | ")} |`);
   const verified = await run(process.execPath, mqb("verify")).catch((error) => error);
   console.log(`\n${verified.stdout}${verified.stderr}`);
   process.exitCode = verified.code ?? 0;
@@ -62,10 +85,18 @@ try {
 /** The time from a commit in the source until the target shows it. */
 async function measureLag() {
   await source.query("UPDATE sync_beat SET n = $1", [++beat]);
-  const start = performance.now();
-  while ((await target.query("SELECT n FROM sync_beat").catch(() => {}))?.rows[0]?.n !== beat) {
+  return await timed(() => until(async () => (await target.query("SELECT n FROM sync_beat")).rows[0]?.n === beat, 5));
+}
+
+async function until(condition, intervalMs) {
+  while (!(await condition())) {
     if (mirror.exitCode !== null) throw new Error("the mirror has exited");
-    await sleep(5);
+    await sleep(intervalMs);
   }
+}
+
+async function timed(work) {
+  const start = performance.now();
+  await work();
   return performance.now() - start;
 }

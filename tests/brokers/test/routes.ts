@@ -2,6 +2,7 @@ import amqp from "@mqb/amqp";
 import aws from "@mqb/aws";
 import compression from "@mqb/compression";
 import { createBridge, createRegistry, type Route } from "@mqb/core";
+import type { Plugin } from "@mqb/core/plugin";
 import grpc from "@mqb/grpc";
 import http from "@mqb/http";
 import kafka from "@mqb/kafka";
@@ -15,7 +16,7 @@ import zeromq from "@mqb/zeromq";
 import type { TestContext } from "vitest";
 import type { Defer } from "./brokers.ts";
 
-const registry = createRegistry([
+export const PLUGINS: readonly Plugin[] = [
   amqp,
   aws,
   compression,
@@ -28,7 +29,8 @@ const registry = createRegistry([
   transform,
   websocket,
   zeromq,
-]);
+];
+const registry = createRegistry(PLUGINS);
 
 /** A bridge for one test. It stops before the cleanups run, which run in reverse order. */
 export function setup({ onTestFinished }: Pick<TestContext, "onTestFinished">) {
