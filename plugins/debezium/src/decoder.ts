@@ -262,10 +262,10 @@ function streamOf({ metadata }: Message, key: Content | undefined): string | und
 }
 
 function keyOf(row: JsonObject, columns: readonly string[], table: string): string | undefined {
-  const valueOf = (name: string): JsonValue => {
+  const columnValue = (name: string): JsonValue => {
     const value = row.get(name);
     if (value !== undefined) return value;
     throw rejected(`an event of ${table} lacks the key column ${name}`, "set key to the columns of the primary key");
   };
-  return columns.length === 0 ? undefined : formatChangeKey(columns.map((name) => [name, jsonText(valueOf(name))]));
+  return columns.length === 0 ? undefined : formatChangeKey(columns.map((name) => [name, jsonText(columnValue(name))]));
 }

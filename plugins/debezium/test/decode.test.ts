@@ -20,7 +20,7 @@ function envelope(op: string, before: object | null, after: object | null, conne
 }
 
 /** Decodes one value of a type that the recording lacks. */
-async function valueOf(field: object, json: string): Promise<string | undefined> {
+async function decodeValue(field: object, json: string): Promise<string | undefined> {
   const schema = JSON.stringify({ type: "struct", fields: [{ field: "after", fields: [{ field: "v", ...field }] }] });
   const value = `{"schema":${schema},"payload":${envelope("c", null, { v: 0 }).replace('"v":0', `"v":${json}`)}}`;
   const { sent, error } = await decode([{ key: null, value }]);
@@ -129,7 +129,7 @@ describe("other records", () => {
     [time("Date"), "1.5", expect.stringContaining("it is not a 64-bit integer")],
     [{ type: "array" }, "[]", expect.stringContaining("rejected by the debezium middleware")],
   ])("%j converts %s", async (field, json, expected) => {
-    expect(await valueOf(field, json)).toEqual(expected);
+    expect(await decodeValue(field, json)).toEqual(expected);
   });
 
   it("need the option key if they have no Kafka key", async () => {

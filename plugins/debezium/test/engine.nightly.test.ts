@@ -98,7 +98,8 @@ it("writes records that Kafka Connect reads as it reads the engine's", TEST, asy
     const { error } = await drain({
       input: { postgres_cdc: { url, slot_name: encoded.topic, ...options } },
       output: {
-        kafka: { url: KAFKA_URL, topic: encoded.topic },
+        // The independent client cannot read lz4.
+        kafka: { url: KAFKA_URL, topic: encoded.topic, producer_options: [["compression.type", "none"]] },
         middlewares: [{ debezium: { schema: true, types: { bits: "Bits(10)" } } }],
       },
     });
