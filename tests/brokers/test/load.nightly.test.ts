@@ -20,7 +20,10 @@ async function load(input: object, commit: () => Promise<void> = async () => {})
   const plugin = fakePlugin({
     table: {
       output: { load: { setting: "load_mode: atomic_append", replaces: false } },
-      publisher: (_config, context) => (context.load!.onCommit(commit), sink),
+      publisher(_config, context) {
+        context.load!.onCommit(commit);
+        return sink;
+      },
     },
   });
   const route = createBridge({ registry: createRegistry([...PLUGINS, plugin]) }).route("load", {

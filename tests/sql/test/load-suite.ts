@@ -61,7 +61,11 @@ export async function createLoads(server: Server, ...statements: string[]) {
       await route.start();
       await expect.poll(() => route.status().accounting.delivered, WAIT).toBe(1);
       stopObserving();
-      return { route, result, finish: () => (route.resume(), result) };
+      const finish = (): Promise<string> => {
+        route.resume();
+        return result;
+      };
+      return { route, result, finish };
     },
   };
 }

@@ -206,7 +206,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   }
 
   private async receive(max: number, signal: AbortSignal, isClosed: () => boolean): Promise<Delivery> {
-    const { clock, draining, load } = this.context;
+    const { clock, draining } = this.context;
     const startedAt = clock.monotonic();
     const interrupted = (): boolean => signal.aborted || isClosed() || this.failure !== undefined;
     const isWaiting = (): boolean => this.buffer.length === 0 && !interrupted();
@@ -217,8 +217,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         if (!isWaiting()) break;
         this.endIsTentative = this.unsettled.size > 0;
         if (drained) throw endOfInput();
-        const idleMs = this.endIsTentative ? clock.monotonic() - startedAt : 0;
-        if (idleMs >= (load?.holdsAcks ? LOAD_IDLE_MS : WINDOW_IDLE_MS)) throw this.windowIsFull();
+        if (this.endIsTentative) this.checkWindow(clock.monotonic() - startedAt);
       }
       await this.idle(signal);
     }
@@ -229,12 +228,14 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   }
 
   /** The end of input makes the route settle its messages, which a load must not do before it has read everything. */
-  private windowIsFull(): MqbError {
-    if (!this.context.load?.holdsAcks) return endOfInput();
+  private checkWindow(idleMs: number): void {
+    const holdsAcks = this.context.load?.holdsAcks;
+    if (idleMs < (holdsAcks ? LOAD_IDLE_MS : WINDOW_IDLE_MS)) return;
+    if (!holdsAcks) throw endOfInput();
     const count = [...this.unsettled].reduce((sum, entries) => sum + entries.length, 0);
     const reason = `it delivers no more messages while ${count} are unacknowledged, and a load acknowledges them only at its end`;
     const hint = "raise its limit of unacknowledged messages, such as prefetch_count, above the size of the backlog";
-    return errors.INVALID_CONFIG({ target: this.connection.target, reason }, { hint });
+    throw errors.INVALID_CONFIG({ target: this.connection.target, reason }, { hint });
   }
 
   private async checkDrained(signal: AbortSignal): Promise<boolean> {

@@ -97,7 +97,7 @@ async function rebuild(job: LoadJob, { table: info }: TableChanges): Promise<voi
   const objects = await job.run(
     `SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL AND (tbl_name = ${name} COLLATE NOCASE OR (type = 'view' AND instr(lower(sql), lower(${name}))))`,
   );
-  const clause = USER_CLAUSE.exec(objects.find(([type]) => type === "table")?.[2]!.replace(QUOTED, "") ?? "");
+  const clause = USER_CLAUSE.exec(objects.find(([type]) => type === "table")?.[2]?.replace(QUOTED, "") ?? "");
   if (clause) throw job.obstacle(`the ${clause[0].toUpperCase()} clause in its definition`);
   const [key] = await foreignKeys(job, `f."table" = ${name} COLLATE NOCASE`);
   if (key) throw job.obstacle(`the foreign key ${key.name} of ${key.child}`);
