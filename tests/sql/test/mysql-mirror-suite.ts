@@ -1,5 +1,8 @@
+import { createReadStream } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { createBridge } from "@mqb/core";
-import { recordingLogger } from "@mqb/testkit";
+import { isEndOfInput } from "@mqb/sdk";
+import { recordingLogger, TempDir } from "@mqb/testkit";
 import { createConnection } from "mysql2/promise";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Database, registry } from "./databases.ts";
@@ -86,6 +89,34 @@ const COPIED: Readonly<Record<string, Scenario>> = {
   },
 };
 
+const lenient = (sql: string) => `SET sql_mode = ''; ${sql}; SET sql_mode = DEFAULT`;
+/** Only the nightly tier runs these. */
+const ALSO_COPIED: Readonly<Record<string, Scenario>> = {
+  converted: {
+    setup: "ALTER TABLE $ ADD s varchar(9) DEFAULT 'ж'; UPDATE $ SET s = 'ж'; ALTER TABLE $ ALTER s SET DEFAULT ''",
+    sql: lenient("ALTER TABLE $ CONVERT TO CHARACTER SET latin1; ALTER TABLE $ CONVERT TO CHARACTER SET utf8mb4"),
+  },
+  relabeled: {
+    setup: "ALTER TABLE $ ADD e enum('a', 'b'); UPDATE $ SET e = 'b'",
+    sql: lenient("ALTER TABLE $ MODIFY e enum('a'); ALTER TABLE $ MODIFY e enum('a', 'b')"),
+  },
+  partition_truncated: {
+    setup: "ALTER TABLE $ PARTITION BY HASH (id) PARTITIONS 2",
+    sql: "ALTER TABLE $ TRUNCATE PARTITION p1",
+  },
+  partial_json: {
+    only: "mysql8",
+    setup: "ALTER TABLE $ ADD j json; UPDATE $ SET j = JSON_ARRAY(1, REPEAT('x', 99))",
+    sql: `SET binlog_row_value_options = PARTIAL_JSON; UPDATE $ SET v = 0, j = JSON_SET(j, CONCAT(CHAR(36 USING ascii), '[0]'), 2);
+      SET binlog_row_value_options = ''`,
+  },
+  statement_cascade: { setup: `${OTHER}; ${child("ON DELETE CASCADE")}`, sql: asStatement("DELETE FROM $_x") },
+  rollback_with_temporary_table: {
+    only: "mariadb",
+    sql: "BEGIN; DELETE FROM $; CREATE TEMPORARY TABLE $_x (id int); ROLLBACK; DROP TEMPORARY TABLE $_x",
+  },
+};
+
 const REFILL = "INSERT INTO $ VALUES (9, 90)";
 const NOT_COPIED: Readonly<Record<string, Scenario>> = {
   truncate_comment: { sql: `truncate table $/* app:web */; ${REFILL}` },
@@ -126,7 +157,7 @@ async function open(server: MysqlServer, options: object = {}) {
   const route = { ...mirror.route, input, startup_timeout_ms: 60_000 };
   const log = recordingLogger();
   const bridge = createBridge({ registry, log });
-  onTestFinished(() => bridge.stop());
+  onTestFinished(async () => void (await bridge.stop()));
   let runs = 0;
   const rowsOf = async (database: Database, tables: readonly string[]) => {
     const rows: Record<string, string[]> = {};
@@ -134,6 +165,7 @@ async function open(server: MysqlServer, options: object = {}) {
     return rows;
   };
   return {
+    input,
     source: mirror.source,
     start: () => bridge.route("running", route).start(),
     async drain() {
@@ -159,7 +191,8 @@ async function connect({ url }: Database): Promise<Pick<Database, "query">> {
 export function testMysqlMirror(server: MysqlServer, isThorough: boolean): void {
   const applicable = (scenarios: typeof COPIED) =>
     Object.entries(scenarios).filter(([, { only = server }]) => only === server);
-  const scenarios = applicable({ ...COPIED, ...NOT_COPIED });
+  const needCopy = { ...COPIED, ...(isThorough && ALSO_COPIED) };
+  const scenarios = applicable({ ...needCopy, ...NOT_COPIED });
   const tables = scenarios.map(([name]) => name);
 
   describe(`a mirror from ${server}`, { timeout: 300_000 }, () => {
@@ -178,7 +211,7 @@ export function testMysqlMirror(server: MysqlServer, isThorough: boolean): void 
         await expectEqual();
         for (const [name, { sql }] of scenarios) await run(mirror.source, name, sql);
         await expectEqual();
-        const copied = applicable(COPIED).map(([name]) => name);
+        const copied = applicable(needCopy).map(([name]) => name);
         if (mode === "running") expect(copied).toEqual(expect.arrayContaining(mirror.copiedAgain()));
         else expect(mirror.copiedAgain().sort()).toEqual(copied.sort());
       },
@@ -232,6 +265,51 @@ export function testMysqlMirror(server: MysqlServer, isThorough: boolean): void 
       await run(mirror.source, "tä", `${recreate}; CREATE TABLE IF NOT EXISTS $ (id int PRIMARY KEY, v int)`);
       await mirror.drain();
       expect(await mirror.targetRows("tä")).toEqual({ tä: [] });
+    });
+
+    it("follows a stored function and LOAD DATA that were logged as statements", async () => {
+      const mirror = await open(server);
+      await using dir = await TempDir.create();
+      for (const table of ["a", "b", "c"]) await run(mirror.source, table, TABLE);
+      await mirror.source.query("CREATE FUNCTION f() RETURNS int DETERMINISTIC BEGIN DELETE FROM a; RETURN 1; END");
+      await mirror.drain();
+      await run(mirror.source, "", asStatement("DO f()"));
+      // MySQL rejects LOAD DATA LOCAL by default.
+      if (server === "mariadb") {
+        await writeFile(dir.file("rows"), "3\t30\n");
+        const client = await createConnection({ uri: mirror.source.url, infileStreamFactory: createReadStream });
+        await client.query("SET binlog_format = STATEMENT");
+        await client.query(`LOAD DATA LOCAL INFILE '${dir.file("rows")}' INTO TABLE b`).finally(() => client.end());
+      }
+      await mirror.drain();
+      expect(await mirror.targetRows("a", "b")).toEqual(await mirror.sourceRows("a", "b"));
+      expect(mirror.copiedAgain()).toEqual(server === "mariadb" ? ["a", "b"] : ["a"]);
+    });
+
+    it("blocks DDL on the tables that a snapshot has not read yet, and repeats no row of a MyISAM table", async () => {
+      const mirror = await open(server);
+      await run(mirror.source, "a", TABLE);
+      await run(mirror.source, "b", "CREATE TABLE $ (v int) ENGINE = MyISAM");
+      const consumer = await createBridge({ registry }).openConsumer(mirror.input, { draining: true });
+      let rows: string[] = [];
+      try {
+        await mirror.source.query("SET lock_wait_timeout = 1");
+        await expect(mirror.source.query("ALTER TABLE b ADD w int")).rejects.toMatchObject({ errno: 1205 });
+        await mirror.source.query("INSERT INTO b VALUES (1)");
+        for (;;) {
+          const { batch, commit } = await consumer.receive(100, new AbortController().signal);
+          for (const message of batch) {
+            if (message.metadata.get("mysql.table") !== "b") continue;
+            rows = message.metadata.get("mqb.change.operation") === "truncate" ? [] : [...rows, message.text()];
+          }
+          await commit();
+        }
+      } catch (error) {
+        if (!isEndOfInput(error)) throw error;
+      } finally {
+        await consumer.close();
+      }
+      expect(rows).toEqual(['{"v":1}']);
     });
 
     it("copies and streams the other tables while one is locked", async () => {

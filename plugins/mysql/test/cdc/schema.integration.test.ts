@@ -83,6 +83,26 @@ it("captures non-transactional tables, but not sequences", async () => {
   ]);
 });
 
+it("delivers a truncate event for every spelling, and ignores statements that only read a table", async () => {
+  await rows("CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE other (id INT)");
+  await open({ tables: ["t"] });
+  const spellings = [
+    "truncate table t/* app:web */",
+    "truncate`t`",
+    'SET sql_mode = ANSI_QUOTES; truncate table "t"',
+    "/*!50100 truncate */ t -- comment",
+    ...((await isMysql()) ? [] : ["set statement lock_wait_timeout=5 for truncate table t"]),
+  ];
+  await rows("SET binlog_format = STATEMENT; INSERT INTO other SELECT id FROM t");
+  for (const statement of spellings) await rows(statement);
+  await rows("INSERT INTO t VALUES (9)");
+  const messages = await source.take(spellings.length + 1);
+  expect(messages.map(({ metadata }) => metadata.get("mqb.change.operation"))).toEqual([
+    ...spellings.map(() => "truncate"),
+    "insert",
+  ]);
+});
+
 it("omits rolled-back changes, and warns about prepared XA transactions", async () => {
   await rows("CREATE TABLE t (id INT PRIMARY KEY)");
   await open();

@@ -34,7 +34,7 @@ const IS_INDEX = new RegExp(`^(?:${INDEX}) `);
 const HARMLESS = new RegExp(
   [
     `^(?:(?:${TABLE_OPTION})(?: |$))+$`,
-    `^ADD (?:CONSTRAINT (?:IF NOT EXISTS )?(?:\\S+ )?)?(?:${INDEX}) `,
+    `^ADD (?:CONSTRAINT (?:IF NOT EXISTS )?(?:(?!PRIMARY )\\S+ )?)?(?:${INDEX}) `,
     `^DROP (?:${INDEX}|CONSTRAINT) `,
     "^(?:ALTER|RENAME) (?:INDEX|KEY|CHECK|CONSTRAINT) ",
     "^ALTER .* (?:(?:SET|DROP) DEFAULT|SET (?:IN)?VISIBLE)\\b",
@@ -46,7 +46,7 @@ const HARMLESS = new RegExp(
   ].join("|"),
 );
 /** In the definition of a new column: existing rows get a value other than NULL. */
-const FILLS_ROWS = /(?:^| )(?:NOT NULL|DEFAULT(?! NULL\b)|AS|AUTO_INCREMENT|SERIAL|KEY|VERSIONING)(?: |$)/;
+const FILLS_ROWS = /(?:^| )(?:NOT NULL|DEFAULT(?! NULL\b)|AS|AUTO_INCREMENT|SERIAL|(?<!UNIQUE )KEY|VERSIONING)(?: |$)/;
 /** The attributes of a column that do not affect its stored values, and those that `keepsValues` compares. */
 const PLAIN_ATTRIBUTES =
   /^(?:(?:(?:NOT )?NULL|AUTO_INCREMENT|FIRST|(?:AFTER|COMMENT|COLLATE|CHARSET|CHARACTER SET) \S+|(?:DEFAULT|ON UPDATE) (?:- )?\S+(?: \. \d+| \(\)| ')?)(?: |$))*$/;
