@@ -92,8 +92,8 @@ async function withNewDefinition(job: LoadJob, changes: TableChanges): Promise<L
   const clauses = [
     ...(key && info.primaryKey?.length ? ["DROP PRIMARY KEY"] : []),
     ...dropped.map((name) => `DROP ${quoteName(name)}`),
-    ...added.map((name) => `ADD ${quoteName(name)} ${job.typeOf(name)}`),
     ...[...new Set([...changes.retyped, ...rekeyed])].map(modify),
+    ...added.map((name) => `ADD ${quoteName(name)} ${job.typeOf(name)} ${positionOf(job, name)}`),
     ...(key?.length ? [`ADD PRIMARY KEY (${job.list(key)})`] : []),
   ];
   await job.run(`CREATE TABLE ${staging} LIKE ${info.sql}`);
@@ -112,6 +112,13 @@ async function withNewDefinition(job: LoadJob, changes: TableChanges): Promise<L
     await rename(job, `${info.sql} TO ${retiredName(job)}, ${staging} TO ${info.sql}`);
   };
   return { into: job.staging, commit };
+}
+
+/** A renamed column keeps its position. */
+function positionOf({ options }: LoadJob, name: string): string {
+  const { columns } = options.definition!;
+  const before = columns[columns.findIndex((column) => column.name === name) - 1];
+  return before ? `AFTER ${quoteName(before.name)}` : "FIRST";
 }
 
 async function rename(job: LoadJob, tables: string): Promise<void> {

@@ -68,7 +68,7 @@ async function intoNewTable(job: LoadJob): Promise<LoadPlan> {
 
 /** Alters the emptied table in place, which preserves everything that refers to it. */
 async function withNewDefinition(job: LoadJob, changes: TableChanges, staging: TableName): Promise<LoadPlan> {
-  const { table: info, added, dropped, retyped, key } = changes;
+  const { table: info, dropped, retyped, key } = changes;
   await rejectObstacles(job, changes);
   const commit = async (): Promise<void> => {
     await job.run(`LOCK TABLE ${info.sql}`);
@@ -82,8 +82,7 @@ async function withNewDefinition(job: LoadJob, changes: TableChanges, staging: T
     const clauses = [
       ...(oldKey ?? []).map((name) => `DROP CONSTRAINT ${quoteIdentifier(name)}`),
       ...released.map((name) => `ALTER ${quoteIdentifier(name)} DROP NOT NULL`),
-      ...added.map((name) => `ADD ${quoteIdentifier(name)} ${job.typeOf(name)}`),
-      ...dropped.map((name) => `DROP ${quoteIdentifier(name)}`),
+      ...columnClauses(job, changes),
       ...retyped.map((name) => `ALTER ${quoteIdentifier(name)} TYPE ${job.typeOf(name)} USING NULL`),
     ];
     await job.run(`DELETE FROM ${await ownRows(job, info)}`);
@@ -101,6 +100,22 @@ async function withNewDefinition(job: LoadJob, changes: TableChanges, staging: T
     await job.commit();
   };
   return { into: staging, canCopy: true, commit };
+}
+
+/** A new column takes the place of a dropped one at its position, so that a renamed column does not move to the end. */
+function columnClauses(job: LoadJob, { table, added, dropped }: TableChanges): string[] {
+  const remaining = new Set(dropped);
+  const clauses = added.flatMap((name) => {
+    const column = quoteIdentifier(name);
+    const old = table.columns[job.options.definition!.columns.findIndex((other) => other.name === name)]?.name;
+    if (old === undefined || !remaining.delete(old)) return [`ADD ${column} ${job.typeOf(name)}`];
+    return [
+      `RENAME ${quoteIdentifier(old)} TO ${column}`,
+      `ALTER ${column} DROP DEFAULT, ALTER ${column} DROP NOT NULL`,
+      `ALTER ${column} TYPE ${job.typeOf(name)} USING NULL`,
+    ];
+  });
+  return [...clauses, ...Array.from(remaining, (name) => `DROP ${quoteIdentifier(name)}`)];
 }
 
 /** Finds the objects that ALTER TABLE would drop silently or fail for. */

@@ -54,19 +54,7 @@ export async function planCopy(request: CopyRequest, eventKey: readonly string[]
   const info = await database.describe(table.name);
   if (!info) return planCreation(request, ddl, eventKey);
 
-  const { sources = [] } = table.isReplaced ? {} : table.record;
-  const others = sources.filter((other) => !isSame(other, source));
-  const isOwn = others.length < sources.length;
-  const overwrites = config.load_mode === "replace";
-  // With a fixed table, the first copies of several source tables add up.
-  const appends = !isMirror(config) && !isOwn && !replacesFirst(request, others);
-  if (!appends && others.length > 0 && (!overwrites || table.hasCopied))
-    throw refusal(
-      request,
-      `it holds the rows of ${others[0]!.table} from ${others[0]!.origin}`,
-      "mirror into another table or database, or replace those rows with --overwrite (load_mode: replace)",
-    );
-
+  const { others, isOwn, appends } = claimRows(request);
   const description = appends && others.length > 0 ? undefined : await describeSource(request);
   const hasRows = (await database.execute(`SELECT 1 FROM ${info.ownRows ?? info.sql} LIMIT 1`, [])).length > 0;
   let shape: Shape;
@@ -84,12 +72,33 @@ export async function planCopy(request: CopyRequest, eventKey: readonly string[]
   };
   if (appends && hasRows) return { mode: "append", key, record };
 
-  const keepsKeys = hasRows && isMirror(config) && !isOwn && !overwrites && !record.isCreated;
+  const keepsKeys = hasRows && isMirror(config) && !isOwn && config.load_mode !== "replace" && !record.isCreated;
   if (keepsKeys && key.length === 0)
     throw refusal(request, "it already has rows, and no key to compare them by", OVERWRITE_HINT);
   const needsPrevious = keepsKeys || (hasRows && key.length > 0 && kept.length > 0);
   const previous = needsPrevious ? new PreviousRows(info, key, kept, ddl.dialect.quote) : undefined;
   return { mode: "replace", definition, key, previous, keepsKeys, record };
+}
+
+/**
+ * Decides whether the copy replaces the table's rows or adds to them. `isOwn`: they include an earlier copy of this source.
+ * @throws If it would replace the rows of `others` without being asked to.
+ */
+function claimRows(request: CopyRequest): { others: readonly SourceId[]; isOwn: boolean; appends: boolean } {
+  const { config, table, source } = request;
+  const { sources = [] } = table.isReplaced ? {} : table.record;
+  const others = sources.filter((other) => !isSame(other, source));
+  const isOwn = others.length < sources.length;
+  const overwrites = config.load_mode === "replace";
+  // With a fixed table, the first copies of several source tables add up.
+  const appends = !isMirror(config) && !isOwn && !replacesFirst(request, others);
+  if (!appends && others.length > 0 && (!overwrites || table.hasCopied))
+    throw refusal(
+      request,
+      `it holds the rows of ${others[0]!.table} from ${others[0]!.origin}`,
+      "mirror into another table or database, or replace those rows with --overwrite (load_mode: replace)",
+    );
+  return { others, isOwn, appends };
 }
 
 export function isSame(a: SourceId, b: SourceId): boolean {
