@@ -20,7 +20,7 @@ const POLL = { timeout: 30_000 };
 function startRoute(config: object) {
   const log = recordingLogger();
   const bridge = createBridge({ registry, log });
-  onTestFinished(() => bridge.stop());
+  onTestFinished(async () => void (await bridge.stop()));
   const route = bridge.route("copy", { ...config, startup_timeout_ms: 60_000 });
   const messages = () => log.entries.map(({ message }) => message);
   return {

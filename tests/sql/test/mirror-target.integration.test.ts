@@ -100,7 +100,7 @@ it.each(["postgres", "mariadb", "sqlite"] as const)("widens inferred columns aft
   const run = async (id: number, fields: string) => {
     const sink = await openSink(target, { columns: "detect", auto_create_table: true, apply_changes: true });
     const metadata = { "mqb.change.operation": "insert", "mqb.change.key": `{"id":${id}}` };
-    return (await sink.send(new Message(`{"id":${id},${fields}}`, { metadata })))[0];
+    return (await sink.send(new Message(`{"id":${id},${fields}}`, metadata)))[0];
   };
   expect(await run(1, '"price":9007199254740993,"code":7,"extra":1,"flag":true')).toBe("ok");
   expect(await run(2, '"price":1.5')).toBe("ok");
