@@ -82,11 +82,9 @@ it("makes PostgreSQL equal to the source from the engine's topic", TEST, async (
   if (process.env["MQB_RECORD"]) record(records);
   const target = await createDatabase();
   const input = { kafka: topic.input, middlewares: [{ debezium: {} }] };
-  const { error, accounting } = await drain({ input, output: { sqlx: { url: target.url } }, batch_size: 1000 });
+  const { error } = await drain({ input, output: { sqlx: { url: target.url } }, batch_size: 1000 });
   expect(error).toBeUndefined();
-  const rows = await source.rows();
-  expect(await target.rows()).toEqual(rows);
-  console.log(`${records.length} records, ${accounting.delivered} changes, ${rows.length} equal rows`);
+  expect(await target.rows()).toEqual(await source.rows());
 });
 
 it("writes records that Kafka Connect reads as it reads the engine's", TEST, async () => {
@@ -122,7 +120,6 @@ it("writes records that Kafka Connect reads as it reads the engine's", TEST, asy
     return results;
   };
   expect(await read(ours)).toEqual(await read(theirs));
-  console.log(`${ours.length} records are equal after JsonConverter and ExtractNewRecordState`);
 });
 
 function objectOf(text: string): JsonObject {

@@ -10,8 +10,9 @@ it("creates the tables of a Debezium topic and makes them equal to the source, b
   const hostile = { ...records[0]!, value: records[0]!.value!.replace('"table":"accounts"', '"table":"mqb_state"') };
   await topic.write([...records, hostile]);
   const input = { kafka: topic.input, middlewares: [{ debezium: {} }] };
-  const { error } = await drain({ input, output: { sqlx: { url: target.url } }, batch_size: 1000 });
+  const { error, warnings } = await drain({ input, output: { sqlx: { url: target.url } }, batch_size: 1000 });
   expect(error).toContain("the name is reserved");
+  expect(warnings.join()).not.toContain("tombstones");
   expect(await target.rows()).toEqual(await source.rows());
   const definitions = `SELECT attname || ' ' || format_type(atttypid, atttypmod) FROM pg_attribute
     WHERE attrelid = 'kinds'::regclass AND attname IN ('id', 'price', 'amount', 'token', 'bytes', 'day', 'instant', 'span', 'prices')

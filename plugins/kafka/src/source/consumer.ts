@@ -242,6 +242,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
   }
 
   private warnAboutTombstones(segments: readonly Segment[]): void {
+    // A middleware that decodes changes interprets them.
+    if (this.context.routeInput?.forwardsChanges) return;
     const found = segments.find(({ runs }) => runs.some(({ chunk }) => chunk.nulls));
     const { session, log, route } = this.context;
     if (!found || outputTopics(this.context).has("output") || !session.first(WARNED_ABOUT_TOMBSTONES)) return;
