@@ -67,7 +67,7 @@ async function watch(
   const before: string[] = [];
   for (const table of tables) before.push(await checksum(table, "READ COMMITTED"));
   return async () => {
-    const activity = { changed: new Array<string>(), open: new Array<string>() };
+    const activity: Record<keyof SourceActivity, string[]> = { changed: [], open: [] };
     for (const [i, table] of tables.entries()) {
       if ((await checksum(table, "READ UNCOMMITTED")) === before[i]) continue;
       const name = sourceTableName(table);
