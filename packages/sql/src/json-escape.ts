@@ -2,11 +2,20 @@ import { JSON_ESCAPES, writeJsonEscape } from "@mqb/kernel";
 
 /** Above this length, a native copy is faster than a loop. */
 const MIN_NATIVE_COPY_BYTES = 192;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const DELETE = 0x7f;
 
 /** Writes UTF-8 with JSON escapes, at most six bytes per input byte. Returns the end offset. */
 export function writeEscaped(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   if (to - from <= MIN_NATIVE_COPY_BYTES) {
-    for (let i = from; i < to; i++) at = writeEscapedByte(bytes[i]!, out, at);
+    for (let i = from; i < to; i++) {
+      const byte = bytes[i]!;
+      // Comparisons are faster than the table, which is an imported binding.
+      if (byte > QUOTE ? byte !== BACKSLASH && byte !== DELETE : byte === SPACE) out[at++] = byte;
+      else at = writeEscapedByte(byte, out, at);
+    }
     return at;
   }
   let start = from;

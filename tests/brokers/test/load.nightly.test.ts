@@ -7,7 +7,7 @@ import { PLUGINS, withOptions } from "./routes.ts";
 
 const COUNT = 300;
 
-async function backlog(broker: Broker<never>) {
+async function backlog(broker: Broker<unknown>) {
   const channel = await broker.open((cleanup) => onTestFinished(cleanup));
   const random = randomFrom(1);
   await channel.write(Array.from({ length: COUNT }, (_, n) => broker.generate(random, n)));
@@ -42,7 +42,7 @@ async function load(input: object, commit: () => Promise<void> = async () => {})
 it.each(Object.entries({ amqp, kafka, nats, redis, sqs }))(
   "acknowledges a backlog of %s only after the whole of it is committed",
   async (name, broker) => {
-    const written = await backlog(broker as Broker<never>);
+    const written = await backlog(broker);
     // Redis returns the pending entries of a consumer only to one with the same name.
     const input = name === "redis" ? withOptions(written, { consumer_name: "c" }) : written;
     expect(await load(input, () => Promise.reject(new Error("disk full")))).toContain("disk full");
@@ -52,7 +52,7 @@ it.each(Object.entries({ amqp, kafka, nats, redis, sqs }))(
 );
 
 it("fails instead of committing a part if the server limits the unacknowledged messages", async () => {
-  const input = await backlog(nats as Broker<never>);
+  const input = await backlog(nats);
   expect(await load(withOptions(input, { prefetch_count: 50 }))).toContain("while 50 are unacknowledged");
   expect(await load(withOptions(input, { prefetch_count: 1000 }))).toBe(COUNT);
 });

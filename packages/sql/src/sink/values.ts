@@ -188,7 +188,8 @@ function checkLength(
   start: number,
   end: number,
 ): undefined {
-  if (end - start <= length) return undefined;
+  const quotes = kind === FieldKind.string ? 2 : 0;
+  if (end - start - quotes <= length) return undefined;
   const text = textOf(kind, bytes, start, end);
   let excess = 0;
   for (let count = 0; count < length && excess < text.length; count++)

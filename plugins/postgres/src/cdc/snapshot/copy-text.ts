@@ -1,6 +1,9 @@
 import { DecodeError, NULL_VALUE, PRESENT } from "@mqb/cdc";
 
-const [TAB, NEWLINE, BACKSLASH, NULL_MARKER] = [9, 10, 92, 78];
+const TAB = 9;
+const NEWLINE = 10;
+const BACKSLASH = 92;
+const NULL_MARKER = 78;
 /** The backslash escapes of COPY. */
 const ESCAPES: ReadonlyMap<number, number> = new Map([
   [98, 8],
@@ -61,13 +64,19 @@ export class CopyText {
   private readPlain(chunk: Buffer, from: number, to: number): boolean {
     this.bytes = chunk;
     this.end = to;
-    this.tuple.length = 0;
+    const { tuple } = this;
+    let size = 0;
     for (let start = from, i = from; i <= to; i++) {
-      if (chunk[i] === BACKSLASH) return false;
-      if (i < to && chunk[i] !== TAB) continue;
-      this.tuple.push(PRESENT, start, i);
+      const byte = chunk[i]!;
+      if (byte > NEWLINE && byte !== BACKSLASH) continue;
+      if (byte === BACKSLASH) return false;
+      if (i < to && byte !== TAB) continue;
+      tuple[size++] = PRESENT;
+      tuple[size++] = start;
+      tuple[size++] = i;
       start = i + 1;
     }
+    if (tuple.length !== size) tuple.length = size;
     return true;
   }
 
