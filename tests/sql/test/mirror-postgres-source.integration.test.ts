@@ -11,7 +11,7 @@ const POLL = { timeout: 60_000 };
 async function run(route: object, options: object = {}) {
   const log = recordingLogger();
   const bridge = createBridge({ registry, log });
-  onTestFinished(() => bridge.stop());
+  onTestFinished(async () => void (await bridge.stop()));
   const running = bridge.route("copy", { ...route, startup_timeout_ms: 60_000, ...options });
   await running.start();
   return { running, copies: () => log.entries.map(({ message }) => message).filter((line) => / again: /.test(line)) };

@@ -20,6 +20,7 @@ export const CONTROL_KEYS: readonly (readonly [key: string, value: string])[] = 
   ["aws_binary_encoded","true"],
   ["cookie","a=1"],
   ["correlation_id","hostile"],
+  ["debezium.source","{}"],
   ["http_method","DELETE"],
   ["http_path","/admin"],
   ["http_query","all=true"],
