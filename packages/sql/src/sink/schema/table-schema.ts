@@ -450,6 +450,8 @@ export class TableSchema {
   private async widen(ddl: TableDdl, info: TableInfo, existing: ColumnInfo, column: ColumnDescription): Promise<void> {
     const { context, dialect, target } = this.setup;
     const inferred = this.state.inferred.get(column.name);
+    // In a one-time load, another value in a boolean column is more likely a mistake than a new schema.
+    if (inferred?.kind === "boolean" && !this.isRecorded) return;
     if (inferred ? !canWiden(inferred, column.type, dialect) : !this.isOutgrown(existing, column)) return;
     if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
       // A key of another type would compare differently.
