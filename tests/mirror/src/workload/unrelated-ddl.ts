@@ -1,5 +1,6 @@
+import { quote, type Table } from "../databases/database.ts";
 import { typeOf } from "./column-types.ts";
-import { SCRATCH_PREFIX, type Step } from "./session.ts";
+import { SCRATCH_PREFIX, type Session, type Step } from "./session.ts";
 
 const index: Step = async (s, table) => {
   const column = s.pick(table.columns.filter((candidate) => typeOf(candidate).isKeyType));
@@ -38,10 +39,23 @@ const view: Step = async (s, table) => {
   await s.run(`DROP VIEW ${name}`);
 };
 
-const maintenance: Step = (s, table) => {
+/**
+ * PostgreSQL's catalog looks the same after VACUUM FULL as after truncating a partition, or after rewriting a column that
+ * was added with a default that has since been dropped.
+ */
+async function isVacuumAmbiguous(s: Session, { name, partitions }: Table): Promise<boolean> {
+  const columns = await s.database.execute(
+    `SELECT FROM pg_attribute WHERE attrelid = ${s.string(quote("postgres", name))}::regclass AND atthasmissing AND NOT atthasdef`,
+  );
+  return partitions.length > 0 || columns.length > 0;
+}
+
+const maintenance: Step = async (s, table) => {
   const postgres = ["VACUUM", "VACUUM FULL", "VACUUM (FREEZE, ANALYZE)", "ANALYZE", "REINDEX TABLE"];
   const mysql = ["ANALYZE TABLE", "OPTIMIZE TABLE", "FLUSH TABLES", "CHECK TABLE"];
-  return s.run(`${s.pick(s.either(postgres, mysql))} ${s.table(table.name)}`);
+  const command = s.pick(s.either(postgres, mysql));
+  if (command === "VACUUM FULL" && (await isVacuumAmbiguous(s, table))) s.markUnlogged([table.name]);
+  await s.run(`${command} ${s.table(table.name)}`);
 };
 
 /** Migrates a table that is not selected, and whose statements mention one that is. */
