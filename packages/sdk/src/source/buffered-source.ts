@@ -43,8 +43,8 @@ export interface AckHandlers<Item> extends StatusHandlers {
   release?(item: Item, error: unknown): boolean;
   /** Names an item in errors, such as `entry 17-0 of stream orders`. Default: the message id. */
   locate?(item: Item): string;
-  /** For a source that declares `tracksPositions`, if `OpenContext.positionLink` is set. Called for each delivery. */
-  readonly positionOf?: ((item: Item) => SourcePosition | undefined) | undefined;
+  /** For a source that declares `tracksPositions`. Called for each delivery. */
+  positionOf?(item: Item): SourcePosition | undefined;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
   /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */

@@ -80,7 +80,7 @@ class StreamPoller implements Poller<Received> {
   readonly intervalMs = 0;
   readonly capacity: number;
   readonly lease: Poller<Received>["lease"];
-  readonly positionOf: Poller<Received>["positionOf"];
+  readonly positionOf?: NonNullable<Poller<Received>["positionOf"]>;
   private readonly partition: ConsumerPartition | undefined;
   private readonly context: Context;
   private readonly streams: Streams;
@@ -111,7 +111,7 @@ class StreamPoller implements Poller<Received> {
     this.consumer = consumer;
     this.state = state;
     this.partition = partition;
-    this.positionOf = context.positionLink && ((item) => partition?.positionOf(item));
+    if (context.positionLink) this.positionOf = (item) => partition?.positionOf(item);
     this.position = config.subscriber_mode ? state.position : undefined;
     this.capacity = maxAckPending > 0 ? maxAckPending : DEFAULTS.prefetchCount;
     this.readOptions = {
