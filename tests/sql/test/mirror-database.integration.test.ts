@@ -184,6 +184,24 @@ describe("a PostgreSQL mirror", TIMEOUT, () => {
     expect(await mirror.targetRows("t")).toEqual([]);
   });
 
+  it("distinguishes VACUUM FULL from a rewrite of a column that was added with a default", async () => {
+    const mirror = await createMirror(
+      "postgres",
+      "postgres",
+      "CREATE TABLE t (id int PRIMARY KEY)",
+      "INSERT INTO t VALUES (1)",
+      "ALTER TABLE t ADD v int DEFAULT 1",
+    );
+    await mirror.expectMirrored("t");
+    // Another copy would restore the row.
+    await mirror.target.query("DELETE FROM t");
+    await mirror.write("VACUUM FULL t");
+    await drain(mirror.route);
+    expect(await mirror.targetRows("t")).toEqual([]);
+    await mirror.write("ALTER TABLE t ALTER v TYPE int USING v + 1");
+    await mirror.expectMirrored("t");
+  });
+
   it("copies all tables again after its slot was dropped", async () => {
     const mirror = await createMirror(
       "postgres",

@@ -76,14 +76,22 @@ const PARTITION_HAS_DATA = `CASE
   WHEN p.oid IN (SELECT relation FROM pg_locks WHERE mode = 'AccessExclusiveLock') THEN true
   ELSE coalesce(pg_relation_size(p.oid), 0) > 0 END`;
 
+/**
+ * Changes with every `ALTER COLUMN … TYPE`, which updates the column's row and recreates its default. The default is the
+ * better sign, because `VACUUM FULL` also updates the row of a column that was added with one.
+ */
+const COLUMNS_VERSION = `(
+  SELECT coalesce(sum(coalesce(d.oid::bigint, a.xmin::text::bigint)), 0)::text
+  FROM pg_attribute a LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
+  WHERE a.attrelid = c.oid AND a.attnum > 0)`;
+
 const DETAILS = `
 SELECT json_build_object(
   'oid', c.oid::text, 'schema', n.nspname, 'table', c.relname, 'isPartitioned', c.relkind = 'p',
   'isUnlogged', c.relpersistence <> 'p', 'identity', c.relreplident, 
   'keyConstraint', (SELECT oid::text FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
   'serverVersion', current_setting('server_version_num')::int,
-  'versions', json_build_object('storage', c.relfilenode::text, 'columns', (
-    SELECT coalesce(sum(xmin::text::bigint), 0)::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0)),
+  'versions', json_build_object('storage', c.relfilenode::text, 'columns', ${COLUMNS_VERSION}),
   'typeParts', ${TYPE_PARTS},
   'primaryKey', ${indexColumns("indisprimary")},
   'identityIndex', ${indexColumns("indisreplident")},
