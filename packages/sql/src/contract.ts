@@ -15,9 +15,6 @@ import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
 import type { CheckpointStorage, PassStart } from "@mqb/sdk";
-import type { LoadPlan } from "./sink/load/contract.ts";
-import type { LoadJob } from "./sink/load/load-job.ts";
-import type { ControlContext, MirrorControl } from "./switchover/contract.ts";
 import type { TableName } from "./table-name.ts";
 
 declare module "@mqb/core/plugin" {
@@ -48,8 +45,6 @@ export interface SqlDriver {
   connect(settings: ConnectSettings, context: ConnectContext): Promise<SqlDatabase>;
   /** Implements inputs with `publication`, if the database supports them. */
   readonly changes?: ChangeCapture;
-  /** Returns `undefined` unless `options` are those of this database's CDC endpoint, for a mirror. Does no I/O. */
-  mirror?(options: unknown, context: ControlContext): MirrorControl | undefined;
 }
 
 export interface ChangeSettings {
@@ -140,8 +135,6 @@ export interface SqlDatabase {
   transaction<T>(work: (execute: SqlDatabase["execute"]) => Promise<T>): Promise<T>;
   /** Replaces this package's checkpoint and state tables in a dialect that needs other statements. */
   readonly stateTables?: StateTables;
-  /** Prepares a load on `job.connection`, and may leave a transaction open. */
-  startLoad(job: LoadJob): Promise<LoadPlan>;
   /** Returns a view whose operations can share a transaction. It does not count toward `maxConnections`. */
   reserve(signal: AbortSignal): Promise<SqlConnection>;
   close(): Promise<void>;
@@ -235,6 +228,8 @@ export interface TableTraits {
   readonly trigger?: string | undefined;
   /** A constraint that only a privileged user can suspend with `SqlConnection.actAsReplica`. */
   readonly constraint?: string | undefined;
+  /** Row-level security applies to this user, so a statement may skip rows without an error. */
+  readonly hidesRows?: boolean;
 }
 
 export interface ColumnInfo {

@@ -2,6 +2,13 @@ import type { CheckpointContext } from "@mqb/sdk";
 import type { TableInfo } from "../contract.ts";
 import type { SourceTable } from "../table-pattern.ts";
 
+declare module "../contract.ts" {
+  interface SqlDriver {
+    /** Returns `undefined` unless `options` are those of this database's CDC endpoint, for a mirror. Does no I/O. */
+    mirror?(options: unknown, context: ControlContext): MirrorControl | undefined;
+  }
+}
+
 export interface ControlContext extends CheckpointContext {
   readonly signal: AbortSignal;
 }

@@ -8,8 +8,15 @@ import { UNNAMED_COLUMN } from "../column-map.ts";
 import type { TableSetup } from "../open-table.ts";
 import { TableDdl } from "../schema/ddl.ts";
 import { allowingNulls } from "../unstorable.ts";
-import type { ForeignKey, LoadOptions, TableChanges } from "./contract.ts";
+import type { ForeignKey, LoadOptions, LoadPlan, TableChanges } from "./contract.ts";
 import { splitScript } from "./script.ts";
+
+declare module "../../contract.ts" {
+  interface SqlDatabase {
+    /** Prepares a load on `job.connection`, and may leave a transaction open. */
+    startLoad(job: LoadJob): Promise<LoadPlan>;
+  }
+}
 
 const LOCK_INTERVAL_MS = 100;
 
@@ -117,7 +124,7 @@ export class LoadJob {
   }
 
   async runScript(option: "before_load" | "after_load"): Promise<void> {
-    for (const { sql } of this.hasScripts ? splitScript(this.setup.config[option] ?? "") : []) {
+    for (const { sql } of this.hasScripts ? splitScript(this.setup.config[option] ?? "", this.setup.dialect) : []) {
       await this.run(sql).catch((cause: unknown) => {
         throw this.error(`${option} failed: ${describeError(cause)}`, `correct ${option}`, cause);
       });
