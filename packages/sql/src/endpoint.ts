@@ -57,6 +57,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   stateStore: ({ url }) =>
     typeof url === "string" ? `${url}${url.includes("?") ? "&" : "?"}table=mqb_state` : undefined,
   withLoadMode,
+  recoveryFields: ["invalid_dates", "invalid_times", "nul_characters"],
   resume(options, id) {
     if (id === undefined) {
       const { cursor_id: _, checkpoint_store: __, ...rest } = options;

@@ -1,8 +1,9 @@
 import { Message } from "@mqb/sdk";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { mirrorUri, runCli } from "./cli.ts";
 import { createDatabase, openSink } from "./databases.ts";
 import { createMirror } from "./mirror.ts";
-import { attempt, inTarget, mirrorTargetSuite, TIMEOUT } from "./mirror-target-suite.ts";
+import { attempt, inTarget, mirrorTargetSuite, TIMEOUT, withSink } from "./mirror-target-suite.ts";
 
 mirrorTargetSuite("postgres", "postgres");
 
@@ -93,6 +94,73 @@ it("adds a column whose name differs from another only in case", TIMEOUT, async 
   await mirror.write("UPDATE t SET id = 2", "ALTER TABLE t ADD name text", "UPDATE t SET name = 'lower'");
   expect(await attempt(mirror.route)).toMatchObject({ error: undefined, copies: [] });
   expect(await mirror.targetRows("t")).toEqual(["2|upper|lower"]);
+});
+
+it("stops instead of rounding a number, and does not suggest merging rows", TIMEOUT, async () => {
+  const mirror = await createMirror(
+    "postgres",
+    "postgres",
+    "CREATE TABLE t (id int PRIMARY KEY, wide float8, narrow real)",
+    "INSERT INTO t VALUES (1, 1.5, 0.1), (2, 1.5, 2 ^ -44), (3, 2.5, 2 ^ 90)",
+  );
+  await inTarget(mirror, "CREATE TABLE $t (id int PRIMARY KEY, wide real CONSTRAINT u UNIQUE, narrow real)");
+  const { error } = await attempt(mirror.route);
+  expect(error).toMatch("duplicate key");
+  expect(error).not.toMatch("set key");
+  await inTarget(mirror, "ALTER TABLE $t DROP CONSTRAINT u");
+  await mirror.expectMirrored("t");
+  await mirror.write("UPDATE t SET wide = 1.23456789012");
+  expect((await attempt(mirror.route)).error).toMatch("column wide cannot store the value exactly");
+});
+
+it("continues the same mirror after a conversion option is added", TIMEOUT, async () => {
+  const table = ["CREATE TABLE t (id int PRIMARY KEY, d date)", "INSERT INTO t VALUES (1, '2020-01-01')"];
+  const { source, target, dir } = await createMirror("postgres", "mariadb", ...table);
+  const copy = (options: string) => runCli(dir.path, "copy", mirrorUri(source), target.url + options, "--drain");
+  expect((await copy("")).code).toBe(0);
+  await source.query("INSERT INTO t VALUES (2, 'infinity')");
+  expect((await copy("?invalid_dates=clamp")).code).toBe(0);
+  expect(await source.query("SELECT count(*) FROM pg_replication_slots WHERE database = current_database()")).toEqual([
+    "1",
+  ]);
+  expect(await target.query("SELECT d FROM t ORDER BY id")).toEqual(["2020-01-01", "9999-12-31"]);
+});
+
+it("does not pass the grant on a dropped column to a new one", TIMEOUT, async () => {
+  const mirror = await createMirror("postgres", "postgres", "CREATE TABLE t (id int PRIMARY KEY, nickname text)");
+  await mirror.expectMirrored("t");
+  await inTarget(mirror, "GRANT SELECT (nickname) ON $t TO PUBLIC");
+  await mirror.write("ALTER TABLE t DROP nickname, ADD password text DEFAULT 'secret'");
+  expect((await attempt(mirror.route)).error).toMatch("the grant on the column nickname");
+  await inTarget(mirror, "REVOKE SELECT (nickname) ON $t FROM PUBLIC");
+  await mirror.expectMirrored("t");
+});
+
+it("stops where row-level security would skip an update or keep old rows", TIMEOUT, async () => {
+  const admin = await createDatabase("postgres");
+  const role = `${admin.name}_user`;
+  await admin.query(`CREATE ROLE ${role} LOGIN PASSWORD 'p'`);
+  onTestFinished(async () => void (await admin.query(`DROP ROLE ${role}`)));
+  const table = ["CREATE TABLE t (id int PRIMARY KEY, v int)", "INSERT INTO t VALUES (1, 1)"];
+  const mirror = await createMirror("postgres", "postgres", ...table);
+  await mirror.target.query(`ALTER DATABASE ${mirror.target.name} OWNER TO ${role}`);
+  const url = Object.assign(new URL(mirror.target.url), { username: role, password: "p" }).href;
+  const route = withSink(mirror, { url });
+  expect((await attempt(route)).error).toBeUndefined();
+  await inTarget(
+    mirror,
+    "ALTER TABLE $t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY",
+    "CREATE POLICY reads ON $t FOR SELECT USING (true)",
+    "CREATE POLICY inserts ON $t FOR INSERT WITH CHECK (true)",
+  );
+  await mirror.write("UPDATE t SET id = 2");
+  expect((await attempt(route)).error).toMatch(/\bt: row-level security.*BYPASSRLS/);
+  const load = {
+    input: { sqlx: { url: mirror.source.url, table: "t" } },
+    output: { sqlx: { url, table: mirror.inTarget("t"), columns: "auto", load_mode: "replace" } },
+  };
+  expect((await attempt(load)).error).toMatch("row-level security");
+  expect(await mirror.targetRows("t")).toEqual(["1|1"]);
 });
 
 it.each(["postgres", "mariadb", "sqlite"] as const)("widens inferred columns after a restart on %s", async (server) => {

@@ -142,6 +142,8 @@ export interface EndpointDefinition<C = unknown> {
     rawConfig: Readonly<Record<string, unknown>>,
     mode: "atomic_append" | "replace" | undefined,
   ): Readonly<Record<string, unknown>>;
+  /** For an output: fields that a user sets to get past a rejected record. They do not change which position a copy resumes. */
+  readonly recoveryFields?: readonly string[];
   /** Whether `mqb copy` calls `resume` for this raw configuration even without `--resume`. */
   resumesByDefault?(rawConfig: Readonly<Record<string, unknown>>): boolean;
   /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */

@@ -1,6 +1,6 @@
 import { FieldKind, readString } from "@mqb/json";
 import type { ColumnType } from "@mqb/sdk";
-import type { ColumnInfo, Kind } from "../contract.ts";
+import type { Coercion, ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { fitsInferred } from "./schema/infer.ts";
 import { type Field, readText, stringField } from "./values.ts";
@@ -15,6 +15,8 @@ export interface FieldTypes {
   readonly untyped: boolean;
   /** Reject a time with more fractional digits than its column has, instead of warning about it. */
   readonly rejectsRounding: boolean;
+  /** Also reject a floating-point number or an interval that its column would round. */
+  readonly rejectsAllRounding?: boolean;
   /** Reject a string that the database would reinterpret, and a field without a column. */
   readonly isStrict: boolean;
   /** Set if the sink adds columns. Returns the error for a record with fields that still have none. */
@@ -126,9 +128,18 @@ export function jsonStringsOf(field: string, types: FieldTypes): "parse" | "keep
   return type?.kind === "array" ? "keep" : undefined;
 }
 
-/** Whether a timestamp that fits its inferred type needs no further check, which saves parsing it twice. */
+/** Whether the field's type guarantees that its values fit the column, so that they need no further check. */
 export function isFullyChecked(field: string, { coercion }: ColumnInfo, types: FieldTypes): boolean {
+  if (holdsFloats(coercion, types.described.get(field))) return true;
   const type = types.inferred.get(field);
   if (type?.kind !== "timestamp" || coercion?.type !== "time") return false;
   return coercion.scale >= type.precision && !coercion.dropsDate && !(type.utc && coercion.dropsZone);
+}
+
+/** The digits alone can mislead: the shortest spelling of a float is not always the nearest one. */
+function holdsFloats(coercion: Coercion | undefined, type: ColumnType | undefined): boolean {
+  if (coercion?.type === "array") return type?.kind === "array" && holdsFloats(coercion.element, type.element);
+  if (type?.kind !== "float") return false;
+  const isWideEnough = coercion?.type === "float64" || (coercion?.type === "float32" && type.bits === 32);
+  return isWideEnough && coercion.scale === undefined;
 }

@@ -105,8 +105,9 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
   });
 }
 
-function isDuplicateWithoutKey({ config, mode, schemaState }: Sink, error: unknown): boolean {
-  if (config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
+function isDuplicateWithoutKey({ config, mode, schemaState, mirrored }: Sink, error: unknown): boolean {
+  // A mirror's rows are distinct in the source, so an update would lose one.
+  if (mirrored || config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
   return codeOf(error) === commonErrors.REJECTED.code && DUPLICATE_ROW.test(describeError(error));
 }
 

@@ -226,6 +226,7 @@ export class RecordReader {
       rounded({ name, coercion }) {
         if (types?.rejectsRounding && coercion?.type === "time")
           throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} fractional digits` });
+        if (types?.rejectsAllRounding) throw errors.INEXACT({ column: name, reason: "it has too many digits" });
         warnings.rounded(name, batch, index);
       },
     };

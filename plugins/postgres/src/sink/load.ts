@@ -10,6 +10,11 @@ import {
   type TableName,
 } from "@mqb/sql";
 
+interface ReferencingKey extends ForeignKey {
+  /** It has an ON DELETE or ON UPDATE action that changes the referencing rows. */
+  readonly cascades: boolean;
+}
+
 /**
  * A load is one transaction, so a killed one leaves nothing behind. Old rows are deleted rather than truncated, because
  * TRUNCATE blocks readers and empties the table for older snapshots. The rows go to a temporary table first only if the
@@ -32,6 +37,11 @@ export async function startLoad(job: LoadJob): Promise<LoadPlan> {
 async function intoExistingTable(job: LoadJob, info: TableInfo): Promise<LoadPlan> {
   const { table, options } = job;
   const staging = { ...job.staging, schema: "pg_temp" };
+  if (options.mode === "replace" && (await job.run(`SELECT 1 WHERE row_security_active(${oidOf(info)})`)).length > 0)
+    throw job.error(
+      "row-level security may keep the user from deleting its rows",
+      "connect as a user with BYPASSRLS, or use load_mode: atomic_append with a DELETE in before_load",
+    );
   if (options.definition) {
     await job.create(staging, { withKey: false });
     const changes = await job.compare(info, staging);
@@ -118,8 +128,9 @@ function columnClauses(job: LoadJob, { table, added, dropped }: TableChanges): s
   return [...clauses, ...Array.from(remaining, (name) => `DROP ${quoteIdentifier(name)}`)];
 }
 
-/** Finds the objects that ALTER TABLE would drop silently or fail for. */
-async function rejectObstacles(job: LoadJob, { table, dropped, retyped, key }: TableChanges): Promise<void> {
+/** Finds the objects that ALTER TABLE would fail for, drop silently, or pass on to a column with other data. */
+async function rejectObstacles(job: LoadJob, changes: TableChanges): Promise<void> {
+  const { table, added, dropped, retyped, key } = changes;
   const oid = oidOf(table);
   const among = (names: readonly string[]): string =>
     `a.attname = ANY (ARRAY[${names.map(quoteString).join(", ")}]::name[])`;
@@ -134,6 +145,9 @@ async function rejectObstacles(job: LoadJob, { table, dropped, retyped, key }: T
     SELECT pg_describe_object('pg_constraint'::regclass, f.oid, 0) FROM pg_constraint f JOIN pg_constraint p ON p.conindid = f.conindid
     WHERE ${key !== undefined} AND f.contype = 'f' AND p.contype = 'p' AND p.conrelid = ${oid}
     UNION ALL
+    SELECT 'the grant on the column ' || a.attname FROM pg_attribute a
+    WHERE ${added.length > 0} AND a.attrelid = ${oid} AND ${among(dropped)} AND cardinality(a.attacl) > 0
+    UNION ALL
     SELECT 'the inheriting table ' || c.oid::regclass FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
     WHERE inhparent = ${oid} AND NOT c.relispartition
     LIMIT 1`);
@@ -145,7 +159,7 @@ async function mergingRows(
   job: LoadJob,
   info: TableInfo,
   staging: TableName,
-  keys: readonly ForeignKey[],
+  keys: readonly ReferencingKey[],
 ): Promise<LoadPlan> {
   if (!job.canStage)
     throw job.error(
@@ -165,10 +179,10 @@ async function mergingRows(
     const own = await ownRows(job, info);
     // The row locks keep other transactions from adding references after the check.
     await job.run(`SELECT count(*) FROM (SELECT FROM ${own} FOR UPDATE) locked`, `ANALYZE ${name}`);
-    await job.rejectOrphans(
-      keys.map((key) => ({ ...key, parent: name, child: key.child === key.parent ? name : key.child })),
-    );
-    const matches = keys[0]!.columns.map(([, column]) => `t.${column} = s.${column}`).join(" AND ");
+    const staged = keys.map((key) => ({ ...key, parent: name, child: key.child === key.parent ? name : key.child }));
+    await job.rejectOrphans(staged);
+    await rejectMovedValues(job, own, staged);
+    const matches = sameValues(keys[0]!);
     const fixed = info.columns.filter(({ identity }) => identity).map((column) => quoteIdentifier(column.name));
     const columns = (await job.transferredColumns((await job.describe(staging))!)).filter(
       (column) => !fixed.includes(column),
@@ -188,21 +202,49 @@ async function mergingRows(
   return { into: staging, canCopy: true, commit };
 }
 
+/** Rows are merged by the first key. The action of another key would run if its value moved to another row. */
+async function rejectMovedValues(
+  job: LoadJob,
+  own: string,
+  [first, ...others]: readonly ReferencingKey[],
+): Promise<void> {
+  for (const key of others.filter(({ cascades }) => cascades)) {
+    const references = key.columns.map(([from, to]) => `c.${from} = t.${to}`).join(" AND ");
+    const stays = `SELECT FROM ${key.parent} s WHERE ${sameValues(first!)} AND ${sameValues(key)}`;
+    const moved = await job.run(
+      `SELECT 1 FROM ${key.child} c JOIN ${own} t ON ${references} WHERE NOT EXISTS (${stays}) LIMIT 1`,
+    );
+    if (moved.length === 0) continue;
+    const identity = first!.columns.map(([, column]) => column).join(", ");
+    throw job.error(
+      `the foreign key ${key.name} would change rows of ${key.child}, because a value that they reference has another ${identity} in the input`,
+      `include each row's present ${identity} in the input, or remove the ON DELETE and ON UPDATE actions of that key`,
+    );
+  }
+}
+
+/** Compares the referenced columns of the table `t` and the staging table `s`. */
+function sameValues({ columns }: ForeignKey): string {
+  return columns.map(([, column]) => `t.${column} = s.${column}`).join(" AND ");
+}
+
 /** The foreign keys that reference the table, those on its primary key first. */
-async function referencingKeys(job: LoadJob, info: TableInfo): Promise<ForeignKey[]> {
+async function referencingKeys(job: LoadJob, info: TableInfo): Promise<ReferencingKey[]> {
   const columnName = (table: string, number: string): string =>
     `(SELECT quote_ident(attname) FROM pg_attribute WHERE attrelid = ${table} AND attnum = ${number})`;
   const rows = await job.run(`
     SELECT conname, conrelid::regclass, confrelid::regclass,
-      (SELECT json_agg(ARRAY[${columnName("conrelid", "k.child")}, ${columnName("confrelid", "k.parent")}]) FROM unnest(conkey, confkey) k(child, parent))
+      (SELECT json_agg(ARRAY[${columnName("conrelid", "k.child")}, ${columnName("confrelid", "k.parent")}]) FROM unnest(conkey, confkey) k(child, parent)),
+      (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd'))::int
     FROM pg_constraint JOIN pg_index ON indexrelid = conindid
     WHERE contype = 'f' AND (confrelid = ${oidOf(info)} OR (conparentid = 0 AND confrelid IN (SELECT relid FROM pg_partition_tree(${oidOf(info)}))))
     ORDER BY indisprimary DESC, conname`);
-  return rows.map(([name, child, parent, columns]) => ({
+  return rows.map(([name, child, parent, columns, cascades]) => ({
     name: name!,
     child: child!,
     parent: parent!,
     columns: JSON.parse(columns!) as ForeignKey["columns"],
+    cascades: cascades === "1",
   }));
 }
 

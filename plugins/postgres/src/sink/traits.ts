@@ -15,17 +15,19 @@ SELECT $1::text::regclass::oid,
   (SELECT min('the trigger ' || tgname) FROM tree JOIN pg_trigger ON tgrelid = id WHERE tgenabled = 'O' AND NOT tgisinternal),
   (SELECT min('the rule ' || rulename) FROM tree JOIN pg_rewrite ON ev_class = id WHERE ev_enabled = 'O' AND ev_type <> '1'),
   (SELECT min('the constraint ' || conname) FROM tree JOIN pg_trigger ON tgrelid = id
-    JOIN pg_constraint c ON c.oid = tgconstraint WHERE tgenabled = 'O')`;
+    JOIN pg_constraint c ON c.oid = tgconstraint WHERE tgenabled = 'O'),
+  row_security_active($1::text::regclass)`;
 
 export async function traitsOf(client: pg.ClientBase, name: TableName): Promise<TableTraits | undefined> {
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
-  const [id, isMarked, columns, trigger, rule, constraint] = (await rawRows(client, TRAITS, [sql]))[0]!;
+  const [id, isMarked, columns, trigger, rule, constraint, hidesRows] = (await rawRows(client, TRAITS, [sql]))[0]!;
   return {
     id: id!,
     isMarked: isMarked === "t",
     columns: JSON.parse(columns ?? "[]") as string[],
     trigger: trigger ?? rule ?? undefined,
     constraint: constraint ?? undefined,
+    hidesRows: hidesRows === "t",
   };
 }

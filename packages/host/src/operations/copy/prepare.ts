@@ -23,7 +23,7 @@ import {
   type ResumeKind,
   resumeInput,
   resumesByDefault,
-  withoutDeadLetters,
+  withoutRecovery,
   withoutPosition,
 } from "./resume.ts";
 
@@ -88,7 +88,7 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
   let from = options.resume === false ? withoutPosition(input, registry) : input;
   let resume: ResumeKind = "off";
   if (options.resume ?? resumesByDefault(input, registry)) {
-    const destination = withoutDeadLetters(plain, registry);
+    const destination = withoutRecovery(plain, registry);
     // The id excludes secrets, and only a checked route identifies them.
     const draft = check(resumeInput(input, COPY_ROUTE, output, registry).input, destination);
     const id = copyIdentity({ source: unfiltered, destination, filter }, draft.plan);

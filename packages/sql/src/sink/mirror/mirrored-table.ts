@@ -68,9 +68,14 @@ export class MirroredTable {
     return !this.record.hasOtherRows && this.record.sources?.length === 1;
   }
 
-  /** A trigger or constraint that would change or reject the source's rows, with the remedy. */
+  /** A trigger, constraint or policy that would change or reject the source's rows, with the remedy. */
   get obstacle(): { readonly reason: string; readonly hint: string } | undefined {
     const { database, replicaError } = this.owner;
+    if (this.traits?.hidesRows)
+      return {
+        reason: "row-level security may keep the user from changing its rows",
+        hint: "connect as a user with BYPASSRLS, or as the table's owner unless it has FORCE ROW LEVEL SECURITY",
+      };
     const object = this.traits?.trigger ?? this.traits?.constraint;
     if (object === undefined) return undefined;
     const hint = `drop ${object}, and create it again when you switch over`;

@@ -100,6 +100,7 @@ export class TableSchema {
       inferred: new Map(state.inferred),
       untyped: source?.untyped === true,
       rejectsRounding: isStrict || state.isCreated === true || isMirror(config) || mirrored !== undefined,
+      rejectsAllRounding: mirrored !== undefined,
       isStrict,
       rejectFields: rejectsFields ? (fields) => this.rejectionOf(fields) : undefined,
     };
