@@ -68,7 +68,7 @@ export interface FieldOptions {
   /** Identifies the pass over a snapshot within which rows are numbered. */
   readonly pass?: number;
   /** Set for a stream whose positions a sink stores. */
-  readonly partition?: LogPartition | undefined;
+  readonly partition?: Pick<LogPartition, "deliver" | "ack"> | undefined;
 }
 
 const DIGITS = Buffer.from("0123456789abcdef");

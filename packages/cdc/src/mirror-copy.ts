@@ -1,6 +1,7 @@
 import type { OpenContext } from "@mqb/sdk";
 import { mirrorTargets, sourceTableName } from "@mqb/sql";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
+import { CopyPartition } from "./partition.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
 
 export type MirrorContext = Pick<OpenContext, "clock" | "log" | "local" | "route">;
@@ -52,7 +53,7 @@ export class MirrorCopy {
     state.invalidate(table, "its copy was interrupted");
     await state.save();
     return new SnapshotConsumer({
-      reader: { ...reader, close: async () => {} },
+      reader: { ...reader, fields: { ...reader.fields, partition: new CopyPartition() }, close: async () => {} },
       scans: [{ ...table, truncate }],
       rows: this.rows,
       clock: context.clock,

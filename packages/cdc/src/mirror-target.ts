@@ -1,7 +1,18 @@
 import { randomInt } from "node:crypto";
 import { endOfInput, type OpenContext, sessionKey } from "@mqb/sdk";
-import { type Dialect, findSwitchover, MARKER_TABLE, mirrorTargets, type SourceTable, sourceTableName } from "@mqb/sql";
+import {
+  type Dialect,
+  findSwitchover,
+  MARKER_TABLE,
+  mirrorName,
+  mirrorTargets,
+  quoteString,
+  type SourceTable,
+  sourceTableName,
+} from "@mqb/sql";
+import type { CaptureConfig } from "./config.ts";
 import { cdcErrors } from "./errors.ts";
+import type { CaptureSource } from "./source.ts";
 
 type Context = Pick<OpenContext, "local" | "route">;
 
@@ -43,23 +54,22 @@ const HAS_STARTED = sessionKey("started before a switchover");
 /**
  * Keeps a mirror away from a target that the application owns since `mqb switchover`. A route that was running at the
  * time ends, and any other fails. Call it before anything is created, and again with the tables once the lease is held.
- * @param owner The slot or cursor of the mirror.
  */
 export async function rejectSwitchedOver(
-  context: Context & Pick<OpenContext, "session" | "log">,
-  owner: string,
+  { context, owner, target }: Pick<CaptureSource<CaptureConfig>, "context" | "owner" | "target">,
   tables: readonly SourceTable[] = [],
 ): Promise<void> {
+  const mirror = mirrorName(owner, target);
   for (const { database, tableFor } of mirrorTargets(context)) {
-    const marker = await findSwitchover(database, owner, tables.map(sourceTableName).map(tableFor));
+    const marker = await findSwitchover(database, mirror, tables.map(sourceTableName).map(tableFor));
     if (!marker) continue;
     const error = cdcErrors.SWITCHED_OVER(
       { target: database.target, time: marker.time },
       {
-        hint: `to mirror into these tables again, run in the target: DELETE FROM ${MARKER_TABLE} WHERE mirror = '${marker.mirror}'`,
+        hint: `to mirror into these tables again, run in the target: DELETE FROM ${MARKER_TABLE} WHERE mirror = ${quoteString(marker.mirror)}`,
       },
     );
-    if (marker.mirror !== owner || !context.session.has(HAS_STARTED)) throw error;
+    if (marker.mirror !== mirror || !context.session.has(HAS_STARTED)) throw error;
     context.log.warn(error.message);
     throw endOfInput();
   }

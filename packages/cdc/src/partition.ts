@@ -54,6 +54,21 @@ export class LogPartition implements SourcePartition {
   }
 }
 
+/** The rows of one copy of a table, numbered so that a sink can recognize those that are redelivered after a nack. */
+export class CopyPartition implements SourcePartition {
+  readonly id = "copy";
+  readonly isTransient = true;
+  settled: OffsetRange | undefined;
+
+  deliver({ base }: ChangeChunk, from: number): BatchPositions {
+    return (index) => ({ partition: this, offset: BigInt(base + from + index) });
+  }
+
+  ack({ base }: ChangeChunk, row: number): void {
+    this.settled = { from: 0n, to: BigInt(base + row + 1) };
+  }
+}
+
 function offsetAt({ lsns, ordinals }: ChangeChunk, row: number): bigint {
   return (lsns[row]! << ORDINAL_BITS) + BigInt(ordinals[row]!);
 }

@@ -42,11 +42,13 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
   readonly target: string;
   /** Absent until the connector opens it, and without a `checkpoint_store`. */
   checkpoint: ChangeCheckpoint | undefined;
-  private readonly owner: string;
+  /** The last position that a stream of this source has written to the checkpoint, or 0. */
+  storedPosition = 0n;
+  /** The slot or cursor that owns the position. */
+  readonly owner: string;
   /** Set by `fence`. */
   private partition: LogPartition | undefined;
 
-  /** @param owner The slot or cursor that owns the position. */
   constructor(config: Config, context: OpenContext, target: string, owner: string) {
     this.config = config;
     this.context = context;
@@ -133,6 +135,7 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
     const write = async (confirmed: bigint): Promise<void> => {
       await beforeCheckpoint?.(confirmed);
       await checkpoint!.writePosition(names.formatPosition(confirmed), server);
+      this.storedPosition = confirmed;
     };
     const description = `the position of ${this.owner} in the log of ${target}`;
     const checkpointer = checkpoint && new LatestWriter(write, context.log, description);

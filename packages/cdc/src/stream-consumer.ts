@@ -72,8 +72,8 @@ export interface StreamSetup {
  * reader has reached `end`; a later nack makes rows ready again.
  *
  * Invariants:
- * - The session, the server and the checkpoint only ever receive `log.confirmed`, in that order, so none of them is ahead
- *   of an unacked change.
+ * - The session, the server and the checkpoint only ever receive `log.confirmed`, so none of them is ahead of an unacked
+ *   change.
  * - An ack that ends inside a transaction is kept only in the session. A reconnect skips those rows; a restart repeats them.
  * - A nack redelivers from memory and does not involve the server.
  */
@@ -83,6 +83,7 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
   private failure: Error | undefined;
   /** The last position that was passed to the checkpointer. */
   private saved: bigint;
+  private saving: Promise<void> | undefined;
   /** The last commit contained a nack. */
   private hasNacked = false;
 
@@ -132,9 +133,11 @@ export class StreamConsumer extends LogConsumer implements StreamHost {
   }
 
   async savePosition(): Promise<void> {
-    if (this.log.confirmed <= this.saved) return;
-    this.saved = this.log.confirmed;
-    await this.setup.checkpointer?.save(this.saved);
+    if (this.log.confirmed > this.saved) {
+      this.saved = this.log.confirmed;
+      this.saving = this.setup.checkpointer?.save(this.saved);
+    }
+    await this.saving;
   }
 
   protected get isFinished(): boolean {

@@ -27,7 +27,7 @@ export { TableStore } from "./state/table-store.ts";
 export { type MysqlQuoting, sqlSegments } from "./statement/lexer.ts";
 export { withPlaceholders } from "./statement/parse.ts";
 export type * from "./switchover/contract.ts";
-export { findSwitchover, MARKER_TABLE } from "./switchover/marker.ts";
+export { findSwitchover, MARKER_TABLE, mirrorName } from "./switchover/marker.ts";
 export { switchOver } from "./switchover/switchover.ts";
 export {
   mirrorTableName,

@@ -122,3 +122,31 @@ it("copies nothing again after DML and harmless DDL, and adds a column that no c
   expect(await mirror.targetRows("t")).toEqual(["1|2|NULL", "2|2|NULL"]);
   expect(await mirror.targetRows("parted")).toHaveLength(9);
 });
+
+it("copies the tables again when the target was restored to a state that the slot has passed", TIMEOUT, async () => {
+  const mirror = await createMirror("postgres", "postgres", "CREATE TABLE t (id int PRIMARY KEY)");
+  const { target, route } = mirror;
+  route.input.postgres_cdc!.checkpoint_store = `${target.url}?table=mqb_state`;
+  const tables = ["t", "mqb_state", "mqb_positions", "mqb_tables"];
+  await mirror.expectMirrored("t");
+  for (const table of tables) await target.query(`CREATE TABLE old_${table} AS TABLE ${table}`);
+  await mirror.write("INSERT INTO t VALUES (1)");
+  await mirror.expectMirrored("t");
+  for (const table of tables)
+    for (const sql of [`DELETE FROM ${table}`, `INSERT INTO ${table} TABLE old_${table}`]) await target.query(sql);
+  await mirror.expectMirrored("t");
+});
+
+it("stores each row of a copy once when another output fails", TIMEOUT, async () => {
+  const mirror = await createMirror(
+    "postgres",
+    "postgres",
+    "CREATE TABLE keyless AS SELECT generate_series(1, 3) AS id",
+    "ALTER TABLE keyless REPLICA IDENTITY FULL",
+  );
+  const middlewares = [{ random_panic: { mode: "nack", trigger_on_message: 1 } }];
+  const output = { fanout: [mirror.route.output, { null: {}, middlewares }] };
+  const { running } = await run({ ...mirror.route, output }, { exit_on_empty: true, allow_fault_injection: true });
+  expect(await running.done).toMatchObject({ outcome: "completed", accounting: { nacked: 3 } });
+  expect(await mirror.targetRows("keyless")).toEqual(["1", "2", "3"]);
+});

@@ -150,3 +150,14 @@ it.each([
     expect(await source.query("SELECT count(*) FROM c")).toEqual(["3"]);
   },
 );
+
+it("keeps apart the mirrors of two sources that have the same cursor", TIMEOUT, async () => {
+  const first = await createMirror("mariadb", "sqlite", "CREATE TABLE a (id int PRIMARY KEY)");
+  const second = await createMirror("mariadb", "sqlite", "CREATE TABLE b (id int PRIMARY KEY)");
+  second.route.output = first.route.output;
+  for (const { route } of [first, second]) await drain(route);
+  expect(await switchMirror(first)).toMatchObject({ outcome: "switched" });
+  await second.write("INSERT INTO b VALUES (1)");
+  expect(await switchMirror(second)).toMatchObject({ outcome: "switched" });
+  expect(await first.target.query("SELECT id FROM b")).toEqual(["1"]);
+});

@@ -15,6 +15,8 @@ export interface SourcePartition {
   readonly incarnation?: string | undefined;
   /** Several processes read it at the same time, so none of them excludes the others. */
   readonly isShared?: boolean | undefined;
+  /** Its offsets are valid only for this object, as in a mirror's copy of a table, so a sink must not store them. */
+  readonly isTransient?: boolean | undefined;
   /** The greatest `SourcePosition.time` among the messages that were read so far. */
   readonly latestTime?: number | undefined;
   /** The acked prefix, from the offset at which reading began. No message before its end may still have to be written. */
@@ -50,7 +52,7 @@ export interface SourcePosition {
   readonly part?: { readonly split: string; readonly index: number } | undefined;
 }
 
-/** Returns `undefined` for a message that must be written whatever a sink has stored, such as a row of a snapshot. */
+/** Returns `undefined` for a message that must be written whatever a sink has stored, such as a row of a `capture_all` snapshot. */
 export type BatchPositions = (index: number) => SourcePosition | undefined;
 
 /** The positions of a batch that no source has read, such as replayed dead letters. */

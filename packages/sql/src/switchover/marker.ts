@@ -5,12 +5,17 @@ export const MARKER_TABLE = "mqb_switchovers";
 
 /** The record of a switchover in its target. It keeps every mirror away from the tables, which the application now owns. */
 export interface SwitchoverMarker {
-  /** The slot or cursor of the mirror. */
+  /** See `mirrorName`. */
   readonly mirror: string;
   /** An RFC 3339 timestamp. */
   readonly time: string;
   /** The target tables. */
   readonly tables: readonly TableName[];
+}
+
+/** The mirrors of two servers into one target can have the same slot or cursor. */
+export function mirrorName(owner: string, origin: string): string {
+  return `${owner} of ${origin}`;
 }
 
 /** Returns the switchover of this mirror, or of any of these target tables. Creates nothing. */
@@ -36,7 +41,7 @@ export async function findSwitchover(
 export async function createMarkerTable(database: SqlDatabase): Promise<void> {
   if (await hasMarkerTable(database)) return;
   const text = database.dialect === "mysql" ? "LONGTEXT" : "TEXT";
-  const columns = `mirror VARCHAR(255) PRIMARY KEY, switched_at VARCHAR(32) NOT NULL, table_names ${text} NOT NULL`;
+  const columns = `mirror VARCHAR(700) PRIMARY KEY, switched_at VARCHAR(32) NOT NULL, table_names ${text} NOT NULL`;
   const { tableOptions = "" } = await database.schemaDialect();
   await database.execute(`CREATE TABLE IF NOT EXISTS ${MARKER_TABLE} (${columns})${tableOptions}`, []);
 }

@@ -9,7 +9,7 @@ import { type TableReport, verifyPair } from "../verify/verify.ts";
 import type { ControlContext, MirrorControl } from "./contract.ts";
 import { type CounterPlan, counterName, planCounters } from "./counter-plan.ts";
 import { checkForeignKeys } from "./foreign-keys.ts";
-import { createMarkerTable, findSwitchover, type SwitchoverMarker, writeMarker } from "./marker.ts";
+import { createMarkerTable, findSwitchover, mirrorName, type SwitchoverMarker, writeMarker } from "./marker.ts";
 import { findOmissions, someOf } from "./omissions.ts";
 import { existingStateTables, removeTargetState, targetStateProblems } from "./target-state.ts";
 
@@ -70,6 +70,7 @@ class Switchover {
   private readonly control: MirrorControl;
   private readonly source: OpenDatabase;
   private readonly target: OpenDatabase;
+  private readonly mirror: string;
   private readonly report: SwitchoverReport = {
     outcome: "refused",
     problems: [],
@@ -85,11 +86,12 @@ class Switchover {
     this.control = control;
     this.source = source;
     this.target = target;
+    this.mirror = mirrorName(control.owner, source.database.target);
   }
 
   async run(): Promise<SwitchoverReport> {
     const { report, control, target } = this;
-    const earlier = await findSwitchover(target.database, control.owner, []);
+    const earlier = await findSwitchover(target.database, this.mirror, []);
     const marker = earlier ?? (await this.verifyAndCommit());
     if (!marker) return report;
     report.outcome = earlier ? "resumed" : "switched";
@@ -97,7 +99,7 @@ class Switchover {
     // Removing the checkpoint creates its table if that is missing.
     const existing = await existingStateTables(target.database);
     report.removed.push(...(await control.remove()));
-    for (const table of await removeTargetState(target.database, this.options.route, marker))
+    for (const table of await removeTargetState(target.database, this.options.route, control.owner, marker))
       if (existing.includes(table)) report.removed.push(`the target's table ${table}`);
     return report;
   }
@@ -136,7 +138,7 @@ class Switchover {
       report.notes.push(`the target has no sequence or counter in place of ${someOf(plan.unmatched.map(counterName))}`);
     report.notes.push(...omissions);
     const time = new Date(clock.now()).toISOString();
-    const marker = { mirror: control.owner, time, tables: pairs.map((pair) => pair.target) };
+    const marker = { mirror: this.mirror, time, tables: pairs.map((pair) => pair.target) };
     await writeMarker(target.database, marker);
     return marker;
   }
@@ -151,7 +153,7 @@ class Switchover {
   private async requireMirror(pairs: readonly TablePair[]): Promise<void> {
     const { database } = this.target;
     const names = pairs.map((pair) => pair.target);
-    const other = await findSwitchover(database, this.control.owner, names);
+    const other = await findSwitchover(database, this.mirror, names);
     if (other)
       throw errors.SWITCHOVER({
         reason: `the mirror ${other.mirror} was switched over to these tables at ${other.time}`,

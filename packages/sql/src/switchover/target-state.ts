@@ -26,9 +26,10 @@ export async function targetStateProblems(database: SqlDatabase): Promise<string
 export async function removeTargetState(
   database: SqlDatabase,
   route: string,
-  { mirror, tables }: SwitchoverMarker,
+  owner: string,
+  { tables }: SwitchoverMarker,
 ): Promise<string[]> {
-  await PositionTable.remove(database, route, (partition) => partition.endsWith(`/${mirror}`));
+  await PositionTable.remove(database, route, (partition) => partition.endsWith(`/${owner}`));
   for (const table of tables) await TableRegistry.remove(database, table);
   const dropped: string[] = [];
   for (const table of await existingStateTables(database)) {

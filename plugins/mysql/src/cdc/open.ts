@@ -3,7 +3,7 @@ import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { sourceTableName, type TablePatterns } from "@mqb/sql";
 import { parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";
-import { type CdcConfig, sourceName } from "./config.ts";
+import type { CdcConfig } from "./config.ts";
 import { openMirror } from "./mirror/open-mirror.ts";
 import { connectCdc, Resources } from "./resources.ts";
 import { checkServer, committedEnd, endOfLog } from "./server.ts";
@@ -15,7 +15,7 @@ const CHECKED_CASCADES = sessionKey("checked cascades");
 export async function openCdc(config: CdcConfig, context: OpenContext): Promise<Consumer> {
   const resources = new Resources(config, context, await connectCdc(config, context));
   try {
-    if (resources.consume === "mirror") await rejectSwitchedOver(context, sourceName(config));
+    if (resources.consume === "mirror") await rejectSwitchedOver(resources);
     await resources.openCheckpoint();
     if (resources.consume !== "snapshot") await resources.acquire();
     const patterns = await resources.withSession((session) => tablePatterns(session, config));

@@ -15,6 +15,8 @@ import type { TableLoad } from "../load/contract.ts";
 import { beginLoad } from "../load/table-load.ts";
 import { isMirror } from "../mode.ts";
 import type { TableSetup } from "../open-table.ts";
+import { Coverage } from "../position/coverage.ts";
+import { writeUncovered } from "../position/positioned-write.ts";
 import { TableSchema } from "../schema/table-schema.ts";
 import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";
 import { TableRegistry } from "./registry.ts";
@@ -38,13 +40,14 @@ export class TableCopy {
   private plan: CopyPlan | undefined;
   private load: TableLoad | undefined;
   private hasGaps = false;
+  private coverage: Coverage | undefined;
 
   constructor(setup: CopySetup) {
     this.setup = setup;
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    const { context, stream, table } = this.setup;
+    const { context, table } = this.setup;
     // The truncate event comes first, and the load replaces the rows even if a filter has removed it.
     const skipped = batch.metadata(0).get(CHANGE_METADATA.operation) === "truncate" ? 1 : 0;
     if (skipped === batch.length) return undefined;
@@ -52,7 +55,7 @@ export class TableCopy {
     let outcomes: readonly Outcome[] | undefined;
     try {
       if (!this.plan) await this.start(rows);
-      outcomes = await (this.load ?? stream).send(rows, signal);
+      outcomes = await this.writeOnce(rows, signal);
     } catch (error) {
       this.hasGaps = true;
       throw error;
@@ -87,6 +90,24 @@ export class TableCopy {
     const { database, source, table } = this.setup;
     const { known = [] } = table.record;
     if (!known.some((other) => isSame(other, source))) await table.update(database, { known: [...known, source] });
+  }
+
+  /** A row arrives again if another output of the route has failed, or an earlier row of its batch. */
+  private async writeOnce(rows: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const { context, stream, table } = this.setup;
+    const send = (part: MessageBatch) => (this.load ?? stream).send(part, signal);
+    const partition = context.positionLink?.isIntact ? rows.positions?.(0)?.partition : undefined;
+    if (!partition) return await send(rows);
+    const coverage = (this.coverage ??= new Coverage(partition, undefined));
+    coverage.advance();
+    const positions = Array.from({ length: rows.length }, (_, index) => rows.positions!(index));
+    return await writeUncovered(rows, positions, new Map([[partition, coverage]]), {
+      target: table.target,
+      stopsAtFailure: context.stopsAtFailure === true,
+      sequenceOf: () => undefined,
+      onSkip() {},
+      send,
+    });
   }
 
   private async start(rows: MessageBatch | undefined): Promise<void> {

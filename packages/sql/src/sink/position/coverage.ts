@@ -78,9 +78,9 @@ export class Coverage {
     if (sequence !== undefined) this.last.set(sequence, offset);
   }
 
-  /** Takes over the acked prefix of the source, and returns the text to store. */
-  serialize(): string {
-    const { incarnation, latestTime, settled } = this.partition;
+  /** Takes over the acked prefix of the source. */
+  advance(): void {
+    const { latestTime, settled } = this.partition;
     if (latestTime !== undefined) this.latestTime = Math.max(latestTime, this.latestTime ?? latestTime);
     if (settled) {
       // An earlier reader has settled what it wrote before this one's first offset.
@@ -90,8 +90,13 @@ export class Coverage {
       this.settledEnd = settled.to;
       this.settled.limitRanges(MAX_SETTLED_RANGES);
     }
+  }
+
+  /** Advances, and returns the text to store. */
+  serialize(): string {
+    this.advance();
     return JSON.stringify({
-      incarnation,
+      incarnation: this.partition.incarnation,
       latestTime: this.latestTime,
       settledEnd: this.settledEnd?.toString(),
       settled: this.settled.toJSON(),

@@ -8,7 +8,6 @@ import {
 } from "@mqb/cdc";
 import { type Consumer, describeError } from "@mqb/sdk";
 import type { TablePatterns } from "@mqb/sql";
-import { sourceName } from "../config.ts";
 import type { Resources } from "../resources.ts";
 import { committedEnd, type Server } from "../server.ts";
 import { History } from "./history.ts";
@@ -31,7 +30,7 @@ export async function openMirror(resources: Resources, server: Server, patterns:
   if (startsOver) history.prune();
   const source = new MysqlMirrorSource({ resources, server, patterns, state, history });
   const tables = await source.listTables();
-  await rejectSwitchedOver(context, sourceName(config), tables);
+  await rejectSwitchedOver(resources, tables);
   await resources.withSession((session) => rejectSelfMirror(context, SERVER_LOCK, tables, (sql) => session.query(sql)));
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   const [unmatched] = source.unmatched;

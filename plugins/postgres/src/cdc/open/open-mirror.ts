@@ -10,6 +10,7 @@ import type { Consumer } from "@mqb/sdk";
 import { sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
+import { parseLsn } from "../server/lsn.ts";
 import { syncPublications } from "../server/publication.ts";
 import { findSelectedTables, type SelectedTable } from "../server/selected-tables.ts";
 import { identifyServer } from "../server/server.ts";
@@ -37,7 +38,7 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
   const found = await existingSlot(admin, config, target);
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   if (state.isNew && unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
-  await rejectSwitchedOver(context, slot, tables);
+  await rejectSwitchedOver(resources, tables);
   await rejectSelfMirror(context, DATABASE_LOCK, tables, (sql) => admin.query(sql));
   await publishSelectedTables(resources, admin, tables);
   if (!found) {
@@ -51,6 +52,7 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
     // The slot shows that an earlier run has written to the target.
     for (const table of tables) state.invalidate(table, "the replication slot exists, but no state was stored");
   }
+  if (found?.confirmed) await copyAfterGap(resources, state, found.confirmed, server);
   const catalog = new MirrorCatalog(state);
   const snapshots = new ExactSnapshots(resources);
   return MirrorConsumer.open({
@@ -84,6 +86,20 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
       close: () => resources.dispose(),
     },
   });
+}
+
+/** The server cannot send the changes before the position of the slot, which a restored target needs again. */
+async function copyAfterGap(
+  { checkpoint }: Resources,
+  state: MirrorState,
+  confirmed: string,
+  server: string,
+): Promise<void> {
+  const stored = await checkpoint?.readPosition(parseLsn);
+  if (!checkpoint || (stored?.server === server && stored.value >= parseLsn(confirmed)!)) return;
+  state.invalidateAll("the slot is ahead of the stored position, as after a restore of the target");
+  await state.save();
+  await checkpoint.writePosition(confirmed, server);
 }
 
 /** Publishes the tables in a way that cannot make the source reject writes. Returns those that are published. */

@@ -59,6 +59,8 @@ export async function openStream(
     isTemporary: config.temporary_slot === true && !context.readOnly,
     log: context.log,
     serverEnd: () => resources.withConnection(currentPosition),
+    // A slot that is ahead of a mirror's checkpoint then proves that changes are missing.
+    stored: isMirror && resources.checkpoint && !context.readOnly ? () => resources.storedPosition : undefined,
     types: resources.types,
     async queryCatalog(table) {
       const withKey = async (other: pg.Client): Promise<RelationMessage> => {

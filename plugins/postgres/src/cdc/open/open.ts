@@ -66,7 +66,7 @@ async function withResources<T>(
 async function open(resources: Resources, admin: pg.Client, table: string | undefined): Promise<Consumer> {
   const { config, consume, target } = resources;
   if (consume !== "snapshot") await checkServer(admin, target);
-  if (consume === "mirror") await rejectSwitchedOver(resources.context, resources.slot);
+  if (consume === "mirror") await rejectSwitchedOver(resources);
   await resources.openCheckpoint();
   if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {

@@ -7,6 +7,8 @@ export interface KeepAliveSetup extends Heartbeat {
   readonly clock: Clock;
   /** Queries the end of the server's log on another connection. */
   readonly serverEnd: () => Promise<bigint>;
+  /** Returns the position in the checkpoint. If set, the slot never passes it. */
+  readonly stored?: (() => bigint) | undefined;
 }
 
 /** The minimum interval between updates of an idle slot. */
@@ -24,6 +26,7 @@ export class KeepAlive {
   private readonly host: StreamHost;
   private sent = 0n;
   private sentAt = 0;
+  private flushed = 0n;
   private receivedAtLastTick: number | undefined;
   private silentTicks = 0;
   private end: bigint;
@@ -99,7 +102,18 @@ export class KeepAlive {
   confirm(wantsReply = false): void {
     this.sent = this.log.confirmed;
     this.sentAt = this.setup.clock.monotonic();
-    this.stream.confirm(this.sent, wantsReply);
+    const stored = this.setup.stored?.() ?? this.sent;
+    // A server that shuts down waits for the flushed position, or for the received one if that is all it gets.
+    const flushed = stored >= this.sent || stored > this.flushed ? stored : 0n;
+    this.flushed = stored;
+    this.stream.confirm(this.sent, wantsReply, flushed < this.sent ? flushed : this.sent);
+  }
+
+  /** Lets a slot that follows the checkpoint advance, also while only other tables change. */
+  async storeAndConfirm(): Promise<void> {
+    if (!this.setup.stored) return;
+    await this.host.savePosition();
+    if (this.setup.stored() > this.flushed) this.confirm();
   }
 
   private tick(): void {
@@ -113,6 +127,7 @@ export class KeepAlive {
     if (stream.isReading && sinceMs > idleTimeoutMs && this.silentTicks >= TICKS)
       return void this.host.fail(errors.TIMEOUT({ target, reason: `no data for ${Math.round(sinceMs)} ms` }));
     this.confirm(stream.isReading && sinceMs > tickMs / 2);
+    void this.storeAndConfirm();
     if (!stream.isReading) void this.pollServerEnd();
     this.cancelTick = clock.timer(tickMs, () => this.tick());
   }

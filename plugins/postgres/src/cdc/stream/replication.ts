@@ -134,11 +134,15 @@ export class Replication {
     return !this.isPaused;
   }
 
-  /** Confirms all changes before `lsn`. `wantsReply` requests an immediate keepalive message. */
-  confirm(lsn: bigint, wantsReply = false): void {
+  /**
+   * Confirms all changes before `lsn`. `wantsReply` requests an immediate keepalive message.
+   * @param flushed The slot advances to this position. 0 leaves it where it is.
+   */
+  confirm(lsn: bigint, wantsReply = false, flushed = lsn): void {
     if (this.state !== "streaming") return;
     const { update } = this;
-    for (const at of [6, 14, 22]) update.writeBigUInt64BE(lsn, at);
+    for (const at of [6, 22]) update.writeBigUInt64BE(lsn, at);
+    update.writeBigUInt64BE(flushed, 14);
     update.writeBigInt64BE(BigInt(Math.max(0, this.clock.now() - EPOCH_MS)) * 1000n, 30);
     update[38] = wantsReply ? 1 : 0;
     // Copy the buffer, because the socket may still hold it during the next call.

@@ -89,7 +89,8 @@ export class SlotReader implements LogReader {
 
   /** If the stream has failed, the next one resumes from the session. */
   confirm(): void {
-    this.keepAlive.confirm();
+    if (this.setup.stored) void this.keepAlive.storeAndConfirm();
+    else this.keepAlive.confirm();
   }
 
   classify(error: unknown): Error {
@@ -121,7 +122,8 @@ export class SlotReader implements LogReader {
   async close(isSettled: boolean): Promise<void> {
     const { target, slot, isTemporary, log } = this.setup;
     this.stop();
-    this.confirm();
+    if (isSettled) await this.keepAlive.storeAndConfirm();
+    this.keepAlive.confirm();
     // A reconnect needs the slot.
     const drops = isSettled && isTemporary;
     const isDropped = await this.stream.close(drops ? `DROP_REPLICATION_SLOT ${quoteIdentifier(slot)}` : undefined);
