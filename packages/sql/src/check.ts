@@ -40,7 +40,9 @@ const POOL_AND_POLL_OPTIONS = [
 
 const ENDS_TRANSACTION = /^(?:begin|start|commit|end|abort|rollback(?!\s+to\b)|prepare\s+transaction)\b/i;
 const ENDS_MYSQL_TRANSACTION =
-  /^(?:begin|start|commit|rollback(?!\s+to\b)|alter|rename|truncate|(?:create|drop)(?!\s+temporary\b))\b/i;
+  /^(?:begin|start|commit|rollback(?!\s+to\b)|lock|alter|rename|truncate|(?:create|drop)(?!\s+temporary\b))\b/i;
+/** On MySQL, the statements that these run may commit, which would make the rest of the load visible row by row. */
+const RUNS_OTHER_STATEMENTS = /^(?:call|execute|set\s+statement)\b/i;
 
 /** Validates the rules that the schema cannot express, without connecting. */
 export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
@@ -163,11 +165,17 @@ function checkLoad(config: SqlxConfig, driver: SqlDriver | undefined, report: Re
     report.needs("load_mode", "table");
   const ending = driver?.dialect === "mysql" ? ENDS_MYSQL_TRANSACTION : ENDS_TRANSACTION;
   for (const option of scripts) {
-    const verb = splitScript(config[option] as string)
-      .find(({ outline }) => ending.test(outline))
-      ?.outline.split(/\s/)[0];
-    if (verb !== undefined)
-      report.unsupported(option, "it would end the load's transaction", `${verb.toUpperCase()} in ${option}`);
+    const statements = splitScript(config[option] as string, driver?.dialect);
+    const reject = (pattern: RegExp, reason: string): void => {
+      const verb = statements.find(({ outline }) => pattern.test(outline))?.outline.split(/\s/)[0];
+      if (verb !== undefined) report.unsupported(option, reason, `${verb.toUpperCase()} in ${option}`);
+    };
+    reject(ending, "it would end the load's transaction");
+    if (driver?.dialect === "mysql" && option === "before_load")
+      reject(
+        RUNS_OTHER_STATEMENTS,
+        "it could commit the load before its rows are written; list the statements instead",
+      );
   }
 }
 

@@ -5,6 +5,7 @@ import {
   Destination,
   errors as commonErrors,
   kindOf,
+  type MessageBatch,
   type OpenContext,
   type Outcome,
   type Publisher,
@@ -18,6 +19,7 @@ import { driverFor, openDatabase } from "./database.ts";
 import { errors, invalidConfig, rejected } from "./errors.ts";
 import { openLoad } from "./sink/load/load-publisher.ts";
 import { MirrorSink, passiveTarget } from "./sink/mirror/mirror-sink.ts";
+import { TableRegistry } from "./sink/mirror/registry.ts";
 import { changeModeOf, isLoad, isMirror, isTemplated, writesColumns } from "./sink/mode.ts";
 import { openTable, type TableState } from "./sink/open-table.ts";
 import { PositionStore } from "./sink/position/position-store.ts";
@@ -27,9 +29,12 @@ import { mirrorTableName, parseTableName, type TableName, tryParseTableName } fr
 
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 /** A message must not be able to address system catalogs or mqb's own tables. */
-const RESERVED = /^(?:pg_|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|rebuilt|switchovers))/i;
+const RESERVED =
+  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|rebuilt|switchovers))/i;
 
-type Routing = Pick<RoutingSetup, "resolve" | "expected"> & { readonly tableOf?: (source: string) => TableName };
+type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare"> & {
+  readonly tableOf?: (source: string) => TableName;
+};
 /** Returns why a message must not address a table. */
 type TableValidator = (name: TableName) => string | undefined;
 
@@ -69,7 +74,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       const stopsAtFailure = context.stopsAtFailure === true;
       const validate = tableValidator(await shared.value.schemaDialect());
       const routing = isMirror(config)
-        ? bySourceTable(context, mode, dialect, target, validate)
+        ? bySourceTable(context, mode, TableRegistry.forWrites(database, shared.value), dialect, target, validate)
         : byTemplate(config.table!, context, target, validate);
       const isRepeatable = mode === "apply" || config.key != null;
       // Only a copy creates the table of a mirror.
@@ -109,6 +114,7 @@ function tableValidator(dialect: SchemaDialect): TableValidator {
 function bySourceTable(
   context: OpenContext,
   mode: ChangeMode,
+  registry: TableRegistry,
   dialect: string,
   target: string,
   validate: TableValidator,
@@ -117,6 +123,18 @@ function bySourceTable(
   const sources = new Map<string, string>();
   // The tables of a CDC input are part of the configuration. With any other input, a sender chooses them.
   const isForwarded = !context.routeInput?.changes || context.routeInput.forwardsChanges === true;
+  const keyOf = ({ written }: TableName): string => (dialect === "sqlite" ? written.toLowerCase() : written);
+  /** Without schemas, several source tables have one name. The first keeps the table, also after a restart. */
+  const claimTables = async (batch: MessageBatch): Promise<void> => {
+    for (let index = 0; index < batch.length; index++) {
+      const source = batch.metadata(index).get(CHANGE_METADATA.table);
+      if (source === undefined || tables.has(source)) continue;
+      const table = mirrorTableName(source, dialect);
+      const key = keyOf(table);
+      if (sources.has(key) || validate(table) !== undefined) continue;
+      sources.set(key, await registry.claim({ ...table, table: key }, source));
+    }
+  };
   const tableOf = (source: string | undefined): TableName => {
     if (source === undefined) throw errors.NO_DESTINATION({ target });
     let table = tables.get(source);
@@ -124,11 +142,14 @@ function bySourceTable(
     table = mirrorTableName(source, dialect);
     const reason = isForwarded ? validate(table) : undefined;
     if (reason) throw invalidDestination(target, reason);
-    const key = dialect === "sqlite" ? table.written.toLowerCase() : table.written;
-    const other = sources.get(key);
-    if (other !== undefined && isForwarded)
-      throw invalidDestination(target, `${table.written} already receives the changes of ${other}`);
-    if (other !== undefined)
+    const key = keyOf(table);
+    const other = sources.get(key) ?? source;
+    if (other !== source && isForwarded)
+      throw invalidDestination(
+        target,
+        `${table.written} already receives the changes of ${other}, not of ${source}; set table to write them to this or another table`,
+      );
+    if (other !== source)
       throw invalidConfig(`${other} and ${source} would both be written to the table ${table.written} of ${target}`, {
         hint: "mirror each schema into a database of its own",
       });
@@ -138,6 +159,7 @@ function bySourceTable(
   };
   return {
     tableOf,
+    prepare: isForwarded && mode === "apply" && dialect !== "postgres" ? claimTables : undefined,
     resolve(batch, index) {
       const metadata = batch.metadata(index);
       if (mode === "reject") changeToApply(metadata, mode);

@@ -120,9 +120,11 @@ export class CollectionWriter implements Writer<Entry> {
       ? this.insertUntilFailure(collection, operations)
       : writeUnordered(collection, operations));
     await this.updateRereadRows(collection, entries, failures);
+    // A load starts empty and has no redeliveries, so a duplicate is a conflict unless the configuration expects it.
+    const skipsDuplicates = !config.load_mode || config.id_field != null || config.report_outcome;
     return entries.map(({ message }, i) => {
       const error = failures.get(i);
-      if (error && !isDuplicateId(error)) return failed(error);
+      if (error && !(skipsDuplicates && isDuplicateId(error))) return failed(error);
       if (!config.report_outcome) return error ? DEDUPLICATED : ACCEPTED;
       const metadata = { "mongodb.outcome": error ? "existed" : "inserted" };
       return replied(message.with({ payload: Buffer.from(message.payload), metadata }));

@@ -1,4 +1,4 @@
-import { describeError } from "@mqb/sdk";
+import { describeError, Message } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
 import { testBridge, testCollection, testDatabase, WAIT_MS } from "./servers.ts";
 
@@ -24,6 +24,7 @@ async function setUp() {
   return {
     from,
     to,
+    config,
     load: async () => await (await start(config)).done,
     /** Starts a load, and pauses it after its first document. */
     async begin() {
@@ -49,6 +50,16 @@ describe("load_mode: replace", () => {
     expect(await route.done).toMatchObject({ outcome: "completed" });
     expect(await to.documents()).toEqual(await from.documents());
     expect(await definition()).toEqual(before);
+  });
+
+  it("changes nothing if two documents have the same _id", async () => {
+    const { to, config } = await setUp();
+    const handler = (message: Message) => new Message(message.text().replace(/"_id":\d/, '"_id":1'));
+    const route = testBridge().bridge.route("conflict", config, { handler });
+    await route.start();
+    const { error } = await route.done;
+    expect(describeError(error)).toContain("duplicate key");
+    expect(await to.documents()).toEqual(OLD);
   });
 
   it("changes nothing if a document is rejected, or if a later load has taken over", async () => {

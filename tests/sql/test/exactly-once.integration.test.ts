@@ -156,6 +156,21 @@ describe("from Kafka", () => {
     await drain(route);
     expect(await numbers(database)).toEqual([1, 2, 3, 4, 5]);
   });
+
+  it("writes every partition of a rewound group to a table that it creates again", async () => {
+    const [topic, database] = [await createTopic(2), await createDatabase("postgres")];
+    const route = {
+      input: topic.input(),
+      output: sink(database, { table: "t", columns: "auto", auto_create_table: true }),
+    };
+    await topic.send(records(1, 2).map((record, partition) => ({ ...record, partition })));
+    await crash(route);
+    expect(await drain(route)).toMatchObject({ deduplicated: 2 });
+    await database.query("DROP TABLE t");
+    await topic.rewind();
+    await drain({ ...route, batch_size: 1 });
+    expect(await numbers(database)).toEqual([1, 2]);
+  });
 });
 
 it("stores each JetStream message once, and those of a recreated stream too", async () => {
@@ -185,6 +200,21 @@ it("stores each JetStream message once, and those of a recreated stream too", as
   await fill(7);
   await drain(route);
   expect(await numbers(database)).toEqual([1, 1, 2, 3, 4, 5, 6, 7]);
+});
+
+it.each(["mariadb", "sqlite"] as const)("keeps a table of %s for one forwarded source table", async (server) => {
+  const database = await createDatabase(server);
+  const forward = (table: string, n: number) => {
+    const metadata = { "mqb.change.operation": "insert", "mqb.change.table": table, "mqb.change.key": '{"id":1}' };
+    const input = { static: { body: JSON.stringify({ id: 1, n }), raw: true, metadata } };
+    return run({ input, output: { sqlx: { url: database.url, apply_changes: true } }, batch_size: 1 }, { limit: 1 });
+  };
+  await forward("eu.t", 1);
+  expect((await forward("us.t", 2)).error).toContain("t already receives the changes of eu.t");
+  expect(await numbers(database)).toEqual([1]);
+  await database.query("DROP TABLE t");
+  await forward("us.t", 2);
+  expect(await numbers(database)).toEqual([2]);
 });
 
 describe("from a cursor", () => {

@@ -43,6 +43,22 @@ describe("a load into PostgreSQL", () => {
     expect(await rowsOf(db)).toEqual(["2|9", "9|NULL"]);
   });
 
+  it("fails if a value that a cascading key references would move to another row", async () => {
+    const { db, load } = await createLoads(
+      "postgres",
+      "CREATE TABLE t (id int PRIMARY KEY, v text UNIQUE)",
+      "CREATE TABLE by_id (id int REFERENCES t)",
+      "CREATE TABLE by_v (v text REFERENCES t (v) ON UPDATE CASCADE ON DELETE CASCADE)",
+      "INSERT INTO t VALUES (1, 'a')",
+      "INSERT INTO by_v VALUES ('a')",
+    );
+    const moved = { id: 2, v: "a" };
+    for (const rows of [[moved], [...newRows(1), moved]])
+      expect(await load(rows)).toContain("by_v_v_fkey would change rows of by_v");
+    expect(await load([{ id: 1, v: "a" }, ...newRows(2)])).toBe("completed");
+    expect(await db.query("SELECT v FROM by_v")).toEqual(["a"]);
+  });
+
   it("fails instead of reconnecting", async () => {
     const { db, begin } = await createLoads("postgres", TABLE, OLD_ROWS);
     const running = await begin(newRows(3, 4, 5));
@@ -88,6 +104,16 @@ it("rejects settings with which a load would not be atomic or complete", async (
   const dlq = { dlq: { endpoint: { sqlx: { url: "sqlite://x", table: "d", load_mode: "replace" } } } };
   await expect(load([], { load_mode: null, middlewares: [dlq] })).rejects.toThrow("dead letters");
   expect(await load([])).toContain("there is no table");
+});
+
+it("reads scripts by MySQL's rules, and rejects a before_load that could commit", async () => {
+  const { db, load } = await createLoads("mariadb", TABLE, OLD_ROWS);
+  for (const before_load of ["CALL p()", "EXECUTE IMMEDIATE 'TRUNCATE t'", "# note\nTRUNCATE t", "/*!TRUNCATE t*/"])
+    await expect(load(newRows(3), { before_load })).rejects.toThrow("in before_load is not supported");
+  expect(
+    await load(newRows(3), { after_load: "# it's a note\nUPDATE t SET v = 'a\\';b'; /*!UPDATE t SET id = 4*/" }),
+  ).toBe("completed");
+  expect(await rowsOf(db)).toEqual(["4|a';b"]);
 });
 
 describe("mqb copy --overwrite", () => {

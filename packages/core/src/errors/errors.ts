@@ -28,7 +28,7 @@ const DLQ_OR_DROP =
 /** By the location of the failure. `component` is a middleware whose own `on_error` is `fail`. */
 const WAYS_FORWARD = {
   output: `correct the record, add a dlq to the output ${DLQ_OR_DROP}`,
-  input: `correct the record, move the middleware to the output and add a dlq ${DLQ_OR_DROP}`,
+  input: `correct the record, move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
   component:
     "correct the record, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)",
 };

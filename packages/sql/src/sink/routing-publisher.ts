@@ -19,6 +19,8 @@ export interface RoutingSetup {
   readonly target: string;
   /** Returns the table of a message. Throws a permanent error if the message names none. */
   readonly resolve: (batch: MessageBatch, index: number) => TableName;
+  /** Runs before `resolve` is called for the messages of a batch. */
+  readonly prepare?: ((batch: MessageBatch) => Promise<void>) | undefined;
   /** Lists the tables that must exist even if they receive no message. */
   readonly expected: () => Promise<readonly (readonly [TableName, TableDescription])[]>;
   readonly open: (table: TableName) => SqlPublisher;
@@ -43,6 +45,7 @@ export class RoutingPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (this.closing) throw commonErrors.CLOSED({ target: this.setup.target });
     await this.flush();
+    await this.setup.prepare?.(batch);
     const { target, stopsAtFailure, isRepeatable } = this.setup;
     const outcomes = new Array<Outcome | undefined>(batch.length).fill(undefined);
     const routed = this.route(batch, outcomes);

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
-import type { ColumnType } from "@mqb/sdk";
+import { type ColumnType, codeOf } from "@mqb/sdk";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
+import { errors } from "../../errors.ts";
 import type { TableName } from "../../table-name.ts";
 
 const TABLE = "mqb_tables";
@@ -38,6 +39,8 @@ export interface TableRecord {
   readonly hasOtherRows?: boolean | undefined;
   /** A row was dropped or dead-lettered since the last copy, so a missing row proves nothing. */
   readonly hasGaps?: boolean | undefined;
+  /** The source table whose forwarded change events the table receives. */
+  readonly receives?: string | undefined;
   /** The columns whose types mqb inferred from values. */
   readonly inferred?: readonly string[] | undefined;
 }
@@ -114,6 +117,19 @@ export class TableRegistry {
       [JSON.stringify(record), table.written, idOf(table)],
     );
     return record;
+  }
+
+  /** Returns the source table whose forwarded events an existing table receives. Without one, that becomes `source`. */
+  async claim(table: TableName, source: string): Promise<string> {
+    try {
+      const known = (await this.read(table))?.record.receives;
+      if (known === source || (known !== undefined && (await this.database.describe(table)))) return known;
+      await this.update(table, { receives: source });
+    } catch (error) {
+      // A user who may only write to prepared tables has no registry.
+      if (codeOf(error) !== errors.ENVIRONMENT.code) throw error;
+    }
+    return source;
   }
 
   /** @param reason `undefined` clears the mark. */

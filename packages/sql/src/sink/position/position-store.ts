@@ -15,7 +15,8 @@ import {
 import type { SqlxConfig } from "../../config.ts";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, invalidConfig } from "../../errors.ts";
-import { changeModeOf, storedPositionsOf } from "../mode.ts";
+import { parseTableName, type TableName } from "../../table-name.ts";
+import { changeModeOf, isTemplated, storedPositionsOf } from "../mode.ts";
 import { Coverage } from "./coverage.ts";
 import { PositionTable } from "./position-table.ts";
 import { writeUncovered, type WriteSetup } from "./positioned-write.ts";
@@ -54,7 +55,7 @@ export class PositionStore {
     this.context = context;
     this.link = context.positionLink!;
     this.appliesChanges = changeModeOf(config, context) === "apply";
-    this.hasChangeSource = context.routeInput?.changes === true && !context.routeInput.forwardsChanges;
+    this.hasChangeSource = readsLog(context);
     this.link.sinks.add(this.onLeader);
   }
 
@@ -73,6 +74,10 @@ export class PositionStore {
     const table = routeInput?.changes
       ? new PositionTable(database, { route, sink })
       : await PositionTable.open(database, { route, sink }, signal);
+    // A change source copies a missing table again. Any other input can only be rewound.
+    const created = readsLog(context) ? undefined : createdTable(config);
+    if (created && (await table.clearIfMissing(created, signal)))
+      context.log.warn(`the table ${created.written} is missing, so its positions in ${POSITIONS_TABLE} were cleared`);
     return new PositionStore(await database.reserve(signal), table, config, context);
   }
 
@@ -141,7 +146,10 @@ export class PositionStore {
 
   private positionsOf({ length, positions }: MessageBatch): (SourcePosition | undefined)[] {
     if (!this.skipsReplays) return new Array(length).fill(undefined);
-    if (positions) return Array.from({ length }, (_, index) => positions(index));
+    if (positions)
+      return Array.from({ length }, (_, index) => positions(index)).map((one) =>
+        one?.partition.isTransient ? undefined : one,
+      );
     const problem = "a middleware has passed on messages without their source positions";
     const hint = "build it with batchStage, or call inheritPositions for each batch that it creates";
     if (this.config.exactly_once) throw invalidConfig(`exactly_once is not possible: ${problem}`, { hint });
@@ -211,18 +219,21 @@ export class PositionStore {
 
   private logSkip(batch: MessageBatch, index: number, position: SourcePosition): void {
     if (!this.isFirst("skipped")) return;
-    const { partition } = position;
     const skipping = `skipping redelivered messages from ${locate(batch, index, position)} on, because ${POSITIONS_TABLE} lists them as settled`;
     if (this.hasChangeSource) this.context.log.info(skipping);
     else
-      this.context.log.warn(`${skipping}. This is expected after a crash; to write them again, ${forget(partition)}`);
+      this.context.log.warn(
+        `${skipping}. This is expected after a crash; to write them again, stop the route, rewind its input and run: ${this.table.deleteStatement}`,
+      );
   }
 
   private replaced(partition: SourcePartition, evidence: string): Error {
     // Nothing more may be stored for it, or the next run would lack the evidence.
     this.acquired.delete(partition.id);
     const message = `${partition.id} is not the stream whose positions ${this.connection.target} has stored: ${evidence}`;
-    return invalidConfig(message, { hint: `if it was recreated or has lost messages, ${forget(partition)}` });
+    return invalidConfig(message, {
+      hint: `if it was recreated or has lost messages, stop the route and run: ${this.table.deleteStatement}`,
+    });
   }
 
   /** Without it, the stored floor would lag by the last batches, and a later reset of the source could go unnoticed. */
@@ -249,6 +260,12 @@ function tooManyUnsettled(id: string): Error {
   return invalidConfig(`too many messages of ${id} were written while its position did not advance`, { hint });
 }
 
-function forget({ id }: SourcePartition): string {
-  return `stop the route and run: DELETE FROM ${POSITIONS_TABLE} WHERE stream = '${id.replaceAll("'", "''")}'`;
+function readsLog({ routeInput }: OpenContext): boolean {
+  return routeInput?.changes === true && !routeInput.forwardsChanges;
+}
+
+/** The sink's only table, if the sink creates it when it is missing. */
+function createdTable(config: SqlxConfig): TableName | undefined {
+  const { table, auto_create_table: creates } = config;
+  return creates && table != null && !isTemplated(config) ? parseTableName(table, "table") : undefined;
 }

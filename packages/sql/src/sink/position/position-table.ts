@@ -2,6 +2,8 @@ import { hash, randomUUID } from "node:crypto";
 import { codeOf, describeError, errors as commonErrors, kindOf, orAborted, systemClock, within } from "@mqb/sdk";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
+import { quoteString } from "../../table-name.ts";
+import type { TableName } from "../../table-name.ts";
 import { type Evict, POSITIONS_TABLE, ROW_LOCKS, type RowLocks } from "./row-locks.ts";
 
 /** How long a former holder has to finish its transaction, and the interval between attempts to terminate it. */
@@ -70,6 +72,31 @@ export class PositionTable {
   }
 
   /**
+   * Clears the writer's positions if `table` is missing, because the rows that they describe are gone. They are read
+   * first, so a position that another process stores after it has created the table is kept.
+   * @returns Whether any position was cleared.
+   */
+  async clearIfMissing(table: TableName, signal: AbortSignal): Promise<boolean> {
+    const { database, writer } = this;
+    if (!(await database.describe({ table: POSITIONS_TABLE, written: POSITIONS_TABLE }, signal))) return false;
+    const select = `SELECT id, last_position, stream FROM ${POSITIONS_TABLE} WHERE route = ? AND last_position IS NOT NULL`;
+    const rows = await database
+      .execute(select, [writer.route])
+      .catch((error: unknown) => Promise.reject(this.explain(error)));
+    const own = rows.filter(([id, , stream]) => String(id) === this.idOf(String(stream)));
+    if (own.length === 0 || (await database.describe(table, signal))) return false;
+    const clear = `UPDATE ${POSITIONS_TABLE} SET last_position = NULL WHERE id = ? AND last_position = ?`;
+    for (const [id, position] of own) await orAborted(database.execute(clear, [id!, position!]), signal);
+    return true;
+  }
+
+  /** The statement with which a user makes the writer forget the positions of all its partitions. */
+  get deleteStatement(): string {
+    const { route, sink } = this.writer;
+    return `DELETE FROM ${POSITIONS_TABLE} WHERE route = ${quoteString(route)} AND sink = ${quoteString(sink)}`;
+  }
+
+  /**
    * Takes a new epoch in a transaction of its own, so the caller must have none open. If a former holder keeps the row
    * locked for two seconds, its session is terminated.
    * @throws A `connection` error if the lock is not released, as when a suspended process holds that of a SQLite file.
@@ -127,9 +154,13 @@ export class PositionTable {
 
   private newClaim(partition: string): { readonly held: Held; readonly values: readonly string[] } {
     const { route, sink } = this.writer;
-    const held = { id: hash("sha256", JSON.stringify([route, sink, partition])), owner: randomUUID() };
+    const held = { id: this.idOf(partition), owner: randomUUID() };
     const labels = [route, sink, partition].map((label) => label.replaceAll("\0", " "));
     return { held, values: [held.id, ...labels, held.owner] };
+  }
+
+  private idOf(partition: string): string {
+    return hash("sha256", JSON.stringify([this.writer.route, this.writer.sink, partition]));
   }
 
   private heldRow(partition: string): Held {
