@@ -186,7 +186,8 @@ describe.each(["postgres", "mariadb"] as const)("a mirror of %s", (server) => {
       expect(await run(route)).toMatchObject({ outcome: "completed" });
       expect(await target.query(ALL)).toEqual(await source.query(ALL));
     }
-    await failTwiceAndRepair("bad", ["1"]);
+    // A mirror's copy is atomic.
+    await failTwiceAndRepair("bad", mode === "mirror" ? [] : ["1"]);
     for (const sql of ["DELETE FROM t WHERE id = 1", "INSERT INTO t VALUES (4, 'worse')", "DELETE FROM t WHERE id = 2"])
       await source.query(sql);
     await failTwiceAndRepair("worse", ["2", "3"]);
