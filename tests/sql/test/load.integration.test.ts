@@ -146,7 +146,7 @@ describe("mqb copy --overwrite", () => {
         .poll(async () => (staged = await stagingTables(db)).some((name) => name !== before), WAIT)
         .toBe(true);
       expect(staged).toHaveLength(1);
-      copy.kill(signal);
+      void copy.kill(signal);
       expect((await copy.ended).code).toBe(signal === "SIGKILL" ? null : 1);
     }
     expect(await db.query("SHOW TABLES")).toEqual([]);

@@ -256,7 +256,11 @@ export function testMysqlMirror(server: MysqlServer, isThorough: boolean): void 
       await run(mirror.source, "tä", TABLE);
       await mirror.drain();
       const client = await createConnection({ uri: url, charset: "latin1" });
-      await client.query("TRUNCATE tä").finally(() => client.end());
+      try {
+        await client.query("TRUNCATE tä");
+      } finally {
+        await client.end();
+      }
       await mirror.drain();
       expect(await mirror.targetRows("tä")).toEqual({ tä: [] });
       await run(mirror.source, "tä", REFILL);
@@ -279,7 +283,11 @@ export function testMysqlMirror(server: MysqlServer, isThorough: boolean): void 
         await writeFile(dir.file("rows"), "3\t30\n");
         const client = await createConnection({ uri: mirror.source.url, infileStreamFactory: createReadStream });
         await client.query("SET binlog_format = STATEMENT");
-        await client.query(`LOAD DATA LOCAL INFILE '${dir.file("rows")}' INTO TABLE b`).finally(() => client.end());
+        try {
+          await client.query(`LOAD DATA LOCAL INFILE '${dir.file("rows")}' INTO TABLE b`);
+        } finally {
+          await client.end();
+        }
       }
       await mirror.drain();
       expect(await mirror.targetRows("a", "b")).toEqual(await mirror.sourceRows("a", "b"));

@@ -125,9 +125,9 @@ it.each([
       (await switchMirror(mirror, during)).problems.join("\n");
 
     await write("BEGIN", "INSERT INTO p VALUES (2, 2)");
-    expect(await problems().finally(() => write("ROLLBACK"))).toMatch(
-      /^the source may still change: .* has written to \w+\.p;/,
-    );
+    const whileOpen = await problems();
+    await write("ROLLBACK");
+    expect(whileOpen).toMatch(/^the source may still change: .* has written to \w+\.p;/);
     // The rows are equal afterward, so only the log shows this.
     const changed = await problems(() => write("INSERT INTO p VALUES (3, 3)", "DELETE FROM p WHERE a = 3"));
     expect(changed).toMatch(

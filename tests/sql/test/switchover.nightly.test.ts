@@ -82,8 +82,12 @@ it.each([
   const write = (...sql: string[]) => mirror.write(...sql.map((text) => text.replace("NAME", mirror.source.name)));
   await drain(mirror.route);
   await write(...prepare);
-  const { problems } = await switchMirror(mirror).finally(() => write(rollback));
-  expect(problems).toEqual([expect.stringMatching(/prepared transaction .* has written to \w+\.t;/)]);
+  try {
+    const { problems } = await switchMirror(mirror);
+    expect(problems).toEqual([expect.stringMatching(/prepared transaction .* has written to \w+\.t;/)]);
+  } finally {
+    await write(rollback);
+  }
   for (const sql of ["TRUNCATE t", "ALTER TABLE t ADD v int", "CREATE TABLE u (id int PRIMARY KEY)"])
     expect((await switchMirror(mirror, () => write(sql))).problems.at(-1), sql).toContain("the source still changes");
 });

@@ -34,7 +34,11 @@ function openControl(config: CdcConfig, store: string, context: ControlContext):
     owner: sourceName(config),
     async exists() {
       const checkpoint = await open();
-      return (await checkpoint.readPosition(parsePosition).finally(() => checkpoint.close())) !== undefined;
+      try {
+        return (await checkpoint.readPosition(parsePosition)) !== undefined;
+      } finally {
+        await checkpoint.close();
+      }
     },
     async watch(tables) {
       pool ??= await connectCdc(config, { ...context, path: "input.mysql_cdc" });

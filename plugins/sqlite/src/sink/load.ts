@@ -126,7 +126,11 @@ async function rebuild(job: LoadJob, { table: info }: TableChanges): Promise<voi
 async function renameStaging(job: LoadJob): Promise<void> {
   const rename = `ALTER TABLE ${qualifiedName(job.staging)} RENAME TO ${quoteIdentifier(job.table.table)}`;
   await job.run("PRAGMA legacy_alter_table = ON");
-  await job.run(rename).finally(() => job.run("PRAGMA legacy_alter_table = OFF"));
+  try {
+    await job.run(rename);
+  } finally {
+    await job.run("PRAGMA legacy_alter_table = OFF");
+  }
 }
 
 /** If the table is referenced, its own foreign keys are checked at the end too, because none is enforced meanwhile. */

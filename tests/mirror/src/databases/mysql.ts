@@ -109,7 +109,13 @@ export async function createMysql(server: MysqlServer): Promise<SourceDatabase> 
       }
     },
     drop: async (_schema, table) => void (await query(client, `DROP TABLE IF EXISTS ${quote(server, table)}`)),
-    [Symbol.asyncDispose]: () => dropDatabase(client, name).finally(() => client.end()),
+    async [Symbol.asyncDispose]() {
+      try {
+        await dropDatabase(client, name);
+      } finally {
+        await client.end();
+      }
+    },
   };
 }
 

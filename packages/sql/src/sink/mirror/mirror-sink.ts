@@ -138,7 +138,11 @@ export class MirrorSink implements MirrorTarget, TableOwner {
   commitCopy(): Promise<void> {
     return this.run(async () => {
       const copy = this.copy!;
-      await copy.commit().finally(() => copy.close());
+      try {
+        await copy.commit();
+      } finally {
+        await copy.close();
+      }
       this.copy = undefined;
       this.reported.clear();
       this.reopen();
