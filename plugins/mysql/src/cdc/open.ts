@@ -47,6 +47,8 @@ export async function pinCdc(config: CdcConfig, context: OpenContext): Promise<v
 
 async function open(resources: Resources, patterns: TablePatterns): Promise<Consumer> {
   const { config, context, consume, target } = resources;
+  // The lease may have been held by a switchover.
+  if (consume === "mirror") await rejectSwitchedOver(resources);
   const server =
     consume === "snapshot" ? undefined : await resources.withSession((session) => checkServer(session, target));
   if (server)

@@ -71,6 +71,8 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {
     await resources.acquire();
+    // The lease may have been held by a switchover.
+    if (consume === "mirror") await rejectSwitchedOver(resources);
     await terminateOwnSender(resources, admin, (await findSlot(admin, resources.slot))?.activePid);
     await waitForSlot(admin, config, resources.context);
   }
