@@ -18,6 +18,7 @@ export class RouteLoad implements LoadLink {
   private readonly held: (() => Promise<void>)[] = [];
   private readonly positionStores: (() => Promise<void>)[] = [];
   private commitSink: ((signal: AbortSignal) => Promise<void>) | undefined;
+  private source: Consumer | undefined;
   private nack: { readonly error: unknown } | undefined;
 
   constructor(plan: RoutePlan, accounting: Accounting) {
@@ -48,6 +49,7 @@ export class RouteLoad implements LoadLink {
   /** Returns the consumer that the pump reads. */
   wrap(consumer: Consumer): Consumer {
     const { holdsAcks } = this;
+    this.source = consumer;
     const defer = (delivery: Delivery): Delivery => ({
       batch: delivery.batch,
       ...(!holdsAcks && { unsafeRecycle: () => delivery.unsafeRecycle?.() }),
@@ -66,7 +68,7 @@ export class RouteLoad implements LoadLink {
   /** Commits the load if the whole input was written, and then acknowledges the source. Never rejects. */
   async finish(end: PumpEnd, signal: AbortSignal): Promise<PumpEnd> {
     if (end.reason === "stopped") return end;
-    const failure = this.failureAt(end);
+    const failure = this.failureAt(end) ?? (await this.emptyInputFailure());
     if (failure) return { reason: "failed", error: failure };
     try {
       await orAborted(this.commitSink!(signal), signal);
@@ -79,6 +81,15 @@ export class RouteLoad implements LoadLink {
     } catch (cause) {
       return { reason: "failed", error: coreErrors.LOAD_NOT_ACKED({}, { cause }) };
     }
+  }
+
+  /** An empty file or response is more often a failed export than an empty data set. A table without rows is not. */
+  private async emptyInputFailure(): Promise<Error | undefined> {
+    if (!this.plan.load!.replaces || this.accounting.snapshot().received > 0) return undefined;
+    const tables = (await this.source?.describe?.().catch(() => undefined)) ?? [];
+    if (tables.some(({ columns }) => columns.length > 0)) return undefined;
+    const hint = "check the input; if it is meant to be empty, delete the target's records with its own client";
+    return coreErrors.LOAD_DISCARDED({ reason: "the input has no records" }, { hint });
   }
 
   private failureAt(end: PumpEnd): Error | undefined {
