@@ -1,11 +1,14 @@
-import { afterEach, describe, expect, it } from "vitest";
-import { FieldTable } from "../src/field-rows.ts";
-import { escapeJsonStrings, joinRanges } from "../src/json-strings.ts";
-import { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "../src/kernel-buffers.ts";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { CHUNK_SIZE } from "../src/layout.ts";
 import type { Ranges } from "../src/ranges.ts";
-import { RecordSplitter } from "../src/splitter.ts";
 import { recordsOf } from "./support.ts";
+
+// Test files share modules, and an earlier one may have left buffers borrowed.
+vi.resetModules();
+const { FieldTable } = await import("../src/field-rows.ts");
+const { escapeJsonStrings, joinRanges } = await import("../src/json-strings.ts");
+const { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } = await import("../src/kernel-buffers.ts");
+const { RecordSplitter } = await import("../src/splitter.ts");
 
 const HEADROOM = 16 * 1024;
 const borrowed: Buffer[] = [];
