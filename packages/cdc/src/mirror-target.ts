@@ -2,6 +2,7 @@ import { randomInt } from "node:crypto";
 import { endOfInput, type OpenContext, sessionKey } from "@mqb/sdk";
 import {
   type Dialect,
+  dropIfEmpty,
   findSwitchover,
   MARKER_TABLE,
   mirrorName,
@@ -56,7 +57,7 @@ const HAS_STARTED = sessionKey("started before a switchover");
  * time ends, and any other fails. Call it before anything is created, and again with the tables once the lease is held.
  */
 export async function rejectSwitchedOver(
-  { context, owner, target }: Pick<CaptureSource<CaptureConfig>, "context" | "owner" | "target">,
+  { context, owner, target, checkpoint }: CaptureSource<CaptureConfig>,
   tables: readonly SourceTable[] = [],
 ): Promise<void> {
   const mirror = mirrorName(owner, target);
@@ -71,6 +72,11 @@ export async function rejectSwitchedOver(
     );
     if (marker.mirror !== mirror || !context.session.has(HAS_STARTED)) throw error;
     context.log.warn(error.message);
+    if (checkpoint) {
+      // A standby gets the lease when the switchover removes it, and so creates its record again.
+      await checkpoint.remove();
+      await dropIfEmpty(database, "mqb_state");
+    }
     throw endOfInput();
   }
   context.session.set(HAS_STARTED, true);

@@ -77,8 +77,8 @@ export interface MirrorTarget {
   origin?: string | undefined;
   /** Set by the source. The sink calls it when it has marked a table as stale. */
   onStale?: (() => void) | undefined;
-  /** Set by the source. Whether the copy of a table may already include this change, so that it proves no divergence. */
-  mayBeReplayed?: ((source: string, position: string) => boolean) | undefined;
+  /** Set by the source. Whether the copy of a table may already include the changes in flight, so that they prove no divergence. */
+  mayBeReplayed?: ((source: string) => boolean) | undefined;
   /**
    * Announces that all messages until `commitCopy` belong to a copy of this table: a truncate event if one is needed, and
    * then its rows. The description of the input is stable meanwhile. If a `switch` or filter sends the sink none of them,

@@ -29,6 +29,7 @@ export { withPlaceholders } from "./statement/parse.ts";
 export type * from "./switchover/contract.ts";
 export { findSwitchover, MARKER_TABLE, mirrorName } from "./switchover/marker.ts";
 export { switchOver } from "./switchover/switchover.ts";
+export { dropIfEmpty } from "./switchover/target-state.ts";
 export {
   mirrorTableName,
   parseTableName,

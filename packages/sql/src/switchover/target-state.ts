@@ -32,13 +32,17 @@ export async function removeTargetState(
   await PositionTable.remove(database, route, (partition) => partition.endsWith(`/${owner}`));
   for (const table of tables) await TableRegistry.remove(database, table);
   const dropped: string[] = [];
-  for (const table of await existingStateTables(database)) {
-    if ((await database.execute(`SELECT 1 FROM ${table} LIMIT 1`, [])).length > 0) continue;
-    // An empty table that belongs to another user is harmless.
-    await database.execute(`DROP TABLE ${table}`, []).then(
-      () => dropped.push(table),
-      () => {},
-    );
-  }
+  for (const table of await existingStateTables(database)) if (await dropIfEmpty(database, table)) dropped.push(table);
   return dropped;
+}
+
+/** Never rejects: another process may have dropped the table, and an empty one that belongs to another user is harmless. */
+export async function dropIfEmpty(database: SqlDatabase, table: string): Promise<boolean> {
+  try {
+    if ((await database.execute(`SELECT 1 FROM ${table} LIMIT 1`, [])).length > 0) return false;
+    await database.execute(`DROP TABLE ${table}`, []);
+    return true;
+  } catch {
+    return false;
+  }
 }

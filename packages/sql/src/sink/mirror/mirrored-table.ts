@@ -137,7 +137,7 @@ export class MirroredTable {
     const { context, storesPositions, mayBeReplayed } = this.owner;
     const { isDescribed, hasGaps } = this.record;
     if (!isDescribed || hasGaps || !this.isExclusive || !context.receivesAll || !storesPositions) return false;
-    return source !== undefined && position !== undefined && mayBeReplayed?.(source, position) === false;
+    return source !== undefined && position !== undefined && mayBeReplayed?.(source) === false;
   }
 
   /** Adds the columns that the source has gained and that are NULL in all its rows, or sets `stale`. */
