@@ -1,6 +1,8 @@
 # Copies a table into a Meilisearch index, and then applies its inserts, updates and deletes.
 routes:
   books:
+    # Creating the slot waits for the open transactions of the server.
+    startup_timeout_ms: 60000
     input:
       postgres_cdc:
         url: "${POSTGRES_URL}"

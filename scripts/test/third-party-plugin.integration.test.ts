@@ -90,6 +90,7 @@ describe("a third-party plugin outside the workspace", () => {
   it("passes the conformance suites under node:test", async () => {
     app.copy(`${plugin}/test`, "test");
     const { code, output } = await app.node("--test", "test/conformance.test.js");
+    expect(output.match(/^ *not ok .*(?:\n.*){0,15}/gm)).toBeNull();
     expect({ code, output }).toMatchObject({ code: 0, output: expect.stringMatching(/pass [1-9]\d+/) });
     expect(output).toMatch(/fail 0/);
   }, 180_000);
