@@ -60,7 +60,7 @@ function comparable(text: string, name: string, slot: string): unknown {
     .replaceAll(slot, "mqbs")
     .replace(/(\\?"updated_at_ms\\?":)\d+/g, "$1<MS>")
     .replace(/"postgres_cdc:[^"]*:backfill": .*\n/g, "")
-    .replace(/,\n *"postgres_cdc:[^"]*:(?:server|reader)": .*/g, "")
+    .replace(/,\n *"postgres_cdc:[^"]*:(?:server|reader)": ".*"/g, "")
     .replace(/(postgres_lsn\\":\\")\d+/g, "$1<LSN>")
     .replace(/(part-postgres_cdc-mqbs-)\d{20}/g, "$1<LSN>")
     .replace(/(part-file-in\.jsonl-)[0-9a-f]{16}/g, "$1<HASH>");
