@@ -731,6 +731,34 @@ importers:
 
   packages/core: {}
 
+  packages/dataset:
+    dependencies:
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../codecs
+      '@mqb/formats':
+        specifier: workspace:*
+        version: link:../formats
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../json
+      '@mqb/parquet':
+        specifier: workspace:*
+        version: link:../parquet
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
   packages/formats:
     dependencies:
       '@mqb/codecs':
@@ -1319,6 +1347,9 @@ importers:
       '@mqb/codecs':
         specifier: workspace:*
         version: link:../../packages/codecs
+      '@mqb/dataset':
+        specifier: workspace:*
+        version: link:../../packages/dataset
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
@@ -1732,6 +1763,9 @@ importers:
       '@mqb/codecs':
         specifier: workspace:*
         version: link:../../packages/codecs
+      '@mqb/dataset':
+        specifier: workspace:*
+        version: link:../../packages/dataset
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats

@@ -16,6 +16,7 @@ export * from "./contract/effects.ts";
 export * from "./contract/end-of-input.ts";
 export * from "./contract/endpoint.ts";
 export * from "./contract/expression.ts";
+export * from "./contract/deferred-acks.ts";
 export * from "./contract/load.ts";
 export * from "./contract/log.ts";
 export type * from "./contract/maybe-promise.ts";

@@ -132,6 +132,8 @@ export interface OutputCapabilities {
    * With `replaces`, the unit takes the place of everything that the target holds, so the input must be a whole data set.
    */
   readonly load?: { readonly setting: string; readonly replaces: boolean } | undefined;
+  /** The sink collects many batches before it stores them, as in a rolling file. See `OpenContext.deferredAcks`. */
+  readonly defersAcks?: boolean;
   /**
    * The sink stores `MessageBatch.positions` in the transaction of its writes, and skips the messages that it has stored.
    * With `requiredBy`, which names the responsible setting, a route that cannot provide the positions is invalid.

@@ -3,6 +3,7 @@ import type { Accounting } from "../route/accounting.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
 import type { WrappedEndpoint } from "./dead-letter.ts";
+import type { DeferredAcks } from "./deferred-acks.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { LoadLink } from "./load.ts";
@@ -64,6 +65,11 @@ export interface OpenContext {
   readonly positionLink?: PositionLink | undefined;
   /** Set for the route's input and its sinks if one of those declares `load`. */
   readonly load?: LoadLink | undefined;
+  /**
+   * For a sink that declares `defersAcks`. Absent outside a route, and where an enclosing component acts on the result of
+   * `send`: the sink must then make each batch durable before `send` resolves.
+   */
+  readonly deferredAcks?: DeferredAcks | undefined;
   /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */
   readonly accounting: Accounting;
   /** The route's `allow_fault_injection`. */
