@@ -9,6 +9,11 @@ export interface ObjectInfo {
   readonly size: number;
   /** The ETag or generation, which changes when the object is replaced. */
   readonly version: string;
+  /**
+   * When the object was written, in milliseconds since 1970 by the store's clock. Some stores only give seconds, and S3
+   * gives the start of a multipart upload.
+   */
+  readonly modifiedMs: number;
 }
 
 export interface BucketOptions {
@@ -40,4 +45,9 @@ export interface Bucket {
   /** Ignores a missing object. */
   delete(key: string): Promise<void>;
   close?(): void;
+}
+
+/** Compares keys by their UTF-8 bytes, which is the order of listings. */
+export function compareKeys(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }

@@ -1,3 +1,5 @@
 /** The code that the `file` and `object_store` endpoints share. They differ only in their `Bucket`. */
 
-export type { Bucket, ObjectInfo } from "./bucket.ts";
+export { type Bucket, type BucketOptions, compareKeys, IDLE_TIMEOUT_MS, type ObjectInfo } from "./bucket.ts";
+export { openLocal } from "./local-bucket.ts";
+export { ignoring, statusOf } from "./status.ts";

@@ -1,9 +1,8 @@
 import type { Readable } from "node:stream";
+import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS, type ObjectInfo, openLocal } from "@mqb/dataset";
 import { errors, onAbort } from "@mqb/sdk";
 import { openAzure } from "./buckets/azure.ts";
-import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS, type ObjectInfo } from "./buckets/bucket.ts";
 import { openGcs } from "./buckets/gcs.ts";
-import { openLocal } from "./buckets/local.ts";
 import { openS3 } from "./buckets/s3.ts";
 import type { Location } from "./location.ts";
 

@@ -1,4 +1,5 @@
 import { CODEC_SUFFIX, sniffCodec } from "@mqb/codecs";
+import type { ObjectInfo } from "@mqb/dataset";
 import {
   CsvEncoder,
   createDecoder,
@@ -19,7 +20,6 @@ import {
 } from "@mqb/formats";
 import { encodeParquet, ParquetReader, ParquetWriter } from "@mqb/parquet";
 import { type ColumnDescription, type ConnectorContext, errors, type MessageBatch } from "@mqb/sdk";
-import type { ObjectInfo } from "./buckets/bucket.ts";
 import { type Client, download } from "./client.ts";
 import type { Config } from "./config.ts";
 import { objectErrors } from "./errors.ts";

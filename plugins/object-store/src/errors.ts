@@ -1,3 +1,4 @@
+import { statusOf } from "@mqb/dataset";
 import { type Classifier, defineErrors, type ErrorCode, errorRow, errors } from "@mqb/sdk";
 
 export const objectErrors = defineErrors("MQB_OBJECT", {
@@ -21,34 +22,13 @@ const CODES: ReadonlyMap<unknown, ErrorCode> = new Map<unknown, ErrorCode>([
   ["ENOENT", "NOT_FOUND"],
 ]);
 
-interface ClientError {
-  readonly name?: string;
-  readonly code?: unknown;
-  readonly statusCode?: number;
-  readonly $metadata?: { readonly httpStatusCode?: number };
-}
-
-/** Returns the HTTP status of an error of any of the clients, or the code of a system error. */
-export function statusOf(error: unknown): unknown {
-  const { $metadata, statusCode, code } = (error ?? {}) as ClientError;
-  return $metadata?.httpStatusCode ?? statusCode ?? code;
-}
-
 /** A store accepts any bytes, so no error is the message's fault. */
 export const classify: Classifier = (error, target) => {
-  const { name = "", code } = (error ?? {}) as ClientError;
+  const { name = "", code } = (error ?? {}) as { name?: string; code?: unknown };
   if (!AUTH_ERRORS.test(name) && code !== "AuthenticationFailed") return CODES.get(statusOf(error));
   const hint = "set the provider's credentials in the environment, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
   return errors.AUTH_FAILED({ target }, { cause: error, hint });
 };
-
-/** Returns a rejection handler that turns errors with one of these statuses into `undefined`. */
-export function ignoring(...statuses: readonly unknown[]): (error: unknown) => undefined {
-  return (error) => {
-    if (statuses.includes(statusOf(error))) return undefined;
-    throw error;
-  };
-}
 
 /** Imports an optional peer dependency. */
 export function loadPeer<T>(name: string, loading: Promise<T>): Promise<T> {

@@ -1,9 +1,10 @@
+import { ignoring } from "@mqb/dataset";
 import { codecOfPath, EXTENSIONS, FORMAT_CONTROL_KEYS, formatExtension } from "@mqb/formats";
 import { API_VERSION, defineConnector, definePlugin, type EndpointUri, type Plugin, type Side } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { type Client, connect } from "./client.ts";
 import { type Config, type ObjectStoreConfig, schema } from "./config.ts";
-import { classify, ignoring } from "./errors.ts";
+import { classify } from "./errors.ts";
 import { constantPrefix, directoryOf, PROVIDERS, parseLocation } from "./location.ts";
 import { sink } from "./sink.ts";
 import { source } from "./source.ts";

@@ -72,11 +72,6 @@ export function constantPrefix(prefix: string): string {
   return token < 0 ? prefix : prefix.slice(0, Math.max(0, prefix.lastIndexOf("/", token)));
 }
 
-/** Compares keys by their UTF-8 bytes, which is the order of listings. */
-export function compareKeys(a: string, b: string): number {
-  return Buffer.compare(Buffer.from(a), Buffer.from(b));
-}
-
 function trimSlashes(path: string): string {
   return path.replace(/^\/+|\/+$/g, "");
 }

@@ -1,21 +1,22 @@
+import { statusOf } from "@mqb/dataset";
 import {
   CoveredRanges,
   type EncodedBatch,
   formatErrors,
-  parsePartName,
-  partExtension,
-  partName,
   type PartPlan,
   type PartRange,
   type PlannedPart,
+  parsePartName,
+  partExtension,
+  partName,
   planParts,
 } from "@mqb/formats";
 import {
   ACCEPTED,
   batchSink,
-  classifyError,
   type ColumnDescription,
   type ConnectorContext,
+  classifyError,
   DEDUPLICATED,
   Destination,
   encodeUntilFailure,
@@ -32,7 +33,7 @@ import { namesByPosition } from "./check.ts";
 import type { Client } from "./client.ts";
 import { type Config, configuredNaming } from "./config.ts";
 import { ObjectCodec } from "./convert.ts";
-import { classify, statusOf } from "./errors.ts";
+import { classify } from "./errors.ts";
 import { constantPrefix, directoryOf } from "./location.ts";
 
 /** The parts of one batch that are uploaded at the same time. */

@@ -1,3 +1,4 @@
+import { compareKeys, ignoring, type ObjectInfo } from "@mqb/dataset";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import {
   batchOf,
@@ -14,12 +15,11 @@ import {
   storedCheckpoint,
   type TableDescription,
 } from "@mqb/sdk";
-import type { ObjectInfo } from "./buckets/bucket.ts";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
 import { ObjectCodec } from "./convert.ts";
-import { ignoring, objectErrors } from "./errors.ts";
-import { compareKeys, directoryOf } from "./location.ts";
+import { objectErrors } from "./errors.ts";
+import { directoryOf } from "./location.ts";
 
 /** The limits for joining objects into one batch. */
 const FILL = { objects: 32, bytes: 1024 * 1024 };

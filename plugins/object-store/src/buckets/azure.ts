@@ -1,9 +1,9 @@
 import type { Readable } from "node:stream";
 import type { BlobServiceClient } from "@azure/storage-blob";
+import { type Bucket, type BucketOptions, ignoring, statusOf } from "@mqb/dataset";
 import { errors } from "@mqb/sdk";
-import { ignoring, loadPeer, statusOf } from "../errors.ts";
+import { loadPeer } from "../errors.ts";
 import type { Location } from "../location.ts";
-import type { Bucket, BucketOptions } from "./bucket.ts";
 
 export async function openAzure(location: Location, options: BucketOptions, signal?: AbortSignal): Promise<Bucket> {
   const container = (await connect(location, options)).getContainerClient(location.bucket);
@@ -12,13 +12,18 @@ export async function openAzure(location: Location, options: BucketOptions, sign
   return {
     async *list(prefix, _after, signal) {
       for await (const { name, properties } of container.listBlobsFlat({ prefix, ...abortable(signal) }))
-        yield { key: name, size: properties.contentLength!, version: quoted(properties.etag) };
+        yield {
+          key: name,
+          size: properties.contentLength!,
+          version: quoted(properties.etag),
+          modifiedMs: Number(properties.lastModified),
+        };
     },
     async stat(key, signal) {
       const found = await container.getBlobClient(key).getProperties(abortable(signal)).catch(ignoring(404));
       // With a hierarchical namespace, a directory is an empty blob.
       if (!found || found.metadata?.["hdi_isfolder"] === "true") return undefined;
-      return { key, size: found.contentLength!, version: quoted(found.etag!) };
+      return { key, size: found.contentLength!, version: quoted(found.etag!), modifiedMs: Number(found.lastModified) };
     },
     async read({ key, version }, start, end, signal) {
       const request = { conditions: { ifMatch: version }, ...abortable(signal) };

@@ -1,7 +1,7 @@
 import type { File, GetFilesOptions } from "@google-cloud/storage";
-import { ignoring, loadPeer } from "../errors.ts";
+import { type Bucket, type BucketOptions, ignoring, type ObjectInfo } from "@mqb/dataset";
+import { loadPeer } from "../errors.ts";
 import type { Location } from "../location.ts";
-import type { Bucket, BucketOptions, ObjectInfo } from "./bucket.ts";
 
 /** Connects with Application Default Credentials, or with the service account variables of mq-bridge. */
 export async function openGcs(location: Location, { endpoint }: BucketOptions): Promise<Bucket> {
@@ -44,7 +44,9 @@ export async function openGcs(location: Location, { endpoint }: BucketOptions): 
 }
 
 function infoOf({ name, metadata }: File): ObjectInfo {
-  return { key: name, size: Number(metadata.size ?? 0), version: String(metadata.generation) };
+  // `updated` also changes with the object's metadata.
+  const modifiedMs = Date.parse(metadata.timeCreated ?? metadata.updated ?? "");
+  return { key: name, size: Number(metadata.size ?? 0), version: String(metadata.generation), modifiedMs };
 }
 
 function parseKey(text: string): object {

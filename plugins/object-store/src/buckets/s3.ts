@@ -1,8 +1,7 @@
 import type { Readable } from "node:stream";
+import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS, ignoring, statusOf } from "@mqb/dataset";
 import { errors } from "@mqb/sdk";
-import { ignoring, statusOf } from "../errors.ts";
 import type { Location } from "../location.ts";
-import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS } from "./bucket.ts";
 
 const DEFAULT_REGION = "us-east-1";
 
@@ -44,13 +43,14 @@ export async function openS3(
       let ContinuationToken: string | undefined;
       do {
         const page = await client.listObjectsV2({ Bucket, Prefix, StartAfter, ContinuationToken }, abortable(signal));
-        for (const { Key, Size, ETag } of page.Contents ?? []) yield { key: Key!, size: Size!, version: ETag! };
+        for (const { Key, Size, ETag, LastModified } of page.Contents ?? [])
+          yield { key: Key!, size: Size!, version: ETag!, modifiedMs: Number(LastModified) };
         ContinuationToken = page.NextContinuationToken;
       } while (ContinuationToken);
     },
     async stat(key, signal) {
       const head = await client.headObject({ Bucket, Key: key }, abortable(signal)).catch(ignoring(404));
-      return head && { key, size: head.ContentLength!, version: head.ETag! };
+      return head && { key, size: head.ContentLength!, version: head.ETag!, modifiedMs: Number(head.LastModified) };
     },
     async read({ key, version }, start, end, signal) {
       const request = { Bucket, Key: key, IfMatch: version, Range: `bytes=${start}-${end - 1}` };

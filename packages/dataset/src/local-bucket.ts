@@ -3,9 +3,8 @@ import type { BigIntStats } from "node:fs";
 import { link, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type FileModes, fileModes } from "@mqb/sdk";
-import { ignoring, statusOf } from "../errors.ts";
-import { compareKeys } from "../location.ts";
-import type { Bucket, BucketOptions, ObjectInfo } from "./bucket.ts";
+import { type Bucket, type BucketOptions, compareKeys, type ObjectInfo } from "./bucket.ts";
+import { ignoring, statusOf } from "./status.ts";
 
 /** Files that this sink or a `file` sink is still writing. */
 const STAGING = /\.[^.]*#\d+$|^\.stage-/;
@@ -41,8 +40,8 @@ function pathOf(key: string): string {
   return process.platform === "win32" ? key : `/${key}`;
 }
 
-function infoOf(key: string, { size, ino, mtimeNs }: BigIntStats): ObjectInfo {
-  return { key, size: Number(size), version: `${ino}-${mtimeNs}-${size}` };
+function infoOf(key: string, { size, ino, mtimeNs, mtimeMs }: BigIntStats): ObjectInfo {
+  return { key, size: Number(size), version: `${ino}-${mtimeNs}-${size}`, modifiedMs: Number(mtimeMs) };
 }
 
 /** Follows symbolic links to files, but not to directories, which could form a cycle. */
