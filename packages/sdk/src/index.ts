@@ -25,6 +25,8 @@ export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reco
 export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";
 export { type Bisection, bisect } from "./sink/bisect.ts";
 export { Destination, type NameValidator } from "./sink/destination.ts";
+export * from "./sink/document-key.ts";
+export { InputTables } from "./sink/input-tables.ts";
 export * from "./sink/encode-until-failure.ts";
 export * from "./sink/templated-publisher.ts";
 export { AckTracker, firstNack, type NackPolicy, type Span } from "./source/ack-tracker.ts";
@@ -41,6 +43,8 @@ export { templateErrors } from "./template/errors.ts";
 export { payloadPart, templateParts, tokenPart } from "./template/parts.ts";
 export { Template, type TemplateOptions } from "./template/template.ts";
 export { parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";
+export * from "./temporal.ts";
 export * from "./trust.ts";
+export * from "./typed-values.ts";
 export { wrapConsumer, wrapPublisher } from "./wrap.ts";
 export { withLoadMode } from "./sink/load-mode.ts";

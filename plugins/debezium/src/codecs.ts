@@ -9,9 +9,8 @@ import {
   powerOfTen,
   writeJson,
 } from "@mqb/json";
-import type { ColumnType } from "@mqb/sdk";
-import { CONNECT, DATA, PRECISION, type Schema, TIME } from "./schema.ts";
 import {
+  type ColumnType,
   formatDate,
   formatIsoInstant,
   formatTime,
@@ -19,7 +18,11 @@ import {
   parseDate,
   parseTime,
   parseTimestamp,
-} from "./temporal.ts";
+  readBoolean,
+  readBytes,
+  readDecimal,
+} from "@mqb/sdk";
+import { CONNECT, DATA, PRECISION, type Schema, TIME } from "./schema.ts";
 
 /** Converts the values of one Connect schema. Both functions throw an error whose message says what is wrong. */
 export interface Codec {
@@ -62,11 +65,15 @@ function plainCodec({ type, items, fields }: Schema, connector: string | undefin
     case "double":
       return { ...unchanged({ kind: "float", bits: type === "float" ? 32 : 64 }), encode: encodeFloat };
     case "boolean":
-      return { ...unchanged({ kind: "boolean" }), encode: encodeBoolean };
+      return { ...unchanged({ kind: "boolean" }), encode: readBoolean };
     case "string":
       return { ...unchanged(STRING), encode: (value) => (typeof value === "string" ? value : jsonText(value)) };
     case "bytes":
-      return { type: { kind: "binary" }, decode: (value) => bytesOf(value).toString("hex"), encode: encodeHex };
+      return {
+        type: { kind: "binary" },
+        decode: (value) => bytesOf(value).toString("hex"),
+        encode: (value) => readBytes(value).toString("base64"),
+      };
     case "array":
       return arrayCodec(codecOf(items!, connector));
     case "struct":
@@ -218,9 +225,9 @@ function decimalCodec(scale: number, precision: number): Codec {
   return {
     type: isBounded ? { kind: "decimal", precision, scale } : { kind: "decimal" },
     // Avro and `decimal.format=NUMERIC` give a number.
-    decode: (value) => (value instanceof JsonNumber ? decimalOf(value).toString() : decimalText(value, scale)),
+    decode: (value) => (value instanceof JsonNumber ? readDecimal(value).toString() : decimalText(value, scale)),
     encode(value) {
-      const { coefficient, scale: own } = decimalOf(value);
+      const { coefficient, scale: own } = readDecimal(value);
       if (own <= scale) return encodeInteger(coefficient * powerOfTen(scale - own));
       const divisor = powerOfTen(own - scale);
       if (coefficient % divisor !== 0n) throw new Error(`it has more than ${scale} fractional digits`);
@@ -233,7 +240,7 @@ const VARIABLE_SCALE: Codec = {
   type: { kind: "decimal" },
   decode: (value) => decimalText(objectOf(value).get("value"), Number(integerOf(objectOf(value).get("scale")))),
   encode(value) {
-    const { coefficient, scale } = decimalOf(value);
+    const { coefficient, scale } = readDecimal(value);
     return new Map<string, JsonValue>([
       ["scale", JsonNumber.of(BigInt(scale))],
       ["value", encodeInteger(coefficient)],
@@ -254,12 +261,6 @@ function encodeInteger(value: bigint): string {
   const size = (magnitude.toString(2).length >> 3) + 1;
   const hex = BigInt.asUintN(8 * size, value).toString(16);
   return Buffer.from(hex.padStart(2 * size, "0"), "hex").toString("base64");
-}
-
-function decimalOf(value: JsonValue): Decimal {
-  const decimal = Decimal.parse(value instanceof JsonNumber ? value.text : stringOf(value));
-  if (!decimal || Math.abs(decimal.scale) > MAX_DIGITS) throw new Error("it is not a finite number");
-  return decimal.expand();
 }
 
 /** Debezium writes bits as a little-endian integer. */
@@ -293,23 +294,9 @@ const POINT: Codec = {
   decode: (value) => `(${objectOf(value).get("x")},${objectOf(value).get("y")})`,
 };
 
-function encodeHex(value: JsonValue): string {
-  const hex = stringOf(value).replace(/^\\x/, "");
-  const bytes = Buffer.from(hex, "hex");
-  if (2 * bytes.length !== hex.length) throw new Error("it is not a string of hex digits");
-  return bytes.toString("base64");
-}
-
 function encodeFloat(value: JsonValue): JsonValue {
   if (value instanceof JsonNumber || /^(?:NaN|-?Infinity)$/.test(stringOf(value))) return value;
-  return new JsonNumber(decimalOf(value).toString());
-}
-
-function encodeBoolean(value: JsonValue): boolean {
-  const text = `${value}`;
-  if (["true", "1", "\u0001"].includes(text)) return true;
-  if (["false", "0", "\u0000"].includes(text)) return false;
-  throw new Error("it is not a boolean");
+  return new JsonNumber(readDecimal(value).toString());
 }
 
 function sized(value: bigint, bits: number): JsonNumber {

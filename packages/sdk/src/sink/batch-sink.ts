@@ -30,6 +30,11 @@ export interface WriteLimits {
 /** An open sink. */
 export interface Writer<Item> extends StatusHandlers {
   /**
+   * Loads what `toRecord` needs for a batch, such as the input's descriptions.
+   * @throws To fail the whole batch before anything is written.
+   */
+  beforeBatch?(batch: MessageBatch, signal: AbortSignal): Promise<void>;
+  /**
    * Converts one message.
    * @throws `errors.REJECTED` if the message is invalid; the rest of the batch is still written.
    */
@@ -140,6 +145,15 @@ class BatchPublisher<Item> implements Publisher {
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const result = new SendResult(batch.length);
+    try {
+      if (this.writer.beforeBatch) await orAborted(this.writer.beforeBatch(batch, signal), signal);
+    } catch (cause) {
+      const { connection } = this;
+      const error = signal.aborted
+        ? errors.ABORTED({ target: connection.target }, { cause })
+        : connection.classify(cause);
+      return new Array<Outcome>(batch.length).fill(failed(error));
+    }
     const chunks = this.split(batch, result);
     const queue = chunks.values();
     const { stopsAtFailure } = this.context;

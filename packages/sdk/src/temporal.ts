@@ -7,8 +7,11 @@ const DAY_SECONDS = 86_400n;
 const CYCLE_DAYS = 146_097;
 const CYCLE_YEARS = 400;
 const DATE = /^([+-]?\d{4,9})-(\d\d)-(\d\d)( BC)?$/;
-const TIME = /^(-?)(\d{2,12}):(\d\d)(?::(\d\d)(?:\.(\d+))?)?$/;
-const TIMESTAMP = /^([^ T]+)[ T]([\d:.]+)(?:Z|([+-])(\d\d)(?::?(\d\d))?(?::(\d\d))?)?( BC)?$/;
+const TIME = /^(-?)(\d{2,12}):([0-5]\d)(?::([0-5]\d)(?:\.(\d+))?)?$/;
+const TIMESTAMP = /^([^ T]+)[ T]((?:[01]\d|2[0-3]):[\d:.]+)(?:Z|([+-])(\d\d)(?::?(\d\d))?(?::(\d\d))?)?( BC)?$/;
+
+/** A value is not of the expected type. The message is a clause, such as "it is not a valid date". */
+export class InvalidValue extends Error {}
 
 /** Formats a number of days since 1970. `time` goes before the era. */
 export function formatDate(days: number, time = ""): string {
@@ -25,7 +28,7 @@ export function parseDate(text: string): number {
   const year = era ? 1 - Number(written) : Number(written);
   const cycles = Math.floor(year / CYCLE_YEARS) - 5;
   const date = new Date(Date.UTC(year - cycles * CYCLE_YEARS, Number(month) - 1, Number(day)));
-  if (date.getUTCMonth() + 1 !== Number(month)) throw new Error("it is not a valid date");
+  if (date.getUTCMonth() + 1 !== Number(month)) throw new InvalidValue("it is not a valid date");
   return date.getTime() / DAY_MS + cycles * CYCLE_DAYS;
 }
 
@@ -40,8 +43,8 @@ export function formatTime(units: bigint, digits: number): string {
 
 export function parseTime(text: string, digits: number): bigint {
   const [, sign, hours, minutes = "", seconds = "0", fraction = ""] = TIME.exec(text) ?? [];
-  if (hours === undefined) throw new Error("it is not a valid time");
-  if (/[^0]/.test(fraction.slice(digits))) throw new Error(`it has more than ${digits} fractional digits`);
+  if (hours === undefined) throw new InvalidValue("it is not a valid time");
+  if (/[^0]/.test(fraction.slice(digits))) throw new InvalidValue(`it has more than ${digits} fractional digits`);
   const whole = BigInt(hours) * 3600n + BigInt(minutes) * 60n + BigInt(seconds);
   const units = whole * 10n ** BigInt(digits) + BigInt(fraction.slice(0, digits).padEnd(digits, "0"));
   return sign ? -units : units;
@@ -65,7 +68,7 @@ export function formatIsoInstant(nanoseconds: bigint): string {
 /** Returns the units since 1970. A value without an offset is in UTC. */
 export function parseTimestamp(text: string, digits: number): bigint {
   const [, date, time = "", sign, hours = 0, minutes = 0, seconds = 0, era = ""] = TIMESTAMP.exec(text) ?? [];
-  if (date === undefined) throw new Error("it is not a valid timestamp");
+  if (date === undefined) throw new InvalidValue("it is not a valid timestamp");
   const offset = BigInt(hours) * 3600n + BigInt(minutes) * 60n + BigInt(seconds);
   const midnight = BigInt(parseDate(date + era)) * DAY_SECONDS + (sign === "-" ? offset : -offset);
   return midnight * 10n ** BigInt(digits) + parseTime(time, digits);

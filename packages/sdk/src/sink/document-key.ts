@@ -1,0 +1,154 @@
+/** Derives the id of a document from the key of its source row, and checks a configured id against that key. */
+import { createHash } from "node:crypto";
+import {
+  batchOf,
+  type Message,
+  type MessageBatch,
+  type MessagePart,
+  type OpenContext,
+  type TableDescription,
+} from "@mqb/core/plugin";
+import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, jsonEquals, parseJson, writeJson } from "@mqb/json";
+import { CHANGE_METADATA, type ChangeEvent } from "../change-event.ts";
+import { errors } from "../errors.ts";
+import { templateParts } from "../template/parts.ts";
+
+const HASHED = /^mqb-[\da-f]{64}$/;
+const PLAIN_PART = /^[A-Za-z\d-]+$/;
+const PAYLOAD = "payload:";
+
+/** Parses a payload, a key or an old row. Returns `undefined` if it is absent or not a JSON object. */
+export function parseRowObject(json: Uint8Array | string | undefined): JsonObject | undefined {
+  if (json === undefined) return undefined;
+  try {
+    const value = parseJson(typeof json === "string" ? Buffer.from(json) : json);
+    return isJsonObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Returns the key of a message's row: that of its change event, or else the described primary key. Its fields are sorted by
+ * name, so that a scan and a change stream agree.
+ * @returns `undefined` if the source has no key, or if the row lacks one of its columns.
+ */
+export function sourceKey(
+  event: ChangeEvent | undefined,
+  table: TableDescription | undefined,
+  row: JsonObject | undefined,
+): JsonObject | undefined {
+  const fields = parseRowObject(event?.key) ?? row;
+  const names = event?.key === undefined ? table?.primaryKey : [...(fields?.keys() ?? [])];
+  if (!fields || !names?.length || !names.every((name) => fields.has(name))) return undefined;
+  return new Map(names.toSorted().map((name) => [name, fields.get(name)!]));
+}
+
+/**
+ * Encodes the values of a key as a string that no other key of the same table has. A single value is unchanged, and several
+ * values of letters, digits and `-` are joined with `_`. Any other key becomes `mqb-` and 64 hex digits of its SHA-256.
+ * A number and the string of its digits are the same value, because readers differ in which of them they deliver.
+ *
+ * @param isValid Whether the target system accepts an id.
+ * @example keyId([JsonNumber.of(7), "eu"], () => true) // "7_eu"
+ */
+export function keyId(values: readonly JsonValue[], isValid: (id: string) => boolean): string {
+  const parts = values.map((value) => (value instanceof JsonNumber || typeof value === "boolean" ? `${value}` : value));
+  const isPlain = (part: JsonValue) => typeof part === "string" && (parts.length === 1 || PLAIN_PART.test(part));
+  const id = parts.every(isPlain) ? parts.join("_") : undefined;
+  if (id !== undefined && !HASHED.test(id) && !/\p{Surrogate}/u.test(id) && isValid(id)) return id;
+  return `mqb-${createHash("sha256").update(writeJson(parts)).digest("hex")}`;
+}
+
+export interface PlacementOptions {
+  /** The name of the option, for errors. */
+  readonly option: string;
+  /** The option's value as a template. For a field name, pass `${payload:name}`. */
+  readonly template: string;
+  /** The value must be unique per row, as an id must and an index name need not. */
+  readonly unique: boolean;
+}
+
+/**
+ * A configured template that decides where a row is stored: an id, an index or a collection. If it reads a column, an
+ * update can move the document, and a delete must know the column's last value.
+ */
+export class Placement {
+  private readonly options: PlacementOptions;
+  private readonly context: Pick<OpenContext, "routeInput"> & { readonly target: string };
+  private readonly parts: readonly MessagePart[];
+  /** The top-level payload fields that the template reads. */
+  readonly fields: readonly string[];
+
+  constructor(options: PlacementOptions, context: Pick<OpenContext, "routeInput"> & { readonly target: string }) {
+    this.options = options;
+    this.context = context;
+    this.parts = templateParts(options.template);
+    this.fields = this.parts.flatMap((part) => (part.startsWith(PAYLOAD) ? part.slice(PAYLOAD.length) : []));
+  }
+
+  /**
+   * Checks the template against the key of a row. Call it for every row before writing.
+   * @param event The change event, if the sink applies it.
+   * @throws `MQB_INVALID_CONFIG` if different rows would share an id, or if a changed value could not be detected.
+   */
+  check(event: ChangeEvent | undefined, key: JsonObject | undefined, row: JsonObject): void {
+    if (!key) return;
+    const { option, unique } = this.options;
+    const { routeInput, target } = this.context;
+    const columns = this.fields.map((field) => keyColumn(field, key, row));
+    const others = this.fields.filter((_, i) => columns[i] === undefined);
+    const missing = [...key.keys()].filter((name) => !columns.includes(name));
+    const keyText = `the source's key (${[...key.keys()].join(", ")})`;
+    const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
+    const useKey = unique ? `remove ${option} to derive the id from the key` : `use only key columns in ${option}`;
+    if (unique && columns.length > 0 && others.length === 0 && missing.length > 0)
+      throw invalid(`${option} omits ${missing.join(", ")} of ${keyText}, so rows would overwrite each other`, useKey);
+    if (!event) return;
+    if (this.parts.some((part) => part === "id" || part === "generated" || part === "payload"))
+      throw invalid(`${option} differs between the changes of one row`, useKey);
+    // The first row of a snapshot already shows that later updates cannot be applied.
+    const lacksOldRow =
+      event.operation === "insert" ? routeInput?.changes && !routeInput.oldRows : event.oldRow === undefined;
+    if (others.length > 0 && lacksOldRow)
+      throw invalid(
+        `${option} reads ${others.join(", ")}, which is not in ${keyText}, so an update or delete cannot find the old document`,
+        `set old_values: true on the input, or ${useKey}`,
+      );
+  }
+
+  /**
+   * Returns the message as it was before an update or delete, as a batch of one. Render the template with it to get the old
+   * location. Returns `undefined` if the location cannot have changed. Call `check` first.
+   * @throws `MQB_INVALID_CONFIG` if the old row lacks a field of the template.
+   */
+  before(event: ChangeEvent, message: Message, row: JsonObject): MessageBatch | undefined {
+    const { operation, previousKey, oldRow } = event;
+    if (operation !== "delete" && previousKey === undefined && oldRow === undefined) return undefined;
+    const key = parseRowObject(event.key);
+    const [oldKey, old] = [parseRowObject(previousKey) ?? key, parseRowObject(oldRow)];
+    const fields = new Map<string, JsonValue>();
+    for (const field of this.fields) {
+      const column = key && keyColumn(field, key, row);
+      const value = column === undefined ? (old ?? row).get(field) : oldKey?.get(column);
+      if (value !== undefined) fields.set(field, value);
+      else if (old && row.has(field) && operation !== "delete") {
+        const reason = `${this.options.option} reads ${field}, which the old row does not have`;
+        throw errors.INVALID_CONFIG(
+          { target: this.context.target, reason },
+          { hint: "use columns of the source table" },
+        );
+      }
+    }
+    const metadata = previousKey === undefined ? {} : { [CHANGE_METADATA.key]: previousKey };
+    return batchOf([message.with({ payload: writeJson(fields), metadata })]);
+  }
+}
+
+/** Returns the key column that a field holds. A middleware may have renamed it, but does not change the event's key. */
+function keyColumn(field: string, key: JsonObject, row: JsonObject): string | undefined {
+  if (key.has(field)) return field;
+  const value = row.get(field);
+  if (value === undefined) return undefined;
+  return [...key].find(([name, part]) => !row.has(name) && jsonEquals(part, value))?.[0];
+}
