@@ -68,6 +68,8 @@ export class ChangeChunk {
   back: number;
   /** The number of deliveries that still reference this chunk. */
   retained = 0;
+  /** The number of rows that were detached. */
+  detached = 0;
 
   /** @param used An unreferenced chunk of the same size, whose memory is reused. */
   constructor(base: number, size: number, used?: ChangeChunk) {
@@ -83,6 +85,18 @@ export class ChangeChunk {
     this.relationOf = used?.relationOf ?? new Uint16Array(rows);
     this.ordinals = used?.ordinals ?? new Float64Array(rows);
     this.lsns = used?.lsns ?? new BigUint64Array(rows);
+  }
+
+  /** Returns a chunk with a copy of one row's position, table and payload. */
+  copyOf(row: number): ChangeChunk {
+    const payload = this.bytes.subarray(this.starts[row], this.ends[row]);
+    const copy = new ChangeChunk(this.base + row, payload.length + 1);
+    copy.ends[0] = payload.copy(copy.bytes);
+    copy.operations[0] = this.operations[row]!;
+    copy.ordinals[0] = this.ordinals[row]!;
+    copy.lsns[0] = this.lsns[row]!;
+    copy.relations.push(this.relations[this.relationOf[row]!]!);
+    return copy;
   }
 
   hasCapacity(bytes: number): boolean {

@@ -30,6 +30,12 @@ export interface CommitResult {
 /** Returns `true` for a change that is acked without being delivered. */
 export type ChangeFilter = (table: ChangedTable, position: bigint) => boolean;
 
+/** Row `n` of a delivery is row `from + n` of the chunk. After a detach, the chunk has only the last one. */
+interface TrackedRows {
+  chunk: ChangeChunk;
+  from: number;
+}
+
 const LINE_BREAK = Buffer.from("\n");
 
 /**
@@ -46,7 +52,7 @@ export abstract class LogConsumer implements Consumer {
   protected readonly rows: Notifier;
   protected stopReason: Error | undefined;
   private readonly capacity: Notifier;
-  private readonly tracker = new AckTracker<RowRange>("rewind");
+  private readonly tracker = new AckTracker<TrackedRows>("rewind");
   private readonly fields: FieldOptions;
   private readonly skips: ChangeFilter | undefined;
 
@@ -113,7 +119,7 @@ export abstract class LogConsumer implements Consumer {
       ends: chunk.ends.subarray(from, to),
       terminator: LINE_BREAK,
     };
-    const span = this.tracker.deliver(range, to - from);
+    const span = this.tracker.deliver({ chunk, from }, to - from);
     this.log.retain(range);
     const batch = slabBatch(slab, new ChangeFields(chunk, from, this.fields));
     batch.positions = this.fields.partition?.deliver(chunk, from) ?? NO_POSITIONS;
@@ -122,12 +128,20 @@ export abstract class LogConsumer implements Consumer {
     return {
       batch: selected ? batch.select(selected) : batch,
       commit: (dispositions) => this.commit(span, dispositions, selected),
+      unsafeDetach: () => (span.state === "inFlight" ? this.detach(span, range) : undefined),
       unsafeRecycle: () => {
         if (isRecycled) return;
         isRecycled = true;
         this.log.recycle(range);
       },
     };
+  }
+
+  private detach(span: Span<TrackedRows>, range: RowRange): () => Promise<void> {
+    span.item.chunk = range.chunk.copyOf(range.to - 1);
+    span.item.from = 1 - span.to;
+    this.log.detach(range);
+    return () => this.commit(span, undefined, undefined);
   }
 
   /** Returns `undefined` if no row is skipped. */
@@ -141,7 +155,7 @@ export abstract class LogConsumer implements Consumer {
   }
 
   private async commit(
-    span: Span<RowRange>,
+    span: Span<TrackedRows>,
     dispositions: readonly Disposition[] | undefined,
     selected: Uint32Array | undefined,
   ): Promise<void> {
@@ -157,7 +171,8 @@ export abstract class LogConsumer implements Consumer {
       this.fields.partition?.ack(last.chunk, last.row);
       log.ack(last, last.row + 1);
     }
-    if (hasNacked) {
+    if (hasNacked && !log.canRewind) this.stop(new Error("a change was nacked, so the later ones must be read again"));
+    else if (hasNacked) {
       log.rewind();
       this.rows.notify();
     }

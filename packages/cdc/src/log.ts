@@ -31,7 +31,7 @@ export interface RowRange {
  * - The row indexes satisfy `acked` ≤ `read` ≤ `readyRows` ≤ `next`. Only `read` (`rewind`) and `next` (`discard`) decrease.
  * - `confirmed` ≤ `received`, and both only increase. `confirmed` is the end of a transaction whose rows are all acked,
  *   or `received` while the log is idle, so a stream that resumes there misses nothing.
- * - `chunks` is never empty and has every unacked row. A chunk is reused only after it has left that list and all its
+ * - `chunks` is never empty and has every unacked row that is not detached. A chunk is reused only after it has left that list and all its
  *   deliveries are recycled.
  * - `isFull` requires a ready row, so a producer never pauses while the consumer waits.
  */
@@ -50,6 +50,7 @@ export class ChangeLog {
   private next = 0;
   private read = 0;
   private acked = 0;
+  private detachedEnd = 0;
   private readyRows = 0;
   /** The first unreleased row of the open transaction, or -1. */
   private open = -1;
@@ -222,6 +223,20 @@ export class ChangeLog {
     while (this.chunks.length > 1 && this.chunks[0]!.base + this.chunks[0]!.rows <= this.acked)
       this.addToPool(this.chunks.shift()!);
     this.advanceConfirmed();
+  }
+
+  /** Allows the log to forget rows before their ack. It cannot be rewound until they are acked. */
+  detach({ chunk, from, to }: RowRange): void {
+    chunk.detached += to - from;
+    this.detachedEnd = Math.max(this.detachedEnd, chunk.base + to);
+    for (let at = this.chunks.length - 2; at >= 0; at--) {
+      const { rows, detached } = this.chunks[at]!;
+      if (detached > 0 && detached === rows) this.chunks.splice(at, 1);
+    }
+  }
+
+  get canRewind(): boolean {
+    return this.acked >= this.detachedEnd;
   }
 
   /** Makes all unacked rows deliverable again. */

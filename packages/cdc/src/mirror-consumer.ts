@@ -221,6 +221,7 @@ export class MirrorConsumer implements Consumer {
     this.inFlight++;
     return {
       ...delivery,
+      unsafeDetach: undefined,
       commit: async (dispositions) => {
         const isNack = ({ type }: Disposition): boolean => type === "nack";
         try {

@@ -4,7 +4,7 @@ import type { MirrorState, MirrorTable } from "./mirror-state.ts";
 import { CopyPartition } from "./partition.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
 
-export type MirrorContext = Pick<OpenContext, "clock" | "log" | "local" | "route">;
+export type MirrorContext = Pick<OpenContext, "clock" | "deferredAcks" | "log" | "local" | "route">;
 
 /**
  * Copies the tables of one snapshot, one at a time, so that a sink can replace each of them atomically.
@@ -57,6 +57,7 @@ export class MirrorCopy {
       scans: [{ ...table, truncate }],
       rows: this.rows,
       clock: context.clock,
+      deferredAcks: context.deferredAcks,
       onProgress: async ({ rows }) => {
         this.rows = rows;
       },

@@ -29,7 +29,7 @@ export interface PhasedOptions {
 interface PhasedSetup extends PhasedOptions {
   readonly target: string;
   readonly checkpoint: ChangeCheckpoint | undefined;
-  readonly context: Pick<OpenContext, "clock" | "draining" | "log" | "session">;
+  readonly context: Pick<OpenContext, "clock" | "deferredAcks" | "draining" | "log" | "session">;
   release(): Promise<void>;
 }
 
@@ -65,7 +65,8 @@ export class PhasedConsumer implements Consumer {
       context.session.set(PROGRESS, progress);
       return this.writer.save(progress);
     };
-    this.snapshot = new SnapshotConsumer({ reader, scans, rows: from?.rows, clock: context.clock, onProgress });
+    const { clock, deferredAcks } = context;
+    this.snapshot = new SnapshotConsumer({ reader, scans, rows: from?.rows, clock, deferredAcks, onProgress });
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {

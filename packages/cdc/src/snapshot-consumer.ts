@@ -1,4 +1,4 @@
-import { type Clock, type EndpointStatus, once } from "@mqb/sdk";
+import { type Clock, type DeferredAcks, type EndpointStatus, once } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql";
 import { changedTable, INSERT } from "./chunk.ts";
 import type { FieldOptions } from "./fields.ts";
@@ -53,6 +53,7 @@ interface SnapshotSetup {
   /** Rows that an earlier run has acked. */
   readonly rows?: number | undefined;
   readonly clock: Clock;
+  readonly deferredAcks?: DeferredAcks | undefined;
   readonly onProgress: (progress: SnapshotProgress) => Promise<void>;
 }
 
@@ -114,6 +115,11 @@ export class SnapshotConsumer extends LogConsumer implements SnapshotOutput {
 
   protected get isFinished(): boolean {
     return this.isRead && this.log.isIdle && this.pendingSaves === 0;
+  }
+
+  protected override waitForRows(signal: AbortSignal): Promise<void> {
+    if (this.isRead) this.setup.deferredAcks?.demand();
+    return super.waitForRows(signal);
   }
 
   /** Includes the rows of an earlier run. */

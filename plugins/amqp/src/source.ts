@@ -1,4 +1,13 @@
-import { ACCEPTED, type ConnectorContext, errors, freshId, kindOf, type Message, pushSource } from "@mqb/sdk";
+import {
+  ACCEPTED,
+  type ConnectorContext,
+  errors,
+  freshId,
+  kindOf,
+  type Message,
+  pushSource,
+  sessionKey,
+} from "@mqb/sdk";
 import type { ConsumeMessage } from "amqplib";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -9,6 +18,9 @@ import { binaryStrings } from "./raw-headers.ts";
 import { declareInput } from "./topology.ts";
 
 const MAX_PREFETCH = 65_535;
+/** RabbitMQ's default `consumer_timeout`. A broker reports another value only once it has expired. */
+const DEFAULT_ACK_TIMEOUT_MS = 30 * 60_000;
+const ACK_TIMEOUT_MS = sessionKey<number>("consumer timeout");
 
 /** Has no `nack` handler: each requeue counts toward a quorum queue's delivery limit, which then drops the message. */
 export const source = pushSource<Config, Client, ConsumeMessage>({
@@ -39,12 +51,17 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
       if (!isAckTimeout(error)) return inbox.fail(error);
       // Consuming again during a sink outage would use up one delivery per timeout. Fail at the next ack instead.
       ackTimeout = error;
+      const limit = /Timeout value used: (\d+) ms/.exec(String(error))?.[1];
+      if (limit) context.session.set(ACK_TIMEOUT_MS, Number(limit));
       log.warn(`${target} requeued ${unacked.size} messages after its consumer_timeout; they may be delivered twice`);
     });
     // A load acknowledges nothing before its end.
     await channel.prefetch(context.load ? MAX_PREFETCH : config.prefetch_count);
+    /** The number of deliveries since the current consumer was started. */
+    let received = 0;
     const onDelivery = (delivery: ConsumeMessage | null): void => {
       if (delivery) {
+        received += 1;
         unacked.add(delivery.fields.deliveryTag);
         inbox.push(delivery);
       } else {
@@ -53,6 +70,21 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
     };
     const consumerTag = config.subscribe_mode ? `mq-bridge_sub_${freshId()}` : "mq-bridge_amqp_consumer";
     await channel.consume(queue, onDelivery, { consumerTag });
+    let activeTag = consumerTag;
+    let successors = 0;
+
+    /**
+     * The prefetch limit applies per consumer, and the deliveries of a canceled one can still be acked. So a successor lets a
+     * sink defer any number of acks, while no more than `prefetch_count` messages wait in the buffer.
+     */
+    async function replaceConsumer(): Promise<void> {
+      const previous = activeTag;
+      activeTag = `${consumerTag}_${++successors}`;
+      received = 0;
+      // In this order, because a subscriber's queue is deleted with its last consumer.
+      await channel.consume(queue, onDelivery, { consumerTag: activeTag });
+      await channel.cancel(previous);
+    }
 
     async function isEmpty(): Promise<boolean> {
       const { messageCount, consumerCount } = await channel.checkQueue(queue);
@@ -62,6 +94,11 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
 
     return {
       capacity: config.prefetch_count,
+      ackTimeoutMs: context.session.get(ACK_TIMEOUT_MS) ?? DEFAULT_ACK_TIMEOUT_MS,
+      isBlocked() {
+        if (received >= config.prefetch_count && !ackTimeout) replaceConsumer().catch(inbox.fail);
+        return false;
+      },
       backlog: async () => (await channel.checkQueue(queue)).messageCount + unacked.size,
       // Deliveries that were in transit during the first query arrive before the response to the second.
       isDrained: async () => (await isEmpty()) && (await isEmpty()),

@@ -151,6 +151,11 @@ class QueuePoller implements Poller<SqsMessage> {
     return sumAttributes(this.sqs, this.queueUrl, ["ApproximateNumberOfMessages"]);
   }
 
+  /** A FIFO queue withholds the messages of a group that has some in flight, and every queue limits those in flight. */
+  async isBlocked(_unacked: number, idleMs: number): Promise<boolean> {
+    return idleMs > 0 && ((await this.backlog()) ?? Number(this.queueUrl.endsWith(".fifo"))) > 0;
+  }
+
   /** An empty response does not prove that the queue is empty. */
   async isDrained(): Promise<boolean> {
     return !(await this.backlog());

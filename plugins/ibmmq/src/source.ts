@@ -36,6 +36,7 @@ export const source = pollSource<Config, Client, Item>({
     const { client, config, clock } = context;
     await client.call("openInput", destinationOf(config, context));
     let openUnits = 0;
+    let hasFreeConnection = true;
 
     const settle = async (items: readonly Item[], commit: boolean): Promise<void> => {
       for (const { unit } of items) {
@@ -61,6 +62,7 @@ export const source = pollSource<Config, Client, Item>({
         do {
           const waitMs = Math.min(openUnits > 0 ? BUSY_WAIT_MS : IDLE_WAIT_MS, config.wait_timeout_ms);
           const result = await client.call("get", max, waitMs);
+          hasFreeConnection = result !== undefined;
           if (!result) break;
           const { unit: id, messages } = result;
           if (messages.length === 0) continue;
@@ -73,6 +75,7 @@ export const source = pollSource<Config, Client, Item>({
         return [];
       },
       ...(!config.topic && { ack: (items) => settle(items, true), nack: (items) => settle(items, false), reject }),
+      isBlocked: () => !hasFreeConnection,
       capacity: (await client.call("depth"))?.max,
       backlog: async () => (await client.call("depth"))?.current,
     };

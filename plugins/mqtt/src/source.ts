@@ -15,6 +15,8 @@ import { filterPattern, topicProblem } from "./topic.ts";
 
 type Context = ConnectorContext<Config, Client>;
 
+/** Mosquitto's default `max_inflight_messages`. */
+const USUAL_BROKER_WINDOW = 20;
 const SUBSCRIBED = sessionKey("mqtt subscribed");
 
 export const source = pushSource<Config, Client, IPublishPacket>({
@@ -75,6 +77,8 @@ export const source = pushSource<Config, Client, IPublishPacket>({
         maxMessages: Math.max(config.queue_capacity, maxInflight(config)),
       },
       capacity: maxInflight(config),
+      // A broker does not announce how many messages it leaves in flight, and discards those that overflow its queue.
+      isBlocked: () => unacked.size >= (config.max_inflight ?? Math.min(client.window, USUAL_BROKER_WINDOW)),
       details: () => ({ client_id: client.mqtt.options.clientId }),
       close: () => client.pause(),
     };

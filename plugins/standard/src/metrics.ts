@@ -64,13 +64,25 @@ function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Clock): Con
 }
 
 function measuredDelivery(delivery: Delivery, side: SideMetrics, clock: Clock, received: number): Delivery {
-  const end = side.begin(delivery.batch.length, received);
+  const measure = commitMeter(side, clock, delivery.batch.length, received);
   return {
-    ...delivery,
+    batch: delivery.batch,
+    commit: measure((dispositions) => delivery.commit(dispositions)),
     unsafeRecycle: () => delivery.unsafeRecycle?.(),
-    async commit(dispositions) {
+    unsafeDetach() {
+      const ack = delivery.unsafeDetach?.();
+      return ack && measure(ack);
+    },
+  };
+}
+
+/** Counts the messages as uncommitted, and returns a decorator for the function that commits them. */
+function commitMeter(side: SideMetrics, clock: Clock, length: number, received: number) {
+  const end = side.begin(length, received);
+  return (commit: Delivery["commit"]): Delivery["commit"] =>
+    async (dispositions) => {
       try {
-        await delivery.commit(dispositions);
+        await commit(dispositions);
       } catch (error) {
         side.failed(kindOf(error, "connection"), 1);
         throw error;
@@ -78,8 +90,7 @@ function measuredDelivery(delivery: Delivery, side: SideMetrics, clock: Clock, r
         end();
       }
       side.commits.observe((clock.monotonic() - received) / 1000);
-    },
-  };
+    };
 }
 
 /** Records send metrics once per batch, or per message if the sink returns individual outcomes. */

@@ -95,6 +95,8 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
     describeInput: preservePayload(middlewares) ? outer.describeInput : undefined,
     receivesAll: outer.receivesAll && middlewares.every(forwardsAll),
     failsToRoute: outer.failsToRoute && !middlewares.some((one) => one.definition.deadLetters),
+    // Such a middleware may store state as soon as `send` resolves.
+    deferredAcks: middlewares.some(({ effects }) => !effects || effects.hazard) ? undefined : outer.deferredAcks,
   };
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
   scope.guarded?.collect(resolved);
@@ -104,7 +106,7 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, context) => {
     const { reentries } = scope;
     const isShared = reentries && one.definition.deadLetters;
-    const below = isShared ? shareForReplay(inner, context.below.ordered, context.path, reentries) : inner;
+    const below = isShared ? shareForReplay(inner, context, reentries, scope.deferredAcks) : inner;
     // The later entries handle a message first.
     const isDescribed = preservePayload(middlewares.slice(middlewares.indexOf(one) + 1));
     const describeInput = (isDescribed && outer.describeInput) || context.describeInput;
@@ -188,9 +190,9 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
   const nestedAccounting = (): Accounting =>
     side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
   // The endpoints of middlewares, and those on the other side, do not carry the route's messages.
-  const linksFor = (childSide: Side): Pick<OpenScope, "positionLink" | "load"> => {
-    const { positionLink, load } = "type" in of && childSide === side ? scope : ({} as Partial<OpenScope>);
-    return { positionLink, load };
+  const linksFor = (childSide: Side): Pick<OpenScope, "positionLink" | "load" | "deferredAcks"> => {
+    const links: Partial<OpenScope> = "type" in of && childSide === side ? scope : {};
+    return { positionLink: links.positionLink, load: links.load, deferredAcks: links.deferredAcks };
   };
   return {
     ...own,

@@ -25,7 +25,12 @@ export class GuardedKeys {
         const batch = this.markBatch(delivery.batch);
         if (batch === delivery.batch) return delivery;
         const unsafeRecycle = () => delivery.unsafeRecycle?.();
-        return { batch, unsafeRecycle, commit: (dispositions) => delivery.commit(dispositions) };
+        return {
+          batch,
+          unsafeRecycle,
+          unsafeDetach: () => delivery.unsafeDetach?.(),
+          commit: (dispositions) => delivery.commit(dispositions),
+        };
       },
       close: () => inner.close(),
       ...(inner.status && { status: () => inner.status!() }),

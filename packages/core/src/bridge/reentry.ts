@@ -1,18 +1,26 @@
+import type { OutputCapabilities } from "../contract/capabilities.ts";
+import type { MiddlewareContext } from "../contract/context.ts";
 import type { Publisher } from "../contract/endpoint.ts";
+import type { AckGate } from "../route/ack-gate.ts";
 
 /** Where replayed dead letters enter an output: the publisher that a dead-letter middleware wraps. */
 export type Reentry = Pick<Publisher, "send">;
 
-/**
- * Lists `inner` under `path` while it is open, so that a replay can share it with the route.
- * @param ordered Whether `inner` accepts only one `send` at a time.
- */
+/** Lists `inner` under the middleware's path while it is open, so that a replay can share it with the route. */
 export function shareForReplay(
   inner: Publisher,
-  ordered: boolean,
-  path: string,
+  { path, below: { ordered } }: MiddlewareContext<OutputCapabilities>,
   reentries: Map<string, Reentry>,
+  gate: AckGate | undefined,
 ): Publisher {
+  const reentry: Reentry = {
+    async send(batch, signal) {
+      const outcomes = await shared.send(batch, signal);
+      // The caller removes the dead letters next.
+      await gate?.complete();
+      return outcomes;
+    },
+  };
   let last: Promise<unknown> | undefined;
   const shared: Publisher = {
     send(batch, signal) {
@@ -28,13 +36,13 @@ export function shareForReplay(
       return result;
     },
     close() {
-      if (reentries.get(path) === shared) reentries.delete(path);
+      if (reentries.get(path) === reentry) reentries.delete(path);
       return inner.close();
     },
     ...(inner.flush && { flush: () => inner.flush!() }),
     ...(inner.status && { status: () => inner.status!() }),
     ...(inner.unsafePrepareSend && { unsafePrepareSend: (batch) => inner.unsafePrepareSend!(batch) }),
   };
-  reentries.set(path, shared);
+  reentries.set(path, reentry);
   return shared;
 }

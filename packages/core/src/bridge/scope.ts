@@ -3,6 +3,7 @@ import type { References } from "../contract/definition.ts";
 import type { StoreContext } from "../contract/plugin.ts";
 import type { Session } from "../contract/session.ts";
 import type { Registry } from "../plugin/registry.ts";
+import type { AckGate } from "../route/ack-gate.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
@@ -41,6 +42,7 @@ export interface OpenScope
     | "storesDeadLetters"
   > {
   readonly bridge: BridgeScope;
+  readonly deferredAcks?: AckGate | undefined;
   /** Absent outside a route. */
   readonly guarded?: GuardedKeys;
   /** By path; outlives reconnects. */

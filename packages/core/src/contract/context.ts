@@ -66,8 +66,8 @@ export interface OpenContext {
   /** Set for the route's input and its sinks if one of those declares `load`. */
   readonly load?: LoadLink | undefined;
   /**
-   * For a sink that declares `defersAcks`. Absent outside a route, and where an enclosing component acts on the result of
-   * `send`: the sink must then make each batch durable before `send` resolves.
+   * Set for the route's input and its sinks if one of those declares `defersAcks`. Absent for a sink whose middleware may act
+   * on the result of `send`: the sink must then make each batch durable before `send` resolves.
    */
   readonly deferredAcks?: DeferredAcks | undefined;
   /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */

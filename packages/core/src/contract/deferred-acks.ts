@@ -5,8 +5,8 @@
 export interface DeferredAcks {
   /**
    * Called during `send`, before it resolves. No batch whose send settles from now on is acknowledged before `durable` has
-   * resolved. If it rejects, the route nacks the batches that it holds and handles the error as a failure of the sink, so
-   * that they are redelivered. Passing the same promise again has no effect.
+   * resolved. If it rejects, the route abandons the batches that it holds and reconnects, so that they are redelivered; a
+   * `config` or `permanent` error fails it. Passing the same promise again has no effect.
    */
   until(durable: Promise<void>): void;
   /**
@@ -15,4 +15,6 @@ export interface DeferredAcks {
    * @returns Removes the listener.
    */
   onDemand(complete: () => void): () => void;
+  /** For a source that cannot continue until its deliveries are committed, as between two phases. Calls those listeners. */
+  demand(): void;
 }

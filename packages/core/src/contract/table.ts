@@ -44,4 +44,6 @@ export interface TableDescription {
   readonly primaryKey: readonly string[];
   /** The format has no types, as in CSV: every value is a string, and `columns` may be empty. */
   readonly untyped?: boolean | undefined;
+  /** Rows can have fields that `columns` omits, including those of `primaryKey`. A sink infers their types. */
+  readonly partial?: boolean | undefined;
 }

@@ -13,6 +13,8 @@ const SETTLEMENTS = [
   "nacked",
 ] as const;
 
+const MESSAGE_OVERHEAD_BYTES = 256;
+
 /** The final state of a received message. */
 export type Settlement = (typeof SETTLEMENTS)[number];
 
@@ -28,6 +30,19 @@ export interface SourceActivity {
   acks: number;
   /** Commits that invalidate an earlier end of input: nacks, and acks that may reopen a prefetch window. */
   rereads: number;
+  /** The sum of `retainedBytes` over the received batches. */
+  bytes: number;
+}
+
+/** The approximate memory that a source needs for a batch until its commit. */
+export function retainedBytes({
+  byteLength,
+  length,
+}: {
+  readonly byteLength: number;
+  readonly length: number;
+}): number {
+  return byteLength + length * MESSAGE_OVERHEAD_BYTES;
 }
 
 /** The options of {@link Accounting.reject}. */
@@ -68,7 +83,7 @@ export class Accounting {
     this.parent = parent;
     this.drops = drops ?? parent?.drops;
     this.policy = policy ?? parent?.policy ?? STANDALONE_POLICY;
-    this.source = source ?? { reads: 0, acks: 0, rereads: 0 };
+    this.source = source ?? { reads: 0, acks: 0, rereads: 0, bytes: 0 };
   }
 
   /** Counts messages read from the source or created by splitting a message. */
@@ -174,6 +189,7 @@ export function sideInputAccounting({ source }: Accounting): Accounting {
   const shared: SourceActivity = {
     acks: 0,
     rereads: 0,
+    bytes: 0,
     get reads() {
       return source.reads;
     },

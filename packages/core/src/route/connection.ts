@@ -4,12 +4,14 @@ import { forwardsAll, openConsumer, openPublisher, reserveInput, resolveToOpen }
 import { GuardedKeys } from "../bridge/provenance.ts";
 import type { Reentry } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
+import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
+import { AckGate } from "./ack-gate.ts";
 import { type Handler, type HandlerErrorPolicy, HandlerRunner } from "./handler.ts";
 import { Injector } from "./injector.ts";
 import { RouteLoad } from "./load.ts";
@@ -19,7 +21,7 @@ import type { RouteStatus } from "./status.ts";
 export const NO_LOAD = { batches: 0, bytes: 0 };
 
 /** Settings shared by all connections of a route. */
-export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" | "handler"> {
+export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" | "handler" | "gate" | "detaches"> {
   readonly bridge: BridgeScope;
   readonly handler: Handler | undefined;
   readonly onHandlerError: HandlerErrorPolicy | undefined;
@@ -60,8 +62,11 @@ export class Connection {
     this.injector = settings.interactive ? new Injector() : undefined;
     this.reentries = settings.interactive ? new Map() : undefined;
     this.load = plan.load && new RouteLoad(plan, accounting);
+    const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
+    const { listener } = plan.input.input!;
     this.scope = {
       load: this.load,
+      deferredAcks: defersAcks ? new AckGate(bridge.clock, { listener, draining }) : undefined,
       reentries: this.reentries,
       guarded: new GuardedKeys(),
       bridge,
@@ -135,6 +140,7 @@ export class Connection {
           ...this.scope,
           positionLink: undefined,
           load: undefined,
+          deferredAcks: undefined,
           failsToRoute: false,
           storesDeadLetters: true,
         });
@@ -164,7 +170,12 @@ export class Connection {
       bridge.reuseBuffers && plan.output.output!.unsafeBufferReuse === true && !ends.some(retainsBatches) && !handler;
     const policy = this.deadLetter && { ...onHandlerError, publisher: this.deadLetter };
     const runner = handler && new HandlerRunner(handler, plan.name, bridge.clock, policy, plan.input.input!.originKeys);
-    const settings = { ...this.settings, accounting: this.scope.accounting, recycleBuffers, handler: runner };
+    const { accounting, deferredAcks: gate } = this.scope;
+    // An unknown middleware may copy `unsafeDetach` from the delivery that it wraps, which would bypass its `commit`.
+    const detaches = withDescendants(plan.input).every(({ middlewares }) =>
+      middlewares.every(({ definition }) => definition.unsafeBufferReuse),
+    );
+    const settings = { ...this.settings, accounting, recycleBuffers, handler: runner, gate, detaches };
     this.pump = new Pump(this.load?.wrap(this.consumer!) ?? this.consumer!, this.publisher!, settings);
     if (this.lifetime.signal.aborted) this.pump.stop();
     const end = await this.pump.run();
@@ -199,6 +210,7 @@ export class Connection {
   async close(willReconnect: () => boolean): Promise<void> {
     this.willReconnect = willReconnect;
     this.reentries?.clear();
+    this.scope.deferredAcks?.cancelTimers();
     if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
     if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);

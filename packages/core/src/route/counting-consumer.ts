@@ -1,5 +1,5 @@
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
-import type { Accounting } from "./accounting.ts";
+import { type Accounting, retainedBytes, type SourceActivity } from "./accounting.ts";
 
 /** Wraps a transport to count its messages and record its activity before middlewares can remove or buffer anything. */
 export function countingConsumer(inner: Consumer, accounting: Accounting): Consumer {
@@ -7,10 +7,12 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
   const count = (delivery: Delivery): Delivery => {
     const { batch } = delivery;
     if (batch.length > 0) source.reads += 1;
+    source.bytes += retainedBytes(batch);
     accounting.receive(batch.length);
     return {
       batch,
       unsafeRecycle: () => delivery.unsafeRecycle?.(),
+      unsafeDetach: () => countAck(delivery.unsafeDetach?.(), source),
       commit(dispositions) {
         if (dispositions?.some(({ type }) => type === "nack")) source.rereads += 1;
         else if (batch.length > 0) source.acks += 1;
@@ -20,4 +22,12 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
   };
   const receive: Consumer["receive"] = (max, signal) => inner.receive(max, signal).then(count);
   return { receive, close: () => inner.close(), ...(inner.status && { status: () => inner.status!() }) };
+}
+
+function countAck(ack: (() => Promise<void>) | undefined, source: SourceActivity): typeof ack {
+  if (!ack) return undefined;
+  return () => {
+    source.acks += 1;
+    return ack();
+  };
 }

@@ -22,6 +22,8 @@ export interface BatchResult {
   readonly nacked: number;
   /** Messages that reached the sink. */
   readonly delivered: number;
+  /** Those of them without a reply. The caller settles them as `delivered`, once they are durable. */
+  readonly accepted: number;
   /** The first error that messages are nacked for. */
   readonly error?: unknown;
   /** Set when the route has to reconnect, stop or end because of it. */
@@ -38,7 +40,7 @@ const SETTLEMENTS = {
 } as const;
 
 /**
- * Converts outcomes to dispositions and updates the accounting. Permanent failures follow the route's failure policy;
+ * Converts outcomes to dispositions and updates the accounting, except for `accepted`. Permanent failures follow the route's failure policy;
  * other failures are nacked, and count as dropped if the source cannot redeliver.
  */
 export function classifyOutcomes(
@@ -112,17 +114,18 @@ export function classifyOutcomes(
   }
   fatal = stop ?? fatal;
   if (first && !fatal) accounting.drops?.logNack(counts.nacked, batch.id(first.index), first.error);
-  for (const settlement of Object.keys(counts) as (keyof typeof counts)[])
-    accounting.settle(settlement, counts[settlement]);
-  const delivered = counts.delivered + counts.replied;
-  return { dispositions, nacked: counts.nacked, delivered, error: first?.error, ...(fatal ? { fatal } : {}) };
+  const { delivered: accepted, ...others } = counts;
+  for (const settlement of Object.keys(others) as (keyof typeof others)[])
+    accounting.settle(settlement, others[settlement]);
+  const delivered = accepted + counts.replied;
+  return { dispositions, nacked: counts.nacked, delivered, accepted, error: first?.error, ...(fatal ? { fatal } : {}) };
 }
 
 /** Nacks the whole batch and makes the route reconnect. */
 export function nackAll(batch: MessageBatch, error: unknown, accounting: Accounting): BatchResult {
   accounting.settle("nacked", batch.length);
   const dispositions = new Array<Disposition>(batch.length).fill(nack(error));
-  return { dispositions, nacked: batch.length, delivered: 0, error, fatal: { error, kind: "connection" } };
+  return { dispositions, nacked: batch.length, delivered: 0, accepted: 0, error, fatal: { error, kind: "connection" } };
 }
 
 /**
@@ -137,16 +140,17 @@ export async function publishUpTo(
 ): Promise<BatchResult> {
   const dispositions = new Array<Disposition>(batch.length).fill(NACK);
   let last: BatchResult | undefined;
-  let [from, delivered, nacked] = [0, 0, 0];
+  let [from, delivered, accepted, nacked] = [0, 0, 0, 0];
   while (from < batch.length && delivered < allowed && !last?.fatal) {
     const length = Math.min(allowed - delivered, batch.length - from);
     last = await publish(batch.select(Uint32Array.from({ length }, (_, i) => from + i)));
     for (let i = 0; i < length; i++) dispositions[from + i] = last?.dispositions?.[i] ?? ACK;
     delivered += last?.delivered ?? length;
+    accepted += last?.accepted ?? length;
     nacked += last?.nacked ?? 0;
     from += length;
   }
   const rest = batch.length - from;
   accounting.settle("nacked", rest);
-  return { ...last, dispositions, nacked: nacked + rest, delivered };
+  return { ...last, dispositions, nacked: nacked + rest, delivered, accepted };
 }

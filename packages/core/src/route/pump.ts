@@ -10,7 +10,8 @@ import type { Logger } from "../contract/log.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { asError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
-import type { Accounting } from "./accounting.ts";
+import { type Accounting, retainedBytes } from "./accounting.ts";
+import type { AckGate, StoreFailure } from "./ack-gate.ts";
 import type { Handled, HandlerRunner } from "./handler.ts";
 import type { HealthMonitor } from "./health.ts";
 import { ProgressTracker } from "./progress.ts";
@@ -43,6 +44,10 @@ export interface PumpSettings {
   readonly handler: HandlerRunner | undefined;
   /** Whether the buffers of a fully acked batch may be recycled. */
   readonly recycleBuffers: boolean;
+  /** Set if a sink may accept messages before they are durable. */
+  readonly gate?: AckGate | undefined;
+  /** Whether `Delivery.unsafeDetach` may be called. */
+  readonly detaches?: boolean;
   /** Returns how many more messages the route's `limit` allows. */
   readonly remaining: () => number;
   /** While this returns `true`, no further batch is requested. Call `wake` when it changes. */
@@ -57,6 +62,28 @@ export interface PumpSettings {
   readonly health: HealthMonitor;
 }
 
+/** The order in which a delivery was received, and the memory that the source needs for it, before any middleware. */
+interface Receipt {
+  readonly sequence: number;
+  readonly sourceBytes: number;
+}
+
+/** A delivery between its send and its commit. */
+interface Unsettled extends Receipt {
+  /** Once it is detached, it has no batch. */
+  delivery: Pick<Delivery, "commit" | "unsafeRecycle">;
+  readonly length: number;
+  /** Its share of `max_in_flight_bytes`. */
+  bytes: number;
+  readonly result: BatchResult | undefined;
+  /** Set while its messages are not durable. */
+  stored?: Promise<StoreFailure | undefined>;
+}
+
+/** The approximate memory that a deferred ack needs without its messages. */
+const HELD_BATCH_BYTES = 1024;
+/** The share of `max_in_flight_bytes` from which held deliveries are detached. */
+const DETACH_SHARE = 0.25;
 /** Attempts without progress after which a route is unhealthy, and after which a drain fails. */
 const UNHEALTHY_ATTEMPTS = 3;
 const MAX_DRAIN_ATTEMPTS = 10;
@@ -69,7 +96,8 @@ const OVERDUE = `send pending for more than ${OVERDUE_MS / 1000} s`;
 
 /**
  * Moves batches from an open consumer to an open publisher: reads while there is capacity, publishes up to `concurrency`
- * batches at a time, and commits each after the sink has responded. The caller closes the endpoints.
+ * batches at a time, and commits each after the sink has responded and its messages are durable. The caller closes the
+ * endpoints.
  */
 export class Pump {
   readonly progress: ProgressTracker;
@@ -83,12 +111,13 @@ export class Pump {
   private readonly reading = new AbortController();
   private readonly sending = new AbortController();
   private readonly timers = new Set<() => void>();
-  /** `publishing` counts the batches in the handler or the sink; the others are waiting for their commit. */
-  private readonly inFlight = { batches: 0, messages: 0, bytes: 0, publishing: 0, overdue: 0 };
+  /** `publishing` counts the batches in the handler or the sink, and `held` those that are not durable. The others commit. */
+  private readonly inFlight = { batches: 0, messages: 0, bytes: 0, publishing: 0, held: 0, overdue: 0 };
   private readonly nextSequence = { commit: 0, send: 0 };
   private state: PumpState = { phase: "running" };
   private sinkFailure: { readonly error: unknown } | undefined;
   private commitFailed = false;
+  private hasReportedLimit = false;
   private wakeReader: (() => void) | undefined;
   private onDone: ((end: PumpEnd) => void) | undefined;
 
@@ -129,6 +158,7 @@ export class Pump {
     this.reading.abort();
     this.wakeReader?.();
     this.startTimer(RECEIVE_GRACE_MS, () => this.readerFinished());
+    this.settings.gate?.demand();
     if (isFailure(end)) {
       this.settings.health.connectionFailed(end.error);
       this.startTimer(FAILURE_GRACE_MS, () => this.abort(end.error));
@@ -171,6 +201,7 @@ export class Pump {
       else if (allowed > 0 && this.hasCapacity() && !this.settings.isPaused?.()) await this.read(allowed);
       else {
         if (allowed <= 0) this.beginFlushing();
+        else if (this.inFlight.held > 0) this.demandCapacity();
         await this.nextSettlement();
       }
       const pause = yielder.yieldIfDue();
@@ -184,12 +215,12 @@ export class Pump {
     const { backoffMs } = this.progress;
     if (backoffMs > 0 && !(await sleep(this.clock, backoffMs, signal))) return;
     const { source } = this.settings.accounting;
-    const { reads } = source;
+    const { reads, bytes } = source;
     const sequence = this.nextSequence.commit++;
     try {
       const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed), signal);
       if (this.state.phase === "done") return;
-      this.dispatch(delivery, sequence, allowed);
+      this.dispatch(delivery, { sequence, sourceBytes: source.bytes - bytes }, allowed);
       // No delay if the transport had messages and a middleware removed or buffered them.
       if (delivery.batch.length === 0 && source.reads === reads)
         await sleep(this.clock, this.options.emptyBatchDelayMs, signal);
@@ -208,20 +239,21 @@ export class Pump {
     else this.state = { phase: "running" };
   }
 
-  private dispatch(delivery: Delivery, sequence: number, allowed: number): void {
+  private dispatch(delivery: Delivery, receipt: Receipt, allowed: number): void {
     const { batch } = delivery;
     const { plan, accounting } = this.settings;
     this.inFlight.bytes += batch.byteLength;
     this.inFlight.messages += batch.length;
     this.inFlight.batches += 1;
+    this.settings.gate?.enter();
     // With middlewares, `countingConsumer` has already counted them.
     if (plan.input.middlewares.length === 0) accounting.receive(batch.length);
-    if (batch.length === 0) return void this.commit(delivery, sequence, undefined);
+    if (batch.length === 0) return this.settle(delivery, receipt, undefined);
     this.settings.onBatch?.(batch);
-    this.process(delivery, sequence, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
+    this.process(delivery, receipt, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
   }
 
-  private async process(delivery: Delivery, sequence: number, allowed: number): Promise<void> {
+  private async process(delivery: Delivery, receipt: Receipt, allowed: number): Promise<void> {
     const { batch } = delivery;
     const { plan, accounting, handler } = this.settings;
     const { ordered } = plan.output.output!;
@@ -243,8 +275,47 @@ export class Pump {
     if (result?.fatal) this.failSink(result.fatal);
     if (ordered) this.sendOrder.leave(sendSequence);
     this.inFlight.publishing -= 1;
+    this.settle(delivery, receipt, result);
     this.wakeReader?.();
-    void this.commit(delivery, sequence, result);
+  }
+
+  private settle(delivery: Delivery, receipt: Receipt, result: BatchResult | undefined): void {
+    const { length, byteLength: bytes } = delivery.batch;
+    const unsettled: Unsettled = { ...receipt, delivery, length, bytes, result };
+    const stored = this.settings.gate?.hold(length === 0);
+    if (stored) {
+      unsettled.stored = stored;
+      this.hold(unsettled, delivery);
+    } else this.settings.accounting.settle("delivered", result?.accepted ?? length);
+    void this.commit(unsettled);
+  }
+
+  /** Keeps a delivery whose messages are not durable. Its payloads stay in memory unless the source can read them again. */
+  private hold(unsettled: Unsettled, delivery: Delivery): void {
+    const { inFlight } = this;
+    const { result, sourceBytes } = unsettled;
+    const retained = Math.max(sourceBytes, retainedBytes(delivery.batch));
+    const isLarge = inFlight.bytes + retained > this.options.maxInFlightBytes * DETACH_SHARE;
+    const commit = isLarge && this.settings.detaches && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
+    if (commit) unsettled.delivery = { commit };
+    const bytes = HELD_BATCH_BYTES + (commit ? 0 : retained);
+    inFlight.bytes += bytes - unsettled.bytes;
+    unsettled.bytes = bytes;
+    inFlight.held += 1;
+    const hasReplies = result !== undefined && result.delivered > result.accepted;
+    if (this.state.end || result?.nacked || hasReplies) this.settings.gate!.demand();
+  }
+
+  private demandCapacity(): void {
+    const { gate, plan, bridge } = this.settings;
+    if (this.inFlight.bytes < this.options.maxInFlightBytes) return;
+    gate!.demand();
+    if (this.hasReportedLimit) return;
+    this.hasReportedLimit = true;
+    bridge.log.info(
+      `route ${plan.name}: the output completes its files early, because the input keeps unacknowledged messages in memory; raise max_in_flight_bytes for larger files`,
+      { route: plan.name },
+    );
   }
 
   /** Resolves with `undefined` if every message was delivered. */
@@ -254,7 +325,6 @@ export class Pump {
       const sent = await this.send(handled ? handled.publish : batch);
       const outcomes = handled ? handled.outcomes(sent) : sent;
       if (outcomes) return classifyOutcomes(batch, outcomes, plan.input.input!.redelivery !== "none", accounting);
-      accounting.settle("delivered", batch.length);
       return undefined;
     } catch (error) {
       // The connector returned malformed outcomes.
@@ -287,16 +357,18 @@ export class Pump {
     this.stop({ reason: kind === "config" ? "failed" : kind, error });
   }
 
-  private async commit(delivery: Delivery, sequence: number, result: BatchResult | undefined): Promise<void> {
-    const { batch } = delivery;
+  private async commit(unsettled: Unsettled): Promise<void> {
+    const { sequence } = unsettled;
     const { plan, health } = this.settings;
     const { orderedCommit } = plan.input.input!;
+    const isStored = !unsettled.stored || (await this.untilStored(unsettled));
     const queued = orderedCommit ? this.commitOrder.enter(sequence) : undefined;
     if (queued) await queued;
     try {
+      if (!isStored) this.commitFailed = true;
       // After a failed commit, a later cumulative position would cover the failed batch too.
-      const skip = this.state.phase === "done" || (orderedCommit && this.commitFailed);
-      if (!skip) await this.commitAndTrack(delivery, sequence, result);
+      const skip = !isStored || this.state.phase === "done" || (orderedCommit && this.commitFailed);
+      if (!skip) await this.commitAndTrack(unsettled);
     } catch (error) {
       this.commitFailed = true;
       const end = toPumpEnd(error);
@@ -304,16 +376,33 @@ export class Pump {
     }
     if (orderedCommit) this.commitOrder.leave(sequence);
     this.inFlight.batches -= 1;
-    this.inFlight.bytes -= batch.byteLength;
-    this.inFlight.messages -= batch.length;
+    this.inFlight.bytes -= unsettled.bytes;
+    this.inFlight.messages -= unsettled.length;
     health.batchSettled();
     this.wakeReader?.();
     this.finishIfSettled();
   }
 
-  private async commitAndTrack(delivery: Delivery, sequence: number, result: BatchResult | undefined): Promise<void> {
+  /** Resolves with `false` if the sink has lost the messages. They stay in flight until the source closes and requeues them. */
+  private async untilStored({ stored, result, length }: Unsettled): Promise<boolean> {
+    const failure = await stored;
+    this.inFlight.held -= 1;
+    if (!failure) {
+      this.settings.accounting.settle("delivered", result?.accepted ?? length);
+      return true;
+    }
+    const { error } = failure;
+    const kind = toPumpEnd(error).reason === "failed" ? "config" : "connection";
+    // An orderly end must not hide it.
+    if (this.state.end && this.state.phase !== "done" && !isFailure(this.state.end))
+      this.state = { ...this.state, end: { reason: "failed", error } };
+    this.failSink({ error, kind });
+    return false;
+  }
+
+  private async commitAndTrack({ delivery, sequence, length, result }: Unsettled): Promise<void> {
     const { accounting, health, recycleBuffers, onProgress } = this.settings;
-    const published = delivery.batch.length > 0;
+    const published = length > 0;
     const { acks } = accounting.source;
     // Recorded before the commit, so that the reader already backs off while the nack is in flight.
     let advances = published && this.recordResult(sequence, result);
@@ -336,9 +425,9 @@ export class Pump {
   }
 
   private hasCapacity(): boolean {
-    const { batches, publishing, bytes } = this.inFlight;
+    const { batches, publishing, held, bytes } = this.inFlight;
     const { concurrency, commitConcurrencyLimit, maxInFlightBytes } = this.options;
-    return publishing < concurrency && batches - publishing < commitConcurrencyLimit && bytes < maxInFlightBytes;
+    return publishing < concurrency && batches - publishing - held < commitConcurrencyLimit && bytes < maxInFlightBytes;
   }
 
   private nextSettlement(): Promise<void> {
@@ -353,6 +442,7 @@ export class Pump {
   private beginFlushing(): void {
     if (this.state.phase !== "running") return;
     this.state = { phase: "flushing" };
+    this.settings.gate?.demand();
     this.flushPendingSends();
   }
 

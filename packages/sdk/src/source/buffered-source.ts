@@ -19,6 +19,7 @@ import { CLOSE_STEP_MS } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
 import type { Connection, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
+import { AckWindow } from "./ack-window.ts";
 import { type Entry, ReceiveBuffer } from "./receive-buffer.ts";
 
 /** How an open push or poll source settles its items. An error fails the source, and the route reconnects. */
@@ -54,6 +55,14 @@ export interface AckHandlers<Item> extends StatusHandlers {
    * if the source declares `bounded`. Default for a poll source: `true` after an empty poll.
    */
   isDrained?(): MaybePromise<boolean>;
+  /**
+   * While a sink defers acks, as with a rolling file: tells whether the server delivers nothing more until some are acked, in
+   * which case the sink stores what it has. Called when the buffer is empty, and then every second until a message arrives.
+   * Default: `unacked` has reached `capacity`.
+   */
+  isBlocked?(unacked: number, idleMs: number): MaybePromise<boolean>;
+  /** The server takes back a message that is not acked within this time. A sink defers acks for at most half of it. */
+  readonly ackTimeoutMs?: number | undefined;
   /** Stops receiving and requeues the unsettled items, unless disconnecting does so. Limited to 900 ms. */
   close?(unsettled: readonly Item[]): unknown;
 }
@@ -86,6 +95,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   private handlers: AckHandlers<Item> = {};
   private reporter: StatusReporter | undefined;
   private cancelRenewal: (() => void) | undefined;
+  private ackWindow: AckWindow | undefined;
   private renewal: Promise<void> | undefined;
   /** The end of input was reported although later commits may let more messages through. */
   private endIsTentative = false;
@@ -181,6 +191,8 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   private attach(context: OpenContext): Consumer {
     this.context = context;
     this.endIsTentative = false;
+    const isDeferred = context.deferredAcks && this.handlers.ack;
+    this.ackWindow = isDeferred && new AckWindow(this.handlers, context, this.connection.target);
     let closed = false;
     return {
       receive: (max, signal) => this.receive(max, signal, () => closed),
@@ -191,6 +203,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       }),
       close: once(async () => {
         closed = true;
+        this.ackWindow?.close();
         this.changed.notify();
         if (this.redelivers) this.buffer.requeue([...this.unsettled].flat());
         this.unsettled.clear();
@@ -210,6 +223,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     const startedAt = clock.monotonic();
     const interrupted = (): boolean => signal.aborted || isClosed() || this.failure !== undefined;
     const isWaiting = (): boolean => this.buffer.length === 0 && !interrupted();
+    if (isWaiting()) this.ackWindow?.onIdle();
     while (isWaiting()) {
       if (!(await this.fill(max, signal)) || !isWaiting()) continue;
       if (draining && this.capabilities.bounded) {
@@ -254,6 +268,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   private deliver(max: number): Delivery {
     const entries = this.buffer.take(max);
     this.unsettled.add(entries);
+    this.ackWindow?.onDelivery(entries.length);
     this.taken();
     const { handlers } = this;
     const batch = batchOf(entries.map(({ message }) => message));
@@ -272,6 +287,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     if (!this.unsettled.has(entries)) throw errors.CLOSED({ target: connection.target });
     if (this.failure && handlers.ack) throw this.failure;
     this.unsettled.delete(entries);
+    this.ackWindow?.onCommit(entries.length);
     const { acked, rejected, nacked, replies } = this.classify(entries, dispositions);
     if (nacked.length > 0 && !handlers.nack && this.redelivers) {
       this.buffer.requeue(nacked);

@@ -153,7 +153,8 @@ function resumeByCursorId(rawConfig: Readonly<Record<string, unknown>>, id: stri
 interface PageEnd {
   readonly length: number;
   readonly position: string;
-  readonly positionBefore: Page["positionBefore"];
+  /** Cleared when the delivery is detached, because it references the payloads. */
+  positionBefore: Page["positionBefore"];
   readonly isProvisional: boolean | undefined;
 }
 
@@ -270,7 +271,13 @@ class CursorConsumer implements Consumer {
       batch,
       ...(unsafeRecycle && { unsafeRecycle }),
       commit: (dispositions) => this.commit(span, firstNack(dispositions)),
+      unsafeDetach: () => this.detach(span),
     };
+  }
+
+  private detach(span: Span<PageEnd>): () => Promise<void> {
+    span.item.positionBefore = undefined;
+    return () => this.commit(span, undefined);
   }
 
   private async commit(span: Span<PageEnd>, nacked: number | undefined): Promise<void> {

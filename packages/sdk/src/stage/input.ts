@@ -139,6 +139,11 @@ class StagedDelivery {
     return {
       batch,
       commit: (dispositions) => this.settle(span, origins, dispositions),
+      // Messages that the stage has rejected, or that it settles itself, need the ordinary commit.
+      unsafeDetach: () =>
+        isOnlyPortion && !this.stops && !this.dispositions && !this.onCommit
+          ? this.delivery.unsafeDetach?.()
+          : undefined,
       unsafeRecycle: () => {
         result.unsafeRelease?.();
         // Other portions read the received batch too, and a source may redeliver a nacked message from its memory.

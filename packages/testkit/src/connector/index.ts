@@ -21,6 +21,7 @@ import { configValidation, failFast } from "./scenarios/invalid-config.ts";
 import { keyOrder } from "./scenarios/key-order.ts";
 import { handles, handlesAfterDisconnect } from "./scenarios/leaks.ts";
 import { routeLimit } from "./scenarios/limits.ts";
+import { deferredAcks } from "./scenarios/deferred-acks.ts";
 import { liveDrain } from "./scenarios/live-drain.ts";
 import { liveTraffic } from "./scenarios/live-traffic.ts";
 import { metadata } from "./scenarios/metadata.ts";
@@ -59,6 +60,7 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   earlyCommit,
   ...draining,
   liveDrain,
+  deferredAcks,
   liveTraffic,
   routeLimit,
   ...handlers,

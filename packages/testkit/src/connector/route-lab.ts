@@ -62,6 +62,16 @@ export class RouteLab {
 
   /** A route from the tested source into a fake sink. */
   from(sink: Publisher, options: RouteFromInput = {}, extra: Partial<PluginDefinition> = {}): Route {
+    return this.fromInput(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra), options);
+  }
+
+  /** A route from the tested source into a fake sink that declares `defersAcks`, and is opened for each connection. */
+  fromDeferring(open: (context: OpenContext) => Publisher, options: RouteFromInput): Route {
+    const output = { confirms: true, defersAcks: true };
+    return this.fromInput(fakePlugin({ testkit_sink: { publisher: (_, context) => open(context), output } }), options);
+  }
+
+  private fromInput(fakes: Plugin, options: RouteFromInput): Route {
     const { middlewares, config = this.target.input, handler, limit, newSession, readOnly, ...rest } = options;
     const route = {
       startup_timeout_ms: STARTUP_TIMEOUT_MS,
@@ -69,7 +79,7 @@ export class RouteLab {
       input: { [this.tested.endpoint]: config, ...(middlewares && { middlewares }) },
       output: { testkit_sink: {} },
     };
-    const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, extra), newSession, readOnly);
+    const bridge = this.bridge(fakes, newSession, readOnly);
     return bridge.route<unknown>("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
   }
 

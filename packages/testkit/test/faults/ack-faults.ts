@@ -30,6 +30,10 @@ export const ackFaults: Faults = {
     error: /written twice/,
     fault: { publisher: (inner) => inner },
   },
+  "does not ack what a rolling file has stored": {
+    scenario: "a sink that defers acks",
+    fault: { consumer: mapCommit(async () => {}) },
+  },
   "does not ack": {
     scenario: "acked messages are not redelivered after the source is reopened",
     fault: { consumer: mapCommit(async () => {}) },

@@ -46,6 +46,7 @@ interface Reader {
   endedAt: number | undefined;
 }
 
+const MAX_UNACKED_FILES = 128;
 const MEMBERS = sessionKey<Member[]>("listed files");
 
 /** Opens a file, a stream, a directory or a glob pattern. */
@@ -199,15 +200,25 @@ class MultiFileConsumer implements Consumer {
 
   private track(reader: Reader, delivery: Delivery): Delivery {
     reader.uncommitted += 1;
+    // A file stays open until all of its records are acked.
+    if (this.readers.size >= MAX_UNACKED_FILES) this.context.deferredAcks?.demand();
     return {
       ...delivery,
-      commit: async (dispositions) => {
-        await delivery.commit(dispositions);
-        reader.uncommitted -= 1;
-        if (firstNack(dispositions) !== undefined) reader.nacks += 1;
-        await this.closeIfDone(reader);
-        this.committed.notify();
+      commit: this.counted(reader, (dispositions) => delivery.commit(dispositions)),
+      unsafeDetach: () => {
+        const ack = delivery.unsafeDetach?.();
+        return ack && this.counted(reader, ack);
       },
+    };
+  }
+
+  private counted(reader: Reader, commit: Delivery["commit"]): Delivery["commit"] {
+    return async (dispositions) => {
+      await commit(dispositions);
+      reader.uncommitted -= 1;
+      if (firstNack(dispositions) !== undefined) reader.nacks += 1;
+      await this.closeIfDone(reader);
+      this.committed.notify();
     };
   }
 

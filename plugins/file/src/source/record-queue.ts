@@ -14,7 +14,10 @@ export interface Acked {
 }
 
 interface Entry {
-  readonly decoded: DecodedBatch;
+  /** Cleared when the whole entry is detached. */
+  decoded: DecodedBatch | undefined;
+  /** The offset after its last record. */
+  readonly offset: number;
   readonly generation: Generation | undefined;
   /** Index of the first record after the entry. */
   readonly records: number;
@@ -55,13 +58,17 @@ export class RecordQueue {
 
   /** Enqueues a decoded batch. `records` is the total record count at its end. */
   add(decoded: DecodedBatch, generation: Generation | undefined, records: number): void {
-    const { length } = decoded.batch;
-    this.tracker.enqueue({ decoded, generation, records, retained: length, release: decoded.release }, length);
+    const {
+      offset,
+      batch: { length },
+    } = decoded;
+    this.tracker.enqueue({ decoded, offset, generation, records, retained: length, release: decoded.release }, length);
   }
 
   /** Advances past a skipped record, whose batch is empty. */
   skip(decoded: DecodedBatch, generation: Generation | undefined, records: number): Promise<void> {
-    return this.advanceTo(this.tracker.skip({ decoded, generation, records, retained: 0, release: undefined }));
+    const { offset } = decoded;
+    return this.advanceTo(this.tracker.skip({ decoded, offset, generation, records, retained: 0, release: undefined }));
   }
 
   /** Delivers up to `max` of the oldest queued records. */
@@ -72,6 +79,7 @@ export class RecordQueue {
     return {
       batch: batchIn(span),
       commit: (dispositions) => this.commit(span, firstNack(dispositions)),
+      unsafeDetach: () => this.detach(span),
       unsafeRecycle: () => {
         if (!isRecycled) release(span);
         isRecycled = true;
@@ -91,6 +99,14 @@ export class RecordQueue {
     this.tracker.requeueInFlight();
   }
 
+  /** A regular file is read again after a reconnect, and a stream is not. */
+  private detach(span: Span<Entry>): (() => Promise<void>) | undefined {
+    const { item, from, to } = span;
+    if (!item.generation || to - from < item.decoded!.batch.length) return undefined;
+    item.decoded = item.release = undefined;
+    return () => this.commit(span, undefined);
+  }
+
   private async commit(span: Span<Entry>, nacked: number | undefined): Promise<void> {
     // The sink may still reference nacked records, even after their redelivery.
     if (nacked !== undefined) span.item.release = undefined;
@@ -104,14 +120,14 @@ export class RecordQueue {
   private async advanceTo(acked: Span<Entry> | undefined): Promise<void> {
     if (!acked) return;
     const { decoded, generation, records } = acked.item;
-    const unacked = decoded.batch.length - acked.to;
-    const offset = unacked === 0 ? decoded.offset : decoded.offsetAfter(acked.to - 1);
+    const unacked = decoded ? decoded.batch.length - acked.to : 0;
+    const offset = unacked === 0 ? acked.item.offset : decoded!.offsetAfter(acked.to - 1);
     await this.handlers.onAdvance({ generation, offset, records: records - unacked });
   }
 }
 
 function batchIn({ item, from, to }: Span<Entry>): MessageBatch {
-  const { batch } = item.decoded;
+  const { batch } = item.decoded!;
   if (to - from === batch.length) return batch;
   return batch.select(Uint32Array.from({ length: to - from }, (_, index) => from + index));
 }

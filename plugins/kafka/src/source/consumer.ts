@@ -144,6 +144,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
           failed(errors.UNAVAILABLE({ target: client.target, reason: "the group was rebalanced during the load" }));
         this.paused = true;
         this.fetcher?.stop();
+        // The partitions are released once their deliveries are settled.
+        context.deferredAcks?.demand();
       },
     });
   }
@@ -238,7 +240,11 @@ export class KafkaConsumer implements Consumer, FetchHost {
     if (this.settings.addsSourceMetadata) this.positions.register(batch, segments);
     if (this.sourcePositions) batch.positions = this.sourcePositions.of(segments);
     this.warnAboutTombstones(segments);
-    return { batch, commit: (dispositions) => this.settler.settle(batch, spans, dispositions) };
+    return {
+      batch,
+      commit: (dispositions) => this.settler.settle(batch, spans, dispositions),
+      unsafeDetach: () => this.settler.detach(spans),
+    };
   }
 
   private warnAboutTombstones(segments: readonly Segment[]): void {

@@ -1,4 +1,4 @@
-import { type Disposition, firstNack, type MessageBatch, type OpenContext, type Span } from "@mqb/sdk";
+import { batchOf, type Disposition, firstNack, type MessageBatch, type OpenContext, type Span } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import type { AssignedPartitions } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
@@ -53,6 +53,12 @@ export class Settler {
     this.advanceAll(spans, dispositions);
     const failure = host.failure();
     return failure ? Promise.reject(failure.error) : DONE;
+  }
+
+  /** Forgets the records of a delivery, and returns the function that acks them. */
+  detach(spans: readonly Span<Segment>[]): () => Promise<void> {
+    for (const { item } of spans) item.runs.length = item.offsets.length = 0;
+    return () => this.settle(batchOf([]), spans, undefined);
   }
 
   private advanceAll(spans: readonly Span<Segment>[], dispositions: readonly Disposition[] | undefined): void {

@@ -190,6 +190,11 @@ class StreamPoller implements Poller<Received> {
     return num_pending === 0 && num_ack_pending <= this.unsettled.size && this.puller.length === 0;
   }
 
+  /** The readers of a consumer share its `max_ack_pending`. */
+  async isBlocked(unacked: number, idleMs: number): Promise<boolean> {
+    return unacked >= this.capacity || (idleMs > 0 && (await this.info()).num_ack_pending >= this.capacity);
+  }
+
   async backlog(): Promise<number> {
     return (await this.info()).num_pending + this.puller.length;
   }

@@ -1,6 +1,7 @@
 import {
   type Clock,
   type Consumer,
+  type DeferredAcks,
   type Delivery,
   type Disposition,
   describeError,
@@ -30,6 +31,7 @@ export interface SequenceSetup {
   readonly path: string;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly deferredAcks?: DeferredAcks | undefined;
 }
 
 /**
@@ -160,7 +162,8 @@ export class SequenceConsumer implements Consumer {
 
   /** Waits until this phase's batches are settled. Returns false on abort or close. */
   private async allSettled(signal: AbortSignal): Promise<boolean> {
-    const { route, log, path } = this.setup;
+    const { route, log, path, deferredAcks } = this.setup;
+    deferredAcks?.demand();
     while (!(await this.changed.until(() => this.unsettled === 0 || this.closed, signal, HANDOVER_WARNING_MS))) {
       if (signal.aborted) return false;
       const text = `phase ${this.phase + 2} waits for ${this.unsettled} batches of the one before it`;

@@ -132,7 +132,7 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
   const nackedBatches = (): number => accounting.source.rereads;
   const phases = endpoints.length;
   const setup = { phases, open: openPhase, reached, nackedBatches, route, path: `${path}.sequence`, clock, log };
-  return new SequenceConsumer(setup, phase, await openPhase(phase));
+  return new SequenceConsumer({ ...setup, deferredAcks: context.deferredAcks }, phase, await openPhase(phase));
 }
 
 type StoreContext = Pick<OpenContext, "openStore">;
