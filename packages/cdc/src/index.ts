@@ -27,6 +27,7 @@ export {
   RowIndexer,
   type RowTable,
   RowWriter,
+  type Tuple,
   UNCHANGED,
   type ValueFormat,
 } from "./row-writer.ts";

@@ -166,10 +166,9 @@ export class RowWriter<Column extends RowColumn> extends RowIndexer {
       if (kind === NULL_VALUE) {
         for (let j = 0; j < NULL.length; j++) out[at++] = NULL[j]!;
       } else {
-        const from = values[k + 1]!;
-        at = format.writeValue(column, bytes, from, values[k + 2]!, out, at);
+        at = format.writeValue(column, bytes, values[k + 1]!, values[k + 2]!, out, at);
         // No other JSON value starts with the letter n.
-        if (column.isJsonText && bytes[from] === LETTER_N) (jsonNulls ??= []).push(column.name);
+        if (column.isJsonText && out[start] === LETTER_N) (jsonNulls ??= []).push(column.name);
       }
       if (column.isKey) {
         keyRanges[keys++] = start;

@@ -15,18 +15,12 @@ import { checkLookup } from "./statement/lookup.ts";
 import { parseStatement, type Statement } from "./statement/parse.ts";
 import { checkedQuery, checkSelect, isQueue } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
+import { valueOptionsOf } from "./value-format.ts";
 
 type Option = keyof SqlxConfig;
 
 const CURSOR_OPTIONS = ["cursor_id", "checkpoint_store", "cursor_safety", "cursor_lag_ms", "cursor_wait_ms"] as const;
-const TABLE_OPTIONS = [
-  "query",
-  "select_query",
-  "delete_after_read",
-  "cursor_column",
-  ...CURSOR_OPTIONS,
-  "timestamps",
-] as const;
+const TABLE_OPTIONS = ["query", "select_query", "delete_after_read", "cursor_column", ...CURSOR_OPTIONS] as const;
 const POOL_AND_POLL_OPTIONS = [
   "polling_interval_ms",
   "max_polling_interval_ms",
@@ -56,9 +50,17 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   // Without a pool, it is the lock timeout, which may be 0.
   if (config.acquire_timeout_ms === 0 && driver && !driver.unused.includes("max_connections"))
     report.needs("acquire_timeout_ms", "more than 0, because it includes the time to connect");
+  if (driver?.dialect === "sqlite")
+    for (const option of valueOptions(config)) report.unsupported(option, "SQLite returns values as they were stored");
   if (context.side === "output") checkOutput(config, driver, report, context);
   else checkInput(config, driver, report);
   return report.diagnostics;
+}
+
+/** Returns the options that ask for other than the standard JSON forms. */
+function valueOptions(config: SqlxConfig): Option[] {
+  const { rfc3339, mqBridge } = valueOptionsOf(config);
+  return [...(rfc3339 ? (["timestamps"] as const) : []), ...(mqBridge ? (["value_format"] as const) : [])];
 }
 
 class Report {
@@ -127,7 +129,10 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
   checkInsert(config, driver, report);
   checkLoad(config, driver, report, context);
   checkConversions(config, report);
-  if (lookup == null) return;
+  if (lookup == null) {
+    for (const option of valueOptions(config)) report.unused(option, "an output that has no lookup_query");
+    return;
+  }
   for (const option of report.enabled([
     "insert_query",
     "columns",
@@ -233,11 +238,9 @@ function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, repo
   report.attempt("select_query", () => checkSelect(config, driver));
   report.attempt("query", () => checkedQuery(config));
   const isCursor = config.cursor_column != null;
-  if (config.timestamps === "rfc3339") {
-    if (!isCursor && isQueue(config)) report.needs("timestamps", "cursor_column: a queue emits its payloads unchanged");
-    else if (driver && driver.dialect !== "postgres")
-      report.unsupported("timestamps", `${driver.dialect} has no type for times with a zone`);
-  }
+  if (!isCursor && isQueue(config))
+    for (const option of valueOptions(config))
+      report.needs(option, "cursor_column: a queue emits its payloads unchanged");
   if (isCursor) checkCursor(config, report);
   else
     for (const option of report.enabled([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");

@@ -1,5 +1,6 @@
 import { tlsSchema } from "@mqb/net";
 import * as z from "zod";
+import { valueOptionSchemas } from "./value-format.ts";
 
 const input = { "x-mqb-side": "input" } as const;
 const output = { "x-mqb-side": "output" } as const;
@@ -187,14 +188,7 @@ export const sqlxSchema = z
       description:
         "Cursor mode: add the metadata `mqb.src.sqlx_table` and `mqb.src.sqlx_cursor`. With `publication`: `mqb.src.postgres_slot`, `_lsn`, `_ordinal`.",
     }),
-    timestamps: z
-      .enum(["text", "rfc3339"])
-      .nullish()
-      .meta({
-        ...input,
-        default: "text",
-        description: "PostgreSQL: the format of timestamps.",
-      }),
+    ...valueOptionSchemas,
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
     max_connections: z
       .number()

@@ -16,6 +16,7 @@ import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
 import type { CheckpointStorage, PassStart } from "@mqb/sdk";
 import type { TableName } from "./table-name.ts";
+import type { ValueConfig } from "./value-format.ts";
 
 declare module "@mqb/core/plugin" {
   /** The drivers that the database plugins provide. */
@@ -58,6 +59,7 @@ export interface ChangeSettings {
   readonly slotName?: string;
   readonly createPublication: boolean;
   readonly sourceMetadata: boolean;
+  readonly values?: ValueConfig;
 }
 
 /** A CDC source. The methods correspond to those of `EndpointDefinition`. */
@@ -118,7 +120,7 @@ export interface SqlDatabase {
   createSchema?(name: string): Promise<boolean>;
   schemaDialect(): Promise<SchemaDialect>;
   prepareInsert(insert: InsertPlan, signal?: AbortSignal): Promise<PreparedInsert>;
-  prepareLookup(query: StatementPieces, signal?: AbortSignal): Promise<PreparedLookup>;
+  prepareLookup(query: StatementPieces, options: ValueOptions, signal?: AbortSignal): Promise<PreparedLookup>;
   /** `key` names the columns of a unique index. */
   keyedTable(table: TableInfo, key: readonly string[]): KeyedTable;
   /** Prepares to read rows in the order of the cursor columns. Rows with a NULL in one of them are skipped. */
@@ -263,7 +265,7 @@ export type Coercion =
   /** MySQL's BINARY pads a value with zero bytes to `length`. */
   | { readonly type: "binary"; readonly length: number }
   /** MySQL's CHAR removes trailing spaces. */
-  | { readonly type: "trimmed" }
+  | { readonly type: "trimmed"; readonly length: number }
   /** MySQL's YEAR adds a century to a number below 100. */
   | { readonly type: "year" }
   /** Only MySQL's FLOAT(M,D) and DOUBLE(M,D) have a `scale`. */
@@ -397,20 +399,26 @@ export interface PreparedLookup {
   execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<readonly (Buffer | undefined)[]>;
 }
 
-export interface PageSource {
+/** How a reader writes values as JSON. */
+export interface ValueOptions {
+  /** `timestamps: rfc3339`. */
+  readonly rfc3339: boolean;
+  /** `value_format: mq_bridge`. */
+  readonly mqBridge?: boolean;
+}
+
+export interface PageSource extends ValueOptions {
   readonly table: TableName;
   readonly cursor: string;
   /** Columns that order the rows with equal cursor values. */
   readonly tieBreakers?: readonly string[];
-  readonly rfc3339: boolean;
 }
 
-export interface ScanSource {
+export interface ScanSource extends ValueOptions {
   /** A table, or the text of a query. */
   readonly from: TableInfo | string;
   /** Run in a read-only transaction, so that the query cannot call a function that writes. */
   readonly readOnly?: boolean | undefined;
-  readonly rfc3339: boolean;
 }
 
 export interface PreparedScan {

@@ -5,18 +5,20 @@ import {
   type Consumer,
   type OpenContext,
   once,
-  sessionKey,
+  openScan,
+  type ScanReader,
 } from "@mqb/sdk";
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDatabase, SqlDriver } from "./contract.ts";
-import { driverFor, settingsOf, toDescription } from "./database.ts";
+import { driverFor, settingsOf } from "./database.ts";
 import { errors } from "./errors.ts";
 import { tableCursorSource } from "./source/cursor.ts";
 import { queueSource } from "./source/queue.ts";
-import { Scan } from "./source/scan.ts";
+import { scanReader } from "./source/scan.ts";
 import { checkedQuery, isQueue, isQueueTable } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
+import { valueOptionsOf } from "./value-format.ts";
 
 const POOL_FIELDS = [
   "url",
@@ -31,14 +33,12 @@ const POOL_FIELDS = [
   "test_before_acquire",
 ] as const;
 
-/** Holds the scan in progress, or `null` once the table is known to be a queue. */
-const SCAN = sessionKey<Scan | null>("scan");
-
 /** Opens a table as a cursor source or as a queue, or reads a table or query once. */
 export async function openInput(config: SqlxConfig, context: OpenContext): Promise<Consumer> {
   const driver = driverFor(config.url, context.service);
   const target = `${driver.target(config.url)} ${config.table ?? "query"}`;
-  const scan = config.cursor_column == null && !isQueue(config) && (await openScan(config, context, driver, target));
+  const isScan = config.cursor_column == null && !isQueue(config);
+  const scan = isScan && (await openScan(context, () => prepareScan(config, context, driver, target)));
   if (scan) return scan;
   const connect = () =>
     acquireClient<SqlxConfig, SqlDatabase>(
@@ -58,50 +58,34 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
 }
 
 /** Returns `undefined` if the table is a queue. */
-async function openScan(
+async function prepareScan(
   config: SqlxConfig,
   context: OpenContext,
   driver: SqlDriver,
   target: string,
-): Promise<Consumer | undefined> {
-  const { session } = context;
-  if (!session.has(SCAN)) session.set(SCAN, await startScan(config, context, driver, target));
-  const scan = session.get(SCAN);
-  return scan?.consumer(async () => {
-    if (context.willReconnect() && !scan.canRestart) return;
-    session.delete(SCAN);
-    await scan[Symbol.asyncDispose]();
-  });
-}
-
-async function startScan(
-  config: SqlxConfig,
-  context: OpenContext,
-  driver: SqlDriver,
-  target: string,
-): Promise<Scan | null> {
+): Promise<ScanReader | undefined> {
   // A scan occupies its connection until it ends, so it does not share a pool.
   const database = await driver.connect(
     { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 },
     context,
   );
-  let scan: Scan | null = null;
+  let scan: ScanReader | undefined;
   try {
     const from =
       checkedQuery(config) ?? (await database.describe(parseTableName(config.table, "table"), context.signal));
     if (from === undefined) throw errors.NO_TABLE({ target });
-    if (typeof from !== "string" && isQueueTable(from)) return null;
+    if (typeof from !== "string" && isQueueTable(from)) return undefined;
     const prepared = await database.prepareScan({
       from,
       readOnly: context.readOnly,
-      rfc3339: config.timestamps === "rfc3339",
+      ...valueOptionsOf(config),
     });
     const names = prepared.table.columns.map(({ name }) => name);
     const repeated = names.find((name, index) => names.indexOf(name) !== index);
     if (repeated !== undefined)
       throw errors.STATEMENT({ field: "query", reason: `it has two columns named ${repeated}; rename one with AS` });
     context.signal.throwIfAborted();
-    return (scan = new Scan(database, prepared, toDescription(prepared.table, driver.dialect), target, context));
+    return (scan = scanReader(database, prepared, target, context.log));
   } finally {
     if (!scan) await database.close();
   }

@@ -32,7 +32,6 @@ describe("an input with a publication", () => {
     { cursor_id: "c" },
     { checkpoint_store: "file:///c" },
     { delete_after_read: true },
-    { timestamps: "rfc3339" },
     { select_query: "SELECT 1" },
   ])("reads no table: %j", (more) => {
     expect(codes(more)).toEqual([`error ${Object.keys(more)[0]} MQB_INVALID_CONFIG`]);

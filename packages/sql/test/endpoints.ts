@@ -1,5 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, codeOf, isEndOfInput, Message, type Plugin, systemClock } from "@mqb/core/plugin";
+import { compileFields } from "@mqb/json";
 import { fakeContext } from "@mqb/testkit";
 import type { SqlxConfig } from "../src/config.ts";
 import { openInput } from "../src/open-input.ts";
@@ -47,5 +48,57 @@ export function sqlEndpoints(plugin: Plugin) {
     }
   }
 
-  return { send, read };
+  /** Reads a table, whose column `id` counts from 1, in every way that `sqlx` has. */
+  async function readEveryWay(options: Options, table: string): Promise<Record<string, string[]>> {
+    const scan = await read({ ...options, table });
+    const requests = batchOf(scan.map((_, i) => new Message(`{"id":${i + 1}}`)));
+    const lookUp = async (query: string): Promise<string[]> => {
+      const bridge = createBridge({ registry });
+      const publisher = await bridge.openPublisher({ sqlx: { ...options, table, lookup_query: query } });
+      try {
+        const outcomes = (await publisher.send(requests, new AbortController().signal)) ?? [];
+        return outcomes.map((outcome) =>
+          outcome.type === "replied" ? outcome.message.text() : JSON.stringify(outcome),
+        );
+      } finally {
+        await publisher.close();
+      }
+    };
+    const select = `SELECT * FROM ${table} WHERE id = \${payload:id}`;
+    return {
+      scan,
+      cursor: await read({ ...options, table, cursor_column: "id", cursor_safety: "none" }),
+      query: await read({ ...options, query: `SELECT * FROM ${table} ORDER BY id` }),
+      lookup: await lookUp(select),
+      // A statement that may write is not batched.
+      "single lookup": await lookUp(`${select} AND 'update' <> ''`),
+    };
+  }
+
+  /** Returns the type that an input gives to each column. */
+  async function describedTypes(options: Options): Promise<Record<string, unknown>> {
+    const consumer = await openInput(options as SqlxConfig, {
+      ...fakeContext({ plugins: [plugin] }),
+      clock: systemClock,
+    });
+    try {
+      return Object.fromEntries((await consumer.describe!())[0]!.columns.map(({ name, type }) => [name, type]));
+    } finally {
+      await consumer.close();
+    }
+  }
+
+  return { send, read, readEveryWay, describedTypes };
+}
+
+/** Splits JSON objects into the exact text of their members, by name and then by row. */
+export function columnTexts(rows: readonly string[], names: readonly string[]): Record<string, string[]> {
+  const finder = compileFields(names.map((name) => [name]));
+  const values = rows.map((row) => {
+    const bytes = Buffer.from(row);
+    JSON.parse(row);
+    finder.find(bytes, 0, bytes.length);
+    return names.map((_, i) => bytes.toString("utf8", finder.starts[i], finder.ends[i]));
+  });
+  return Object.fromEntries(names.map((name, i) => [name, values.map((row) => row[i]!)]));
 }

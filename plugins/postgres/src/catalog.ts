@@ -10,25 +10,28 @@ const quotedTypeName = (alias: string, namespace: string): string =>
   `quote_ident(${namespace}.nspname) || '.' || quote_ident(${alias}.typname)`;
 const plainTypeName = (alias: string, namespace: string): string => `${namespace}.nspname || '.' || ${alias}.typname`;
 
-/** Resolves nested domains to their base type. */
-const BASE_TYPE = `(
+/** Resolves nested domains to their base type, and the type modifier that one of them declares. */
+const baseType = (alias: string): string => `(
   WITH RECURSIVE chain AS (
-    SELECT t.oid, t.typtype, t.typbasetype
-    UNION ALL SELECT u.oid, u.typtype, u.typbasetype FROM chain JOIN pg_type u ON chain.typtype = 'd' AND u.oid = chain.typbasetype
+    SELECT ${alias}.oid, ${alias}.typtype, ${alias}.typbasetype, ${alias}.typtypmod
+    UNION ALL SELECT u.oid, u.typtype, u.typbasetype, greatest(chain.typtypmod, u.typtypmod)
+    FROM chain JOIN pg_type u ON chain.typtype = 'd' AND u.oid = chain.typbasetype
   )
-  SELECT oid FROM chain WHERE typtype <> 'd'
+  SELECT u.*, chain.typtypmod AS modifier FROM chain JOIN pg_type u USING (oid) WHERE chain.typtype <> 'd'
 )`;
 
-/** `attributes` has the columns of `pg_attribute`. */
+/** `attributes` has the columns of `pg_attribute`. An array of a domain is declared as an array of its base type. */
 const columnsOf = (attributes: string): string => `
 SELECT a.attname, ${quotedTypeName("t", "tn")}, ${plainTypeName("b", "bn")},
-  a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), scale(0::money::numeric),
-  a.attnotnull, b.oid < 10000, b.typcategory = 'A'
+  a.attgenerated <> '', a.attidentity = 'a', format_type(coalesce(e.typarray, b.oid), greatest(a.atttypmod, b.modifier, e.modifier)),
+  scale(0::money::numeric), a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A'
 FROM (${attributes}) a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
-JOIN pg_type b ON b.oid = ${BASE_TYPE}
+CROSS JOIN LATERAL ${baseType("t")} b
 JOIN pg_namespace bn ON bn.oid = b.typnamespace
+LEFT JOIN pg_type d ON d.oid = b.typelem AND d.typtype = 'd'
+LEFT JOIN LATERAL ${baseType("d")} e ON e.typarray <> 0
 ORDER BY a.attnum`;
 
 const TABLE_ATTRIBUTES =
@@ -172,7 +175,7 @@ export async function parameterTypes(client: pg.ClientBase, sql: string): Promis
        JOIN LATERAL unnest(s.parameter_types::oid[]) WITH ORDINALITY AS p(type, n) ON true
        JOIN pg_type t ON t.oid = p.type
        JOIN pg_namespace tn ON tn.oid = t.typnamespace
-       JOIN pg_type b ON b.oid = ${BASE_TYPE}
+       CROSS JOIN LATERAL ${baseType("t")} b
        JOIN pg_namespace bn ON bn.oid = b.typnamespace
        WHERE s.name = $1 ORDER BY p.n`,
       [name],

@@ -82,7 +82,7 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       if (plan.kind === "columns") return prepareColumns(pool, plan);
       return prepareTemplate(pool, plan, plan.copy && (await existing(plan.copy.table, signal)), signal);
     },
-    prepareLookup: (query, signal) => prepareLookup(pool, query, signal),
+    prepareLookup: (query, options, signal) => prepareLookup(pool, query, options, signal),
     keyedTable: (table, key) => keyedTable(pool, table, key),
     async preparePages(source) {
       const empty = `SELECT * FROM ${(await existing(source.table)).sql} LIMIT 0`;

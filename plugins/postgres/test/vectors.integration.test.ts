@@ -13,7 +13,7 @@ import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { comparable } from "../../../packages/sql/test/vectors.ts";
+import { comparable, withRecordedValues } from "../../../packages/sql/test/vectors.ts";
 import plugin from "../src/index.ts";
 import { freshDatabase } from "./server.ts";
 
@@ -80,7 +80,7 @@ async function run(name: string): Promise<void> {
     const own = existsSync(dir.file("ours.json")) ? await dir.read("ours.json") : "{}";
     const exitCodes = (JSON.parse(own) as Partial<Vector>).exit_codes ?? vector.exit_codes;
     const config = (await dir.read("config.yaml")).replaceAll("@PG@", database.url).replaceAll("@W@", dir.path);
-    const routes = parse(config) as Readonly<Record<string, unknown>>;
+    const routes = parse(withRecordedValues(config)) as Readonly<Record<string, unknown>>;
     for (const step of vector.before ?? []) {
       const text = (await dir.read(step.file)).replace(
         /\b(database|c) vec\b/g,

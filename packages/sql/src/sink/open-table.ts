@@ -31,6 +31,7 @@ import { type Loaded, SchemaCache } from "./schema-cache.ts";
 import { templateRows, TokenValues } from "./token-values.ts";
 import { conversionsOf, explainingRejections } from "./unstorable.ts";
 import { Warnings } from "./warnings.ts";
+import { valueOptionsOf } from "../value-format.ts";
 
 /** The state of one table that survives reconnects. */
 export interface TableState {
@@ -180,12 +181,12 @@ function checkEngine({ config, context, target, warnings }: Sink, info: TableInf
 }
 
 async function loadLookup(
-  { database, warnings, target }: Sink,
+  { config, database, warnings, target }: Sink,
   query: string,
   signal: AbortSignal,
 ): Promise<Loaded<BatchWriter>> {
   const statement = parseStatement(query, "lookup_query");
-  const lookup = await database.prepareLookup(statement.pieces, signal);
+  const lookup = await database.prepareLookup(statement.pieces, valueOptionsOf(config), signal);
   const writes = /\b(?:insert|update|merge|replace\s+into)\b/i.test(statement.outline);
   const values = new TokenValues(statement, lookup, writes ? warnings : undefined);
   const writer = lookupWriter(lookup, values, warnings, writingVerb(statement) === undefined ? undefined : target);

@@ -23,6 +23,7 @@ import { hasNulls, warnAboutCursor } from "./cursor-warnings.ts";
 import { Horizon, lagFences } from "./horizon.ts";
 import { isUnique, splitCursor } from "./keyset.ts";
 import { PageReader } from "./page-reader.ts";
+import { valueOptionsOf } from "../value-format.ts";
 
 type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
 
@@ -107,7 +108,7 @@ async function preparePages(
   addPositions: boolean,
 ): Promise<{ pages: PreparedPages; tieBreakers?: readonly string[] }> {
   const { config, client } = context;
-  const source = { table, cursor: config.cursor_column!, rfc3339: config.timestamps === "rfc3339" };
+  const source = { table, cursor: config.cursor_column!, ...valueOptionsOf(config) };
   const pages = await client.preparePages(source);
   const info = await client.describe(table);
   // Source positions require unique values, which the reader verifies.

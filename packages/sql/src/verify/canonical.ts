@@ -10,7 +10,7 @@ const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(\.\d+)? ?(Z|[+-]\d\
 const TRUE = new Set(["true", "t", "1", "\u0001"]);
 const FALSE = new Set(["false", "f", "0", "\u0000"]);
 
-/** Parts of a value that PostgreSQL ignores, and prints or omits depending on how the value is read. */
+/** Parts of a value that PostgreSQL ignores, and adds or omits when it prints the value. */
 const INSIGNIFICANT: ReadonlyMap<string | undefined, RegExp> = new Map([
   ["pg_catalog.bpchar", /(?<! ) +$/],
   ["pg_catalog.inet", /(?<=^[\d.]+)\/32$|\/128$/],

@@ -1,6 +1,7 @@
 import { CONSUME_MODES, captureOptions } from "@mqb/cdc";
 import { tlsSchema } from "@mqb/net";
 import { fitIdentifier } from "@mqb/sdk";
+import { valueOptionSchemas } from "@mqb/sql";
 import * as z from "zod";
 
 const text = z.string().min(1);
@@ -82,6 +83,7 @@ export const cdcSchema = z
         "The maximum interval between status updates to the server. The connection times out after three intervals without a response (at least one second). If unset, the timeout is at least the server's `wal_sender_timeout`, or 60 s if that is 0.",
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
+    ...valueOptionSchemas,
     id_hash: captureOptions.id_hash,
     old_values: flag.meta({
       default: false,

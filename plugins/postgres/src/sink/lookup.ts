@@ -1,10 +1,11 @@
-import type { PreparedLookup, StatementPieces } from "@mqb/sql";
+import type { PreparedLookup, StatementPieces, ValueOptions } from "@mqb/sql";
 import type pg from "pg";
 import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
-import { numbered, raw } from "../client/query.ts";
+import { numbered, type RawResult, raw } from "../client/query.ts";
 import { checked, tokenEncoder } from "../convert.ts";
-import { ResultJson } from "./result-json.ts";
+import { ValueForms } from "../values/forms.ts";
+import { JsonRows } from "../values/json-rows.ts";
 import { arraysOf, statementName, unnested } from "./unnest.ts";
 
 type Rows = Parameters<PreparedLookup["execute"]>[0];
@@ -13,6 +14,7 @@ type Rows = Parameters<PreparedLookup["execute"]>[0];
 export async function prepareLookup(
   pool: Connections,
   query: StatementPieces,
+  options: ValueOptions,
   signal?: AbortSignal,
 ): Promise<PreparedLookup> {
   const whole = numbered(query).replace(/;\s*$/, "");
@@ -32,32 +34,40 @@ export async function prepareLookup(
   const signature = JSON.stringify(types);
   // A prepared statement keeps its parameter types, so new types need a new name.
   const name = statementName(whole + signature);
+  const forms = ValueForms.forQueries(options);
   return {
     signature,
     encoders: types.map(tokenEncoder),
     text: (_value, text) => checked(text, "a value"),
     execute: (rows, signal) =>
       batched === undefined
-        ? pool.transaction((client) => lookUpEach(client, whole, name, rows), signal)
-        : pool.use((client) => lookUpBatch(client, batched, rows, types.length), signal),
+        ? pool.transaction((client) => lookUpEach(client, forms, whole, name, rows), signal)
+        : pool.use((client) => lookUpBatch(client, forms, batched, rows, types.length), signal),
   };
 }
 
 async function lookUpBatch(
   client: pg.PoolClient,
+  forms: ValueForms,
   sql: string,
   rows: Rows,
   width: number,
 ): Promise<(Buffer | undefined)[]> {
   const results = new Array<Buffer | undefined>(rows.length);
   const { rows: found, fields } = await raw(client, sql, arraysOf(rows, width), statementName(sql));
-  const json = new ResultJson(fields.slice(1));
-  for (const [n, ...row] of found) results[Number(n) - 1] = Buffer.from(json.text(row));
+  const objects = await toObjects(
+    client,
+    forms,
+    fields.slice(1),
+    found.map((row) => row.slice(1)),
+  );
+  for (const [i, [n]] of found.entries()) results[Number(n) - 1] = objects[i];
   return results;
 }
 
 async function lookUpEach(
   client: pg.PoolClient,
+  forms: ValueForms,
   sql: string,
   name: string,
   rows: Rows,
@@ -65,10 +75,25 @@ async function lookUpEach(
   const results: (Buffer | undefined)[] = [];
   for (const row of rows) {
     const { rows: found, fields } = await raw(client, sql, row, name);
-    const [first] = found;
-    results.push(first && Buffer.from(new ResultJson(fields).text(first)));
+    results.push((await toObjects(client, forms, fields, found.slice(0, 1)))[0]);
   }
   return results;
+}
+
+async function toObjects(
+  client: pg.PoolClient,
+  forms: ValueForms,
+  fields: RawResult["fields"],
+  rows: RawResult["rows"],
+): Promise<Buffer[]> {
+  await forms.load(
+    client,
+    fields.map(({ dataTypeID }) => dataTypeID),
+  );
+  const json = new JsonRows(fields.map(({ name, dataTypeID }) => ({ name, form: forms.of(dataTypeID) })));
+  for (const row of rows) json.addRow(row);
+  const { bytes, starts, ends } = json.take();
+  return rows.map((_, i) => bytes.subarray(starts[i], ends[i]));
 }
 
 async function isValidStatement(client: pg.PoolClient, sql: string): Promise<boolean> {

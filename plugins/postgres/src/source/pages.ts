@@ -13,16 +13,16 @@ import {
   type ScanSource,
   sqlErrors,
   type TableInfo,
+  type ValueOptions,
 } from "@mqb/sql";
 import { columnTypes, describeQuery } from "../catalog.ts";
 import { copyOut } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 import { withoutQuotes } from "../convert.ts";
-import { type UserType, UserTypes } from "../user-types.ts";
+import { ValueForms } from "../values/forms.ts";
+import { JsonRows, type ResultColumn } from "../values/json-rows.ts";
 import { prepareFences } from "./fences.ts";
-import { COPY_FORMAT, type PageColumn, PageRows } from "./page-rows.ts";
-import { pageColumns } from "./row-json.ts";
 
 const INTEGER = /^pg_catalog\.int[248]$/;
 const NO_CURSOR = /^pg_catalog\.(?:float[48]|bytea|jsonb?|bool|point|line|lseg|box|path|polygon|circle|xml|_.*)$/;
@@ -38,8 +38,7 @@ export async function preparePages(pool: Connections, source: PageSource, table:
   if (invalid)
     throw sqlErrors.CURSOR_TYPE({ column: invalid.name, target, type: baseOf(invalid).replace("pg_catalog.", "") });
   const types = await pool.use((client) => columnTypes(client, table));
-  const columns = pageColumns(table.columns, source.rfc3339, await userTypesOf(pool, types));
-  // Qualified, because ORDER BY would otherwise sort by the selected text.
+  const columns = await resultColumns(pool, table, types, source);
   const qualified = (list: readonly ColumnInfo[]): string[] =>
     list.map(({ name }) => `mqb_row.${quoteIdentifier(name)}`);
   const cursor = qualified(key);
@@ -62,8 +61,8 @@ export async function preparePages(pool: Connections, source: PageSource, table:
         columns,
         `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${qualified(order).join(", ")} LIMIT ${limit}`,
       );
-      const rows = new PageRows(columns, target, new GrowingBuffer(Math.max(pageBytes, FIRST_BYTES), buffers));
-      await pool.use((client) => copyOut(client, sql, target, (chunk) => rows.write(chunk)), signal);
+      const rows = new JsonRows(columns, new GrowingBuffer(Math.max(pageBytes, FIRST_BYTES), buffers));
+      await pool.use((client) => copyOut(client, sql, target, (chunk) => rows.addChunk(chunk)), signal);
       const page = rows.take();
       // After a partial page the source is polling, and the next page is probably small.
       pageBytes = page.starts.length === limit ? page.bytes.length : 0;
@@ -71,7 +70,7 @@ export async function preparePages(pool: Connections, source: PageSource, table:
     },
     async last(signal) {
       const each = (suffix: string): string => cursor.map((name) => name + suffix).join(", ");
-      const select = `SELECT ${each("::text")} FROM ${table.sql} AS mqb_row WHERE ${hasKey} ORDER BY ${each(" DESC")} LIMIT 1`;
+      const select = `SELECT ${each("")} FROM ${table.sql} AS mqb_row WHERE ${hasKey} ORDER BY ${each(" DESC")} LIMIT 1`;
       const [row] = await pool.use((client) => rawRows(client, select), signal);
       return row && positionOf(row as string[]);
     },
@@ -80,18 +79,19 @@ export async function preparePages(pool: Connections, source: PageSource, table:
 }
 
 /** Reads a table or query with one COPY, so that all rows come from one snapshot. */
-export async function prepareScan(pool: Connections, { from, rfc3339, readOnly }: ScanSource): Promise<PreparedScan> {
+export async function prepareScan(pool: Connections, source: ScanSource): Promise<PreparedScan> {
+  const { from, readOnly } = source;
   const { target } = pool;
   const { table, types } = await pool.use(async (client) =>
     typeof from === "string" ? describeQuery(client, from) : { table: from, types: await columnTypes(client, from) },
   );
-  const columns = pageColumns(table.columns, rfc3339, await userTypesOf(pool, types));
+  const columns = await resultColumns(pool, table, types, source);
   return {
     table,
     async run(onPage, signal) {
-      const rows = new PageRows(columns, target);
+      const rows = new JsonRows(columns);
       const onChunk = async (chunk: Buffer): Promise<void> => {
-        rows.write(chunk);
+        rows.addChunk(chunk);
         if (rows.size >= SCAN_PAGE_BYTES) await onPage(rows.take(Math.ceil(1.5 * SCAN_PAGE_BYTES)));
       };
       await pool[readOnly ? "transaction" : "use"](async (client) => {
@@ -103,18 +103,20 @@ export async function prepareScan(pool: Connections, { from, rfc3339, readOnly }
   };
 }
 
-function copyOf(columns: readonly PageColumn[], from: string): string {
-  return `COPY (SELECT ${columns.map(({ sql }) => sql).join(", ")} FROM ${from}) TO STDOUT WITH ${COPY_FORMAT}`;
+function copyOf(columns: readonly ResultColumn[], from: string): string {
+  return `COPY (SELECT ${columns.map(({ name }) => quoteIdentifier(name)).join(", ")} FROM ${from}) TO STDOUT`;
 }
 
-/** @param columns The OID of each column's type. */
-async function userTypesOf(
+/** @param types The OID of each column's type. */
+async function resultColumns(
   pool: Connections,
-  columns: ReadonlyMap<string, number>,
-): Promise<ReadonlyMap<string, UserType>> {
-  const types = new UserTypes();
-  await pool.use((client) => types.load(client, columns.values()));
-  return new Map([...columns].flatMap(([name, oid]) => (types.of(oid) ? [[name, types.of(oid)!]] : [])));
+  { columns }: TableInfo,
+  types: ReadonlyMap<string, number>,
+  options: ValueOptions,
+): Promise<ResultColumn[]> {
+  const forms = ValueForms.forQueries(options);
+  await pool.use((client) => forms.load(client, types.values()));
+  return columns.map(({ name }) => ({ name, form: forms.of(types.get(name) ?? 0) }));
 }
 
 function baseOf({ base, type }: ColumnInfo): string {

@@ -6,7 +6,7 @@ import { Decoder } from "../../src/cdc/decode/decoder.ts";
 import { Spools } from "../../src/cdc/decode/spool.ts";
 import { METADATA_NAMES } from "../../src/cdc/server/lsn.ts";
 import { Frames } from "../../src/cdc/stream/frames.ts";
-import { type UserType, UserTypes } from "../../src/user-types.ts";
+import { type UserType, ValueForms } from "../../src/values/forms.ts";
 
 /** The data messages of a recorded stream, with their headers. */
 export function recorded(name: string): Buffer {
@@ -20,7 +20,7 @@ export class Feed {
   readonly decoder: Decoder;
   private readonly frames = new Frames();
   private readonly ids = new ChangeIds("fnv1a");
-  private readonly types = new UserTypes();
+  private readonly types = new ValueForms();
   private readonly catalog: ReadonlyMap<number, UserType>;
 
   /** @param catalog The user-defined types. */
@@ -67,7 +67,8 @@ export class Feed {
   private resolveTypes(): void {
     const { pendingRelation } = this.decoder;
     if (!pendingRelation) return;
-    for (const { type } of pendingRelation.columns) this.types.set(type, this.catalog.get(type));
+    for (const { type } of pendingRelation.columns)
+      if (!this.types.has(type)) this.types.set(type, this.catalog.get(type));
     this.decoder.resolveRelation([pendingRelation]);
   }
 

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { connect } from "../../src/cdc/server/connection.ts";
 import { METADATA_NAMES } from "../../src/cdc/server/lsn.ts";
 import { SlotReader, type SlotReaderSetup } from "../../src/cdc/stream/slot-reader.ts";
-import { UserTypes } from "../../src/user-types.ts";
+import { ValueForms } from "../../src/values/forms.ts";
 import { FakeServer } from "./fake-server.ts";
 import { pgoutput, recorded, summarize } from "./feed.ts";
 
@@ -22,7 +22,7 @@ afterEach(() => server.close());
 async function openStream(): Promise<StreamConsumer> {
   const signal = new AbortController().signal;
   const client = await connect({ url: server.url }, { path: "input", baseDir: "/", signal }, true);
-  const types = new UserTypes();
+  const types = new ValueForms();
   const context = { clock: systemClock, session: new Session() };
   const setup: SlotReaderSetup = {
     ...context,

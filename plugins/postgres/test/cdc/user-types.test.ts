@@ -1,7 +1,7 @@
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { MAX_OPEN_BYTES } from "../../src/cdc/decode/decoder.ts";
-import type { UserType } from "../../src/user-types.ts";
+import type { UserType } from "../../src/values/forms.ts";
 import { Feed, pgoutput, summarize } from "./feed.ts";
 
 const [INT, TEXT, NUMERIC, BYTEA, BOX, JSONB] = [23, 25, 1700, 17, 603, 3802];
@@ -30,8 +30,8 @@ describe("a user-defined type", () => {
     ["an array of a domain over bytea", array(BYTEA), '{"\\\\x00ff"}', '["\\\\x00ff"]'],
     ["an array of a domain over jsonb", array(JSONB), '{"{\\"a\\": [1.50]}",3}', '[{"a": [1.50]},3]'],
     ["an array of a domain over box", array(BOX, ";"), "{(2,2),(1,1);(4,4),(3,3)}", '["(2,2),(1,1)","(4,4),(3,3)"]'],
-    ["a domain over json", { kind: "json" }, '{"a":\n1}', '{"a": 1}'],
-    ["a domain over int, as in mq-bridge", { kind: "text" }, "5", '"5"'],
+    ["a domain over json", { kind: "scalar", base: JSONB }, '{"a":\n1}', '{"a": 1}'],
+    ["a domain over int", { kind: "scalar", base: INT }, "5", "5"],
     ["a dropped type", undefined, "{a}", '"{a}"'],
   ] as const)("of %s", async (_, type, text, json) => {
     expect(await valueAs(type, text)).toBe(`insert [1] {"id":1,"v":${json}}`);

@@ -11,6 +11,7 @@ import { TempDir } from "@mqb/testkit";
 import transform from "@mqb/transform";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
+import { withRecordedValues } from "../../../../packages/sql/test/vectors.ts";
 import plugin from "../../src/index.ts";
 import { createSlotDatabase } from "./slots.ts";
 
@@ -131,7 +132,7 @@ async function run(name: string): Promise<void> {
       .replaceAll("@PG@", db.url)
       .replaceAll("@W@", dir.path)
       .replace(/object_store: \{ url: "s3:\/\/vec\/(\w)"/g, (_, folder) => `file: { path: "${dir.file(folder)}"`);
-    const routes = parse(config) as Readonly<Record<string, unknown>>;
+    const routes = parse(withRecordedValues(config)) as Readonly<Record<string, unknown>>;
     const steps = [...(vector.before ?? []), ...(vector.between ?? []), ...(vector.after ?? [])];
     for (const step of steps) {
       const database = new URL(db.url).pathname.slice(1);

@@ -1,5 +1,5 @@
 import { type ChangeLog, DecodeError } from "@mqb/cdc";
-import { UserTypes } from "../../user-types.ts";
+import { ValueForms } from "../../values/forms.ts";
 import { FieldReader, type Relation, type RelationMessage, readDescription, relationOf } from "./relation.ts";
 import { RowDecoder } from "./rows.ts";
 import type { Spool, Spools } from "./spool.ts";
@@ -39,7 +39,7 @@ export class Decoder {
   replay: Replay | undefined;
   /** Set when the catalog must be queried before the next message, for column types or the primary key, or by a mirror. */
   pendingRelation: RelationMessage | undefined;
-  private readonly types: UserTypes;
+  private readonly types: ValueForms;
   private readonly isMirror: boolean;
   private readonly log: ChangeLog;
   private readonly rows: RowDecoder;
@@ -59,7 +59,7 @@ export class Decoder {
     log: ChangeLog,
     spools: Spools,
     splitsKeyChange: boolean,
-    types: UserTypes = new UserTypes(),
+    types: ValueForms = new ValueForms(),
     isMirror = false,
   ) {
     this.isMirror = isMirror;
@@ -245,7 +245,7 @@ export class Decoder {
 }
 
 /** Whether the message lacks facts that decoding needs: the primary key or a column's type. */
-export function needsCatalog({ isFull, columns }: RelationMessage, types: UserTypes): boolean {
+export function needsCatalog({ isFull, columns }: RelationMessage, types: ValueForms): boolean {
   return isFull || columns.some(({ type }) => !types.has(type));
 }
 

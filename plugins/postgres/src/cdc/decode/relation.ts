@@ -1,6 +1,8 @@
-import { changedTable, DecodeError, type RowTable } from "@mqb/cdc";
-import type { UserTypes } from "../../user-types.ts";
-import { type Column, columnOf } from "./column.ts";
+import { changedTable, DecodeError, labelOf, type RowColumn, type RowTable } from "@mqb/cdc";
+import type { ValueForms } from "../../values/forms.ts";
+import { KIND, MAX_OVERHEAD, type ValueForm } from "../../values/write.ts";
+
+export interface Column extends RowColumn, ValueForm {}
 
 /** A table, as the server describes it before its first change and after a schema change. */
 export interface Relation extends RowTable<Column> {
@@ -89,7 +91,7 @@ export function readDescription(fields: FieldReader): RelationMessage {
 /** `types` must know the column types. */
 export function relationOf(
   { schema, table, columns, isFull, primaryKey = [] }: Omit<RelationMessage, "oid">,
-  types: UserTypes,
+  types: ValueForms,
   isMirror = false,
 ): Relation {
   const identity = columns.filter(({ isKey }) => isKey).map(({ name }) => name);
@@ -97,7 +99,10 @@ export function relationOf(
   const usesPrimaryKey = isFull && primaryKey.length > 0 && primaryKey.every((name) => identity.includes(name));
   // Equal rows can occur more than once, so a mirror must not treat the whole row as a key.
   const splitsUpdates = isMirror && isFull && !usesPrimaryKey;
-  const all = columns.map(({ name, type, isKey }) => columnOf(name, type, isKey && !splitsUpdates, types.of(type)));
+  const all = columns.map(({ name, type, isKey }) => {
+    const form = types.of(type);
+    return { name, ...form, isKey: isKey && !splitsUpdates, isJsonText: form.kind === KIND.json, label: labelOf(name) };
+  });
   const key = usesPrimaryKey ? identity.filter((name) => primaryKey.includes(name)) : identity;
   return {
     ...changedTable({ schema, table }, splitsUpdates ? [] : key),
@@ -105,6 +110,6 @@ export function relationOf(
     isFull: isFull && !splitsUpdates,
     splitsUpdates,
     // A label and `null` for each column.
-    overhead: 16 + all.reduce((sum, { label }) => sum + label.length + 8, 0),
+    overhead: 16 + all.reduce((sum, { label }) => sum + label.length + MAX_OVERHEAD, 0),
   };
 }

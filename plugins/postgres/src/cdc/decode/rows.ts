@@ -10,9 +10,8 @@ import {
   UPDATE,
   type ValueFormat,
 } from "@mqb/cdc";
-import type { Column } from "./column.ts";
-import type { Relation } from "./relation.ts";
-import { writeValue } from "./value.ts";
+import { MAX_EXPANSION, MAX_OVERHEAD, writeValue } from "../../values/write.ts";
+import type { Column, Relation } from "./relation.ts";
 
 /** The types of an update's tuples. */
 const OLD_KEY = 75; // K
@@ -21,9 +20,9 @@ const NEW_ROW = 78; // N
 
 /** A key has no size limit, because REPLICA IDENTITY FULL makes it the whole row. */
 const FORMAT: ValueFormat<Column> = {
-  expansion: 6,
+  expansion: MAX_EXPANSION,
   maxKeyBytes: Number.POSITIVE_INFINITY,
-  overheadOf: () => 8,
+  overheadOf: () => MAX_OVERHEAD,
   writeValue,
 };
 

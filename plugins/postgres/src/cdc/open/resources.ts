@@ -1,10 +1,10 @@
 import { CaptureSource, ChangeCheckpoint } from "@mqb/cdc";
 import type { CheckpointContext, OpenContext } from "@mqb/sdk";
-import { sourceTableName } from "@mqb/sql";
+import { sourceTableName, valueOptionsOf } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
-import { UserTypes } from "../../user-types.ts";
+import { ValueForms } from "../../values/forms.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
 import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
@@ -28,13 +28,15 @@ export async function openCheckpoint(
 /** The connections and the checkpoint of one opened source. */
 export class Resources extends CaptureSource<CdcConfig> {
   readonly slot: string;
-  readonly types: UserTypes = new UserTypes();
+  readonly types: ValueForms;
   private readonly clients = new Set<pg.Client>();
   private readonly aborted = new AbortController();
 
   constructor(config: CdcConfig, context: OpenContext) {
     super(config, context, targetOf(config.url), slotOf(config));
     this.slot = slotOf(config);
+    const { rfc3339, mqBridge } = valueOptionsOf(config);
+    this.types = new ValueForms({ rfc3339, domainsAsText: mqBridge });
   }
 
   async openCheckpoint(): Promise<void> {

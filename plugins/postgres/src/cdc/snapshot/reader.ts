@@ -4,6 +4,7 @@ import { quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql";
 import type pg from "pg";
 import { destroyConnection, setStatements } from "../../client/connect.ts";
 import { arrayText } from "../../convert.ts";
+import { CopyText } from "../../values/copy-text.ts";
 import { publicationsOf } from "../config.ts";
 import { relationOf } from "../decode/relation.ts";
 import { RowDecoder } from "../decode/rows.ts";
@@ -13,7 +14,6 @@ import { type PublishedTable, tableSql } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { CDC_SETTINGS, disconnect } from "../server/connection.ts";
 import { METADATA_NAMES } from "../server/lsn.ts";
-import { CopyText } from "./copy-text.ts";
 
 const BYTEA = 17;
 

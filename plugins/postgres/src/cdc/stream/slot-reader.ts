@@ -3,7 +3,7 @@ import { type EndpointStatus, isMqbError, type OpenContext, sessionKey } from "@
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
-import type { UserTypes } from "../../user-types.ts";
+import type { ValueForms } from "../../values/forms.ts";
 import { Decoder } from "../decode/decoder.ts";
 import type { RelationMessage } from "../decode/relation.ts";
 import { Spools } from "../decode/spool.ts";
@@ -25,7 +25,7 @@ export interface SlotReaderSetup extends KeepAliveSetup, Pick<OpenContext, "log"
   readonly command: string;
   readonly slot: string;
   readonly publication: string;
-  readonly types: UserTypes;
+  readonly types: ValueForms;
   /** Loads the column types of a table into `types` and returns it with its primary key, and any other relation that it changes. */
   readonly queryCatalog: (table: RelationMessage) => Promise<readonly RelationMessage[]>;
   readonly splitsKeyChange: boolean;

@@ -1,0 +1,61 @@
+import * as z from "zod";
+import type { ValueOptions } from "./contract.ts";
+
+const [SPACE, QUOTE, DOT, ZERO, NINE, COLON, LETTER_T, LETTER_Z] = [32, 34, 46, 48, 57, 58, 84, 90];
+const FRACTION_DIGITS = 6;
+/** The length of `hh:mm:ss`. */
+const CLOCK_LENGTH = 8;
+
+/** The schemas of the options that choose how the readers of a database write values. */
+export const valueOptionSchemas = {
+  timestamps: z.enum(["text", "rfc3339"]).nullish().meta({
+    default: "text",
+    description:
+      "PostgreSQL, MySQL and MariaDB: the format of the timestamps that are read. `text`: as the server prints them. `rfc3339`: `2024-01-02T03:04:05.000000Z`, without the `Z` for a type that has no time zone.",
+  }),
+  value_format: z.enum(["standard", "mq_bridge"]).nullish().meta({
+    default: "standard",
+    description:
+      "`standard`: a value has the same JSON in scans, cursors, lookups and change streams. `mq_bridge`: domains over scalar types are strings; except in change streams, 32-bit floats also have the digits of a double, and PostgreSQL's `char(n)`, `inet` and arrays look like the server's casts to `text` and `jsonb`.",
+  }),
+};
+
+export interface ValueConfig {
+  readonly timestamps?: "text" | "rfc3339" | null | undefined;
+  readonly value_format?: "standard" | "mq_bridge" | null | undefined;
+}
+
+export function valueOptionsOf(config: ValueConfig): Required<ValueOptions> {
+  return { rfc3339: config.timestamps === "rfc3339", mqBridge: config.value_format === "mq_bridge" };
+}
+
+/**
+ * Writes `2024-01-02 03:04:05.5` as the JSON string `"2024-01-02T03:04:05.500000"`, with a `Z` if `isUtc`. Returns the
+ * end offset, or `undefined` for any other format, and for a zero month or day.
+ */
+export function writeRfc3339(
+  bytes: Buffer,
+  from: number,
+  to: number,
+  isUtc: boolean,
+  out: Buffer,
+  at: number,
+): number | undefined {
+  let space = from;
+  while (space < to && bytes[space] !== SPACE) space++;
+  const seconds = space + 1 + CLOCK_LENGTH;
+  if (seconds > to || bytes[seconds - 3] !== COLON || (seconds < to && bytes[seconds] !== DOT)) return undefined;
+  if (isZeroPair(bytes, space - 2) || isZeroPair(bytes, space - 5)) return undefined;
+  for (let i = seconds + 1; i < to; i++) if (bytes[i]! < ZERO || bytes[i]! > NINE) return undefined;
+  out[at++] = QUOTE;
+  for (let i = from; i < seconds; i++) out[at++] = i === space ? LETTER_T : bytes[i]!;
+  out[at++] = DOT;
+  for (let i = seconds + 1; i <= seconds + FRACTION_DIGITS; i++) out[at++] = i < to ? bytes[i]! : ZERO;
+  if (isUtc) out[at++] = LETTER_Z;
+  out[at++] = QUOTE;
+  return at;
+}
+
+function isZeroPair(bytes: Buffer, at: number): boolean {
+  return bytes[at] === ZERO && bytes[at + 1] === ZERO;
+}
