@@ -90,6 +90,9 @@ catalogs:
     '@types/pg-copy-streams':
       specifier: 1.2.5
       version: 1.2.5
+    '@types/picomatch':
+      specifier: 4.0.2
+      version: 4.0.2
     '@types/proper-lockfile':
       specifier: 4.1.4
       version: 4.1.4
@@ -216,6 +219,9 @@ catalogs:
     pg-copy-streams:
       specifier: 7.0.0
       version: 7.0.0
+    picomatch:
+      specifier: 4.0.7
+      version: 4.0.7
     playwright-core:
       specifier: 1.66.1
       version: 1.66.1
@@ -748,6 +754,12 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../sdk
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../state
+      picomatch:
+        specifier: 'catalog:'
+        version: 4.0.7
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -758,6 +770,9 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@types/picomatch':
+        specifier: 'catalog:'
+        version: 4.0.2
 
   packages/formats:
     dependencies:
@@ -928,6 +943,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
       hyparquet:
         specifier: 'catalog:'
         version: 1.33.0
@@ -2555,6 +2573,9 @@ importers:
       '@mqb/cli':
         specifier: workspace:*
         version: link:../../apps/cli
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
       '@mqb/mysql':
         specifier: workspace:*
         version: link:../../plugins/mysql
@@ -2573,6 +2594,9 @@ importers:
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
+      mongodb:
+        specifier: 'catalog:'
+        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
       mysql2:
         specifier: 'catalog:'
         version: 3.24.6(@types/node@20.19.43)
@@ -2756,6 +2780,60 @@ importers:
       nats:
         specifier: 'catalog:'
         version: 2.29.3
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
+  tests/types:
+    dependencies:
+      '@mqb/clickhouse':
+        specifier: workspace:*
+        version: link:../../plugins/clickhouse
+      '@mqb/config':
+        specifier: workspace:*
+        version: link:../../packages/config
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      mongodb:
+        specifier: 'catalog:'
+        version: 7.9.0(snappy@7.4.3)(socks@2.8.11)
+      mysql2:
+        specifier: 'catalog:'
+        version: 3.24.6(@types/node@20.19.43)
       pg:
         specifier: 'catalog:'
         version: 8.23.1
@@ -4776,6 +4854,9 @@ packages:
 
   '@types/pg@8.23.1':
     resolution: {integrity: sha512-fKVHpikPdg4GKks3JuLEhvwSyvwzF23hnabPy6DD8ljVbC7+6J5dQzdv4arV6jqq57djnMgs1HKBxX4P8aBI3A==}
+
+  '@types/picomatch@4.0.2':
+    resolution: {integrity: sha512-qHHxQ+P9PysNEGbALT8f8YOSHW0KJu6l2xU8DYY0fu/EmGxXdVnuTLvFUvBgPJMSqXq29SYHveejeAha+4AYgA==}
 
   '@types/proper-lockfile@4.1.4':
     resolution: {integrity: sha512-uo2ABllncSqg9F1D4nugVl9v93RmjxF6LJzQLMLDdPaXCUIDPeOJ21Gbqi43xNKzBi/WQ0Q0dICqufzQbMjipQ==}
@@ -9348,6 +9429,8 @@ snapshots:
       '@types/node': 20.19.43
       pg-protocol: 1.16.1
       pg-types: 2.2.0
+
+  '@types/picomatch@4.0.2': {}
 
   '@types/proper-lockfile@4.1.4':
     dependencies:

@@ -1,5 +1,6 @@
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import {
+  changeOrder,
   formatChangeKey,
   idFromBytes,
   type MessageId,
@@ -138,6 +139,7 @@ export class ChangeFields implements SlabFields {
       unchanged: extras?.unchanged,
       oldRow: extras?.oldRow,
       position: options.isSnapshot ? undefined : `${names.formatPosition(lsn)}#${chunk.ordinals[row]}`,
+      order: changeOrder(lsn, options.isSnapshot ? 0 : 1, chunk.ordinals[row]!),
     });
     if (options.sourceMetadata) {
       metadata.set(names.sourceKey, options.source);

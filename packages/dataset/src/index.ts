@@ -3,3 +3,5 @@
 export { type Bucket, type BucketOptions, compareKeys, IDLE_TIMEOUT_MS, type ObjectInfo } from "./bucket.ts";
 export { openLocal } from "./local-bucket.ts";
 export { ignoring, statusOf } from "./status.ts";
+export { openParquetFormat, openSchema } from "./write/parquet-format.ts";
+export { ParquetRows, parquetSchemaConfig } from "./write/parquet-rows.ts";

@@ -1,4 +1,4 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow } from "@mqb/sdk";
 
 /** Errors thrown while reading or writing Parquet. */
 export const parquetErrors = defineErrors("MQB_PARQUET", {

@@ -1,6 +1,15 @@
-/** Converts between JSON records and Parquet without changing values. The Parquet libraries are loaded on first use. */
-
+export { describedType } from "./column-types.ts";
 export { parquetErrors } from "./errors.ts";
+export {
+  type Fields,
+  type FieldType,
+  formatFields,
+  NULL_TYPE,
+  parseDeclaration,
+  parseFields,
+  TypeConflict,
+  uniteFields,
+} from "./field-type.ts";
 export { ParquetReader, type ParquetSource } from "./reader.ts";
-export { parseRow, RowSchema, rowNormalizer } from "./schema.ts";
-export { CREATED_BY, type EncodedParquet, encodeParquet, ParquetWriter } from "./writer.ts";
+export { type Columns, type ConvertedRow, parseRow, RowSchema } from "./schema.ts";
+export { CREATED_BY, loadParquetWriter, type ParquetFile } from "./writer.ts";

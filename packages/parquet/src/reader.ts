@@ -1,11 +1,4 @@
-import {
-  batchOf,
-  isMqbError,
-  Message,
-  type MessageBatch,
-  type Metadata,
-  type TableDescription,
-} from "@mqb/core/plugin";
+import { batchOf, isMqbError, Message, type MessageBatch, type Metadata, type TableDescription } from "@mqb/sdk";
 import type * as Library from "hyparquet";
 import { describeField } from "./column-types.ts";
 import { parquetErrors } from "./errors.ts";

@@ -1,12 +1,10 @@
-import { batchOf, type ColumnType, Message } from "@mqb/core/plugin";
+import type { ColumnType } from "@mqb/sdk";
 import { expect, it } from "vitest";
-import { encodeParquet, ParquetReader, ParquetWriter } from "../src/index.ts";
+import { ParquetReader } from "../src/index.ts";
+import { encode } from "./helpers.ts";
 
 async function roundTrip(type: ColumnType, json: string): Promise<[ColumnType, string]> {
-  const batch = batchOf([`{"v":${json}}`, '{"v":null}'].map((row) => new Message(row)));
-  const file = Buffer.concat(
-    encodeParquet(await ParquetWriter.load(undefined), batch, [{ name: "v", type, nullable: true }]).chunks,
-  );
+  const { file } = await encode([`{"v":${json}}`, '{"v":null}'], undefined, new Map([["v", type]]));
   const reader = await ParquetReader.open({
     name: "test",
     size: file.length,
@@ -27,14 +25,13 @@ it.each<[type: ColumnType, written: string, read?: string, storedAs?: ColumnType
   [{ kind: "decimal", precision: 10, scale: 2 }, '"-0.50"', "-0.50"],
   [{ kind: "decimal" }, '"1.125"', "1.125", { kind: "decimal", precision: 38, scale: 3 }],
   [{ kind: "binary" }, '"\\\\x00ff"', '"00ff"'],
-  [{ kind: "binary", latin1: true }, '"\\u0000ÿ"', '"00ff"', { kind: "binary" }],
   [{ kind: "uuid" }, '"0190b7c4-1111-7222-8333-444455556666"'],
   [{ kind: "date" }, '"0001-01-01"'],
+  [{ kind: "date" }, '"0044-03-15 BC"', '"-0043-03-15"'],
   [{ kind: "time", precision: 6 }, '"06:07:08.500"'],
   [{ kind: "timestamp", precision: 6, utc: true }, '"1970-01-01 01:59:59.999999+02"', '"1969-12-31T23:59:59.999999Z"'],
   [{ kind: "timestamp", precision: 9, utc: false }, '"2031-04-05T06:07:08.123456789"'],
   [{ kind: "json" }, '{"a":1.10}'],
-  [{ kind: "json", serialized: true }, '"[1]"', "[1]", { kind: "json" }],
   [{ kind: "array", element: { kind: "date" } }, '["2031-04-05",null]'],
   // A value that does not fit changes the column's type, never the value.
   [{ kind: "date" }, '"2031-02-30"', '"2031-02-30"', STRING],

@@ -1,11 +1,13 @@
 import type { CodecName } from "@mqb/codecs";
-import { batchOf, Message } from "@mqb/core/plugin";
-import { encodeParquet, ParquetReader, ParquetWriter } from "../src/index.ts";
+import { type Fields, loadParquetWriter, ParquetReader, parseRow, RowSchema } from "../src/index.ts";
 
-export async function encode(rows: readonly string[], codec?: CodecName) {
-  const batch = batchOf(rows.map((row) => new Message(row)));
-  const { chunks, rejected } = encodeParquet(await ParquetWriter.load(codec), batch);
-  return { file: Buffer.concat(chunks), rejected };
+/** Writes one file whose schema is derived from all of its rows. */
+export async function encode(lines: readonly string[], codec?: CodecName, described: Fields = new Map()) {
+  const schema = new RowSchema();
+  const rows = lines.map((line) => parseRow(Buffer.from(line)));
+  for (const row of rows) schema.add(row, { kind: "struct", fields: described });
+  const file = (await loadParquetWriter(codec))(schema.fix(true));
+  return { file: Buffer.concat([file.write(rows.map((row) => schema.convert(row))), file.finish()]) };
 }
 
 export async function decode(file: Buffer, maxRowGroupBytes?: number): Promise<string[]> {

@@ -42,16 +42,6 @@ describe("writing", () => {
     const { file } = await encode(values.map((value) => `{"v":${value}}`));
     expect(await decode(file)).toEqual(expected.map((value) => `{"v":${value}}`));
   });
-
-  it("rejects only the payloads that are not rows", async () => {
-    const { file, rejected } = await encode(['{"a":1}', "text", "[1]", '{"a":1,"a":2}', "{}"]);
-    expect(rejected).toMatchObject([1, 2, 3].map((index) => ({ index, error: { kind: "permanent" } })));
-    expect(await decode(file)).toEqual(['{"a":1}', '{"a":null}']);
-  });
-
-  it("rejects rows if there is no column at all", async () => {
-    expect(await encode(["{}"])).toMatchObject({ file: { length: 0 }, rejected: [{ index: 0 }] });
-  });
 });
 
 describe("reading", () => {

@@ -10,6 +10,7 @@ export const CHANGE_METADATA = {
   unchanged: "mqb.change.unchanged",
   oldRow: "mqb.change.old_row",
   position: "mqb.change.position",
+  order: "mqb.change.order",
 } as const;
 
 const ENABLED_BY = "a change data capture input, or apply_changes: true";
@@ -87,6 +88,8 @@ export interface ChangeEvent {
   readonly oldRow?: string | undefined;
   /** Opaque log position: unique per change and the same on redelivery. Absent for snapshot rows. */
   readonly position?: string | undefined;
+  /** Sorts, as a string, the snapshot rows and changes of a row, and the truncates of its table, in source order. */
+  readonly order?: string | undefined;
 }
 
 /**
@@ -101,14 +104,23 @@ export function formatChangeKey(fields: Iterable<readonly [name: string, json: s
   return `{${sorted.map(([name, json]) => `${JSON.stringify(name)}:${json}`).join(",")}}`;
 }
 
+/**
+ * Formats a `ChangeEvent.order` from its parts, the most significant first. Each must be below 2^64.
+ * @example changeOrder(255n, 1) // "00000000000000ff-0000000000000001"
+ */
+export function changeOrder(...parts: readonly (bigint | number)[]): string {
+  return parts.map((part) => part.toString(16).padStart(16, "0")).join("-");
+}
+
 /** Adds a change event to the metadata of a new message. Omits `previousKey` if it equals `key`. */
 export function writeChangeEvent(metadata: Map<string, string>, event: ChangeEvent): void {
-  const { operation, table, key, previousKey, unchanged, oldRow, position } = event;
+  const { operation, table, key, previousKey, unchanged, oldRow, position, order } = event;
   metadata.set(CHANGE_METADATA.operation, operation);
   if (table !== undefined) metadata.set(CHANGE_METADATA.table, table);
   if (key !== undefined) metadata.set(CHANGE_METADATA.key, key);
   if (previousKey !== undefined && previousKey !== key) metadata.set(CHANGE_METADATA.previousKey, previousKey);
   if (position !== undefined) metadata.set(CHANGE_METADATA.position, position);
+  if (order !== undefined) metadata.set(CHANGE_METADATA.order, order);
   if (unchanged?.length) metadata.set(CHANGE_METADATA.unchanged, JSON.stringify(unchanged));
   if (oldRow !== undefined) metadata.set(CHANGE_METADATA.oldRow, oldRow);
 }
@@ -143,6 +155,7 @@ export function readChangeEvent(metadata: Metadata): ChangeEvent | undefined {
     unchanged: readUnchanged(metadata),
     oldRow: metadata.get(CHANGE_METADATA.oldRow),
     position: metadata.get(CHANGE_METADATA.position),
+    order: metadata.get(CHANGE_METADATA.order),
   };
 }
 

@@ -3,6 +3,7 @@ import { isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/j
 import {
   CHANGE_PREFIX,
   type ChangeEvent,
+  changeOrder,
   formatChangeKey,
   type InputCapabilities,
   Message,
@@ -210,6 +211,7 @@ export class Decoder implements Stage {
       unchanged: row.unavailable,
       oldRow: oldRow && this.config.old_values ? jsonText(oldRow) : undefined,
       position: change.isSnapshot ? undefined : `${identity()}#${part}`,
+      order: source && orderOf(source, change.isSnapshot === true, part),
     });
     if (source) metadata.set(SOURCE, jsonText(source));
     if (row.jsonNulls.length > 0) metadata.set(JSON_NULLS, JSON.stringify(row.jsonNulls));
@@ -242,6 +244,18 @@ function isNotice(record: JsonObject): boolean {
 /** The metadata of the sender that must not describe the decoded event. */
 function isReplaced(name: string): boolean {
   return name.startsWith(CHANGE_PREFIX) || name === JSON_NULLS || name === SOURCE || name === RECORD.tombstone;
+}
+
+/** Uses the log position of PostgreSQL, MySQL, Oracle or SQL Server, and otherwise the time of the change. */
+function orderOf(source: JsonObject, isSnapshot: boolean, part: number): string {
+  const text = (name: string): string => `${source.get(name) ?? ""}`;
+  const number = (name: string): bigint => BigInt(/\d{1,19}$/.exec(text(name))?.[0] ?? 0);
+  const phase = isSnapshot ? 0 : 1;
+  if (source.has("commit_lsn"))
+    return `${text("commit_lsn")}-${phase}-${text("change_lsn")}-${changeOrder(number("event_serial_no"), part)}`;
+  if (source.has("pos")) return changeOrder(number("file"), number("pos"), phase, number("row"), part);
+  const log = ["lsn", "scn", "ts_ms"].find((name) => source.get(name) != null) ?? "ts_ms";
+  return changeOrder(number(log), phase, number("ord"), part);
 }
 
 function tableOf(source: JsonObject): string {

@@ -32,6 +32,8 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   if (config.format === "csv") diagnostics.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
   else if (config.csv != null && !config.infer_format)
     add(NO_EFFECT, "csv", `the csv block has no effect with format: ${config.format}`, "set format: csv");
+  if (config.schema != null && config.format !== "parquet" && context.side === "output")
+    add(NO_EFFECT, "schema", `file.schema has no effect with format: ${config.format}`, "set format: parquet");
   for (const { field, side, unset } of SINGLE_SIDE_FIELDS) {
     const value = config[field];
     if (side === context.side || value == null || value === unset) continue;
@@ -48,6 +50,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
 
 /** Fields that apply to only one side, and their no-op values. */
 const SINGLE_SIDE_FIELDS: readonly { field: keyof FileConfig; side: Side; unset?: unknown }[] = [
+  { field: "schema", side: "output" },
   { field: "mode", side: "input" },
   { field: "delete", side: "input", unset: false },
   { field: "group_id", side: "input" },

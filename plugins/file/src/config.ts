@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { CODEC_SUFFIX } from "@mqb/codecs";
+import { parquetSchemaConfig } from "@mqb/dataset";
 import {
   type CsvSettings,
   compressionConfig,
@@ -79,6 +80,7 @@ export const fileConfig = z
       default: false,
     }),
     csv: csvConfig.nullish(),
+    schema: parquetSchemaConfig,
     compression: compressionConfig.meta({ ...compressionConfig.meta(), "x-mqb-suffixes": CODEC_SUFFIX }),
     encryption: encryptionConfig.nullish().meta({ description: "Encryption of the file at rest." }),
     source_metadata: z.boolean().nullish().meta({

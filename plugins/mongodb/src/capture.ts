@@ -9,18 +9,23 @@ import {
   errors,
   formatChangeKey,
   Message,
+  NO_POSITIONS,
   type Page,
   sessionKey,
   sleep,
   SOURCE_PREFIX,
   SOURCE_SNAPSHOT,
+  type SourcePartition,
+  type SourcePosition,
+  type TableDescription,
   writeChangeEvent,
 } from "@mqb/sdk";
 import { BSONType, type ChangeStream, type Collection, type Document, type MongoClient, type Timestamp } from "mongodb";
 import { collectionType } from "./collection.ts";
 import { type Config, capturesChanges, collectionOf, modeOf, unwrapOf } from "./config.ts";
-import { contentId, type Members, toMessage, withoutCounter } from "./convert.ts";
-import { type Position, parsePosition } from "./position.ts";
+import { contentId, isEnvelope, type Members, toMessage, withoutCounter } from "./convert.ts";
+import { FieldTypes } from "./field-types.ts";
+import { offsetAfter, offsetOf, type Position, parsePosition, timeOf, tracksPositions } from "./position.ts";
 import { parseFilter, streamFilter } from "./query.ts";
 import { copyValue, toBson, toFields } from "./to-bson.ts";
 import { BsonValue, type JsonMode, objectJson } from "./to-json.ts";
@@ -60,6 +65,7 @@ export async function openCapture(
   context: Context,
   restored: string | undefined,
   checkpoint: Checkpoint | undefined,
+  partition: SourcePartition | undefined,
 ): Promise<CursorReader> {
   const { config, client, session } = context;
   const mode = modeOf(config);
@@ -85,7 +91,9 @@ export async function openCapture(
   }
   const operationTime = await awaitMajority(client, collection);
   // A time series collection is also a view.
-  return new CaptureReader(context, collection, start, operationTime, mode === "snapshot" && type !== "collection");
+  const isView = mode === "snapshot" && type !== "collection";
+  const tracked = tracksPositions(config) ? partition : undefined;
+  return new CaptureReader(context, collection, { start, openedAt: operationTime, isView, partition: tracked });
 }
 
 /** A collection that does not exist yet is checked by the server, at its first update or delete. */
@@ -121,18 +129,29 @@ export async function currentToken(collection: Collection): Promise<Token> {
   }
 }
 
+interface Opened {
+  readonly start: string;
+  /** The cluster time that a drain must reach. */
+  readonly openedAt: bigint;
+  readonly isView: boolean;
+  /** Set if a sink stores the positions of changes. The documents of a snapshot have none. */
+  readonly partition: SourcePartition | undefined;
+}
+
 class CaptureReader implements CursorReader {
   /** A read of the change stream waits at the server. */
   readonly intervalMs = 1;
+  readonly offsetAfter: CursorReader["offsetAfter"];
   private readonly context: Context;
   private readonly collection: Collection;
   private readonly mode: ReturnType<typeof modeOf>;
   private readonly jsonMode: JsonMode;
   private readonly stampsPositions: boolean;
-  private readonly start: string;
-  /** The cluster time that a drain must reach. */
-  private readonly openedAt: bigint;
-  private readonly isView: boolean;
+  private readonly opened: Opened;
+  /** Only plain JSON hides types. */
+  private readonly fieldTypes: FieldTypes | undefined;
+  /** What the payloads so far were. Only whole documents have a description. */
+  private content: "none" | "documents" | "envelopes" = "none";
   /** See the option `mirror`. */
   private readonly isMirror: boolean;
   /** A mirror with a filter receives all updates and deletes, and tests the updated documents itself. */
@@ -145,25 +164,34 @@ class CaptureReader implements CursorReader {
   /** The current pass over the collection, and the number of its next document. */
   private readonly pass = { id: 0, next: -1 };
 
-  constructor(context: Context, collection: Collection, start: string, openedAt: bigint, isView: boolean) {
+  constructor(context: Context, collection: Collection, opened: Opened) {
     this.context = context;
     this.collection = collection;
     this.mode = modeOf(context.config);
     this.jsonMode = context.config.json_mode ?? "compatible";
     this.stampsPositions = context.positions || context.config.source_metadata;
-    this.start = start;
-    this.openedAt = openedAt;
-    this.isView = isView;
+    this.opened = opened;
+    this.offsetAfter = opened.partition && offsetAfter;
+    this.fieldTypes = this.jsonMode === "plain" ? new FieldTypes(collection) : undefined;
     const { config, outputAppliesChanges } = context;
     this.isMirror = capturesChanges(config) && (config.mirror ?? outputAppliesChanges) === true;
     this.testsUpdates = this.isMirror && parseFilter(config.receive_query).size > 0;
   }
 
-  read(after: string | undefined, max: number): Promise<Page | undefined> {
-    const text = after ?? this.start;
+  async read(after: string | undefined, max: number): Promise<Page | undefined> {
+    const text = after ?? this.opened.start;
     const position = parsePosition(text);
-    if (position.invalidated && this.isMirror) return this.startOver();
-    return position.snapshot ? this.readSnapshot(position, max) : this.readChanges(text, position, max);
+    let page: Page | undefined;
+    if (position.invalidated && this.isMirror) page = await this.startOver();
+    else page = await (position.snapshot ? this.readSnapshot(position, max) : this.readChanges(text, position, max));
+    if (page && page.batch.length > 0 && this.opened.partition) page.batch.positions ??= NO_POSITIONS;
+    return page;
+  }
+
+  async describe(): Promise<TableDescription[]> {
+    if (this.content !== "documents" || this.mode === "subscriber") return [];
+    const name = this.mode === "snapshot" ? undefined : this.collection.namespace;
+    return [{ name, columns: (await this.fieldTypes?.columns()) ?? [], primaryKey: ["_id"], partial: true }];
   }
 
   isDrained(): boolean {
@@ -198,7 +226,7 @@ class CaptureReader implements CursorReader {
     const metadata = new Map([["mongodb.operation", "truncate"]]);
     // The token may also be that of the previous change.
     const position = `${_data}:truncate`;
-    writeChangeEvent(metadata, { operation: "truncate", table: collection.namespace, position });
+    writeChangeEvent(metadata, { operation: "truncate", table: collection.namespace, position, order: position });
     const truncate = new Message("{}", metadata, contentId(position, "{}"));
     return {
       batch: batchOf([this.stamp(truncate, { cluster_time: String(timeOf(_data)), ordinal: 0 })]),
@@ -216,7 +244,7 @@ class CaptureReader implements CursorReader {
     // The query operator $gt would match only ids of the same type; the expression follows the order of the index.
     if (after) filter.push({ $expr: { $gt: ["$_id", { $literal: toBson(parseJson(Buffer.from(after))) }] } });
     const options = { raw: true, sort: { _id: 1 }, readConcern: { level: "majority" } } as const;
-    const found = await (this.isView
+    const found = await (this.opened.isView
       ? this.readView(collection.find({ $and: filter }, { ...options, limit: max + 1, batchSize: max + 1 }), max)
       : collection.find({ $and: filter }, { ...options, limit: max, batchSize: max, singleBatch: true }).toArray());
     if (found.length === 0)
@@ -278,28 +306,36 @@ class CaptureReader implements CursorReader {
     const messages: Message[] = [];
     /** The position after each message. */
     const positions: Position[] = [];
+    const offsets: SourcePosition[] = [];
+    const { partition } = this.opened;
+    const keepsOrdinals = this.stampsPositions || partition !== undefined;
+    const table = this.mode === "subscriber" ? undefined : this.collection.namespace;
     let { _data, time, ordinal = 0 } = from;
     for (const change of selected) {
       const clusterTime = change.clusterTime.toString();
+      const previous = partition && time !== undefined ? offsetOf(time, ordinal) : undefined;
       ordinal = clusterTime === time ? ordinal + 1 : 0;
       time = clusterTime;
       _data = change._id._data;
       const message = this.convert(change);
       if (!message) continue;
       messages.push(this.stamp(message, { cluster_time: time, ordinal }));
-      positions.push({ _data, ...(this.stampsPositions && { time, ordinal }) });
+      positions.push({ _data, ...(keepsOrdinals && { time, ordinal }) });
+      if (partition) offsets.push({ partition, offset: offsetOf(time, ordinal), previous, table });
     }
     if (changes.length === 0) {
       _data = (stream.resumeToken as Token | undefined)?._data ?? _data;
       // An empty response can also mean that the server is still scanning the oplog.
-      this.caughtUp = timeOf(_data!) >= this.openedAt;
+      this.caughtUp = timeOf(_data!) >= this.opened.openedAt;
       if (_data === from._data || clock.monotonic() < this.nextIdleSave) return undefined;
       this.nextIdleSave = clock.monotonic() + IDLE_SAVE_MS;
     }
     const invalidated = (this.isMirror && changes.at(-1)?.operationType === "invalidate") || undefined;
-    this.streamPosition = JSON.stringify({ _data, invalidated, ...(this.stampsPositions && { time, ordinal }) });
+    this.streamPosition = JSON.stringify({ _data, invalidated, ...(keepsOrdinals && { time, ordinal }) });
     const positionBefore = (index: number): string => JSON.stringify(positions[index - 1]);
-    return { batch: batchOf(messages), position: this.streamPosition, positionBefore };
+    const batch = batchOf(messages);
+    if (offsets.length > 0) batch.positions = (index) => offsets[index];
+    return { batch, position: this.streamPosition, positionBefore };
   }
 
   /**
@@ -373,7 +409,15 @@ class CaptureReader implements CursorReader {
   }
 
   private unwrap(members: Members): Message {
-    return toMessage(members, this.collection.namespace, this.jsonMode, unwrapOf(this.context.config));
+    const unwrap = unwrapOf(this.context.config);
+    if (isEnvelope(members, unwrap)) this.content = "envelopes";
+    else this.observe(members);
+    return toMessage(members, this.collection.namespace, this.jsonMode, unwrap);
+  }
+
+  private observe(document: Members): void {
+    if (this.content === "none") this.content = "documents";
+    this.fieldTypes?.observe(document);
   }
 
   /** @param origin Distinguishes the message id from that of an equal document. */
@@ -384,12 +428,15 @@ class CaptureReader implements CursorReader {
     position: string | undefined,
     origin = position,
   ): Message {
+    this.observe(members);
     const table = this.collection.namespace;
     const metadata = new Map([["mongodb.operation", type]]);
     if (position === undefined) metadata.set("mongodb.snapshot", "true");
     metadata.set("mongodb.document_id", taggedId(id));
     const key = formatChangeKey([["_id", id.json(this.jsonMode)]]);
-    writeChangeEvent(metadata, { operation: OPERATIONS.get(type)!, table, key, position });
+    // Resume tokens sort in log order. A new copy follows its truncate event, and the first one precedes every change.
+    const order = position ?? (origin === undefined ? "0" : `${origin}:truncate:copy`);
+    writeChangeEvent(metadata, { operation: OPERATIONS.get(type)!, table, key, position, order });
     const json = objectJson(members, this.jsonMode);
     return new Message(json, metadata, contentId(origin ?? table, json));
   }
@@ -399,11 +446,6 @@ class CaptureReader implements CursorReader {
     const entries = Object.entries({ namespace: this.collection.namespace, ...position });
     return message.with({ metadata: entries.map(([name, value]) => [SOURCE + name, String(value)] as const) });
   }
-}
-
-/** A token starts with a type byte and its cluster time. */
-function timeOf(token: string): bigint {
-  return BigInt(`0x${token.slice(2, 18)}`);
 }
 
 function taggedId(id: BsonValue): string {

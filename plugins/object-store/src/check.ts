@@ -47,6 +47,8 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
     if (config[field] != null) report("warning", NO_EFFECT, field, `${field} has no effect ${reason}`);
   };
   if (config.format !== "csv") unused("csv", "without format: csv");
+  if (config.format !== "parquet") unused("schema", "without format: parquet");
+  else if (context.side === "input") unused("schema", "on an input");
   if (config.format === "parquet" || config.format === "json_array")
     unused("delimiter", `with format: ${config.format}`);
   if (location.provider !== "s3") unused("region", "except on S3");

@@ -1,3 +1,4 @@
+import { parquetSchemaConfig } from "@mqb/dataset";
 import { compressionConfig, csvConfig, delimiterConfig, encryptionConfig, formatConfig } from "@mqb/formats";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
@@ -26,6 +27,7 @@ export const schema = z.strictObject({
   }),
   format: formatConfig,
   csv: csvConfig.nullish(),
+  schema: parquetSchemaConfig,
   delimiter: delimiterConfig,
   compression: compressionConfig.meta({
     description: "The codec of each object. With `format: parquet`, the codec of the columns.",

@@ -18,7 +18,7 @@ import {
   parseDelimiter,
   type RecordFormat,
 } from "@mqb/formats";
-import { encodeParquet, ParquetReader, ParquetWriter } from "@mqb/parquet";
+import { describedType, loadParquetWriter, ParquetReader, parseRow, RowSchema } from "@mqb/parquet";
 import { type ColumnDescription, type ConnectorContext, errors, type MessageBatch } from "@mqb/sdk";
 import { type Client, download } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -56,8 +56,15 @@ export class ObjectCodec {
   async encoder(): Promise<(batch: MessageBatch, columns?: readonly ColumnDescription[]) => EncodedBatch> {
     const { config } = this.context;
     if (config.format === "parquet") {
-      const writer = await ParquetWriter.load(config.compression === "none" ? undefined : config.compression);
-      return (batch, columns) => encodeParquet(writer, batch, columns);
+      const begin = await loadParquetWriter(config.compression === "none" ? undefined : config.compression);
+      return (batch, columns = []) => {
+        const schema = new RowSchema();
+        schema.describe(new Map(columns.map((column) => [column.name, describedType(column)])));
+        const rows = Array.from(batch, ({ payload }) => parseRow(payload));
+        for (const row of rows) schema.add(row);
+        const file = begin(schema.fix(true));
+        return { chunks: [file.write(rows.map((row) => schema.convert(row))), file.finish()], rejected: [] };
+      };
     }
     const format = formatOf(config.format);
     const delimiter = parseDelimiter(config.delimiter)!;

@@ -12,9 +12,11 @@ export interface FileFormat {
   create(): FileEncoder;
   /**
    * What a later run needs in order to write the same types, or `undefined`. The writer stores it before it completes a file,
-   * and passes it to the function that opens the format.
+   * and passes it to the function that opens the format. It fixes all types that were still open.
+   * @param stored What is stored now, possibly by another process. The result includes it.
+   * @throws A `connection` error if `stored` contradicts this format. Discard the open files and open the format again.
    */
-  state(): string | undefined;
+  state(stored?: string): string | undefined;
 }
 
 export interface PreparedBatch {

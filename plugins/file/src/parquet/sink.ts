@@ -1,12 +1,26 @@
 import { createReadStream } from "node:fs";
 import { realpath, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { openSchema, ParquetRows } from "@mqb/dataset";
 import { createDecoder, csvSettings } from "@mqb/formats";
-import { type JsonObject, writeJson } from "@mqb/json";
-import { CREATED_BY, ParquetWriter, parquetErrors, parseRow, RowSchema, rowNormalizer } from "@mqb/parquet";
+import { writeJson } from "@mqb/json";
+import {
+  type Columns,
+  type ConvertedRow,
+  CREATED_BY,
+  describedType,
+  type Fields,
+  type FieldType,
+  formatFields,
+  loadParquetWriter,
+  NULL_TYPE,
+  type ParquetFile,
+  parquetErrors,
+  parseRow,
+  RowSchema,
+} from "@mqb/parquet";
 import {
   ACCEPTED,
-  type ColumnDescription,
   DEFAULT_MODES,
   errors,
   failed,
@@ -18,7 +32,6 @@ import {
   type Outcome,
   once,
   type Publisher,
-  type TableDescription,
 } from "@mqb/sdk";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, isDirectoryError, notRegularError, reasonOf } from "../errors.ts";
@@ -49,33 +62,34 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
   const stats = await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw isDirectoryError(config.path);
   if (isStdout(configured) || (stats && !stats.isFile())) throw notRegularError(config.path, "format: parquet");
-  const create = () => JournaledParquet.open(path, config, context);
+  const input = new ParquetRows(config, context);
+  const create = () => JournaledParquet.open(path, config, context, input.declared);
   const { value: file, release } = await context.share(`file:parquet:${path}`, create, (opened) => opened.close());
+  if (formatFields(file.declared) !== formatFields(input.declared)) {
+    await release();
+    throw errors.INVALID_CONFIG(
+      { target: config.path, reason: "another output writes it with other declared or change columns" },
+      { hint: "give both outputs the same schema, or write to separate files" },
+    );
+  }
   let sending = 0;
   let hasSent = false;
   let closed = false;
-  let description: TableDescription | undefined;
-  let isDescribed = false;
-  const describe = async (): Promise<void> => {
-    if (isDescribed) return;
-    const tables = await context.describeInput();
-    description = tables.length === 1 ? tables[0] : undefined;
-    isDescribed = true;
-    if (description) file.declare(description.columns);
-  };
   return {
     async send(batch) {
       if (closed) throw errors.CLOSED({ target: config.path });
       hasSent = true;
       sending += 1;
-      return await describe()
-        .then(() => file.append(batch, description, context.stopsAtFailure))
+      return await input
+        .load(batch)
+        .then(() => file.append(batch, input, context.stopsAtFailure))
         .finally(() => (sending -= 1));
     },
     // A flush during a send only asks for that send to settle, which it does by itself.
     async flush() {
       if (sending > 0) return;
-      await describe();
+      const columns = hasSent ? undefined : await input.describe();
+      if (columns) file.describe(columns);
       await file.finish();
     },
     close: once(async () => {
@@ -96,17 +110,22 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
  * journal that a crash left is continued. A crash between the replacement and the journal's removal duplicates rows.
  */
 class JournaledParquet {
+  readonly declared: Fields;
   private readonly path: string;
   private readonly config: FileConfig;
   private readonly log: OpenContext["log"];
-  private readonly writer: ParquetWriter;
+  private readonly begin: (columns: Columns) => ParquetFile;
   private readonly lock: { release(): Promise<void> };
   /** The mode of a new file. */
   private mode = DEFAULT_MODES.file;
   private readonly mutex = new Mutex();
   private journal: { readonly fd: number; size: number } | undefined;
-  private readonly declared = new Map<string, ColumnDescription>();
-  private schema = new RowSchema(this.declared);
+  /** The columns of the input's tables. */
+  private readonly described = new Set<Fields>();
+  /** The columns of the file when it was opened. */
+  private existing: Fields = new Map();
+  /** Validates the appended rows. Its types are fixed only to write the file, and it is replaced then. */
+  private schema: RowSchema;
   /** Whether the file or the journal has rows that `schema` has not seen. */
   private hasUnseenRows = false;
   private hasRejected = false;
@@ -115,19 +134,27 @@ class JournaledParquet {
     path: string,
     config: FileConfig,
     log: OpenContext["log"],
-    writer: ParquetWriter,
+    begin: JournaledParquet["begin"],
     lock: JournaledParquet["lock"],
+    declared: Fields,
   ) {
     this.path = path;
     this.config = config;
     this.log = log;
-    this.writer = writer;
+    this.begin = begin;
+    this.declared = declared;
+    this.schema = new RowSchema(declared);
     this.lock = lock;
   }
 
-  static async open(path: string, config: FileConfig, context: OpenContext): Promise<JournaledParquet> {
-    const writer = await ParquetWriter.load(config.compression === "none" ? undefined : config.compression);
-    let columns: readonly ColumnDescription[] = [];
+  static async open(
+    path: string,
+    config: FileConfig,
+    context: OpenContext,
+    declared: Fields,
+  ): Promise<JournaledParquet> {
+    const begin = await loadParquetWriter(config.compression === "none" ? undefined : config.compression);
+    let columns: Fields = new Map();
     if (await sizeOf(path)) {
       const foreign = { path: config.path, reason: "it is not a Parquet file that mqb wrote" };
       // Rewriting another tool's file would change column types, such as timestamps.
@@ -136,39 +163,31 @@ class JournaledParquet {
       });
       await existing.close();
       if (existing.reader.createdBy !== CREATED_BY) throw fileErrors.CANNOT_APPEND(foreign);
-      // The other types are inferred again, so that an appended "1" does not become a number or a boolean.
-      columns = existing.reader.description.columns.filter(
-        ({ type }) => !/^(?:integer|float|boolean|array)$/.test(type.kind),
-      );
+      columns = new Map(existing.reader.description.columns.map((column) => [column.name, describedType(column)]));
+      openSchema(declared, columns);
     }
     const lock = await lockOutput(path, config.path, fileModes(context));
     if (!context.draining)
       context.log.info(
         `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,
       );
-    const file = new JournaledParquet(path, config, context.log, writer, lock);
+    const file = new JournaledParquet(path, config, context.log, begin, lock, declared);
     file.mode = fileModes(context).file;
-    file.declare(columns);
+    file.existing = columns;
     return file;
   }
 
-  /** Sets the preferred type of these columns. */
-  declare(columns: readonly ColumnDescription[]): void {
-    for (const column of columns) this.declared.set(column.name, column);
+  describe(columns: Fields): void {
+    this.described.add(columns);
   }
 
-  append(
-    batch: MessageBatch,
-    source: TableDescription | undefined,
-    stopsAtFailure = false,
-  ): Promise<readonly Outcome[] | undefined> {
+  append(batch: MessageBatch, input: ParquetRows, stopsAtFailure = false): Promise<readonly Outcome[] | undefined> {
     return this.mutex.run(async () => {
       let outcomes: Outcome[] | undefined;
       const lines: Uint8Array[] = [];
-      const normalize = rowNormalizer(source?.columns ?? []);
       for (let index = 0; index < batch.length; index++) {
         try {
-          lines.push(this.toLine(batch.payload(index), normalize), NEWLINE);
+          lines.push(this.toLine(batch, index, input), NEWLINE);
         } catch (error) {
           (outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED))[index] = failed(error);
           this.hasRejected = true;
@@ -202,14 +221,7 @@ class JournaledParquet {
           if (!needsWrite) return;
         }
         this.journal ??= await this.openJournal();
-        if (this.journal.size > 0) {
-          if (this.hasUnseenRows) {
-            this.schema = new RowSchema(this.declared);
-            for await (const batch of this.rows())
-              for (let index = 0; index < batch.length; index++) this.schema.add(parseRow(batch.payload(index)));
-          }
-          await this.replaceFile(this.schema, this.rows());
-        }
+        if (this.journal.size > 0) await this.replaceFile(await this.takeSchema(), this.rows());
         await this.closeJournal();
         await rm(journalOf(this.path));
       } catch (cause) {
@@ -228,11 +240,35 @@ class JournaledParquet {
     });
   }
 
-  private toLine(payload: Uint8Array, normalize: ((row: JsonObject) => JsonObject) | undefined): Uint8Array {
-    const row = normalize ? normalize(parseRow(payload)) : parseRow(payload);
-    this.schema.add(row);
-    if (this.schema.isEmpty) throw parquetErrors.INVALID_ROW({ reason: "it has no fields" });
-    if (normalize) return writeJson(row);
+  /** Returns a schema that has seen the rows of the file and of the journal. */
+  private async takeSchema(): Promise<RowSchema> {
+    const schema = this.hasUnseenRows ? this.describedSchema() : this.schema;
+    if (this.hasUnseenRows)
+      for await (const batch of this.rows())
+        for (let index = 0; index < batch.length; index++) schema.add(parseRow(batch.payload(index)));
+    this.schema = new RowSchema(this.declared);
+    this.hasUnseenRows = true;
+    return schema;
+  }
+
+  /** Returns a schema without rows. The input's types take precedence over those of the existing file. */
+  private describedSchema(): RowSchema {
+    const schema = new RowSchema(this.declared);
+    const isDescribed = (name: string): boolean => [...this.described].some((columns) => columns.has(name));
+    schema.describe(
+      new Map(Array.from(this.existing, ([name, type]) => [name, isDescribed(name) ? NULL_TYPE : retained(type)])),
+    );
+    for (const columns of this.described) schema.describe(columns);
+    return schema;
+  }
+
+  private toLine(batch: MessageBatch, index: number, input: ParquetRows): Uint8Array {
+    const { row, isRewritten, source } = input.read(batch, index);
+    if (source) this.describe(source.fields);
+    this.schema.add(row, source);
+    if (this.schema.width === 0) throw parquetErrors.INVALID_ROW({ reason: "it has no fields" });
+    if (isRewritten) return writeJson(row);
+    const payload = batch.payload(index);
     // In valid JSON, a line break is whitespace.
     return payload.includes(0x0a) ? Uint8Array.from(payload, (byte) => (byte === 0x0a ? 0x20 : byte)) : payload;
   }
@@ -251,7 +287,7 @@ class JournaledParquet {
       if (!this.hasUnseenRows && journalSize > 0)
         this.log.warn(`discarded ${name}, because its Parquet file was removed`);
       if (this.hasUnseenRows) await syncDirectory(dirname(this.path));
-      else await this.replaceFile(new RowSchema(this.declared), []);
+      else await this.replaceFile(this.describedSchema(), []);
       return { fd, size };
     } catch (error) {
       await close(fd);
@@ -293,18 +329,18 @@ class JournaledParquet {
     try {
       const stats = await statIfExists(this.path);
       if (stats) await copyOwnership(fd, stats);
-      this.writer.begin(schema);
-      let rows: JsonObject[] = [];
+      const file = this.begin(schema.fix(true));
+      let rows: ConvertedRow[] = [];
       let bytes = 0;
       for await (const batch of batches) {
-        for (let index = 0; index < batch.length; index++) rows.push(parseRow(batch.payload(index)));
+        for (let index = 0; index < batch.length; index++) rows.push(schema.convert(parseRow(batch.payload(index))));
         bytes += batch.byteLength;
         if (rows.length < ROW_GROUP.rows && bytes < ROW_GROUP.bytes) continue;
-        await writeAll(fd, this.writer.write(rows));
+        await writeAll(fd, file.write(rows));
         [rows, bytes] = [[], 0];
       }
-      if (rows.length > 0) await writeAll(fd, this.writer.write(rows));
-      await writeAll(fd, this.writer.finish());
+      if (rows.length > 0) await writeAll(fd, file.write(rows));
+      await writeAll(fd, file.finish());
       await sync(fd);
       await rename(temporary, this.path);
       await syncDirectory(dirname(this.path));
@@ -317,6 +353,13 @@ class JournaledParquet {
   private failure(cause: unknown): { path: string; journal: string; reason: string } {
     return { path: this.config.path, journal: journalOf(this.config.path), reason: reasonOf(cause) };
   }
+}
+
+/** Numbers and booleans are inferred again, so that an appended "1" does not become one. */
+function retained(type: FieldType): FieldType {
+  if (type.kind === "array") return { kind: "array", element: retained(type.element) };
+  if (type.kind !== "struct") return /^(?:integer|float|boolean)$/.test(type.kind) ? NULL_TYPE : type;
+  return { kind: "struct", fields: new Map(Array.from(type.fields, ([name, inner]) => [name, retained(inner)])) };
 }
 
 async function sizeOf(path: string): Promise<number> {
